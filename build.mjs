@@ -1,9 +1,10 @@
 /**
  * Builds what the package ships into dist: code and declarations, the pages, the examples, the SBOM and the notices.
  *
- * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to do, because a
- * checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git dependency, and a folder
- * with `--install-links`, are packed without `prepack`, so that they are built here. npm sets `npm_package_resolved` only while it packs.
+ * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to do,
+ * because a checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git
+ * dependency, and a folder with `--install-links`, are packed without `prepack`, so that they are built here. npm sets
+ * `npm_package_resolved` only while it packs.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +27,8 @@ async function build() {
   await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
   // With another NODE_ENV, vite builds for development, with the paths of the sources.
   const env = { ...process.env, NODE_ENV: 'production' };
-  // `npm test` checks the types. Unions in declarations follow the order in which the compiler met their members, so it gets one thread.
+  // `npm test` checks the types. Unions in declarations follow the order in which the compiler met their members, so it
+  // gets one thread.
   const compiling = [compiler, '-p', 'tsconfig.build.json', '--noCheck', '--singleThreaded'];
   for (const step of [compiling, [join('tools', 'release', 'finish-build.ts')]]) {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit', env });
@@ -36,8 +38,9 @@ async function build() {
 }
 
 /**
- * Copies the examples and has them import the package by its name, so that they run wherever a user copies them. Node reads no
- * TypeScript inside node_modules, so an example that is run in place is loaded from `compiled` (src/scenario/moved-modules.ts).
+ * Copies the examples and has them import the package by its name, so that they run wherever a user copies them. Node
+ * reads no TypeScript inside node_modules, so an example that is run in place is loaded from `compiled`
+ * (src/scenario/moved-modules.ts).
  */
 async function buildExamples(folder, compiled) {
   const { transform } = await import('esbuild');

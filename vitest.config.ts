@@ -42,9 +42,15 @@ export default defineConfig({
   test: {
     projects: [
       // Each long file has a process of its own, because some measure its memory.
-      { extends: true, test: { name: 'long', include: plain.filter(isLong), testTimeout: 2 * timeoutMs, ...loadedByNode } },
+      {
+        extends: true,
+        test: { name: 'long', include: plain.filter(isLong), testTimeout: 2 * timeoutMs, ...loadedByNode },
+      },
       { extends: true, test: { name: 'mocked', include: mocked, testTimeout: 2 * timeoutMs } },
-      { extends: true, test: { name: 'shared', include: plain.filter((file) => !isLong(file)), isolate: false, ...loadedByNode } },
+      {
+        extends: true,
+        test: { name: 'shared', include: plain.filter((file) => !isLong(file)), isolate: false, ...loadedByNode },
+      },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
     env: { ORRERY_TEST_SEED: String(testSeed) },

@@ -8,14 +8,11 @@
  */
 import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
-import { act, roleSetup } from '../src/actors/define.ts';
-import type { Effects } from '../src/actors/define.ts';
+import { act, roleSetup, type Effects } from '../src/actors/define.ts';
 import type { ValueMap } from '../src/kernel/codec.ts';
 import type { Message, Stamp, StartInput } from '../src/kernel/contract.ts';
-import { inIdOrder } from '../src/kernel/ids.ts';
-import type { NodeId } from '../src/kernel/ids.ts';
-import type { Observation, Outcome, Property } from '../src/kernel/properties.ts';
-import { satisfied } from '../src/kernel/properties.ts';
+import { inIdOrder, type NodeId } from '../src/kernel/ids.ts';
+import { satisfied, type Observation, type Outcome, type Property } from '../src/kernel/properties.ts';
 import type { SectionDefinition } from '../src/protocols/define.ts';
 import { withDefault } from '../src/protocols/quantities.ts';
 
@@ -46,7 +43,10 @@ export function chartOf<Context extends object>({ start, hear, tick, done }: Par
   const hearing = act<Context, Heard>(({ context, event }) => hear(context, event));
   const ticking = act<Context, Heard>(({ context, event }) => tick?.act(context, event) ?? {});
   return roleSetup<Context, Heard>()
-    .extend({ guards: { done: ({ context }) => done?.(context) ?? false }, delays: { nextTick: tick?.everyMs ?? 1_000 } })
+    .extend({
+      guards: { done: ({ context }) => done?.(context) ?? false },
+      delays: { nextTick: tick?.everyMs ?? 1_000 },
+    })
     .createMachine({
       context: ({ input }) => start(input),
       initial: 'starting',
@@ -55,7 +55,9 @@ export function chartOf<Context extends object>({ start, hear, tick, done }: Par
         working: {
           always: { guard: 'done', target: 'finished' },
           on: { '*': { actions: hearing } },
-          ...(tick === undefined ? {} : { after: { nextTick: { target: 'working', reenter: true, actions: ticking } } }),
+          ...(tick === undefined
+            ? {}
+            : { after: { nextTick: { target: 'working', reenter: true, actions: ticking } } }),
         },
         finished: { type: 'final' },
       },

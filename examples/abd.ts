@@ -14,18 +14,23 @@
  * are those of Stateright 0.31.0, examples/linearizable-register.rs: 544 states for two servers and two clients.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, send } from '../src/actors/define.ts';
-import type { RoleEvent } from '../src/actors/define.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
+import { actorModel } from '../src/checker/actors/actor-model.ts';
+import { nodesOf } from '../src/checker/actors/system.ts';
 import { defineModel } from '../src/checker/model-file.ts';
 import { assert } from '../src/kernel/assert.ts';
 import type { Message, StartInput } from '../src/kernel/contract.ts';
-import { compareNodeIds, inIdOrder } from '../src/kernel/ids.ts';
-import type { NodeId } from '../src/kernel/ids.ts';
+import { compareNodeIds, inIdOrder, type NodeId } from '../src/kernel/ids.ts';
 import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../src/protocols/define.ts';
-import { actorModel } from '../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { HeldSchema, RequestSchema, registerClient, registerProperties, registerProtocol } from './register-client.ts';
-import type { Held, RegisterRequest } from './register-client.ts';
+import {
+  HeldSchema,
+  RequestSchema,
+  registerClient,
+  registerProperties,
+  registerProtocol,
+  type Held,
+  type RegisterRequest,
+} from './register-client.ts';
 
 // Words.
 
@@ -109,7 +114,16 @@ const lead: Decide = ({ context, event }) => {
   const { self, version, value } = context;
   const written = event.type === 'Put' ? event.message.value : null;
   return {
-    context: { operation: { request, client: event.from, written, told: { [self]: { version, value } }, recorded: null, recordedBy: [] } },
+    context: {
+      operation: {
+        request,
+        client: event.from,
+        written,
+        told: { [self]: { version, value } },
+        recorded: null,
+        recordedBy: [],
+      },
+    },
     commands: toPeers(context, { kind: 'VersionAsked', request }),
   };
 };
@@ -132,9 +146,10 @@ const beginRecording: Decide = ({ context }) => {
   const operation = operationOf(context);
   const { self } = context;
   const latest = Object.values(operation.told).reduce(laterOf);
-  const recorded = operation.written === null
-    ? latest
-    : { version: { count: latest.version.count + 1, writer: self }, value: operation.written };
+  const recorded =
+    operation.written === null
+      ? latest
+      : { version: { count: latest.version.count + 1, writer: self }, value: operation.written };
   return {
     context: { ...laterOf(context, recorded), operation: { ...operation, told: {}, recorded, recordedBy: [self] } },
     commands: toPeers(context, { kind: 'Record', request: operation.request, ...recorded }),
@@ -150,19 +165,28 @@ const recordValue: Decide = ({ context, event }) => {
 const noteRecorded: Decide = ({ context, event }) => {
   const operation = operationOf(context);
   if (event.type !== 'Recorded') return {};
-  return { context: { operation: { ...operation, recordedBy: inIdOrder(new Set([...operation.recordedBy, event.from])) } } };
+  return {
+    context: { operation: { ...operation, recordedBy: inIdOrder(new Set([...operation.recordedBy, event.from])) } },
+  };
 };
 
 /** A majority has recorded: the operation is done. */
 const answer: Decide = ({ context }) => {
   const { client, request, written, recorded } = operationOf(context);
-  const message = written === null ? { kind: 'GetDone', request, value: recorded!.value } : { kind: 'PutDone', request };
+  const message =
+    written === null ? { kind: 'GetDone', request, value: recorded!.value } : { kind: 'PutDone', request };
   return { context: { operation: null }, commands: [send(client, message)] };
 };
 
 function firstContext({ self, config }: StartInput): ServerContext {
   const servers = (config['known'] as Record<string, readonly NodeId[]>)['abd-server']!;
-  return { self, peers: servers.filter((one) => one !== self), version: { count: 0, writer: self }, value: null, operation: null };
+  return {
+    self,
+    peers: servers.filter((one) => one !== self),
+    version: { count: 0, writer: self },
+    value: null,
+    operation: null,
+  };
 }
 
 const isAboutOurs = (context: ServerContext, event: ServerEvent): boolean =>
@@ -179,8 +203,13 @@ const machine = roleSetup<ServerContext, ServerEvent>()
       isAlone: ({ context }) => majorityOf(context) === 1,
     },
     actions: {
-      lead: act(lead), tellVersion: act(tellVersion), noteVersion: act(noteVersion), beginRecording: act(beginRecording),
-      recordValue: act(recordValue), noteRecorded: act(noteRecorded), answer: act(answer),
+      lead: act(lead),
+      tellVersion: act(tellVersion),
+      noteVersion: act(noteVersion),
+      beginRecording: act(beginRecording),
+      recordValue: act(recordValue),
+      noteRecorded: act(noteRecorded),
+      answer: act(answer),
     },
   })
   .createMachine({
@@ -233,10 +262,14 @@ export default defineModel({
     servers: { about: 'how many servers keep the value', default: 2, min: 1, max: 5 },
     clients: { about: 'how many clients put and get', default: 2, min: 1, max: 4 },
   },
-  build: ({ servers, clients }) => actorModel({
-    nodes: nodesOf([{ role: abdServer, count: servers }, { role: client, count: clients }]),
-    network: 'unordered',
-    properties: registerProperties,
-    scenario: { name: 'abd', sometimes: 'somebody got what somebody put' },
-  }),
+  build: ({ servers, clients }) =>
+    actorModel({
+      nodes: nodesOf([
+        { role: abdServer, count: servers },
+        { role: client, count: clients },
+      ]),
+      network: 'unordered',
+      properties: registerProperties,
+      scenario: { name: 'abd', sometimes: 'somebody got what somebody put' },
+    }),
 });

@@ -1,17 +1,23 @@
 /**
  * The role `peer`, as it is deployed, with an intruder for a network. docs/guides/intruder.md lists the results.
  *
- * Peers accept strangers, and their rate limits, deadlines and memory of past handshakes are off, so the cryptography stands alone.
+ * Peers accept strangers, and their rate limits, deadlines and memory of past handshakes are off, so the cryptography
+ * stands alone.
  */
 import { peer } from '../src/actors/peers/peer.ts';
 import { decodedSections, nodesOf } from '../src/checker/actors/system.ts';
 import { intruderModel } from '../src/checker/intruder/intruder-model.ts';
 import { defineModel } from '../src/checker/model-file.ts';
 import type { Property } from '../src/kernel/properties.ts';
-import {
-  agreement, honestPeersAgree, initiatorAgreement, noManInTheMiddle, responderAgreement, secret,
-} from '../src/protocols/security.ts';
 import { protocolVersion } from '../src/protocols/peers/sessions/messages.ts';
+import {
+  agreement,
+  honestPeersAgree,
+  initiatorAgreement,
+  noManInTheMiddle,
+  responderAgreement,
+  secret,
+} from '../src/protocols/security.ts';
 
 /** A check ends at the first violation, so each attack has a goal of its own. */
 const goals: Readonly<Record<string, readonly Property[]>> = {
@@ -23,7 +29,11 @@ const goals: Readonly<Record<string, readonly Property[]>> = {
 };
 
 const firstDial = { from: 'peer-00', to: 'peer-01' };
-const secondDials = { again: firstDial, back: { from: 'peer-01', to: 'peer-00' }, insider: { from: 'peer-00', to: 'peer-02' } };
+const secondDials = {
+  again: firstDial,
+  back: { from: 'peer-01', to: 'peer-00' },
+  insider: { from: 'peer-00', to: 'peer-02' },
+};
 
 export default defineModel({
   name: 'handshake',
@@ -33,8 +43,16 @@ export default defineModel({
     pattern: { about: 'the Noise pattern of hardened', default: 'XX', oneOf: ['XX', 'XK', 'IK'] },
     pinned: { about: 'whether XX insists on the key that was dialled', default: true },
     sessions: { about: 'how many handshakes are dialled, and how many answered', default: 2, min: 1, max: 2 },
-    second: { about: 'the second dial: the same again, the way back, or to an insider', default: 'again', oneOf: Object.keys(secondDials) },
-    leak: { about: 'when the static keys of both peers leak', default: 'never', oneOf: ['never', 'afterwards', 'anytime'] },
+    second: {
+      about: 'the second dial: the same again, the way back, or to an insider',
+      default: 'again',
+      oneOf: Object.keys(secondDials),
+    },
+    leak: {
+      about: 'when the static keys of both peers leak',
+      default: 'never',
+      oneOf: ['never', 'afterwards', 'anytime'],
+    },
     attack: { about: 'the attack to look for', default: 'any', oneOf: Object.keys(goals) },
   },
   build: ({ handshake, pattern, pinned, sessions, second, leak, attack }) => {

@@ -1,3 +1,14 @@
+import { Schema, protocol, type MessageOf } from 'orrery';
+import {
+  act,
+  defineRole,
+  reject,
+  roleSetup,
+  send,
+  vault,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../src/actors/define.ts';
 /**
  * The public-key protocol of Needham and Schroeder (1978), with Lowe's attack (1995) and his fix.
  *
@@ -5,29 +16,39 @@
  *   Reply    B → A: {Na, Nb} for A      with the fix: {Na, Nb, B} for A
  *   Confirm  A → B: {Nb} for B
  *
- * party-00 calls both others, and the intruder has the key of party-02. `orrery check examples/needham-schroeder.ts` finds that it
- * can pose as party-00 to party-01. With `--set fixed=true` it cannot.
+ * party-00 calls both others, and the intruder has the key of party-02. `orrery check examples/needham-schroeder.ts`
+ * finds that it can pose as party-00 to party-01. With `--set fixed=true` it cannot.
  */
 import { nodesOf } from '../src/checker/actors/system.ts';
 import { intruderModel } from '../src/checker/intruder/intruder-model.ts';
 import { defineModel } from '../src/checker/model-file.ts';
-import { act, defineRole, reject, roleSetup, send, vault } from '../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../src/actors/define.ts';
-import { ActRefused, defineAct } from '../src/crypto/acts.ts';
-import type { ActContext } from '../src/crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext } from '../src/crypto/acts.ts';
 import { scenarioKey } from '../src/crypto/scenario-keys.ts';
-import { Schema, protocol } from 'orrery';
-import type { MessageOf } from 'orrery';
 import { concatBytes, equalBytes, toHex } from '../src/kernel/bytes.ts';
 import {
-  PublicKeySchema, agreement, claimAgreement, claimSecret, honestPeersAgree, offerAgreement, ownKey, sealedSchema, secret,
-  securityProperties, securityRecords,
+  PublicKeySchema,
+  agreement,
+  claimAgreement,
+  claimSecret,
+  honestPeersAgree,
+  offerAgreement,
+  ownKey,
+  sealedSchema,
+  secret,
+  securityProperties,
+  securityRecords,
 } from '../src/protocols/security.ts';
 
 const needhamSchroeder = protocol('needham-schroeder', {
   messages: {
     Open: { ephemeral: PublicKeySchema, sealed: sealedSchema([['nonce', 'publicKey']]) },
-    Reply: { ephemeral: PublicKeySchema, sealed: sealedSchema([['nonce', 'nonce'], ['nonce', 'nonce', 'publicKey']]) },
+    Reply: {
+      ephemeral: PublicKeySchema,
+      sealed: sealedSchema([
+        ['nonce', 'nonce'],
+        ['nonce', 'nonce', 'publicKey'],
+      ]),
+    },
     Confirm: { ephemeral: PublicKeySchema, sealed: sealedSchema([['nonce']]) },
   },
   options: { fixed: Schema.Boolean },
@@ -38,7 +59,8 @@ const needhamSchroeder = protocol('needham-schroeder', {
 type Box = { readonly ephemeral: Uint8Array; readonly sealed: Uint8Array };
 
 const zeros = new Uint8Array(12);
-const keyOf = ({ primitives }: ActContext, node: string): Uint8Array => primitives.publicKey(scenarioKey(primitives, node));
+const keyOf = ({ primitives }: ActContext, node: string): Uint8Array =>
+  primitives.publicKey(scenarioKey(primitives, node));
 
 function encrypt(context: ActContext, to: string, ...parts: Uint8Array[]): Box {
   const { primitives } = context;
@@ -80,7 +102,10 @@ function take(context: ActContext, handle: string): Uint8Array[] {
 
 function runOf(context: ActContext, peer: string, side: string, nonces: Uint8Array[]): Required<Said>['run'] {
   context.markSecret(`nonce as ${side} with ${peer}`, nonces[side === 'initiator' ? 0 : 1]!);
-  return { peer: toHex(keyOf(context, peer)), binding: toHex(context.primitives.hash('SHA256', concatBytes(...nonces))) };
+  return {
+    peer: toHex(keyOf(context, peer)),
+    binding: toHex(context.primitives.hash('SHA256', concatBytes(...nonces))),
+  };
 }
 
 const loadKey = defineAct('party/key', ({ self }: Pick<Turn, 'self'>, context) => {
@@ -103,7 +128,13 @@ const readers = {
     return { message: { kind: 'Reply', ...reply }, run: runOf(context, peer, 'responder', nonces) };
   }),
   Reply: defineAct('party/confirm', ({ peer, fixed, box }: Turn, context): Said => {
-    const nonces = decrypt(context, box, ...take(context, `called/${peer}`), null, ...(fixed ? [keyOf(context, peer)] : [])).slice(0, 2);
+    const nonces = decrypt(
+      context,
+      box,
+      ...take(context, `called/${peer}`),
+      null,
+      ...(fixed ? [keyOf(context, peer)] : []),
+    ).slice(0, 2);
     const message = { kind: 'Confirm', ...encrypt(context, peer, nonces[1]!) };
     return { message, run: runOf(context, peer, 'initiator', nonces), finished: 'initiator' };
   }),
@@ -130,10 +161,14 @@ type Context = { readonly self: string; readonly calls: readonly string[]; reado
 type Event = RoleEvent<MessageOf<typeof needhamSchroeder>>;
 
 function react({ self, calls, fixed }: Context, event: Event): IssuedCommand[] {
-  if (event.type === 'restored') return [vault('', loadKey.call({ self })), ...calls.map((peer) => vault(peer, call.call({ self, peer })))];
-  if ('message' in event) return [vault(event.from, readers[event.type].call({ self, peer: event.from, fixed, box: event.message }))];
+  if (event.type === 'restored')
+    return [vault('', loadKey.call({ self })), ...calls.map((peer) => vault(peer, call.call({ self, peer })))];
+  if ('message' in event)
+    return [vault(event.from, readers[event.type].call({ self, peer: event.from, fixed, box: event.message }))];
   if (event.type !== 'vaultDone') return event.type === 'vaultRefused' ? [reject(event.reason)] : [];
-  return event.ticket === '' ? [ownKey(event.results[0] as string)] : [...commandsOf(event.ticket as string, event.results[0] as Said)];
+  return event.ticket === ''
+    ? [ownKey(event.results[0] as string)]
+    : [...commandsOf(event.ticket as string, event.results[0] as Said)];
 }
 
 const reacts = { actions: act<Context, Event>(({ context, event }) => ({ commands: react(context, event) })) };
@@ -155,7 +190,9 @@ export const party = defineRole({
     },
     initial: 'running',
     states: {
-      running: { on: { restored: reacts, vaultDone: reacts, vaultRefused: reacts, Open: reacts, Reply: reacts, Confirm: reacts } },
+      running: {
+        on: { restored: reacts, vaultDone: reacts, vaultRefused: reacts, Open: reacts, Reply: reacts, Confirm: reacts },
+      },
     },
   }),
 });

@@ -1,26 +1,49 @@
+import { Count, Schema, protocol, type MessageOf } from 'orrery';
 /**
  * Checks the table of payload security in the Noise specification (revision 34, §7.7) against Orrery's implementation.
  *
- * Every handshake message carries a secret, and claims the grades that the table gives it. Both static keys may leak at any time.
- * `--set raise=source --set message=1` claims the next stronger grade for one message, and the intruder refutes it.
+ * Every handshake message carries a secret, and claims the grades that the table gives it. Both static keys may leak at
+ * any time. `--set raise=source --set message=1` claims the next stronger grade for one message, and the intruder
+ * refutes it.
  */
-import { act, defineRole, reject, roleSetup, send, vault } from '../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  reject,
+  roleSetup,
+  send,
+  vault,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../src/actors/define.ts';
 import { nodesOf } from '../src/checker/actors/system.ts';
 import { intruderModel } from '../src/checker/intruder/intruder-model.ts';
 import { defineModel } from '../src/checker/model-file.ts';
 import { ActRefused, defineAct } from '../src/crypto/acts.ts';
-import { patternNames, patterns } from '../src/crypto/noise-patterns.ts';
-import type { PatternName, PayloadSecurity } from '../src/crypto/noise-patterns.ts';
-import { isFinished, readMessage, startHandshake, writeMessage } from '../src/crypto/noise.ts';
-import type { Handshake, NoiseMessage } from '../src/crypto/noise.ts';
+import { patternNames, patterns, type PatternName, type PayloadSecurity } from '../src/crypto/noise-patterns.ts';
+import {
+  isFinished,
+  readMessage,
+  startHandshake,
+  writeMessage,
+  type Handshake,
+  type NoiseMessage,
+} from '../src/crypto/noise.ts';
 import { scenarioKey } from '../src/crypto/scenario-keys.ts';
-import { Count, Schema, protocol } from 'orrery';
-import type { MessageOf } from 'orrery';
 import { toHex } from '../src/kernel/bytes.ts';
 import {
-  NonceSchema, PublicKeySchema, agreement, claimAgreement, claimSecret, honestPeersAgree, offerAgreement, ownKey, sealedSchema, secret,
-  securityProperties, securityRecords,
+  NonceSchema,
+  PublicKeySchema,
+  agreement,
+  claimAgreement,
+  claimSecret,
+  honestPeersAgree,
+  offerAgreement,
+  ownKey,
+  sealedSchema,
+  secret,
+  securityProperties,
+  securityRecords,
 } from '../src/protocols/security.ts';
 
 const raisable = ['nothing', 'source', 'destination'] as const;
@@ -44,7 +67,8 @@ function gradesOf({ pattern, raise, message }: Options, { step }: Handshake): Pa
   const { source, destination } = patterns[pattern].messages[step - 1]!;
   return {
     source: step === message && raise === 'source' ? Math.min(2, source + 1) : source,
-    destination: step === message && raise === 'destination' ? ([2, 4].find((grade) => grade > destination) ?? 5) : destination,
+    destination:
+      step === message && raise === 'destination' ? ([2, 4].find((grade) => grade > destination) ?? 5) : destination,
   };
 }
 
@@ -59,35 +83,48 @@ const begin = defineAct('payloads/begin', ({ pattern, self, other, initiator }: 
 });
 
 /** `peer` is the expected key until one is known. */
-type Passed = PayloadSecurity & { readonly peer: string; readonly isKnown: boolean; readonly binding: string; readonly step: number };
+type Passed = PayloadSecurity & {
+  readonly peer: string;
+  readonly isKnown: boolean;
+  readonly binding: string;
+  readonly step: number;
+};
 type Turn = { read?: Passed; written?: Passed & { readonly fields: NoiseMessage } };
 
-const turn = defineAct('payloads/turn', ({ end, fields }: { readonly end: End; readonly fields?: NoiseMessage }, context): Turn => {
-  let state = context.get('handshake') as Handshake;
-  if (isFinished(state)) throw new ActRefused('finished');
-  const passed = (): Passed => {
-    const peer = toHex(state.rs ?? (context.get('expected') as Uint8Array));
-    return { ...gradesOf(end, state), peer, isKnown: state.rs !== null, binding: toHex(state.h), step: state.step };
-  };
-  const result: Turn = {};
-  if (fields !== undefined) {
-    state = readMessage(context.primitives, state, fields).state;
-    result.read = passed();
-  }
-  if (!isFinished(state)) {
-    const payload = context.random(32);
-    const written = writeMessage(context.primitives, state, payload, (bytes) => context.random(bytes));
-    state = written.state;
-    context.markSecret(`payload ${state.step}`, payload);
-    result.written = { ...passed(), fields: written.message };
-  }
-  context.put('handshake', state, 'memory');
-  return result;
-});
+const turn = defineAct(
+  'payloads/turn',
+  ({ end, fields }: { readonly end: End; readonly fields?: NoiseMessage }, context): Turn => {
+    let state = context.get('handshake') as Handshake;
+    if (isFinished(state)) throw new ActRefused('finished');
+    const passed = (): Passed => {
+      const peer = toHex(state.rs ?? (context.get('expected') as Uint8Array));
+      return { ...gradesOf(end, state), peer, isKnown: state.rs !== null, binding: toHex(state.h), step: state.step };
+    };
+    const result: Turn = {};
+    if (fields !== undefined) {
+      state = readMessage(context.primitives, state, fields).state;
+      result.read = passed();
+    }
+    if (!isFinished(state)) {
+      const payload = context.random(32);
+      const written = writeMessage(context.primitives, state, payload, (bytes) => context.random(bytes));
+      state = written.state;
+      context.markSecret(`payload ${state.step}`, payload);
+      result.written = { ...passed(), fields: written.message };
+    }
+    context.put('handshake', state, 'memory');
+    return result;
+  },
+);
 
 function* commandsOf({ other, initiator }: End, { read, written }: Turn): Generator<IssuedCommand> {
   if (read !== undefined && read.source > 0) {
-    yield claimAgreement({ side: initiator ? 'initiator' : 'responder', peer: read.peer, binding: read.binding, source: read.source });
+    yield claimAgreement({
+      side: initiator ? 'initiator' : 'responder',
+      peer: read.peer,
+      binding: read.binding,
+      source: read.source,
+    });
   }
   if (written === undefined) return;
   const { peer, isKnown, binding, step, destination, fields } = written;
@@ -99,10 +136,13 @@ function* commandsOf({ other, initiator }: End, { read, written }: Turn): Genera
 type Event = RoleEvent<MessageOf<typeof payloads>>;
 
 function react(end: End, event: Event): IssuedCommand[] {
-  if (event.type === 'restored') return [vault('begin', begin.call(end)), ...(end.initiator ? [vault('turn', turn.call({ end }))] : [])];
+  if (event.type === 'restored')
+    return [vault('begin', begin.call(end)), ...(end.initiator ? [vault('turn', turn.call({ end }))] : [])];
   if (event.type === 'Noise') return [vault('turn', turn.call({ end, fields: event.message }))];
   if (event.type !== 'vaultDone') return event.type === 'vaultRefused' ? [reject(event.reason)] : [];
-  return event.ticket === 'begin' ? [ownKey(event.results[0] as string)] : [...commandsOf(end, event.results[0] as Turn)];
+  return event.ticket === 'begin'
+    ? [ownKey(event.results[0] as string)]
+    : [...commandsOf(end, event.results[0] as Turn)];
 }
 
 const reacts = { actions: act<End, Event>(({ context, event }) => ({ commands: react(context, event) })) };
@@ -120,7 +160,12 @@ export const side = defineRole({
     id: 'side',
     context: ({ input: { self, config } }) => {
       const [first, second] = (config['known'] as { side: [string, string] }).side;
-      return { ...(config['noise-payloads'] as Options), self, other: self === first ? second : first, initiator: self === first };
+      return {
+        ...(config['noise-payloads'] as Options),
+        self,
+        other: self === first ? second : first,
+        initiator: self === first,
+      };
     },
     initial: 'running',
     states: { running: { on: { restored: reacts, vaultDone: reacts, vaultRefused: reacts, Noise: reacts } } },

@@ -17,18 +17,21 @@
  * and two clients.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, send } from '../src/actors/define.ts';
-import type { RoleEvent } from '../src/actors/define.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
+import { actorModel } from '../src/checker/actors/actor-model.ts';
+import { nodesOf } from '../src/checker/actors/system.ts';
 import { defineModel } from '../src/checker/model-file.ts';
 import { present } from '../src/kernel/assert.ts';
 import type { Message, StartInput } from '../src/kernel/contract.ts';
-import { compareNodeIds, inIdOrder } from '../src/kernel/ids.ts';
-import type { NodeId } from '../src/kernel/ids.ts';
+import { compareNodeIds, inIdOrder, type NodeId } from '../src/kernel/ids.ts';
 import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../src/protocols/define.ts';
-import { actorModel } from '../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { RequestSchema, registerClient, registerProperties, registerProtocol } from './register-client.ts';
-import type { RegisterRequest } from './register-client.ts';
+import {
+  RequestSchema,
+  registerClient,
+  registerProperties,
+  registerProtocol,
+  type RegisterRequest,
+} from './register-client.ts';
 
 // Words.
 
@@ -92,9 +95,11 @@ interface ServerContext {
 type ServerEvent = RoleEvent<RegisterRequest | PaxosMessage>;
 type Decide = Parameters<typeof act<ServerContext, ServerEvent>>[0];
 
-const isMajority = (count: number, { peers }: ServerContext): boolean => count === Math.floor((peers.length + 1) / 2) + 1;
+const isMajority = (count: number, { peers }: ServerContext): boolean =>
+  count === Math.floor((peers.length + 1) / 2) + 1;
 const toPeers = ({ peers }: ServerContext, message: Message) => peers.map((peer) => send(peer, message));
-const isBallotOf = ({ round, leader }: Ballot, { ballot }: ServerContext): boolean => ballot.round === round && ballot.leader === leader;
+const isBallotOf = ({ round, leader }: Ballot, { ballot }: ServerContext): boolean =>
+  ballot.round === round && ballot.leader === leader;
 
 /** A client wants a value: ask for promises under a new ballot. The leader promises to itself. */
 const propose: Decide = ({ context, event }) => {
@@ -116,7 +121,10 @@ const promise: Decide = ({ context, event }) => {
   return { context: { ballot: { round, leader } }, commands: [send(event.from, promised)] };
 };
 
-/** A promise for our ballot. With a majority of them, propose what the latest of them accepted, or what our client wants. */
+/**
+ * A promise for our ballot. With a majority of them, propose what the latest of them accepted, or what our client
+ * wants.
+ */
 const takePromise: Decide = ({ context, event }) => {
   if (event.type !== 'Prepared') return {};
   const { ballot, self } = context;
@@ -139,7 +147,10 @@ const accept: Decide = ({ event }) => {
   if (event.type !== 'Accept') return {};
   const { round, leader, proposal } = event.message;
   const ballot = { round, leader };
-  return { context: { ballot, accepted: { ballot, proposal } }, commands: [send(event.from, { kind: 'Accepted', ...ballot })] };
+  return {
+    context: { ballot, accepted: { ballot, proposal } },
+    commands: [send(event.from, { kind: 'Accepted', ...ballot })],
+  };
 };
 
 const takeAcceptance: Decide = ({ context, event }) =>
@@ -150,7 +161,12 @@ const tellDecision: Decide = ({ context }) => {
   const { ballot } = context;
   const proposal = present(context.proposal, 'the proposal of a leader');
   const { client, request } = proposal;
-  return { commands: [...toPeers(context, { kind: 'Decided', ...ballot, proposal }), send(client, { kind: 'PutDone', request })] };
+  return {
+    commands: [
+      ...toPeers(context, { kind: 'Decided', ...ballot, proposal }),
+      send(client, { kind: 'PutDone', request }),
+    ],
+  };
 };
 
 const learnDecision: Decide = ({ event }) => {
@@ -168,7 +184,15 @@ const answer: Decide = ({ context, event }) => {
 function firstContext({ self, config }: StartInput): ServerContext {
   const servers = (config['known'] as Record<string, readonly NodeId[]>)['paxos-server']!;
   const ballot = { round: 0, leader: servers[0]! };
-  return { self, peers: servers.filter((one) => one !== self), ballot, proposal: null, promises: {}, acceptedBy: [], accepted: null };
+  return {
+    self,
+    peers: servers.filter((one) => one !== self),
+    ballot,
+    proposal: null,
+    promises: {},
+    acceptedBy: [],
+    accepted: null,
+  };
 }
 
 const machine = roleSetup<ServerContext, ServerEvent>()
@@ -179,13 +203,21 @@ const machine = roleSetup<ServerContext, ServerEvent>()
       isNotLower: ({ context, event }) => event.type === 'Accept' && compareBallots(event.message, context.ballot) >= 0,
       isOurs: ({ context, event }) => event.type === 'Prepared' && isBallotOf(event.message, context),
       decides: ({ context, event }) =>
-        event.type === 'Accepted' && isBallotOf(event.message, context) && !context.acceptedBy.includes(event.from) &&
+        event.type === 'Accepted' &&
+        isBallotOf(event.message, context) &&
+        !context.acceptedBy.includes(event.from) &&
         isMajority(context.acceptedBy.length + 1, context),
       isAcceptanceOfOurs: ({ context, event }) => event.type === 'Accepted' && isBallotOf(event.message, context),
     },
     actions: {
-      propose: act(propose), promise: act(promise), takePromise: act(takePromise), accept: act(accept), answer: act(answer),
-      takeAcceptance: act(takeAcceptance), tellDecision: act(tellDecision), learnDecision: act(learnDecision),
+      propose: act(propose),
+      promise: act(promise),
+      takePromise: act(takePromise),
+      accept: act(accept),
+      answer: act(answer),
+      takeAcceptance: act(takeAcceptance),
+      tellDecision: act(tellDecision),
+      learnDecision: act(learnDecision),
     },
   })
   .createMachine({
@@ -228,10 +260,14 @@ export default defineModel({
     servers: { about: 'how many servers vote', default: 3, min: 1, max: 5 },
     clients: { about: 'how many clients put and get', default: 2, min: 1, max: 4 },
   },
-  build: ({ servers, clients }) => actorModel({
-    nodes: nodesOf([{ role: paxosServer, count: servers }, { role: client, count: clients }]),
-    network: 'unordered',
-    properties: registerProperties,
-    scenario: { name: 'paxos', sometimes: 'somebody got what somebody put' },
-  }),
+  build: ({ servers, clients }) =>
+    actorModel({
+      nodes: nodesOf([
+        { role: paxosServer, count: servers },
+        { role: client, count: clients },
+      ]),
+      network: 'unordered',
+      properties: registerProperties,
+      scenario: { name: 'paxos', sometimes: 'somebody got what somebody put' },
+    }),
 });

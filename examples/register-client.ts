@@ -6,13 +6,11 @@
  * asks no server twice. It is the client of Stateright's register examples, so that counts can be compared.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, send } from '../src/actors/define.ts';
-import type { RoleDefinition, RoleEvent } from '../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, send, type RoleDefinition, type RoleEvent } from '../src/actors/define.ts';
 import { linearizableProperty, operationInvoked, operationReturned } from '../src/checker/linearizable-property.ts';
 import type { StartInput } from '../src/kernel/contract.ts';
 import type { NodeId } from '../src/kernel/ids.ts';
-import { satisfied, unmet } from '../src/kernel/properties.ts';
-import type { Property } from '../src/kernel/properties.ts';
+import { satisfied, unmet, type Property } from '../src/kernel/properties.ts';
 import { defineMessage, defineProtocol } from '../src/protocols/define.ts';
 
 // Words.
@@ -35,7 +33,8 @@ const linearizable = linearizableProperty<Held, Operation, Held>({
   name: 'the register is linearizable',
   specification: {
     start: null,
-    apply: (held, operation) => (operation.kind === 'write' ? { state: operation.value, result: null } : { state: held, result: held }),
+    apply: (held, operation) =>
+      operation.kind === 'write' ? { state: operation.value, result: null } : { state: held, result: held },
     key: (held) => held ?? '',
     onlyReads: ({ kind }) => kind === 'read',
   },
@@ -65,7 +64,10 @@ export const registerProtocol = defineProtocol({
     defineMessage('PutDone', { request: RequestSchema }, ['request']),
     defineMessage('GetDone', { request: RequestSchema, value: HeldSchema }, ['request']),
   ],
-  records: { [operationInvoked]: 'a client began an operation', [operationReturned]: 'an operation of a client returned' },
+  records: {
+    [operationInvoked]: 'a client began an operation',
+    [operationReturned]: 'an operation of a client returned',
+  },
   invariants: [linearizable],
   phrases: [valueRead],
   measures: [],
@@ -91,12 +93,17 @@ function begin(context: ClientContext, operation: Operation) {
   const begun = { ...context, operations: context.operations + 1 };
   const server = context.servers[(context.number + context.operations) % context.servers.length]!;
   const request = requestOf(begun);
-  const message = operation.kind === 'write' ? { kind: 'Put', request, value: operation.value } : { kind: 'Get', request };
-  return { context: { operations: begun.operations }, commands: [record(operationInvoked, { operation }), send(server, message)] };
+  const message =
+    operation.kind === 'write' ? { kind: 'Put', request, value: operation.value } : { kind: 'Get', request };
+  return {
+    context: { operations: begun.operations },
+    commands: [record(operationInvoked, { operation }), send(server, message)],
+  };
 }
 
 const put = act<ClientContext, ClientEvent>(({ context }) =>
-  begin(context, { kind: 'write', value: String.fromCodePoint('A'.codePointAt(0)! + context.number) }));
+  begin(context, { kind: 'write', value: String.fromCodePoint('A'.codePointAt(0)! + context.number) }),
+);
 
 const get = act<ClientContext, ClientEvent>(({ context }) => begin(context, { kind: 'read' }));
 

@@ -34,42 +34,60 @@
  * `canonicalSeat` in seat.ts, frame-numbers.ts, and `withoutSpent` in parts.ts. Over datagrams there are still too many
  * to take in everything at once; echoes.ts says what stands for them.
  */
-import { defineModel } from '../src/checker/model-file.ts';
-import type { ParameterValues } from '../src/checker/model-file.ts';
+import { defineModel, type ParameterValues } from '../src/checker/model-file.ts';
 import type { Model, ModelProperty } from '../src/checker/model.ts';
 import { assert } from '../src/kernel/assert.ts';
 import { makeNodeId } from '../src/kernel/ids.ts';
 import type { Observation } from '../src/kernel/properties.ts';
-import { roundCommitProtocol } from '../src/protocols/learning/round-commit/protocol.ts';
 import type { RoundCommitMessage } from '../src/protocols/learning/round-commit/messages.ts';
+import { roundCommitProtocol } from '../src/protocols/learning/round-commit/protocol.ts';
 import { majorityOf } from '../src/protocols/raft/rules.ts';
-import { isDiskTrouble } from './round-commit/actions.ts';
-import type { Action, CommitteeBounds, Network } from './round-commit/actions.ts';
-import { Committee } from './round-commit/committee.ts';
-import type { State } from './round-commit/committee.ts';
+import { isDiskTrouble, type Action, type CommitteeBounds, type Network } from './round-commit/actions.ts';
+import { Committee, type State } from './round-commit/committee.ts';
 import { MemberSymmetry } from './round-commit/renaming.ts';
-import { firstSeat } from './round-commit/seat.ts';
-import type { Plant, Seat } from './round-commit/seat.ts';
+import { firstSeat, type Plant, type Seat } from './round-commit/seat.ts';
 
 const parameters = {
   begins: {
     about: 'with a committee that has no leader yet, or one whose first member leads term 1',
-    default: 'led', oneOf: ['fresh', 'led'],
+    default: 'led',
+    oneOf: ['fresh', 'led'],
   },
   members: { about: 'how many members the committee has', default: 3, min: 1, max: 5 },
   terms: { about: 'the last term in which a member stands for election', default: 3, min: 1, max: 9 },
-  candidacies: { about: 'how often members stand for election; 15 for as often as the terms allow', default: 15, min: 0, max: 15 },
-  proposals: { about: 'how often a leader proposes a model of round 1; 15 for each leader one', default: 15, min: 0, max: 15 },
+  candidacies: {
+    about: 'how often members stand for election; 15 for as often as the terms allow',
+    default: 15,
+    min: 0,
+    max: 15,
+  },
+  proposals: {
+    about: 'how often a leader proposes a model of round 1; 15 for each leader one',
+    default: 15,
+    min: 0,
+    max: 15,
+  },
   crashes: { about: 'how often a member crashes', default: 1, min: 0, max: 15 },
   cuts: { about: 'how often a member is cut off from all others', default: 1, min: 0, max: 15 },
   heartbeats: { about: 'how often a leader sends heartbeats', default: 0, min: 0, max: 15 },
-  refusals: { about: 'how often a disk refuses a save, which is tried again later; only of late disks', default: 0, min: 0, max: 15 },
-  network: {
-    about: 'streams keep the order of messages; datagrams overtake each other, are not duplicated, and need not arrive; ' +
-      'echoes do all that datagrams can, and arrive any number of times',
-    default: 'streams', oneOf: ['streams', 'datagrams', 'echoes'],
+  refusals: {
+    about: 'how often a disk refuses a save, which is tried again later; only of late disks',
+    default: 0,
+    min: 0,
+    max: 15,
   },
-  disks: { about: 'whether a disk answers before the next input, or late', default: 'prompt', oneOf: ['prompt', 'late'] },
+  network: {
+    about:
+      'streams keep the order of messages; datagrams overtake each other, are not duplicated, and need not arrive; ' +
+      'echoes do all that datagrams can, and arrive any number of times',
+    default: 'streams',
+    oneOf: ['streams', 'datagrams', 'echoes'],
+  },
+  disks: {
+    about: 'whether a disk answers before the next input, or late',
+    default: 'prompt',
+    oneOf: ['prompt', 'late'],
+  },
   trustDisks: { about: 'whether disks keep what they acknowledged; if not, a crash may also empty one', default: true },
 } as const;
 
@@ -93,7 +111,10 @@ export default defineModel({
 });
 
 /** The model of these values. */
-export function roundCommit(values: RoundCommitValues, alterations: Alterations = {}): Omit<Model<State, Action>, 'name' | 'about'> {
+export function roundCommit(
+  values: RoundCommitValues,
+  alterations: Alterations = {},
+): Omit<Model<State, Action>, 'name' | 'about'> {
   assert(
     values.network !== 'echoes' || (values.trustDisks && values.disks === 'prompt'),
     'network=echoes is for disks that are prompt and keep what they acknowledged: leave trustDisks and disks as they are',
@@ -102,7 +123,11 @@ export function roundCommit(values: RoundCommitValues, alterations: Alterations 
   const members = Array.from({ length: values.members }, (_, place) => makeNodeId('aggregator', place));
   const committee = new Committee(members, boundsOf(values), {
     // Time stands still, so time-outs are nothing and no silence is ever too long.
-    electionTimeout: 0, heartbeatEvery: 0, checkpointEvery: 5, quorum: majorityOf(members.length), trustDisk: values.trustDisks,
+    electionTimeout: 0,
+    heartbeatEvery: 0,
+    checkpointEvery: 5,
+    quorum: majorityOf(members.length),
+    trustDisk: values.trustDisks,
     ...(alterations.plant === undefined ? {} : { plant: alterations.plant }),
   });
   const seats = alterations.seats ?? members.map((node) => firstSeat(node, members));
@@ -159,17 +184,23 @@ function actionText({ members, parts }: Committee, action: Action): string {
   if (action.what === 'crash') {
     return `${member} crashes, keeping ${action.kept < 0 ? 'nothing' : `${action.kept} of its saves`}, and restarts`;
   }
-  const end = action.crash === null
-    ? ''
-    : `, and crashes after ${action.crash.saves} saves${action.crash.keepsDisk ? '' : ' with an empty disk'}, and restarts`;
+  const end =
+    action.crash === null
+      ? ''
+      : `, and crashes after ${action.crash.saves} saves${action.crash.keepsDisk ? '' : ' with an empty disk'}, and restarts`;
   if (action.what !== 'deliver') return `${member} ${verbOf[action.what]}${end}`;
   return `${members[action.from]!} > ${member} ${messageText(parts.message(action.message))}${end}`;
 }
 
-const verbOf = { stand: 'stands for election', beat: 'sends heartbeats', propose: 'proposes the model of round 1' } as const;
+const verbOf = {
+  stand: 'stands for election',
+  beat: 'sends heartbeats',
+  propose: 'proposes the model of round 1',
+} as const;
 
 const troubleOf = {
-  refuse: 'is refused its oldest save by its disk', saveAgain: 'tries again to save what its disk refused',
+  refuse: 'is refused its oldest save by its disk',
+  saveAgain: 'tries again to save what its disk refused',
   resign: 'leaves the lead to others, since its disk does not answer',
 } as const;
 
@@ -186,8 +217,13 @@ function messageText(message: RoundCommitMessage): string {
 function describe(committee: Committee, state: State): Readonly<Record<string, string>> {
   const described: Record<string, string> = {};
   for (const [place, member] of committee.members.entries()) {
-    const { state: { standing, term, votedFor, log, commitIndex }, pending } = committee.seatAt(state, place);
-    const entries = log.map((entry) => `${entry.decree.kind} of term ${entry.term}${entry.stored ? '' : ' (not on disk)'}`);
+    const {
+      state: { standing, term, votedFor, log, commitIndex },
+      pending,
+    } = committee.seatAt(state, place);
+    const entries = log.map(
+      (entry) => `${entry.decree.kind} of term ${entry.term}${entry.stored ? '' : ' (not on disk)'}`,
+    );
     described[member] = `${standing} in term ${term}, voted for ${votedFor ?? 'nobody'}`;
     described[`log of ${member}`] = `${entries.join(', ') || 'empty'}; decided up to ${commitIndex}`;
     if (pending.length > 0) described[`saves of ${member} under way`] = pending.map(({ key }) => key).join(', ');

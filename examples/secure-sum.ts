@@ -1,22 +1,28 @@
 /**
- * The clients of a secure sum (src/protocols/learning/secure-sum) against a server that lies. Their real acts run in real vaults, on the
- * simulator's stand-ins for cryptography. Clients are named by their seats.
+ * The clients of a secure sum (src/protocols/learning/secure-sum) against a server that lies. Their real acts run in
+ * real vaults, on the simulator's stand-ins for cryptography. Clients are named by their seats.
  *
- * The server takes the clients in turn. It may send each one the shares of any dealers, any list of survivors and the request to mask,
- * in any order and as often as it likes. Then it asks all of them for their shares, with every subset of the signatures that it has.
- * Taking turns loses nothing: clients hear only the server, and up to that last step no request needs another client's answer.
+ * The server takes the clients in turn. It may send each one the shares of any dealers, any list of survivors and the
+ * request to mask, in any order and as often as it likes. Then it asks all of them for their shares, with every subset
+ * of the signatures that it has. Taking turns loses nothing: clients hear only the server, and up to that last step no
+ * request needs another client's answer.
  *
- * A second sum of the round follows, as a new attempt or as the same one, and any clients may restart before it. A client that
- * restarts within a sum is one that the server asks nothing more.
+ * A second sum of the round follows, as a new attempt or as the same one, and any clients may restart before it. A
+ * client that restarts within a sum is one that the server asks nothing more.
  */
 import { defineModel } from '../src/checker/model-file.ts';
 import type { Model, ModelProperty } from '../src/checker/model.ts';
-import { safeThreshold } from '../src/protocols/learning/secure-sum/options.ts';
-import type { SecureSumOptions } from '../src/protocols/learning/secure-sum/options.ts';
-import { Clients, seatsIn, seatsText } from './secure-sum/clients.ts';
-import type { Advertised, Client, Seats, Setting } from './secure-sum/clients.ts';
-import { exposureOf, nothingExposed } from './secure-sum/exposure.ts';
-import type { Exposure } from './secure-sum/exposure.ts';
+import { safeThreshold, type SecureSumOptions } from '../src/protocols/learning/secure-sum/options.ts';
+import {
+  Clients,
+  seatsIn,
+  seatsText,
+  type Advertised,
+  type Client,
+  type Seats,
+  type Setting,
+} from './secure-sum/clients.ts';
+import { exposureOf, nothingExposed, type Exposure } from './secure-sum/exposure.ts';
 
 export type State = {
   readonly sum: number;
@@ -41,7 +47,8 @@ function clientText({ dealt, dealers, isMasked, signed }: Client): string {
 function secondSums(clients: Clients, state: State, summed: Seats): Action[] {
   return [1, 2].flatMap((attempt) => {
     const [kept, restarted] = [false, true].map((restarts) =>
-      state.clients.map((id, seat) => clients.advertise(seat, id, 2, attempt, restarts))) as [Advertised[], Advertised[]];
+      state.clients.map((id, seat) => clients.advertise(seat, id, 2, attempt, restarts)),
+    ) as [Advertised[], Advertised[]];
     const differing = union(kept.map(({ id }, seat) => Number(id !== restarted[seat]!.id) << seat));
     const actions: Action[] = [];
     for (let restarts = 0; restarts <= differing; restarts += 1) {
@@ -54,29 +61,39 @@ function secondSums(clients: Clients, state: State, summed: Seats): Action[] {
   });
 }
 
-function propertiesOf({ options }: Setting, threshold: number, exposure: (state: State) => Exposure): ModelProperty<State>[] {
+function propertiesOf(
+  { options }: Setting,
+  threshold: number,
+  exposure: (state: State) => Exposure,
+): ModelProperty<State>[] {
   const least = threshold - options.colluders;
   const twice = (state: State): Seats =>
     union(exposure(state).sums.map((seats, index, all) => seats & (state.summed | union(all.slice(0, index)))));
   const bothSecrets: ModelProperty<State> = {
-    name: 'the server never can restore both secrets of an honest client', kind: 'always',
+    name: 'the server never can restore both secrets of an honest client',
+    kind: 'always',
     holds: (state) => exposure(state).bothSecrets === 0,
-    because: (state) => `it has enough shares of the seeds and of the keys of ${seatsText(exposure(state).bothSecrets)}`,
+    because: (state) =>
+      `it has enough shares of the seeds and of the keys of ${seatsText(exposure(state).bothSecrets)}`,
   };
   return [
     ...(options.protocol === 'lightsecagg' ? [] : [bothSecrets]),
     {
-      name: 'no update is in two unmasked sums', kind: 'always',
+      name: 'no update is in two unmasked sums',
+      kind: 'always',
       holds: (state) => twice(state) === 0,
       because: (state) => `the updates of ${seatsText(twice(state))} are`,
     },
     {
-      name: 'an unmasked sum has threshold − colluders honest updates', kind: 'always',
+      name: 'an unmasked sum has threshold − colluders honest updates',
+      kind: 'always',
       holds: (state) => exposure(state).sums.every((seats) => seatsIn(seats).length >= least),
-      because: (state) => `the server can unmask ${exposure(state).sums.map(seatsText).join(' and ')}, and a sum needs ${least}`,
+      because: (state) =>
+        `the server can unmask ${exposure(state).sums.map(seatsText).join(' and ')}, and a sum needs ${least}`,
     },
     {
-      name: 'shares are revealed for one list of survivors only', kind: 'always',
+      name: 'shares are revealed for one list of survivors only',
+      kind: 'always',
       holds: (state) => exposure(state).lists.length <= 1,
       because: (state) => `clients revealed shares for ${exposure(state).lists.map(seatsText).join(' and ')}`,
     },
@@ -88,20 +105,30 @@ export default defineModel({
   name: 'secure-sum',
   about: 'The real clients of a secure sum keep their updates from a server that lies at every step.',
   parameters: {
-    protocol: { about: 'secagg+ has a ring of two neighbours', default: 'secagg', oneOf: ['secagg', 'secagg+', 'lightsecagg'] },
+    protocol: {
+      about: 'secagg+ has a ring of two neighbours',
+      default: 'secagg',
+      oneOf: ['secagg', 'secagg+', 'lightsecagg'],
+    },
     clients: { about: 'how many clients there are, with those that collude', default: 4, min: 3, max: 5 },
     colluders: { about: 'how many clients collude with the server', default: 0, min: 0, max: 2 },
     threshold: { about: 'raised to the least safe one, as each client does', default: 2, min: 2, max: 5 },
     sums: { about: 'how many sums the server may open in the round', default: 2, min: 1, max: 2 },
     bug: {
-      about: 'trusting: every signature is accepted; unplanned: the options allow for no colluders; forgetful: a restart loses the disk',
-      default: 'none', oneOf: ['none', 'trusting', 'unplanned', 'forgetful'],
+      about:
+        'trusting: every signature is accepted; unplanned: the options allow for no colluders; forgetful: a restart loses the disk',
+      default: 'none',
+      oneOf: ['none', 'trusting', 'unplanned', 'forgetful'],
     },
   },
   build({ protocol, clients: count, colluders, threshold, sums, bug }): Omit<Model<State, Action>, 'name' | 'about'> {
     const planned = bug === 'unplanned' ? 0 : colluders;
     const options = {
-      protocol, colluders: planned, threshold: Math.max(threshold, safeThreshold(count, planned)), groups: 1, stepTimeout: 1,
+      protocol,
+      colluders: planned,
+      threshold: Math.max(threshold, safeThreshold(count, planned)),
+      groups: 1,
+      stepTimeout: 1,
       ...(protocol === 'secagg+' && { neighbours: 2 * (planned + 1) }),
     } as SecureSumOptions;
     const honest = count - colluders;
@@ -125,8 +152,10 @@ export default defineModel({
       actions(state: State): Action[] {
         const { turn } = state;
         if (turn === honest) return state.sum < sums ? secondSums(clients, state, union(exposure(state).sums)) : [];
-        const text = turn + 1 < honest ? `the server turns to client ${turn + 1}` : 'the server asks all clients for their shares';
-        const requests = clients.movesOf(state.clients[turn]!)
+        const text =
+          turn + 1 < honest ? `the server turns to client ${turn + 1}` : 'the server asks all clients for their shares';
+        const requests = clients
+          .movesOf(state.clients[turn]!)
           .map((move) => ({ text: move.text, to: { ...state, clients: state.clients.with(turn, move.to) } }));
         return [...requests, { text, to: { ...state, turn: turn + 1 } }];
       },

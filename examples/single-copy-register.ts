@@ -6,13 +6,17 @@
  * `orrery check examples/single-copy-register.ts --set servers=2` finds it in four deliveries.
  * The model and its counts are those of Stateright 0.31.0, examples/single-copy-register.rs.
  */
-import { act, defineRole, roleSetup, send } from '../src/actors/define.ts';
-import type { RoleEvent } from '../src/actors/define.ts';
-import { defineModel } from '../src/checker/model-file.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
 import { actorModel } from '../src/checker/actors/actor-model.ts';
 import { nodesOf } from '../src/checker/actors/system.ts';
-import { registerClient, registerProperties, registerProtocol } from './register-client.ts';
-import type { Held, RegisterRequest } from './register-client.ts';
+import { defineModel } from '../src/checker/model-file.ts';
+import {
+  registerClient,
+  registerProperties,
+  registerProtocol,
+  type Held,
+  type RegisterRequest,
+} from './register-client.ts';
 
 interface ServerContext {
   readonly held: Held;
@@ -55,10 +59,14 @@ export default defineModel({
     servers: { about: 'how many servers there are', default: 1, min: 1, max: 5 },
     clients: { about: 'how many clients put and get', default: 2, min: 1, max: 4 },
   },
-  build: ({ servers, clients }) => actorModel({
-    nodes: nodesOf([{ role: singleCopyServer, count: servers }, { role: client, count: clients }]),
-    network: 'unordered',
-    properties: registerProperties,
-    scenario: { name: 'single-copy-register', sometimes: 'somebody got what somebody put' },
-  }),
+  build: ({ servers, clients }) =>
+    actorModel({
+      nodes: nodesOf([
+        { role: singleCopyServer, count: servers },
+        { role: client, count: clients },
+      ]),
+      network: 'unordered',
+      properties: registerProperties,
+      scenario: { name: 'single-copy-register', sometimes: 'somebody got what somebody put' },
+    }),
 });

@@ -1,6 +1,6 @@
+import type { JSX } from 'preact';
 /** The page's layout: header, filters, one or two diagrams, inspector and overview. */
 import { useEffect, useState } from 'preact/hooks';
-import type { JSX } from 'preact';
 import { Diagram } from './diagram/diagram.tsx';
 import { BranchDialog } from './dialogs/branch-dialog.tsx';
 import { HelpDialog } from './dialogs/help-dialog.tsx';
@@ -55,29 +55,46 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
   const close = (): void => open(undefined);
   return (
     <>
-      <Head explorer={explorer} jobs={jobs} search={search} openRuns={() => open('runs')} openHelp={() => open('help')} />
+      <Head
+        explorer={explorer}
+        jobs={jobs}
+        search={search}
+        openRuns={() => open('runs')}
+        openHelp={() => open('help')}
+      />
       {view === undefined ? <FilterBar explorer={explorer} /> : null}
       <main>
-        {run === undefined || view === undefined
-          ? <Runs explorer={explorer} openRuns={() => open('runs')} />
-          : <SystemView key={view.system} explorer={explorer} run={run} view={view} />}
+        {run === undefined || view === undefined ? (
+          <Runs explorer={explorer} openRuns={() => open('runs')} />
+        ) : (
+          <SystemView key={view.system} explorer={explorer} run={run} view={view} />
+        )}
       </main>
       <aside aria-label="Inspector" tabIndex={0}>
         <HuntView hunts={hunts} jobs={jobs} />
         <JobView jobs={jobs} />
         <DifferenceWords explorer={explorer} />
         <SearchView explorer={explorer} search={search} />
-        {event === undefined
-          ? <OpenRun explorer={explorer} />
-          : <EventView explorer={explorer} event={event} isStale={isStale} branchHere={() => open('branch')} />}
+        {event === undefined ? (
+          <OpenRun explorer={explorer} />
+        ) : (
+          <EventView explorer={explorer} event={event} isStale={isStale} branchHere={() => open('branch')} />
+        )}
       </aside>
-      {run === undefined ? null : <footer><Transport explorer={explorer} /><Overview explorer={explorer} /></footer>}
-      {dialog === 'branch' && event !== undefined
-        ? <BranchDialog explorer={explorer} jobs={jobs} branches={branches} event={event} close={close} />
-        : null}
+      {run === undefined ? null : (
+        <footer>
+          <Transport explorer={explorer} />
+          <Overview explorer={explorer} />
+        </footer>
+      )}
+      {dialog === 'branch' && event !== undefined ? (
+        <BranchDialog explorer={explorer} jobs={jobs} branches={branches} event={event} close={close} />
+      ) : null}
       {dialog === 'runs' ? <StartDialog explorer={explorer} jobs={jobs} hunts={hunts} close={close} /> : null}
       {dialog === 'help' ? <HelpDialog close={close} /> : null}
-      <p class="unseen" aria-live="polite">{event === undefined ? '' : `${event.detail.kind} at ${event.detail.node}`}</p>
+      <p class="unseen" aria-live="polite">
+        {event === undefined ? '' : `${event.detail.kind} at ${event.detail.node}`}
+      </p>
     </>
   );
 }
@@ -86,13 +103,24 @@ function Runs({ explorer, openRuns }: { readonly explorer: Explorer; readonly op
   const [run, beside] = [explorer.run.value, explorer.beside.value];
   if (run === undefined) {
     if (explorer.busy.value !== undefined) return <p class="nothing">{explorer.busy.value}…</p>;
-    return <p class="nothing"><button type="button" class="strong" onClick={openRuns}>Start a scenario, or open a run</button></p>;
+    return (
+      <p class="nothing">
+        <button type="button" class="strong" onClick={openRuns}>
+          Start a scenario, or open a run
+        </button>
+      </p>
+    );
   }
   return (
     <>
       <Diagram key={run.summary.run} explorer={explorer} run={run} label={`Space-time diagram of ${run.summary.run}`} />
       {beside === undefined ? null : (
-        <Diagram key={beside.summary.run} explorer={explorer} run={beside} label={`Space-time diagram of ${beside.summary.run}`} />
+        <Diagram
+          key={beside.summary.run}
+          explorer={explorer}
+          run={beside}
+          label={`Space-time diagram of ${beside.summary.run}`}
+        />
       )}
     </>
   );

@@ -2,8 +2,8 @@
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import { App } from './app.tsx';
-import { readPlace, writePlace } from './state/address.ts';
 import { PageSimulator } from './simulator/simulator.ts';
+import { readPlace, writePlace } from './state/address.ts';
 import { Client } from './state/client.ts';
 import { EventLoader } from './state/event-on-page.ts';
 import { Explorer } from './state/explorer.ts';
@@ -26,7 +26,10 @@ const jobs = new Jobs(explorer);
 const hunts = new Hunts(explorer);
 const branches = new PageBranches(explorer, jobs);
 const search = new Search(explorer);
-render(<App explorer={explorer} loader={loader} jobs={jobs} hunts={hunts} branches={branches} search={search} />, document.body);
+render(
+  <App explorer={explorer} loader={loader} jobs={jobs} hunts={hunts} branches={branches} search={search} />,
+  document.body,
+);
 loader.follow();
 jobs.listen();
 void hunts.resume();
@@ -49,7 +52,12 @@ async function openAddress(): Promise<void> {
 function keepAddress(): void {
   let waiting: ReturnType<typeof setTimeout> | undefined;
   effect(() => {
-    const [run, beside, selected, view] = [explorer.run.value, explorer.beside.value, explorer.selected.value, explorer.view.value];
+    const [run, beside, selected, view] = [
+      explorer.run.value,
+      explorer.beside.value,
+      explorer.selected.value,
+      explorer.view.value,
+    ];
     // A run that the page itself has made cannot be opened by its name.
     if (run === undefined || !explorer.isStored(run)) return;
     const isBesideStored = beside !== undefined && explorer.isStored(beside);
@@ -59,7 +67,9 @@ function keepAddress(): void {
       view,
       ...(explorer.tab.value === undefined ? {} : { tab: explorer.tab.value }),
       ...(isBesideStored ? { beside: beside.summary.run } : {}),
-      ...(selected === undefined || !explorer.isStored(selected.run) ? {} : { event: selected.event, isBeside: selected.run === beside }),
+      ...(selected === undefined || !explorer.isStored(selected.run)
+        ? {}
+        : { event: selected.event, isBeside: selected.run === beside }),
     });
     clearTimeout(waiting);
     waiting = setTimeout(() => history.replaceState(null, '', hash), addressDelayMs);

@@ -2,8 +2,7 @@
  * All that decides a run, from kernel to run/execute, can be bundled for a browser: no import of a
  * Node module is left, neither ours nor a library's.
  */
-import { build } from 'esbuild';
-import type { BuildFailure, BuildOptions } from 'esbuild';
+import { build, type BuildFailure, type BuildOptions } from 'esbuild';
 import { describe, expect, test } from 'vitest';
 import { browserEntries, pageBuilder, threadsFile, withoutNode } from './tidy/folders.ts';
 import { isUnder } from './tidy/import-rules.ts';

@@ -26,7 +26,11 @@ function checkout(): string {
 function build(folder: string, environment: Readonly<Record<string, string>>, ...flags: string[]) {
   const { npm_package_resolved: _, npm_command: __, ...own } = process.env;
   const env = { ...own, ...environment };
-  return spawnSync(process.execPath, [join(repositoryRoot, 'build.mjs'), ...flags], { cwd: folder, env, encoding: 'utf8' });
+  return spawnSync(process.execPath, [join(repositoryRoot, 'build.mjs'), ...flags], {
+    cwd: folder,
+    env,
+    encoding: 'utf8',
+  });
 }
 
 test.each([
@@ -46,7 +50,9 @@ test('examples import the package by its name', () => {
   expect(build(folder, {}).status).toBe(0);
   const [actors, testing, own] = readFileSync(join(folder, 'dist', 'examples', 'ring', 'ring.ts'), 'utf8').split('\n');
   expect([actors, testing, own]).toEqual([
-    "import { act } from 'orrery/actors/define';", "import { runScenario } from 'orrery/testing';", "import './own.ts';",
+    "import { act } from 'orrery/actors/define';",
+    "import { runScenario } from 'orrery/testing';",
+    "import './own.ts';",
   ]);
 });
 

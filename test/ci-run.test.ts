@@ -23,15 +23,28 @@ afterEach(() => {
 
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
-  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0', 'vk_swiftshader_icd.json': '',
-  zsh: '', fish: '', tinyproxy: '', 'systemd-analyze': '', promtool: '', 'ssh-keygen': '',
+  chromium: 'exit 0',
+  initdb: 'exit 0',
+  nft: 'exit 0',
+  tor: 'exit 0',
+  'vk_swiftshader_icd.json': '',
+  zsh: '',
+  fish: '',
+  tinyproxy: '',
+  'systemd-analyze': '',
+  promtool: '',
+  'ssh-keygen': '',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
 
 /** Programs that .ci/run uses besides npm. */
 const tools = ['bash', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
 
-const allWell = { ci: ['added', 0], test: ['40 passed, 0 failed', 0], 'test -- --ci': ['2 passed, 0 failed', 0] } as const;
+const allWell = {
+  ci: ['added', 0],
+  test: ['40 passed, 0 failed', 0],
+  'test -- --ci': ['2 passed, 0 failed', 0],
+} as const;
 
 /**
  * Runs .ci/run with an npm whose commands end as given: a line to say, and an exit code. `programs` are
@@ -42,8 +55,11 @@ function runWith(
   programs: Readonly<Record<string, string>> = needed,
   ...flags: string[]
 ) {
-  const cases = Object.entries({ start: ['verdict=pass', 0], 'test -- --all': ['50 passed, 0 failed', 0], ...commands })
-    .map(([asked, [line, code]]) => `'${asked}') echo '${line}'; exit ${code} ;;`);
+  const cases = Object.entries({
+    start: ['verdict=pass', 0],
+    'test -- --all': ['50 passed, 0 failed', 0],
+    ...commands,
+  }).map(([asked, [line, code]]) => `'${asked}') echo '${line}'; exit ${code} ;;`);
   const say = 'echo "npm $* data=${ORRERY_DATA:-none}"';
   const script = ['#!/usr/bin/env bash', say, 'case "$*" in', ...cases, 'esac', 'exit 99', ''].join('\n');
   mkdirSync(join(folder, 'bin'));
@@ -92,16 +108,24 @@ test('refuses other arguments before it installs anything', () => {
 });
 
 test('a main job that fails is a failure', () => {
-  expect(runWith({ ...allWell, start: ['verdict=fail', 1] }).stdout).toMatch(/\nFAILED npm start\n42 passed, 1 failed\n$/u);
+  expect(runWith({ ...allWell, start: ['verdict=fail', 1] }).stdout).toMatch(
+    /\nFAILED npm start\n42 passed, 1 failed\n$/u,
+  );
 });
 
 test('names the failures of the first run again at the end', () => {
   const { stdout } = runWith({ ...allWell, test: ['FAILED a.test.ts > adds\n39 passed, 1 failed', 1] });
-  expect(stdout.trimEnd().split('\n').slice(-3)).toEqual(['2 passed, 0 failed', 'FAILED a.test.ts > adds', '41 passed, 1 failed']);
+  expect(stdout.trimEnd().split('\n').slice(-3)).toEqual([
+    '2 passed, 0 failed',
+    'FAILED a.test.ts > adds',
+    '41 passed, 1 failed',
+  ]);
 });
 
 test('installs NumPy into an environment of its own', () => {
-  expect(runWith(allWell).stdout).toMatch(/^python -m pip install .*numpy.*\npython: NumPy and TensorBoard were installed$/mu);
+  expect(runWith(allWell).stdout).toMatch(
+    /^python -m pip install .*numpy.*\npython: NumPy and TensorBoard were installed$/mu,
+  );
 });
 
 test('goes on without NumPy, and says so', () => {
@@ -141,24 +165,44 @@ test('without an installation nothing is tested, and that is said', () => {
 
 describe.each([
   {
-    about: 'browser', name: 'Chromium', program: 'chromium', package: 'chromium',
-    there: 'browser: there is one', tests: 'tests in a browser',
+    about: 'browser',
+    name: 'Chromium',
+    program: 'chromium',
+    package: 'chromium',
+    there: 'browser: there is one',
+    tests: 'tests in a browser',
   },
   {
-    about: 'accelerator', name: 'SwiftShader', program: 'vk_swiftshader_icd.json', package: 'chromium-common',
-    there: 'accelerator: there is SwiftShader', tests: 'tests of WebGPU',
+    about: 'accelerator',
+    name: 'SwiftShader',
+    program: 'vk_swiftshader_icd.json',
+    package: 'chromium-common',
+    there: 'accelerator: there is SwiftShader',
+    tests: 'tests of WebGPU',
   },
   {
-    about: 'database', name: 'PostgreSQL', program: 'initdb', package: 'postgresql',
-    there: 'database: there is PostgreSQL', tests: 'tests with PostgreSQL',
+    about: 'database',
+    name: 'PostgreSQL',
+    program: 'initdb',
+    package: 'postgresql',
+    there: 'database: there is PostgreSQL',
+    tests: 'tests with PostgreSQL',
   },
   {
-    about: 'routers', name: 'nftables', program: 'nft', package: 'nftables',
-    there: 'routers: there is nftables', tests: 'tests of nodes behind routers',
+    about: 'routers',
+    name: 'nftables',
+    program: 'nft',
+    package: 'nftables',
+    there: 'routers: there is nftables',
+    tests: 'tests of nodes behind routers',
   },
   {
-    about: 'releases', name: 'OpenSSH', program: 'ssh-keygen', package: 'openssh-client',
-    there: 'releases: there is OpenSSH', tests: 'tests of signed releases',
+    about: 'releases',
+    name: 'OpenSSH',
+    program: 'ssh-keygen',
+    package: 'openssh-client',
+    there: 'releases: there is OpenSSH',
+    tests: 'tests of signed releases',
   },
 ] as const)('$about: what some tests need', ({ about, name, program, package: wanted, there, tests }) => {
   const aptGet = 'echo "apt-get $*"';
@@ -196,8 +240,13 @@ describe('Tor', () => {
   const { tor: _itself, ...others } = needed;
 
   test('is unpacked with its libraries, so that its service never starts', () => {
-    const unpack = 'if [[ $1 == --extract ]]; then mkdir -p "$3/usr/bin"; ln -s "$0" "$3/usr/bin/tor"; else echo libevent; fi';
-    const { stdout } = runWith(allWell, { ...others, 'apt-get': 'echo "apt-get $*"', 'dpkg-deb': unpack, id: 'echo 0' }, '--all');
+    const unpack =
+      'if [[ $1 == --extract ]]; then mkdir -p "$3/usr/bin"; ln -s "$0" "$3/usr/bin/tor"; else echo libevent; fi';
+    const { stdout } = runWith(
+      allWell,
+      { ...others, 'apt-get': 'echo "apt-get $*"', 'dpkg-deb': unpack, id: 'echo 0' },
+      '--all',
+    );
     expect(stdout.match(/^(?:apt-get|proxies:) .*$/gmu)).toEqual([
       'apt-get update -qq',
       'apt-get download -qq tor',
@@ -228,8 +277,14 @@ describe('outside software', () => {
   });
 
   test("includes OpenTelemetry's Collector, which Go builds", () => {
-    const { stdout } = runWith(allWell, { ...needed, timeout: 'shift; "$@"', go: 'echo "go $*"; grep -o "[a-z]* v.*" "$4"' }, '--all');
-    expect(stdout).toMatch(/^go run \S+builder@(\S+) .*\notlpreceiver \1 .*\ndebugexporter \1 .*\ntraces: a Collector was built$/mu);
+    const { stdout } = runWith(
+      allWell,
+      { ...needed, timeout: 'shift; "$@"', go: 'echo "go $*"; grep -o "[a-z]* v.*" "$4"' },
+      '--all',
+    );
+    expect(stdout).toMatch(
+      /^go run \S+builder@(\S+) .*\notlpreceiver \1 .*\ndebugexporter \1 .*\ntraces: a Collector was built$/mu,
+    );
   });
 
   test('may be missing', () => {

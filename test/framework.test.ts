@@ -13,15 +13,24 @@ import { securityProperties, securityRecords } from '../src/protocols/security.t
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
-const ofSystems = new RegExp(`^src/(?:${[
-  String.raw`index\.ts`, String.raw`live/client/node-client\.ts`, String.raw`scenario/systems-on-demand\.ts`,
-  'apps',
-  String.raw`actors/(?:asynchronous|chain|learning|gossip|inference|market|mesh|mixnet|peers|raft|swarm|tunnels|handlers/replica\.ts)`,
-  'protocols/[a-z-]+',
-].join('|')})(?:$|/)`, 'u');
+/**
+ * What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers
+ * Raft.
+ */
+const ofSystems = new RegExp(
+  `^src/(?:${[
+    String.raw`index\.ts`,
+    String.raw`live/client/node-client\.ts`,
+    String.raw`scenario/systems-on-demand\.ts`,
+    'apps',
+    String.raw`actors/(?:asynchronous|chain|learning|gossip|inference|market|mesh|mixnet|peers|raft|swarm|tunnels|handlers/replica\.ts)`,
+    'protocols/[a-z-]+',
+  ].join('|')})(?:$|/)`,
+  'u',
+);
 
-const emptyList = (name: string): string => `export const ${name}: readonly import('../actors/system.ts').SystemDefinition[] = [];\n`;
+const emptyList = (name: string): string =>
+  `export const ${name}: readonly import('../actors/system.ts').SystemDefinition[] = [];\n`;
 const noProvenance = `import type { OpenProvenance } from '../protocols/provenance.ts';
 export const provenanceOf = async (_role: string): Promise<OpenProvenance | undefined> => undefined;
 `;
@@ -29,14 +38,21 @@ export const provenanceOf = async (_role: string): Promise<OpenProvenance | unde
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));
   const run = (...words: readonly string[]): string => {
-    const said = execFileSync(process.execPath, words, { cwd: folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+    const said = execFileSync(process.execPath, words, {
+      cwd: folder,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     return said.trimEnd().split('\n').at(-1)!;
   };
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   beforeAll(() => {
     for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'reports', 'src']) {
-      cpSync(join(root, path), join(folder, path), { recursive: true, filter: (from) => !ofSystems.test(from.slice(root.length)) });
+      cpSync(join(root, path), join(folder, path), {
+        recursive: true,
+        filter: (from) => !ofSystems.test(from.slice(root.length)),
+      });
     }
     for (const name of ['register-client.ts', 'single-copy-register.ts']) {
       cpSync(join(root, 'examples', name), join(folder, 'examples', name));
@@ -46,15 +62,20 @@ describe('without any system', () => {
     writeFileSync(join(folder, 'src/scenario/systems-on-demand.ts'), emptyList('systemsOnDemand') + noProvenance);
     const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
     writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
-    writeFileSync(join(folder, 'register.yaml'), `name: register
+    writeFileSync(
+      join(folder, 'register.yaml'),
+      `name: register
 roles: { single-copy-server: examples/single-copy-register.ts, register-client: examples/single-copy-register.ts }
 nodes: { single-copy-server: 1, register-client: 2 }
 expect: [{ sometimes: somebody got what somebody put }]
-`);
+`,
+    );
   });
 
   it('type-checks', () => {
-    expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noEmit', '--singleThreaded')).toBe('');
+    expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noEmit', '--singleThreaded')).toBe(
+      '',
+    );
   });
 
   it.each(['sim', 'memory'])('runs a role in the world "%s"', (world) => {
@@ -66,33 +87,51 @@ expect: [{ sometimes: somebody got what somebody put }]
   });
 });
 
-/** Words that mean something else outside of their system: frames are lost, and a node's configuration has a key `bootstrap`. */
+/**
+ * Words that mean something else outside of their system: frames are lost, and a node's configuration has a key
+ * `bootstrap`.
+ */
 const otherwiseUsed = new Set([
-  'loss', 'bootstrap',
+  'loss',
+  'bootstrap',
   // Every link has a peer, and every node may dial through a proxy.
-  'peer', 'proxy', 'a dial failed at the proxy',
+  'peer',
+  'proxy',
+  'a dial failed at the proxy',
   // A limit of HTTP servers.
   'connections',
   // A profile of devices.
   'phone',
   // The framework defines these, and systems use them.
-  ...Object.keys(securityRecords), ...securityProperties.map(({ name }) => name),
+  ...Object.keys(securityRecords),
+  ...securityProperties.map(({ name }) => name),
 ]);
 
 it('the framework names no role, message, observation, promise, measure or adversary of a system', () => {
   const parts = systems.flatMap(({ roles }) => roles).flatMap((role) => [role, ...role.protocols]);
-  const names = new Set([
-    ...systems.flatMap(({ roles, adversaries = [] }) => [...roles, ...adversaries]).map(({ name }) => name),
-    ...parts.flatMap(({ records = {}, measures = [], invariants = [], phrases = [] }) =>
-      [...Object.keys(records), ...[...measures, ...invariants, ...phrases].map(({ name }) => name)]),
-    ...parts.flatMap((part) => ('messages' in part ? part.messages.map(({ kind }) => kind) : [])),
-  ].filter((name) => !otherwiseUsed.has(name)));
+  const names = new Set(
+    [
+      ...systems.flatMap(({ roles, adversaries = [] }) => [...roles, ...adversaries]).map(({ name }) => name),
+      ...parts.flatMap(({ records = {}, measures = [], invariants = [], phrases = [] }) => [
+        ...Object.keys(records),
+        ...[...measures, ...invariants, ...phrases].map(({ name }) => name),
+      ]),
+      ...parts.flatMap((part) => ('messages' in part ? part.messages.map(({ kind }) => kind) : [])),
+    ].filter((name) => !otherwiseUsed.has(name)),
+  );
   expect(names.size).toBeGreaterThan(100);
   // The verbs about data sets speak of who learns from them.
-  const files = globSync('src/**/*.{ts,tsx}', { cwd: root })
-    .filter((file) => !ofSystems.test(file) && !/^src\/(?:ml\/|cli\/verbs\/data-)/u.test(file));
-  const found = files.flatMap((file) => readFileSync(join(root, file), 'utf8').split('\n').flatMap((line, index) =>
-    (/^\s*(?:\*|\/\/|\/\*\*)/u.test(line) ? [] : Array.from(line.matchAll(/'([^']+)'/gu), ([, word]) => word!))
-      .filter((word) => names.has(word)).map((word) => `${file}:${index + 1}: '${word}'`)));
+  const files = globSync('src/**/*.{ts,tsx}', { cwd: root }).filter(
+    (file) => !ofSystems.test(file) && !/^src\/(?:ml\/|cli\/verbs\/data-)/u.test(file),
+  );
+  const found = files.flatMap((file) =>
+    readFileSync(join(root, file), 'utf8')
+      .split('\n')
+      .flatMap((line, index) =>
+        (/^\s*(?:\*|\/\/|\/\*\*)/u.test(line) ? [] : Array.from(line.matchAll(/'([^']+)'/gu), ([, word]) => word!))
+          .filter((word) => names.has(word))
+          .map((word) => `${file}:${index + 1}: '${word}'`),
+      ),
+  );
   expect(found).toEqual([]);
 });

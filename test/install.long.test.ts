@@ -1,7 +1,8 @@
 /**
- * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/start/getting-started.md there: from a tarball on the
- * oldest supported Node, and from a git address on the newest. Each is installed once, and its tests share the project. The tarball
- * is that of `npm run release`, and the tests of docs/project/releases.md share it.
+ * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/start/getting-started.md there:
+ * from a tarball on the oldest supported Node, and from a git address on the newest. Each is installed once, and its
+ * tests share the project. The tarball is that of `npm run release`, and the tests of docs/project/releases.md share
+ * it.
  *
  * What npm's cache holds is not fetched again; the rest comes from the registry that npm is configured with.
  */
@@ -9,16 +10,26 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import {
-  chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync,
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { exitCodes } from '../src/terminal/exit-codes.ts';
 import type { Manifest } from '../src/platform/release/manifest.ts';
 import { verifyRelease } from '../src/platform/release/verify.ts';
+import { exitCodes } from '../src/terminal/exit-codes.ts';
 import { testSeed } from './support/seed.ts';
 import { hasSshKeygen, makeSshKey, writeFiles } from './support/signed-release.ts';
 import { repositoryRoot } from './tidy/sources.ts';
@@ -27,18 +38,31 @@ import { repositoryRoot } from './tidy/sources.ts';
 const ofCallers = /^(?:npm_|GIT_|VITEST|NODE_(?!EXTRA_CA_CERTS))/u;
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !ofCallers.test(name))),
-  npm_config_prefer_offline: 'true', npm_config_audit: 'false', npm_config_fund: 'false', NO_COLOR: '1',
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+  npm_config_fund: 'false',
+  NO_COLOR: '1',
 };
 
 const execute = (folder: string, command: string, ...words: string[]) =>
-  execFileSync(command, words, { cwd: folder, env: environment, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], maxBuffer: Infinity });
+  execFileSync(command, words, {
+    cwd: folder,
+    env: environment,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+    maxBuffer: Infinity,
+  });
 
 const scratch = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-install-'));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
 
 const [repository, release, secretFile] = [join(scratch, 'orrery'), join(scratch, 'release'), join(scratch, 'key')];
 const keyFile = `${secretFile}.pub`;
-const tarballIn = (folder: string): string => join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz'))!);
+const tarballIn = (folder: string): string =>
+  join(
+    folder,
+    readdirSync(folder).find((name) => name.endsWith('.tgz'))!,
+  );
 
 /** The tests of a template let fast-check choose its seed. */
 function seedTestsOf(project: string): void {
@@ -58,7 +82,18 @@ function gitAddress(): string {
     }
     execute(repository, 'git', 'init', '--quiet');
     execute(repository, 'git', 'add', '--all');
-    execute(repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '--quiet', '-m', 'Everything');
+    execute(
+      repository,
+      'git',
+      '-c',
+      'user.name=test',
+      '-c',
+      'user.email=test@localhost',
+      'commit',
+      '--quiet',
+      '-m',
+      'Everything',
+    );
     symlinkSync(join(repositoryRoot, 'node_modules'), join(repository, 'node_modules'));
   }
   return `git+file://${repository}`;
@@ -79,7 +114,12 @@ function tarball(): string {
   return tarballIn(release);
 }
 
-const nodes = { oldest: '20.19.0', oldestWithoutWarnings: '22.12.0', bundled: process.versions.node, newest: '26.10.0' };
+const nodes = {
+  oldest: '20.19.0',
+  oldestWithoutWarnings: '22.12.0',
+  bundled: process.versions.node,
+  newest: '26.10.0',
+};
 const nodeFolders = new Map([[nodes.bundled, dirname(process.execPath)]]);
 
 /** The environment of a machine with this Node. */
@@ -96,17 +136,28 @@ function environmentWith(version: string): NodeJS.ProcessEnv {
 }
 
 /** Gives a function that runs a command line, checks its exit code, and returns all that it printed. */
-const shellIn = (cwd: string, version: string) => (line: string, exitCode = 0): string => {
-  const { status, stdout, stderr } = spawnSync(line, { shell: true, cwd, env: environmentWith(version), encoding: 'utf8' });
-  expect(status, `${line}\n${stderr}${stdout}`).toBe(exitCode);
-  return `${stderr}${stdout}`;
-};
+const shellIn =
+  (cwd: string, version: string) =>
+  (line: string, exitCode = 0): string => {
+    const { status, stdout, stderr } = spawnSync(line, {
+      shell: true,
+      cwd,
+      env: environmentWith(version),
+      encoding: 'utf8',
+    });
+    expect(status, `${line}\n${stderr}${stdout}`).toBe(exitCode);
+    return `${stderr}${stdout}`;
+  };
 
 /** Unlike npx, which prefers the Node that Orrery brings, this starts on the machine's Node. */
 const launcher = 'node_modules/.bin/orrery';
 
 async function expectExplorer(cwd: string, version: string): Promise<void> {
-  const ui = spawn(join(cwd, launcher), ['ui', '--port', '0'], { cwd, env: environmentWith(version), stdio: ['ignore', 'pipe', 'ignore'] });
+  const ui = spawn(join(cwd, launcher), ['ui', '--port', '0'], {
+    cwd,
+    env: environmentWith(version),
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
   const ended = once(ui, 'exit');
   try {
     const [line] = await Promise.race([once(createInterface(ui.stdout), 'line'), ended]);
@@ -124,9 +175,13 @@ async function expectExplorer(cwd: string, version: string): Promise<void> {
 const failed = exitCodes.fail;
 const guide = readFileSync(join(repositoryRoot, 'docs/start/getting-started.md'), 'utf8');
 const blocksOf = (language: string): string[] =>
-  Array.from(guide.matchAll(/^```(\w+)\n(.*?)^```/gmsu)).filter((block) => block[1] === language).map((block) => block[2]!);
+  Array.from(guide.matchAll(/^```(\w+)\n(.*?)^```/gmsu))
+    .filter((block) => block[1] === language)
+    .map((block) => block[2]!);
 
-/** Runs the command of a `console` block of the guide, and looks for each line that it shows; `…` stands for any text. */
+/**
+ * Runs the command of a `console` block of the guide, and looks for each line that it shows; `…` stands for any text.
+ */
 function expectAsShown(block: string, shell: ReturnType<typeof shellIn>): void {
   const [command, ...lines] = block.trimEnd().split('\n');
   const printed = shell(command!.slice('$ '.length), /^(?:verdict=fail|hunt=found)/mu.test(block) ? failed : 0);
@@ -135,7 +190,11 @@ function expectAsShown(block: string, shell: ReturnType<typeof shellIn>): void {
 
 function applyFixOfGuide(path: string): void {
   const lines = blocksOf('diff')[0]!.trimEnd().split('\n');
-  const without = (sign: string): string => lines.filter((line) => !line.startsWith(sign)).map((line) => line.slice(1)).join('\n');
+  const without = (sign: string): string =>
+    lines
+      .filter((line) => !line.startsWith(sign))
+      .map((line) => line.slice(1))
+      .join('\n');
   writeFileSync(path, readFileSync(path, 'utf8').replace(without('+'), without('-')));
 }
 
@@ -186,12 +245,15 @@ describe.each([
     expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
   });
 
-  test.each([nodes.oldestWithoutWarnings, nodes.bundled])('on Node %s npm accepts all engines, and the main job runs', (other) => {
-    const there = shellIn(project, other);
-    there('npm ci --dry-run --engine-strict');
-    const printed = there(`${launcher} run node_modules/orrery/scenarios/kill-five-workers.yaml --quiet`);
-    expect(printed).toMatch(/^verdict=pass scenario=kill-five-workers /u);
-  });
+  test.each([nodes.oldestWithoutWarnings, nodes.bundled])(
+    'on Node %s npm accepts all engines, and the main job runs',
+    (other) => {
+      const there = shellIn(project, other);
+      there('npm ci --dry-run --engine-strict');
+      const printed = there(`${launcher} run node_modules/orrery/scenarios/kill-five-workers.yaml --quiet`);
+      expect(printed).toMatch(/^verdict=pass scenario=kill-five-workers /u);
+    },
+  );
 
   test('that check of engines does refuse the oldest Node', () => {
     expect(shellIn(project, nodes.oldest)('npm ci --dry-run --engine-strict', 1)).toContain('EBADENGINE');
@@ -203,8 +265,12 @@ describe.each([
   });
 
   test('a copy of an example runs', () => {
-    cpSync(join(project, 'node_modules', 'orrery', 'dist', 'examples', 'ring'), join(project, 'ring'), { recursive: true });
-    expect(shell('npx --no-install orrery run ring/lossy-ring.yaml --quiet')).toMatch(/^verdict=pass scenario=lossy-ring /u);
+    cpSync(join(project, 'node_modules', 'orrery', 'dist', 'examples', 'ring'), join(project, 'ring'), {
+      recursive: true,
+    });
+    expect(shell('npx --no-install orrery run ring/lossy-ring.yaml --quiet')).toMatch(
+      /^verdict=pass scenario=lossy-ring /u,
+    );
   });
 });
 
@@ -215,13 +281,23 @@ function otherUser(tools: string): { readonly uid?: number; readonly gid?: numbe
   return files.every((file) => spawnSync('test', ['-r', file], user).status === 0) ? user : {};
 }
 
-/** `npm pack` in a clone that shares as little with the release's as one machine allows. Gives the folder of the tarball. */
+/**
+ * `npm pack` in a clone that shares as little with the release's as one machine allows. Gives the folder of the
+ * tarball.
+ */
 function packElsewhere(): string {
   const [home, tools] = [join(scratch, 'another höme'), join(scratch, 'npm-10')];
   const clone = join(home, 'deep', 'er');
   writeFiles(tools, { 'package.json': '{}' });
   execute(tools, 'npm', 'install', 'npm@10.9.4');
-  execute(scratch, 'sh', '-c', 'umask 077 && git clone --quiet --no-hardlinks --config core.autocrlf=true "$0" "$1"', repository, clone);
+  execute(
+    scratch,
+    'sh',
+    '-c',
+    'umask 077 && git clone --quiet --no-hardlinks --config core.autocrlf=true "$0" "$1"',
+    repository,
+    clone,
+  );
   writeFiles(clone, { 'dist/stale.js': '' });
   chmodSync(join(clone, 'README.md'), 0o700);
   symlinkSync(join(repositoryRoot, 'node_modules'), join(clone, 'node_modules'));
@@ -230,9 +306,18 @@ function packElsewhere(): string {
   if (user.uid !== undefined) execute(scratch, 'chown', '-hR', `${user.uid}:${user.gid}`, home);
   const env = {
     PATH: [join(tools, 'node_modules', '.bin'), environmentWith(nodes.newest)['PATH']].join(delimiter),
-    HOME: home, TZ: 'Pacific/Kiritimati', LC_ALL: 'tr_TR.UTF-8', NODE_ENV: 'development', npm_config_update_notifier: 'false',
+    HOME: home,
+    TZ: 'Pacific/Kiritimati',
+    LC_ALL: 'tr_TR.UTF-8',
+    NODE_ENV: 'development',
+    npm_config_update_notifier: 'false',
   };
-  execFileSync('sh', ['-c', 'umask 077 && npm pack --silent --pack-destination "$HOME"'], { cwd: clone, env, stdio: 'pipe', ...user });
+  execFileSync('sh', ['-c', 'umask 077 && npm pack --silent --pack-destination "$HOME"'], {
+    cwd: clone,
+    env,
+    stdio: 'pipe',
+    ...user,
+  });
   return home;
 }
 
@@ -254,8 +339,12 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
     const folder = join(scratch, 'downloads');
     cpSync(release, join(folder, 'orrery-0.1.0'), { recursive: true });
     cpSync(keyFile, join(folder, 'publisher.pub'));
-    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs/project/releases.md'), 'utf8'))!;
-    expect(execute(folder, 'sh', '-ec', script!)).toMatch(/^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK\nintact\n$/su);
+    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(
+      readFileSync(join(repositoryRoot, 'docs/project/releases.md'), 'utf8'),
+    )!;
+    expect(execute(folder, 'sh', '-ec', script!)).toMatch(
+      /^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK\nintact\n$/su,
+    );
     expect(manifest().predicate.commit).toBe(execute(repository, 'git', 'rev-parse', 'HEAD').trim());
   });
 
@@ -264,15 +353,27 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
     cpSync(release, folder, { recursive: true });
     const shell = shellIn(folder, nodes.bundled);
     shell('npm ci --ignore-scripts');
-    expect(shell(`${launcher} verify . --key ${keyFile} && ${launcher} verify . --key ${keyFile} --installed --locked`))
-      .toMatch(/^(?:verify=intact .*\n){2}$/u);
+    expect(
+      shell(`${launcher} verify . --key ${keyFile} && ${launcher} verify . --key ${keyFile} --installed --locked`),
+    ).toMatch(/^(?:verify=intact .*\n){2}$/u);
 
-    type Component = { readonly purl: string; readonly properties: readonly { readonly name: string; readonly value: string }[] };
-    const { components } = JSON.parse(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8')) as { readonly components: Component[] };
-    const purlsWith = (name: string, value?: string): string[] => components
-      .filter(({ properties }) => properties.some((one) => one.name === `orrery:${name}` && one.value === (value ?? one.value)))
-      .map(({ purl }) => decodeURIComponent(purl));
-    const packages = JSON.parse(execute(folder, 'npm', 'query', '#orrery *')) as { readonly name: string; readonly version: string }[];
+    type Component = {
+      readonly purl: string;
+      readonly properties: readonly { readonly name: string; readonly value: string }[];
+    };
+    const { components } = JSON.parse(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8')) as {
+      readonly components: Component[];
+    };
+    const purlsWith = (name: string, value?: string): string[] =>
+      components
+        .filter(({ properties }) =>
+          properties.some((one) => one.name === `orrery:${name}` && one.value === (value ?? one.value)),
+        )
+        .map(({ purl }) => decodeURIComponent(purl));
+    const packages = JSON.parse(execute(folder, 'npm', 'query', '#orrery *')) as {
+      readonly name: string;
+      readonly version: string;
+    }[];
     const found = new Set(packages.map(({ name, version }) => `pkg:npm/${name}@${version}`));
     const listed = purlsWith('installed', 'true').filter((purl) => found.has(purl) || !purlsWith('os').includes(purl));
     expect([...found].sort()).toEqual(listed.sort());

@@ -5,7 +5,17 @@
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -81,7 +91,8 @@ describe('the packed package', () => {
     mkdirSync(installed, { recursive: true });
     execFileSync('tar', ['-xzf', join(project, tarball), '--strip-components=1', '-C', installed]);
     for (const name of readdirSync(join(root, 'node_modules'))) {
-      if (name !== 'orrery' && !name.startsWith('.')) symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name));
+      if (name !== 'orrery' && !name.startsWith('.'))
+        symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name));
     }
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module" }\n');
     writeFileSync(join(project, 'ticker.ts'), role);
@@ -100,12 +111,18 @@ describe('the packed package', () => {
   });
 
   test('brings its documents, with all that they and the README show or link among them', () => {
-    const pages = readdirSync(join(installed, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
+    const pages = readdirSync(join(installed, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.endsWith('.md'),
+    );
     const documents = ['README.md', 'ARCHITECTURE.md', ...pages.map((name) => `docs/${name}`)];
     const missing = documents.flatMap((document) => {
       const links = readFileSync(join(installed, document), 'utf8').matchAll(/\]\((?<path>(?!https?:)[^)#\s]+)/gu);
-      const paths = [...links].map(({ groups }) => relative(installed, resolve(installed, dirname(document), groups!['path']!)));
-      return paths.filter((path) => path.startsWith('docs/') && !existsSync(join(installed, path))).map((path) => `${document}: ${path}`);
+      const paths = [...links].map(({ groups }) =>
+        relative(installed, resolve(installed, dirname(document), groups!['path']!)),
+      );
+      return paths
+        .filter((path) => path.startsWith('docs/') && !existsSync(join(installed, path)))
+        .map((path) => `${document}: ${path}`);
     });
     expect(documents.length).toBeGreaterThan(10);
     expect(missing).toEqual([]);
@@ -127,8 +144,13 @@ describe('the packed package', () => {
     expect(run('replay', '--quiet').status).toBe(0);
   });
 
-  test.each([['explorer', ''], ['chat', 'chat']])('brings the page of the %s built, since a project has no vite', async (_, folder) => {
-    const module = (await import(join(installed, 'dist', 'explorer', 'page-files.js'))) as { pageFiles: typeof pageFiles };
+  test.each([
+    ['explorer', ''],
+    ['chat', 'chat'],
+  ])('brings the page of the %s built, since a project has no vite', async (_, folder) => {
+    const module = (await import(join(installed, 'dist', 'explorer', 'page-files.js'))) as {
+      pageFiles: typeof pageFiles;
+    };
     const files = await module.pageFiles(folder);
     const page = new TextDecoder().decode(files.get('/index.html')?.bytes);
     const [, script] = /src="\.(\/assets\/[^"]+\.js)"/u.exec(page)!;
@@ -165,16 +187,25 @@ describe('the packed package', () => {
   });
 
   test('lends its simulator, harness and arbitraries to tests of that project', () => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, ['ticker.test.ts'], { cwd: project, encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(process.execPath, ['ticker.test.ts'], {
+      cwd: project,
+      encoding: 'utf8',
+    });
     expect(stderr).toBe('');
     expect(stdout).toBe('pass 6 linearizable\n');
     expect(status).toBe(0);
   });
 
   test('brings a simulator that pages of that project can bundle', async () => {
-    const contents = "import { BrowserSimulator } from 'orrery/browser/simulator'; import 'orrery/browser/worker'; BrowserSimulator;";
+    const contents =
+      "import { BrowserSimulator } from 'orrery/browser/simulator'; import 'orrery/browser/worker'; BrowserSimulator;";
     const { errors, warnings } = await build({
-      stdin: { contents, resolveDir: project }, bundle: true, platform: 'browser', format: 'esm', write: false, logLevel: 'silent',
+      stdin: { contents, resolveDir: project },
+      bundle: true,
+      platform: 'browser',
+      format: 'esm',
+      write: false,
+      logLevel: 'silent',
     });
     const own = warnings.filter(({ location }) => location?.file.includes('orrery'));
     expect([...errors, ...own]).toEqual([]);
@@ -188,5 +219,8 @@ describe('the packed package', () => {
 });
 
 function run(...words: string[]) {
-  return spawnSync(process.execPath, [join(installed, 'bin', 'orrery.mjs'), ...words], { cwd: project, encoding: 'utf8' });
+  return spawnSync(process.execPath, [join(installed, 'bin', 'orrery.mjs'), ...words], {
+    cwd: project,
+    encoding: 'utf8',
+  });
 }

@@ -10,7 +10,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
 
 const scripts = [
-  'test/run.ts', 'test/support/seed.ts', 'test/support/own-package.ts', 'tools/reference/threat-table.ts',
+  'test/run.ts',
+  'test/support/seed.ts',
+  'test/support/own-package.ts',
+  'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];
 const settings = ['vitest.config.ts', 'tsconfig.json', 'tsconfig.source.json', '.oxlintrc.json'];
@@ -70,7 +73,8 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
   write('test/bad.test.ts', `${importVitest}test('sees one', () => { expect(1).toBe(2); });\n`);
   write('test/broken.test.ts', "throw new Error('cannot be loaded');\n");
   const waits = "test('waits', ({ skip }) => { skip(true, 'no data here'); expect(1).toBe(1); });";
-  const needs = "test.skipIf(Date.now() > 0).each([1, 2])('sees %i (needs a telescope)', (n) => { expect(n).toBe(0); });";
+  const needs =
+    "test.skipIf(Date.now() > 0).each([1, 2])('sees %i (needs a telescope)', (n) => { expect(n).toBe(0); });";
   write('test/skipped.test.ts', `${importVitest}${waits}\n${needs}\n`);
   const { status, output, lastLine } = runTests('--all');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 4 failed' });
@@ -83,8 +87,14 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
 });
 
 test('a test that a threat cites must be known to the runner', () => {
-  write('assets/operator/threats.yaml', 'boundaries: [{ threats: [{ id: theft, tests: { test/a.long.test.ts: [runs, hides] } }] }]');
-  write('test/a.long.test.ts', `${importVitest}test('runs', () => expect(1).toBe(1));\nif (Date.now() < 0) test('hides', () => {});\n`);
+  write(
+    'assets/operator/threats.yaml',
+    'boundaries: [{ threats: [{ id: theft, tests: { test/a.long.test.ts: [runs, hides] } }] }]',
+  );
+  write(
+    'test/a.long.test.ts',
+    `${importVitest}test('runs', () => expect(1).toBe(1));\nif (Date.now() < 0) test('hides', () => {});\n`,
+  );
   const { status, output, lastLine } = runTests('--long');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 1 failed' });
   expect(output).toContain('FAILED threat theft: test/a.long.test.ts > hides did not run');
@@ -94,5 +104,7 @@ test('properties draw from the seed of the run, and --record notes what a file c
   const seeded = "test('draws', () => expect(readConfigureGlobal().seed).toBe(77));";
   write('test/a.long.test.ts', `import { readConfigureGlobal } from 'fast-check';\n${importVitest}${seeded}\n`);
   expect(runTests('--record', 'test/a.long.test.ts').lastLine).toBe('1 passed, 0 failed');
-  expect(JSON.parse(readFileSync(join(folder, 'test/tiers/costs.json'), 'utf8'))).toEqual({ 'test/a.long.test.ts': expect.any(Number) });
+  expect(JSON.parse(readFileSync(join(folder, 'test/tiers/costs.json'), 'utf8'))).toEqual({
+    'test/a.long.test.ts': expect.any(Number),
+  });
 });

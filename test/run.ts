@@ -1,5 +1,6 @@
 /**
- * `npm test`: type check, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks go to vitest.
+ * `npm test`: type check, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks go to
+ * vitest.
  *
  * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line is
  * always `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that
@@ -14,8 +15,7 @@ import { testSeed } from './support/seed.ts';
 import { readCosts } from './tiers/costs.ts';
 import { root, testFiles } from './tiers/files.ts';
 import { planOf } from './tiers/plan.ts';
-import { closingLines } from './tiers/results.ts';
-import type { Results } from './tiers/results.ts';
+import { closingLines, type Results } from './tiers/results.ts';
 
 const given = process.argv.slice(2).flatMap((word) => (word.startsWith('--part=') ? word.split('=') : [word]));
 
@@ -27,7 +27,10 @@ function take(flag: string, length = 1): string | undefined {
 const tier = take('--all') ?? take('--ci') ?? take('--long');
 const part = take('--part', 2);
 const records = take('--record') !== undefined;
-const filters = given.splice(0, [...given, '-'].findIndex((word) => word.startsWith('-')));
+const filters = given.splice(
+  0,
+  [...given, '-'].findIndex((word) => word.startsWith('-')),
+);
 const plan = planOf({ tier, part, filters }, { files: testFiles(), costs: readCosts(), seed: testSeed });
 
 const results: Results[] = [];

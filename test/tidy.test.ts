@@ -6,18 +6,15 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { formatFinding } from './tidy/finding.ts';
-import type { Finding } from './tidy/finding.ts';
+import { formatFinding, type Finding } from './tidy/finding.ts';
+import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
 import { checkImports } from './tidy/import-rules.ts';
-import { checkExplanations, checkLock, checkPins, dependenciesOf } from './tidy/package-rules.ts';
-import type { Manifest } from './tidy/package-rules.ts';
-import { browserEntries, pageBuilder } from './tidy/folders.ts';
+import { checkExplanations, checkLock, checkPins, dependenciesOf, type Manifest } from './tidy/package-rules.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
 import { checkSteadiness } from './tidy/steady-rules.ts';
-import { parseSource } from './tidy/syntax.ts';
-import type { ParsedSource } from './tidy/syntax.ts';
+import { parseSource, type ParsedSource } from './tidy/syntax.ts';
 import { checkComments, checkWords } from './tidy/word-rules.ts';
 
 const readText = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
@@ -46,7 +43,9 @@ test('the rules see the project: its folders, its tests, its launcher', () => {
 });
 
 test('imports keep to the folders, and libraries to theirs', () => {
-  const dependencies = new Set(Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }));
+  const dependencies = new Set(
+    Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }),
+  );
   expectNone(checkAll((source) => checkImports(source, dependencies)));
 });
 
@@ -78,19 +77,31 @@ test('files have sizes, names and contents that a reader can live with', () => {
 test('every file of src is reached from the command line, and every file of the page from its beginning', () => {
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
   // What models of systems import, and former import paths (package.json, exports).
-  const formerPlaces = [...sources.keys()].filter((path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'));
+  const formerPlaces = [...sources.keys()].filter(
+    (path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'),
+  );
   const models = [
-    'src/checker/linearizable-property.ts', 'src/checker/model-file.ts', 'src/checker/intruder/intruder-model.ts', ...formerPlaces,
+    'src/checker/linearizable-property.ts',
+    'src/checker/model-file.ts',
+    'src/checker/intruder/intruder-model.ts',
+    ...formerPlaces,
   ];
   // What roles of others import, and lists of what ships.
   const roles = [
-    'src/index.ts', 'src/live/client/node-client.ts',
-    'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
+    'src/index.ts',
+    'src/live/client/node-client.ts',
+    'src/actors/registry.ts',
+    'src/actors/adversaries/registry.ts',
+    'src/kernel/well-formed.ts',
   ];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];
-  expectNone(findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'));
-  expectNone(findDeadFiles(sources, ['page/main.tsx', 'page/peer/main.tsx', 'page/chat/main.tsx', pageBuilder], 'page/'));
+  expectNone(
+    findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'),
+  );
+  expectNone(
+    findDeadFiles(sources, ['page/main.tsx', 'page/peer/main.tsx', 'page/chat/main.tsx', pageBuilder], 'page/'),
+  );
 });
 
 test('dependencies are pinned, explained and locked without a registry', () => {
@@ -100,7 +111,11 @@ test('dependencies are pinned, explained and locked without a registry', () => {
   expectNone([
     ...checkPins('package.json', manifestText),
     ...checkPins(node26, readText(node26)),
-    ...checkExplanations(names.map(([name]) => name), reasons, readText(reasons)),
+    ...checkExplanations(
+      names.map(([name]) => name),
+      reasons,
+      readText(reasons),
+    ),
     ...checkLock('package-lock.json', readText('package-lock.json')),
   ]);
 });
@@ -110,7 +125,10 @@ test('links in documents lead to files that exist', () => {
   expect(documents).toContain('ARCHITECTURE.md');
   const link = /\]\((?!https?:|#)([^)\s#]+)/gu;
   const pathsIn = (document: string): string[] => Array.from(readText(document).matchAll(link), ([, path]) => path!);
-  const broken = documents.flatMap((document) => pathsIn(document)
-    .filter((path) => !existsSync(join(repositoryRoot, dirname(document), path))).map((path) => `${document}: ${path}`));
+  const broken = documents.flatMap((document) =>
+    pathsIn(document)
+      .filter((path) => !existsSync(join(repositoryRoot, dirname(document), path)))
+      .map((path) => `${document}: ${path}`),
+  );
   expect(broken).toEqual([]);
 });

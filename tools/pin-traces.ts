@@ -7,7 +7,9 @@ import { pinnedFile, pinnedLines, pinnedScenarios, pinnedText, traceLine } from 
 
 const reason = process.argv.slice(2).join(' ').trim();
 if (!/^\S.{9,}$/u.test(reason)) {
-  process.stderr.write('Why do traces change? Expected one line of ten letters or more: npm run pin -- "frames carry their term"\n');
+  process.stderr.write(
+    'Why do traces change? Expected one line of ten letters or more: npm run pin -- "frames carry their term"\n',
+  );
   process.exitCode = 2;
 } else {
   const before = existsSync(pinnedFile) ? pinnedLines() : new Map<string, { line: string; reason: string }>();

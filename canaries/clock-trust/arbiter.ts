@@ -12,7 +12,9 @@ import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/
 import { always, chartOf, sometimes, switchOf } from '../stage.ts';
 
 const oneHolder = always(
-  'a lease is used by its holder alone', ['lease-granted', 'lease-used'], () => ({ newest: 0 }),
+  'a lease is used by its holder alone',
+  ['lease-granted', 'lease-used'],
+  () => ({ newest: 0 }),
   (state, observation) => {
     const lease = Number(observation.data['lease']);
     if (observation.kind === 'lease-granted') {

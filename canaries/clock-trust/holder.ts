@@ -4,8 +4,13 @@ import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { leaseProtocol, leaseUs } from './arbiter.ts';
 
 type Context = {
-  readonly planted: boolean; readonly arbiter: string; readonly attempt: number; readonly askedUs: number;
-  readonly lease: number; readonly until: number; readonly ticks: number;
+  readonly planted: boolean;
+  readonly arbiter: string;
+  readonly attempt: number;
+  readonly askedUs: number;
+  readonly lease: number;
+  readonly until: number;
+  readonly ticks: number;
 };
 
 const ticksMax = 200;
@@ -20,7 +25,13 @@ export default defineRole({
   concludes: true,
   machine: chartOf<Context>({
     start: (input) => ({
-      planted: isPlanted(input, 'leases'), arbiter: nodesOf(input, 'arbiter')[0]!, attempt: 0, askedUs: 0, lease: 0, until: 0, ticks: 0,
+      planted: isPlanted(input, 'leases'),
+      arbiter: nodesOf(input, 'arbiter')[0]!,
+      attempt: 0,
+      askedUs: 0,
+      lease: 0,
+      until: 0,
+      ticks: 0,
     }),
     hear({ attempt }, { type, message }) {
       if (type !== 'LeaseGranted' || message['attempt'] !== attempt) return {};

@@ -9,7 +9,9 @@ import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const countedOnce = always(
-  'a ballot is counted once', ['ballot-counted'], () => ({ counted: {} as Record<string, number> }),
+  'a ballot is counted once',
+  ['ballot-counted'],
+  () => ({ counted: {} as Record<string, number> }),
   (state, observation) => {
     const { voter, ballot } = observation.data as { voter: string; ballot: number };
     const name = `ballot ${ballot} of ${voter}`;
@@ -17,7 +19,10 @@ const countedOnce = always(
       state.counted[name] = observation.sequence;
       return satisfied;
     }
-    return violated(`${name} was counted twice`, factOf(observation, `${name} was counted after event ${state.counted[name]} already`));
+    return violated(
+      `${name} was counted twice`,
+      factOf(observation, `${name} was counted after event ${state.counted[name]} already`),
+    );
   },
 );
 
@@ -54,7 +59,10 @@ export default defineRole({
       const name = `${from} ${ballot}`;
       const answer = send(from, { kind: 'BallotTaken', ballot });
       if (!planted && taken.includes(name)) return { commands: [answer] };
-      return { context: { taken: [...taken, name] }, commands: [record('ballot-counted', { voter: from, ballot }), answer] };
+      return {
+        context: { taken: [...taken, name] },
+        commands: [record('ballot-counted', { voter: from, ballot }), answer],
+      };
     },
   }),
 });

@@ -22,7 +22,10 @@ export default defineRole({
       everyMs: 500,
       act({ box, ballot, attempt }) {
         const repeated = attempt === 0 ? [] : [record('ballot-repeated', { ballot })];
-        return { context: { attempt: attempt + 1 }, commands: [...repeated, send(box, { kind: 'BallotCast', ballot, attempt })] };
+        return {
+          context: { attempt: attempt + 1 },
+          commands: [...repeated, send(box, { kind: 'BallotCast', ballot, attempt })],
+        };
       },
     },
     done: ({ ballot }) => ballot > ballots,

@@ -1,16 +1,18 @@
 /** The accounts of the hunt, and the first ledger of its validator and its replicas. */
 import type { StartInput } from '../../src/kernel/contract.ts';
-import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
-import type { Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
+import { digestOf, type Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
 import { genesisOf } from '../../src/protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../src/protocols/chain/ledger/options.ts';
 import { planOf } from '../../src/protocols/chain/ledger/plan.ts';
 import { rememberedByText } from '../../src/protocols/remembered.ts';
 import { nodesOf } from '../stage.ts';
-import { optionsOf } from './protocol.ts';
-import type { Options } from './protocol.ts';
+import { optionsOf, type Options } from './protocol.ts';
 
-export type Participant = { readonly name: string; readonly account: string; readonly side: 'sponsor' | 'worker' | 'auditor' | 'stranger' };
+export type Participant = {
+  readonly name: string;
+  readonly account: string;
+  readonly side: 'sponsor' | 'worker' | 'auditor' | 'stranger';
+};
 
 const accountOf = rememberedByText(1_024, (name) => {
   const stranger = /^stranger-(?<index>\d+)$/u.exec(name)?.groups?.['index'];
@@ -19,8 +21,12 @@ const accountOf = rememberedByText(1_024, (name) => {
 
 export const participantsOf = (options: Options): Participant[] =>
   (['sponsor', 'worker', 'auditor', 'stranger'] as const).flatMap((side) =>
-    Array.from({ length: options[`${side}s`] }, (_, index) => `${side}-${index}`)
-      .map((name) => ({ name, account: accountOf(name), side })));
+    Array.from({ length: options[`${side}s`] }, (_, index) => `${side}-${index}`).map((name) => ({
+      name,
+      account: accountOf(name),
+      side,
+    })),
+  );
 
 export function firstLedger(input: StartInput): Ledger {
   const options = ledgerOptionsOf(input.config);

@@ -1,9 +1,7 @@
 /** Keeps the privacy budget of one person on its disk, and trains on that person's rows while the budget lasts. */
-import { defineRole, observe, save } from '../../src/actors/define.ts';
-import type { Effects, IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, observe, save, type Effects, type IssuedCommand } from '../../src/actors/define.ts';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
-import { budgetOf, isWithin, withCharge } from '../../src/protocols/personal-data/budget.ts';
-import type { Budget } from '../../src/protocols/personal-data/budget.ts';
+import { budgetOf, isWithin, withCharge, type Budget } from '../../src/protocols/personal-data/budget.ts';
 import { chartOf } from '../stage.ts';
 import { partsWith } from './plants.ts';
 import { knownFaultsProtocol, optionsOf } from './protocol.ts';
@@ -34,7 +32,7 @@ export default defineRole({
     hear({ planted, budget }, { type, records, damaged }) {
       if (type === 'saved') return nextCharge(budget, observe('rows-used', { charge, limit: first.limit }));
       if (type !== 'restored') return {};
-      const record = damaged.includes('budget') ? null : records['budget'] ?? first;
+      const record = damaged.includes('budget') ? null : (records['budget'] ?? first);
       return nextCharge(partsWith(planted).budgetIn(record, first), observe('part-tried', {}));
     },
   }),

@@ -1,6 +1,8 @@
-/** Draws that are keyed by what they decide. A run with fewer accounts, jobs or blocks keeps the other draws, so shrinking works. */
-import { childKey, drawUniform } from '../../src/kernel/draws.ts';
-import type { DrawKey } from '../../src/kernel/draws.ts';
+/**
+ * Draws that are keyed by what they decide. A run with fewer accounts, jobs or blocks keeps the other draws, so
+ * shrinking works.
+ */
+import { childKey, drawUniform, type DrawKey } from '../../src/kernel/draws.ts';
 
 export class Luck {
   readonly #key: DrawKey;

@@ -1,6 +1,5 @@
 /** Gives random inputs to two parts that the market rests on: the virtual machine, and the count of a quorum. */
-import { defineRole, observe } from '../../src/actors/define.ts';
-import type { IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, observe, type IssuedCommand } from '../../src/actors/define.ts';
 import { choose, seedKey } from '../../src/kernel/draws.ts';
 import { assembled } from '../../src/protocols/market/vm/assembler.ts';
 import { scalar } from '../../src/protocols/market/vm/tensors.ts';
@@ -8,15 +7,30 @@ import { chartOf } from '../stage.ts';
 import { Luck } from './luck.ts';
 import type { Parts } from './parts.ts';
 import { partsWith } from './plants.ts';
-import { knownFaultsProtocol, optionsOf } from './protocol.ts';
-import type { Options } from './protocol.ts';
+import { knownFaultsProtocol, optionsOf, type Options } from './protocol.ts';
 
 type Context = { readonly options: Options; readonly done: number };
 
-const instructions = ['push 1', 'push 300', 'dup', 'over', 'swap', 'pop', 'add', 'mul', 'neg', 'iota', 'sum all', 'store x', 'load x'];
+const instructions = [
+  'push 1',
+  'push 300',
+  'dup',
+  'over',
+  'swap',
+  'pop',
+  'add',
+  'mul',
+  'neg',
+  'iota',
+  'sum all',
+  'store x',
+  'load x',
+];
 
 function runProgram({ execute }: Parts, luck: Luck): IssuedCommand {
-  const lines = Array.from({ length: 1 + luck.below('length', 12) }, (_, line) => luck.pick(`line ${line}`, instructions));
+  const lines = Array.from({ length: 1 + luck.below('length', 12) }, (_, line) =>
+    luck.pick(`line ${line}`, instructions),
+  );
   const limit = luck.below('limit', 1 << (8 + luck.below('bits of the limit', 12)));
   const { gas } = execute(assembled(['push 2', 'store x', ...lines].join('\n')), [scalar(3), scalar(5)], limit);
   return observe('program-run', { gas, limit });
@@ -28,7 +42,12 @@ function countVotes({ isQuorum }: Parts, luck: Luck): IssuedCommand {
   const powers = Array.from({ length: count }, (_, index) => unit * (0x100_0000 + luck.below(`power ${index}`, 8)));
   const set = { epoch: 0, leaders: [], members: powers.map((power) => ({ account: '', node: '', key: '', power })) };
   const signers = Array.from({ length: Math.ceil((2 * count) / 3) }, (_, index) => index);
-  return observe('votes-counted', { powers, signers, forwards: isQuorum(set, signers), backwards: isQuorum(set, signers.toReversed()) });
+  return observe('votes-counted', {
+    powers,
+    signers,
+    forwards: isQuorum(set, signers),
+    backwards: isQuorum(set, signers.toReversed()),
+  });
 }
 
 export default defineRole({

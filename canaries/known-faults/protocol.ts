@@ -1,8 +1,8 @@
 /** The hunt for the known faults: its switch, its sizes, and what its roles send and observe. */
 import * as Schema from 'effect/Schema';
 import type { StartInput } from '../../src/kernel/contract.ts';
-import { between, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { BlockSchema } from '../../src/protocols/chain/ledger/blocks.ts';
+import { between, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { described, withDefault } from '../../src/protocols/quantities.ts';
 import { sometimes } from '../stage.ts';
 import { plantNames } from './plants.ts';
@@ -16,7 +16,11 @@ const sizes = {
   sponsors: size(3, 16, 'Accounts that draft jobs.'),
   workers: size(5, 64, 'Accounts that join as workers.'),
   auditors: size(4, 64, 'Accounts that join as auditors.'),
-  strangers: size(2, 16, 'Accounts without a part, whose keys are those that source code holds: all f, all 0, all 1 and so on.'),
+  strangers: size(
+    2,
+    16,
+    'Accounts without a part, whose keys are those that source code holds: all f, all 0, all 1 and so on.',
+  ),
   probes: size(20, 100_000, 'Programs and sets of votes that the prober tries.'),
 };
 
@@ -37,7 +41,12 @@ export const knownFaultsProtocol = defineProtocol({
   tolerates: { crash: 'of keepers and replicas', byzantine: 'any accounts' },
   messages: [defineMessage('BlockBuilt', { block: BlockSchema })],
   records: reportWords,
-  section: { key: 'knownFaults', about: 'The planted fault and the workload.', schema: OptionsSchema, sizes: Object.keys(sizes) },
+  section: {
+    key: 'knownFaults',
+    about: 'The planted fault and the workload.',
+    schema: OptionsSchema,
+    sizes: Object.keys(sizes),
+  },
   invariants: huntInvariants,
   phrases: [sometimes('a part was tried', 'part-tried')],
   measures: [],

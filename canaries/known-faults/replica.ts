@@ -23,8 +23,14 @@ export default defineRole({
       const { header, transactions } = message['block'] as unknown as Block;
       // A replica that has restarted or missed a block does not catch up.
       if (header.parent !== ledger.digest) return {};
-      const { executed: { events: _, ...next } } = buildBlock(ledger, header.view, transactions, [], partsWith(planted).rulesAt(at));
-      const replayed = observe('block-replayed', { height: header.height, built: header.state, replayed: next.header.state });
+      const {
+        executed: { events: _, ...next },
+      } = buildBlock(ledger, header.view, transactions, [], partsWith(planted).rulesAt(at));
+      const replayed = observe('block-replayed', {
+        height: header.height,
+        built: header.state,
+        replayed: next.header.state,
+      });
       return { context: { ledger: next }, commands: [replayed] };
     },
   }),

@@ -1,6 +1,5 @@
 /** Reads the total, thinks for a moment, writes it back one higher; five times. See till.ts. */
-import { defineRole, send } from '../../src/actors/define.ts';
-import type { IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, send, type IssuedCommand } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { tillProtocol } from './till.ts';
 
@@ -21,14 +20,24 @@ export default defineRole({
     hear({ till, attempt, added }, { type, from, message }) {
       if (message?.['attempt'] !== attempt) return {};
       if (type === 'TotalTold') {
-        return { commands: [send(from, { kind: 'TotalWritten', attempt, seen: message['total']!, total: message['total']! + 1 })] };
+        return {
+          commands: [
+            send(from, { kind: 'TotalWritten', attempt, seen: message['total']!, total: message['total']! + 1 }),
+          ],
+        };
       }
       if (type !== 'WriteAnswered') return {};
       const more = added + message['accepted']!;
-      return { context: { added: more, attempt: attempt + 1 }, commands: more < additions ? [ask(till, attempt + 1)] : [] };
+      return {
+        context: { added: more, attempt: attempt + 1 },
+        commands: more < additions ? [ask(till, attempt + 1)] : [],
+      };
     },
     // The first question, and again where an answer did not come.
-    tick: { everyMs: 900, act: ({ till, attempt }) => ({ context: { attempt: attempt + 1 }, commands: [ask(till, attempt + 1)] }) },
+    tick: {
+      everyMs: 900,
+      act: ({ till, attempt }) => ({ context: { attempt: attempt + 1 }, commands: [ask(till, attempt + 1)] }),
+    },
     done: ({ added }) => added >= additions,
   }),
 });

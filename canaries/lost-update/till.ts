@@ -8,12 +8,20 @@ import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
-const noneLost = always('no addition is lost', ['till-written'], () => ({ additions: 0 }), (state, observation) => {
-  const total = Number(observation.data['total']);
-  state.additions += 1;
-  if (total === state.additions) return satisfied;
-  return violated(`${state.additions} additions were accepted and the total is ${total}`, factOf(observation, `the till holds ${total}`));
-});
+const noneLost = always(
+  'no addition is lost',
+  ['till-written'],
+  () => ({ additions: 0 }),
+  (state, observation) => {
+    const total = Number(observation.data['total']);
+    state.additions += 1;
+    if (total === state.additions) return satisfied;
+    return violated(
+      `${state.additions} additions were accepted and the total is ${total}`,
+      factOf(observation, `the till holds ${total}`),
+    );
+  },
+);
 
 export const tillProtocol = defineProtocol({
   name: 'till',
@@ -27,7 +35,10 @@ export const tillProtocol = defineProtocol({
     defineMessage('TotalWritten', { attempt: CountSchema, seen: CountSchema, total: CountSchema }, ['attempt']),
     defineMessage('WriteAnswered', { attempt: CountSchema, accepted: CountSchema }, ['attempt']),
   ],
-  records: { 'till-written': 'the till took a new total', 'write-refused': 'the till refused a total that was made of an old one' },
+  records: {
+    'till-written': 'the till took a new total',
+    'write-refused': 'the till refused a total that was made of an old one',
+  },
   section: switchOf('till', 'A till that several write to.'),
   invariants: [noneLost],
   phrases: [sometimes('a write was refused', 'write-refused'), sometimes('a total was written', 'till-written')],
@@ -45,12 +56,16 @@ export default defineRole({
   machine: chartOf<Context>({
     start: (input) => ({ planted: isPlanted(input, 'till'), total: 0 }),
     hear({ planted, total }, { type, from, message }) {
-      if (type === 'TotalAsked') return { commands: [send(from, { kind: 'TotalTold', attempt: message['attempt']!, total })] };
+      if (type === 'TotalAsked')
+        return { commands: [send(from, { kind: 'TotalTold', attempt: message['attempt']!, total })] };
       if (type !== 'TotalWritten') return {};
       const accepted = planted || message['seen'] === total;
       const answer = send(from, { kind: 'WriteAnswered', attempt: message['attempt']!, accepted: accepted ? 1 : 0 });
       if (!accepted) return { commands: [record('write-refused', {}), answer] };
-      return { context: { total: message['total']! }, commands: [record('till-written', { total: message['total']! }), answer] };
+      return {
+        context: { total: message['total']! },
+        commands: [record('till-written', { total: message['total']! }), answer],
+      };
     },
   }),
 });

@@ -5,8 +5,7 @@
  * has no time-out and never asks again.
  */
 import { defineRole, send } from '../../src/actors/define.ts';
-import type { Property } from '../../src/kernel/properties.ts';
-import { satisfied, unmet } from '../../src/kernel/properties.ts';
+import { satisfied, unmet, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { chartOf, sometimes, switchOf } from '../stage.ts';
 

@@ -4,7 +4,11 @@ import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { counterProtocol } from './counter.ts';
 
 type Context = {
-  readonly planted: boolean; readonly counter: string; readonly order: number; readonly attempt: number; readonly waitedTicks: number;
+  readonly planted: boolean;
+  readonly counter: string;
+  readonly order: number;
+  readonly attempt: number;
+  readonly waitedTicks: number;
 };
 
 const orders = 20;
@@ -19,12 +23,19 @@ export default defineRole({
   concludes: true,
   machine: chartOf<Context>({
     start: (input) => ({
-      planted: isPlanted(input, 'counter'), counter: nodesOf(input, 'counter')[0]!, order: 1, attempt: 0, waitedTicks: 0,
+      planted: isPlanted(input, 'counter'),
+      counter: nodesOf(input, 'counter')[0]!,
+      order: 1,
+      attempt: 0,
+      waitedTicks: 0,
     }),
     hear({ order }, { type, message }) {
       if (type !== 'OrderServed' || message['order'] !== order) return {};
       const isLast = order === orders;
-      return { context: { order: order + 1, attempt: 0, waitedTicks: 0 }, commands: isLast ? [record('customer-served', {})] : [] };
+      return {
+        context: { order: order + 1, attempt: 0, waitedTicks: 0 },
+        commands: isLast ? [record('customer-served', {})] : [],
+      };
     },
     tick: {
       everyMs: 150,

@@ -22,7 +22,10 @@ export default defineRole({
       act({ summers, place }, { dice }) {
         if (place >= numbersOfSource) return { context: { place: place + 1 } };
         const number = uniform(dice, 'number') * 1_000;
-        return { context: { place: place + 1 }, commands: summers.map((node) => send(node, { kind: 'NumberTold', place, number })) };
+        return {
+          context: { place: place + 1 },
+          commands: summers.map((node) => send(node, { kind: 'NumberTold', place, number })),
+        };
       },
     },
     // A node that exits loses its messages in flight, so it stays until the last number has arrived.

@@ -1,3 +1,4 @@
+import * as Schema from 'effect/Schema';
 /**
  * Order dependence: summers add what they hear in the order in which they hear it, and floating-point
  * numbers come to another sum in another order.
@@ -7,17 +8,21 @@
 import { defineRole, record } from '../../src/actors/define.ts';
 import { compareText } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import * as Schema from 'effect/Schema';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
-const sameSum = always('all summers come to the same sum', ['sum-told'], () => ({ sums: [] as number[] }), (state, observation) => {
-  const sum = Number(observation.data['sum']);
-  state.sums.push(sum);
-  if (Object.is(state.sums[0], sum)) return satisfied;
-  const words = `the sums ${state.sums[0]} and ${sum} are of the same numbers`;
-  return violated(words, factOf(observation, `${observation.node} came to ${sum}`));
-});
+const sameSum = always(
+  'all summers come to the same sum',
+  ['sum-told'],
+  () => ({ sums: [] as number[] }),
+  (state, observation) => {
+    const sum = Number(observation.data['sum']);
+    state.sums.push(sum);
+    if (Object.is(state.sums[0], sum)) return satisfied;
+    const words = `the sums ${state.sums[0]} and ${sum} are of the same numbers`;
+    return violated(words, factOf(observation, `${observation.node} came to ${sum}`));
+  },
+);
 
 export const sumProtocol = defineProtocol({
   name: 'sums',
@@ -36,7 +41,11 @@ export const sumProtocol = defineProtocol({
 /** Numbers that each source tells. */
 export const numbersOfSource = 4;
 
-type Context = { readonly planted: boolean; readonly expected: number; readonly numbers: Readonly<Record<string, number>> };
+type Context = {
+  readonly planted: boolean;
+  readonly expected: number;
+  readonly numbers: Readonly<Record<string, number>>;
+};
 
 export default defineRole({
   name: 'summer',
@@ -46,13 +55,20 @@ export default defineRole({
   tasks: [],
   concludes: true,
   machine: chartOf<Context>({
-    start: (input) => ({ planted: isPlanted(input, 'sums'), expected: nodesOf(input, 'source').length * numbersOfSource, numbers: {} }),
+    start: (input) => ({
+      planted: isPlanted(input, 'sums'),
+      expected: nodesOf(input, 'source').length * numbersOfSource,
+      numbers: {},
+    }),
     hear({ planted, expected, numbers }, { type, from, message }) {
       if (type !== 'NumberTold') return {};
       const all = { ...numbers, [`${from} ${message['place']!}`]: message['number']! };
       if (Object.keys(all).length < expected) return { context: { numbers: all } };
       const names = planted ? Object.keys(all) : Object.keys(all).sort(compareText);
-      return { context: { numbers: all }, commands: [record('sum-told', { sum: names.reduce((sum, name) => sum + all[name]!, 0) })] };
+      return {
+        context: { numbers: all },
+        commands: [record('sum-told', { sum: names.reduce((sum, name) => sum + all[name]!, 0) })],
+      };
     },
     done: ({ expected, numbers }) => Object.keys(numbers).length === expected,
   }),

@@ -24,7 +24,10 @@ export default defineRole({
       everyMs: 400,
       act: ({ meter, place }, { dice }) => ({
         context: { place: place + 1 },
-        commands: place < amounts ? [send(meter, { kind: 'AmountUsed', place, amount: choose(dice, 'amount', amountMax) })] : [],
+        commands:
+          place < amounts
+            ? [send(meter, { kind: 'AmountUsed', place, amount: choose(dice, 'amount', amountMax) })]
+            : [],
       }),
     },
     // One tick more, so that the last amount arrives before the run is over.

@@ -8,13 +8,18 @@ import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
-const neverFalls = always('a total never falls', ['amount-metered'], () => ({ total: 0 }), (state, observation) => {
-  const total = Number(observation.data['total']);
-  const before = state.total;
-  state.total = total;
-  if (total >= before) return satisfied;
-  return violated(`the total fell from ${before} to ${total}`, factOf(observation, `the meter shows ${total}`));
-});
+const neverFalls = always(
+  'a total never falls',
+  ['amount-metered'],
+  () => ({ total: 0 }),
+  (state, observation) => {
+    const total = Number(observation.data['total']);
+    const before = state.total;
+    state.total = total;
+    if (total >= before) return satisfied;
+    return violated(`the total fell from ${before} to ${total}`, factOf(observation, `the meter shows ${total}`));
+  },
+);
 
 export const meterProtocol = defineProtocol({
   name: 'meter',

@@ -8,11 +8,16 @@ import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
-const bounded = always('a lobby holds no more than there are guests', ['lobby-entered'], () => ({}), (_, observation) => {
-  const { held, guests } = observation.data as { held: number; guests: number };
-  if (held <= guests) return satisfied;
-  return violated(`the lobby holds ${held} entries for ${guests} guests`, factOf(observation, `${held} entries`));
-});
+const bounded = always(
+  'a lobby holds no more than there are guests',
+  ['lobby-entered'],
+  () => ({}),
+  (_, observation) => {
+    const { held, guests } = observation.data as { held: number; guests: number };
+    if (held <= guests) return satisfied;
+    return violated(`the lobby holds ${held} entries for ${guests} guests`, factOf(observation, `${held} entries`));
+  },
+);
 
 export const lobbyProtocol = defineProtocol({
   name: 'lobby',

@@ -11,12 +11,17 @@ import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
 const oneLeader = always(
-  'one candidate leads a term', ['term-led'], () => ({ leaders: {} as Record<string, string> }),
+  'one candidate leads a term',
+  ['term-led'],
+  () => ({ leaders: {} as Record<string, string> }),
   (state, observation) => {
     const term = `term ${String(observation.data['term'])}`;
     const leader = (state.leaders[term] ??= observation.node);
     if (leader === observation.node) return satisfied;
-    return violated(`${leader} and ${observation.node} lead ${term}`, factOf(observation, `${observation.node} leads ${term}`));
+    return violated(
+      `${leader} and ${observation.node} lead ${term}`,
+      factOf(observation, `${observation.node} leads ${term}`),
+    );
   },
 );
 
@@ -39,8 +44,14 @@ const candidacyProtocol = defineProtocol({
 });
 
 type Context = {
-  readonly self: NodeId; readonly others: readonly NodeId[]; readonly planted: boolean;
-  readonly term: number; readonly votes: number; readonly standing: string; readonly silentTicks: number; readonly beats: number;
+  readonly self: NodeId;
+  readonly others: readonly NodeId[];
+  readonly planted: boolean;
+  readonly term: number;
+  readonly votes: number;
+  readonly standing: string;
+  readonly silentTicks: number;
+  readonly beats: number;
 };
 
 const beatsMax = 60;
@@ -57,8 +68,14 @@ export default defineRole({
   concludes: true,
   machine: chartOf<Context>({
     start: (input) => ({
-      self: input.self, others: nodesOf(input, 'candidate').filter((node) => node !== input.self), planted: isPlanted(input, 'candidacy'),
-      term: 0, votes: 0, standing: 'follower', silentTicks: 0, beats: 0,
+      self: input.self,
+      others: nodesOf(input, 'candidate').filter((node) => node !== input.self),
+      planted: isPlanted(input, 'candidacy'),
+      term: 0,
+      votes: 0,
+      standing: 'follower',
+      silentTicks: 0,
+      beats: 0,
     }),
     hear({ others, term, votes, standing }, { type, from, message }) {
       const heard = message?.['term'] ?? 0;
@@ -66,13 +83,16 @@ export default defineRole({
         const vote = send(from, { kind: 'VoteGiven', term: heard });
         return { context: { term: heard, standing: 'follower', silentTicks: 0 }, commands: [vote] };
       }
-      if (type === 'TermLed' && heard >= term) return { context: { term: heard, standing: 'follower', silentTicks: 0 } };
+      if (type === 'TermLed' && heard >= term)
+        return { context: { term: heard, standing: 'follower', silentTicks: 0 } };
       if (type !== 'VoteGiven' || heard !== term || standing !== 'candidate') return {};
       // Its own vote is one of them.
       const isMajority = (votes + 2) * 2 > others.length + 1;
       return {
         context: { votes: votes + 1, ...(isMajority ? { standing: 'leader' } : {}) },
-        commands: isMajority ? [record('term-led', { term }), ...toAll(others, { kind: 'TermLed', term, beat: 0 })] : [],
+        commands: isMajority
+          ? [record('term-led', { term }), ...toAll(others, { kind: 'TermLed', term, beat: 0 })]
+          : [],
       };
     },
     tick: {

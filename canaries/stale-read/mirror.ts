@@ -11,7 +11,9 @@ import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const freshReads = always(
-  'a read is as new as the last acknowledged write', ['write-acknowledged', 'value-read'], () => ({ newest: 0 }),
+  'a read is as new as the last acknowledged write',
+  ['write-acknowledged', 'value-read'],
+  () => ({ newest: 0 }),
   (state, observation) => {
     const version = Number(observation.data['version']);
     if (observation.kind === 'write-acknowledged') {
@@ -19,7 +21,10 @@ const freshReads = always(
       return irrelevant;
     }
     if (version >= state.newest) return satisfied;
-    return violated(`version ${version} was read after version ${state.newest} was acknowledged`, factOf(observation, `read ${version}`));
+    return violated(
+      `version ${version} was read after version ${state.newest} was acknowledged`,
+      factOf(observation, `read ${version}`),
+    );
   },
 );
 
@@ -36,7 +41,8 @@ export const mirrorProtocol = defineProtocol({
     defineMessage('VersionTold', { question: CountSchema, version: CountSchema }, ['question']),
   ],
   records: {
-    'write-acknowledged': 'a writer knows that its write is kept', 'value-read': 'a reader was told a version',
+    'write-acknowledged': 'a writer knows that its write is kept',
+    'value-read': 'a reader was told a version',
     'mirror-restarted': 'the mirror opened again',
   },
   section: switchOf('mirror', 'A mirror of versions.'),
@@ -45,7 +51,12 @@ export const mirrorProtocol = defineProtocol({
   measures: [],
 });
 
-type Context = { readonly planted: boolean; readonly restarted: boolean; readonly version: number; readonly writer: NodeId };
+type Context = {
+  readonly planted: boolean;
+  readonly restarted: boolean;
+  readonly version: number;
+  readonly writer: NodeId;
+};
 
 const picturedEvery = 5;
 
@@ -56,18 +67,29 @@ export default defineRole({
   knows: [],
   tasks: [],
   machine: chartOf<Context>({
-    start: (input) => ({ planted: isPlanted(input, 'mirror'), restarted: input.incarnation > 0, version: 0, writer: '' }),
+    start: (input) => ({
+      planted: isPlanted(input, 'mirror'),
+      restarted: input.incarnation > 0,
+      version: 0,
+      writer: '',
+    }),
     hear({ planted, restarted, version, writer }, { type, from, message, records, ticket }) {
       switch (type) {
         case 'restored': {
           const [picture, newest] = ['picture', 'newest'].map((key) => Number(records[key] ?? 0)) as [number, number];
           const opened = planted ? picture : Math.max(picture, newest);
-          return { context: { version: opened }, commands: restarted ? [record('mirror-restarted', { version: opened })] : [] };
+          return {
+            context: { version: opened },
+            commands: restarted ? [record('mirror-restarted', { version: opened })] : [],
+          };
         }
         case 'VersionPut': {
           const put = message['version']!;
           const picture = put % picturedEvery === 0 ? [save('picture', put)] : [];
-          return { context: { version: Math.max(version, put), writer: from }, commands: [...picture, save('newest', put, String(put))] };
+          return {
+            context: { version: Math.max(version, put), writer: from },
+            commands: [...picture, save('newest', put, String(put))],
+          };
         }
         case 'saved':
           return ticket === '' ? {} : { commands: [send(writer, { kind: 'VersionKept', version: Number(ticket) })] };

@@ -27,7 +27,10 @@ export default defineRole({
       everyMs: 300,
       act: ({ mirror, kept, question }) => ({
         context: { question: question + 1 },
-        commands: [send(mirror, { kind: 'VersionAsked', question: question + 1 }), send(mirror, { kind: 'VersionPut', version: kept + 1 })],
+        commands: [
+          send(mirror, { kind: 'VersionAsked', question: question + 1 }),
+          send(mirror, { kind: 'VersionPut', version: kept + 1 }),
+        ],
       }),
     },
     done: ({ kept }) => kept >= versions,

@@ -4,7 +4,11 @@ import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { deskProtocol } from './desk.ts';
 
 type Context = {
-  readonly planted: boolean; readonly desk: string; readonly question: number; readonly tries: number; readonly ticks: number;
+  readonly planted: boolean;
+  readonly desk: string;
+  readonly question: number;
+  readonly tries: number;
+  readonly ticks: number;
 };
 
 const questions = 12;
@@ -21,16 +25,29 @@ export default defineRole({
   tasks: [],
   concludes: true,
   machine: chartOf<Context>({
-    start: (input) => ({ planted: isPlanted(input, 'desk'), desk: nodesOf(input, 'desk')[0]!, question: 1, tries: 0, ticks: 0 }),
+    start: (input) => ({
+      planted: isPlanted(input, 'desk'),
+      desk: nodesOf(input, 'desk')[0]!,
+      question: 1,
+      tries: 0,
+      ticks: 0,
+    }),
     hear: ({ question }, { type, message }) =>
-      type === 'QuestionAnswered' && message['question'] === question ? { context: { question: question + 1, tries: 0, ticks: 0 } } : {},
+      type === 'QuestionAnswered' && message['question'] === question
+        ? { context: { question: question + 1, tries: 0, ticks: 0 } }
+        : {},
     tick: {
       everyMs: 250,
       act({ planted, desk, question, tries, ticks }) {
         if (!planted && !isDue(ticks)) return { context: { ticks: ticks + 1 } };
         const copies = planted ? Math.min(copiesMax, 1 << Math.min(tries, 10)) : 1;
-        const asked = Array.from({ length: copies }, (_, copy) => send(desk, { kind: 'QuestionAsked', question, copy }));
-        const told = [record('question-asked', { question, copies }), ...(tries > 0 ? [record('question-repeated', { question })] : [])];
+        const asked = Array.from({ length: copies }, (_, copy) =>
+          send(desk, { kind: 'QuestionAsked', question, copy }),
+        );
+        const told = [
+          record('question-asked', { question, copies }),
+          ...(tries > 0 ? [record('question-repeated', { question })] : []),
+        ];
         return { context: { tries: tries + 1, ticks: ticks + 1 }, commands: [...told, ...asked] };
       },
     },

@@ -12,7 +12,9 @@ import { always, chartOf, sometimes, switchOf } from '../stage.ts';
 const timesMax = 40;
 
 const bounded = always(
-  'a question is asked forty times at most', ['question-asked'], () => ({ times: {} as Record<string, number> }),
+  'a question is asked forty times at most',
+  ['question-asked'],
+  () => ({ times: {} as Record<string, number> }),
   (state, observation) => {
     const { question, copies } = observation.data as { question: number; copies: number };
     const name = `question ${question} of ${observation.node}`;
@@ -48,6 +50,8 @@ export default defineRole({
   machine: chartOf<object>({
     start: () => ({}),
     hear: (_, { type, from, message }) =>
-      type === 'QuestionAsked' ? { commands: [send(from, { kind: 'QuestionAnswered', question: message['question']! })] } : {},
+      type === 'QuestionAsked'
+        ? { commands: [send(from, { kind: 'QuestionAnswered', question: message['question']! })] }
+        : {},
   }),
 });

@@ -11,7 +11,9 @@ import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const kept = always(
-  'an acknowledged deposit outlives a crash', ['deposit-acknowledged', 'safe-opened'], () => ({ acknowledged: [] as number[] }),
+  'an acknowledged deposit outlives a crash',
+  ['deposit-acknowledged', 'safe-opened'],
+  () => ({ acknowledged: [] as number[] }),
   (state, observation) => {
     if (observation.kind === 'deposit-acknowledged') {
       state.acknowledged.push(Number(observation.data['deposit']));
@@ -20,7 +22,10 @@ const kept = always(
     const there = observation.data['deposits'] as readonly number[];
     const lost = state.acknowledged.find((deposit) => !there.includes(deposit));
     if (lost === undefined) return satisfied;
-    return violated(`deposit ${lost} was acknowledged and is gone`, factOf(observation, `the safe opened with ${there.length} deposits`));
+    return violated(
+      `deposit ${lost} was acknowledged and is gone`,
+      factOf(observation, `the safe opened with ${there.length} deposits`),
+    );
   },
 );
 
@@ -36,7 +41,8 @@ export const safeProtocol = defineProtocol({
   ],
   records: {
     'deposit-acknowledged': 'a depositor knows that the safe has its deposit',
-    'safe-opened': 'the safe has read its disk', 'safe-reopened': 'the safe has read its disk again',
+    'safe-opened': 'the safe has read its disk',
+    'safe-reopened': 'the safe has read its disk again',
   },
   section: switchOf('safe', 'A safe for deposits.'),
   invariants: [kept],
@@ -60,7 +66,9 @@ export default defineRole({
       switch (type) {
         case 'restored': {
           const deposits = Object.keys(records).map(deposited);
-          return { commands: [record('safe-opened', { deposits }), ...(restarted ? [record('safe-reopened', {})] : [])] };
+          return {
+            commands: [record('safe-opened', { deposits }), ...(restarted ? [record('safe-reopened', {})] : [])],
+          };
         }
         case 'DepositGiven': {
           const deposit = message['deposit']!;

@@ -11,9 +11,15 @@ import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
-  actorHarness, assertScenario, checkLinearizable, historyOf, messagesOf, modelTest,
+  actorHarness,
+  assertScenario,
+  checkLinearizable,
+  historyOf,
+  messagesOf,
+  modelTest,
+  type HistoryEvent,
+  type ModelStep,
 } from '../../src/testing/testing.ts';
-import type { HistoryEvent, ModelStep } from '../../src/testing/testing.ts';
 import { counter, counterClient, counterProtocol, hastyCounter } from './counter.ts';
 
 const scenario = fileURLToPath(new URL('./counting.yaml', import.meta.url));
@@ -43,15 +49,17 @@ describe('the client, by property', () => {
   // docs: property
   it('goes on at the one answer that it waits for, and at no other message', () => {
     const others = fc.array(messagesOf(counterProtocol, { kinds: ['IncrementAnswered'] }), { maxLength: 5 });
-    fc.assert(fc.property(others, fc.nat(), (answers, seed) => {
-      const sections = { counter: { increments: 2 } };
-      const client = actorHarness(counterClient, { seed, nodes: { counter: 1 }, sections });
-      for (const answer of answers) {
-        const awaited = answer['life'] === 0 && answer['request'] === client.context['request'] && !client.finished;
-        client.hear('counter-00', answer);
-        expect(client.recorded.some(({ kind }) => kind === 'increment-answered')).toBe(awaited);
-      }
-    }));
+    fc.assert(
+      fc.property(others, fc.nat(), (answers, seed) => {
+        const sections = { counter: { increments: 2 } };
+        const client = actorHarness(counterClient, { seed, nodes: { counter: 1 }, sections });
+        for (const answer of answers) {
+          const awaited = answer['life'] === 0 && answer['request'] === client.context['request'] && !client.finished;
+          client.hear('counter-00', answer);
+          expect(client.recorded.some(({ kind }) => kind === 'increment-answered')).toBe(awaited);
+        }
+      }),
+    );
   });
   // docs: end
 });
@@ -119,15 +127,18 @@ const counting = {
 
 describe('counter and clients, in whole runs', () => {
   it('count linearizably under drawn seeds, losses and faults', async () => {
-    await assertScenario({
-      scenario,
-      settings: { 'network.loss': fc.integer({ min: 0, max: 20 }).map((percent) => `${percent}%`) },
-      faults: { kinds: ['kill', 'powerOff', 'pause', 'partition', 'link'], untilMs: 2_000 },
-      require: ({ observations }) => {
-        const { verdict } = checkLinearizable(counts(observations), counting, { timeMsMax: 1_000 });
-        expect(verdict).toBe('linearizable');
+    await assertScenario(
+      {
+        scenario,
+        settings: { 'network.loss': fc.integer({ min: 0, max: 20 }).map((percent) => `${percent}%`) },
+        faults: { kinds: ['kill', 'powerOff', 'pause', 'partition', 'link'], untilMs: 2_000 },
+        require: ({ observations }) => {
+          const { verdict } = checkLinearizable(counts(observations), counting, { timeMsMax: 1_000 });
+          expect(verdict).toBe('linearizable');
+        },
       },
-    }, { numRuns: 40 });
+      { numRuns: 40 },
+    );
   });
 });
 // docs: end

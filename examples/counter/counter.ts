@@ -9,11 +9,19 @@
  * In order: messages, properties, the two charts, and the roles. docs/guides/testing.md tests it.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, reject, roleSetup, save, send } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  save,
+  send,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { factOf, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
 
@@ -44,16 +52,27 @@ const eachTotalOnce: Property<Record<string, string>> = {
     const who = `${observation.node} (life ${life}, request ${request})`;
     const before = (state[`total ${total}`] ??= who);
     if (before === who) return satisfied;
-    return violated(`${before} and ${who} were both given ${total}`, factOf(observation, `${observation.node} was given ${total}`));
+    return violated(
+      `${before} and ${who} were both given ${total}`,
+      factOf(observation, `${observation.node} was given ${total}`),
+    );
   },
 };
 
 const repeated: Property<null> = {
-  name: 'an increment was repeated', kind: 'sometimes', watches: ['increment-repeated'], start: () => null, observe: () => satisfied,
+  name: 'an increment was repeated',
+  kind: 'sometimes',
+  watches: ['increment-repeated'],
+  start: () => null,
+  observe: () => satisfied,
 };
 
 const answeredOnce: Property<null> = {
-  name: 'an increment was answered', kind: 'sometimes', watches: ['increment-answered'], start: () => null, observe: () => satisfied,
+  name: 'an increment was answered',
+  kind: 'sometimes',
+  watches: ['increment-answered'],
+  start: () => null,
+  observe: () => satisfied,
 };
 
 export const counterProtocol = defineProtocol({
@@ -64,7 +83,10 @@ export const counterProtocol = defineProtocol({
   tolerates: { crash: 'all: a restarted node continues', byzantine: 'none' },
   messages: [
     defineMessage('IncrementAsked', { life: CountSchema, request: CountSchema }, ['life', 'request']),
-    defineMessage('IncrementAnswered', { life: CountSchema, request: CountSchema, total: CountSchema }, ['life', 'request']),
+    defineMessage('IncrementAnswered', { life: CountSchema, request: CountSchema, total: CountSchema }, [
+      'life',
+      'request',
+    ]),
   ],
   records: {
     'increment-asked': 'a client asked for an increment',
@@ -101,24 +123,28 @@ const remember = act<CounterContext, CounterEvent>(({ event }) => {
 });
 
 /** Counts what is new, and says again what is old. */
-const increment = (hasty: boolean) => act<CounterContext, CounterEvent>(({ context, event }) => {
-  if (event.type !== 'IncrementAsked') return {};
-  const { from: client, message: { life, request } } = event;
-  const last = context.answers[client];
-  if (last?.life === life && last.request === request) {
-    // Where the save failed or is under way, another one costs little and is answered in the end.
-    const ticket = ticketOf(client, last);
-    return { commands: [context.unsaved.includes(ticket) ? keep(context, ticket) : answer(client, last)] };
-  }
-  if (last !== undefined && (life < last.life || (life === last.life && request < last.request))) {
-    return { commands: [reject('oldRequest', { client })] };
-  }
-  const given = { life, request, total: context.total + 1 };
-  const counted = { total: given.total, answers: { ...context.answers, [client]: given } };
-  const ticket = ticketOf(client, given);
-  if (hasty) return { context: counted, commands: [answer(client, given), keep(counted, ticket)] };
-  return { context: { ...counted, unsaved: [...context.unsaved, ticket] }, commands: [keep(counted, ticket)] };
-});
+const increment = (hasty: boolean) =>
+  act<CounterContext, CounterEvent>(({ context, event }) => {
+    if (event.type !== 'IncrementAsked') return {};
+    const {
+      from: client,
+      message: { life, request },
+    } = event;
+    const last = context.answers[client];
+    if (last?.life === life && last.request === request) {
+      // Where the save failed or is under way, another one costs little and is answered in the end.
+      const ticket = ticketOf(client, last);
+      return { commands: [context.unsaved.includes(ticket) ? keep(context, ticket) : answer(client, last)] };
+    }
+    if (last !== undefined && (life < last.life || (life === last.life && request < last.request))) {
+      return { commands: [reject('oldRequest', { client })] };
+    }
+    const given = { life, request, total: context.total + 1 };
+    const counted = { total: given.total, answers: { ...context.answers, [client]: given } };
+    const ticket = ticketOf(client, given);
+    if (hasty) return { context: counted, commands: [answer(client, given), keep(counted, ticket)] };
+    return { context: { ...counted, unsaved: [...context.unsaved, ticket] }, commands: [keep(counted, ticket)] };
+  });
 
 const answerWhatIsKept = act<CounterContext, CounterEvent>(({ context, event }) => {
   if (event.type !== 'saved' || !context.unsaved.includes(event.ticket)) return {};
@@ -167,10 +193,16 @@ const ask = ({ life, counter: to }: ClientContext, request: number): IssuedComma
 
 const askNext = act<ClientContext, ClientEvent>(({ context }) => {
   const request = context.request + 1;
-  return { context: { request }, commands: [record('increment-asked', { life: context.life, request }), ask(context, request)] };
+  return {
+    context: { request },
+    commands: [record('increment-asked', { life: context.life, request }), ask(context, request)],
+  };
 });
 const askAgain = act<ClientContext, ClientEvent>(({ context }) => ({
-  commands: [record('increment-repeated', { life: context.life, request: context.request }), ask(context, context.request)],
+  commands: [
+    record('increment-repeated', { life: context.life, request: context.request }),
+    ask(context, context.request),
+  ],
 }));
 const noteAnswer = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type !== 'IncrementAnswered') return {};
@@ -189,7 +221,9 @@ export const counterClient = defineRole({
     .extend({
       guards: {
         isAwaited: ({ context, event }) =>
-          event.type === 'IncrementAnswered' && event.message.life === context.life && event.message.request === context.request,
+          event.type === 'IncrementAnswered' &&
+          event.message.life === context.life &&
+          event.message.request === context.request,
         hasEnough: ({ context }) => context.request >= context.increments,
       },
       delays: { repeatAfter: ({ context }) => context.repeatAfterMs },
@@ -202,7 +236,13 @@ export const counterClient = defineRole({
           counter: { increments: number; repeatAfter: number };
         };
         const { increments, repeatAfter } = options;
-        return { counter: known.counter[0]!, life: input.incarnation, increments, repeatAfterMs: repeatAfter / 1_000, request: 0 };
+        return {
+          counter: known.counter[0]!,
+          life: input.incarnation,
+          increments,
+          repeatAfterMs: repeatAfter / 1_000,
+          request: 0,
+        };
       },
       initial: 'starting',
       states: {
@@ -211,7 +251,12 @@ export const counterClient = defineRole({
           on: { IncrementAnswered: { guard: 'isAwaited', target: 'answered', actions: noteAnswer } },
           after: { repeatAfter: { target: 'waiting', reenter: true, actions: askAgain } },
         },
-        answered: { always: [{ guard: 'hasEnough', target: 'done' }, { target: 'waiting', actions: askNext }] },
+        answered: {
+          always: [
+            { guard: 'hasEnough', target: 'done' },
+            { target: 'waiting', actions: askNext },
+          ],
+        },
         done: { type: 'final' },
       },
     }),

@@ -8,13 +8,11 @@
  * makes it lend the same number again. docs/guides/why.md asks why.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, save, send, stampOf } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, save, send, stampOf, type RoleEvent } from '../../src/actors/define.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { choose, uniform } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
 
@@ -80,7 +78,9 @@ const oneAtATime: Property<{ holding: { [node: string]: Taken } }> = {
     const [before] = Object.values(state.holding);
     const fact: Taken = factOf(observation, `took lease ${String(data['lease'])}`);
     state.holding[node] = fact;
-    return before === undefined ? satisfied : violated(`${node} took the lease while ${before.node} held it`, before, fact);
+    return before === undefined
+      ? satisfied
+      : violated(`${node} took the lease while ${before.node} held it`, before, fact);
   },
 };
 
@@ -157,14 +157,19 @@ const handOver = act<KeeperContext, KeeperEvent>(({ context: { lease, borrower, 
 }));
 
 const refuse = act<KeeperContext, KeeperEvent>(({ event }) =>
-  event.type === 'LeaseAsked' ? { commands: [send(event.from, { kind: 'LeaseRefused', attempt: event.message.attempt })] } : {});
+  event.type === 'LeaseAsked'
+    ? { commands: [send(event.from, { kind: 'LeaseRefused', attempt: event.message.attempt })] }
+    : {},
+);
 
 const takeBack = act<KeeperContext, KeeperEvent>(({ context: { lease } }) => ({
   context: { borrower: null },
   commands: [save('lease', { lease, borrower: null }, `back lease=${lease}`)],
 }));
 
-const sayOver = act<KeeperContext, KeeperEvent>(({ context: { lease } }) => ({ commands: [record('leases-over', { lease })] }));
+const sayOver = act<KeeperContext, KeeperEvent>(({ context: { lease } }) => ({
+  commands: [record('leases-over', { lease })],
+}));
 
 const keeperChart = roleSetup<KeeperContext, KeeperEvent>()
   .extend({
@@ -185,7 +190,9 @@ const keeperChart = roleSetup<KeeperContext, KeeperEvent>()
     on: { LeaseAsked: { actions: refuse } },
     states: {
       starting: { on: { restored: { target: 'choosing', actions: remember } } },
-      choosing: { always: [{ guard: 'isOver', target: 'over' }, { guard: 'isLent', target: 'lent' }, { target: 'free' }] },
+      choosing: {
+        always: [{ guard: 'isOver', target: 'over' }, { guard: 'isLent', target: 'lent' }, { target: 'free' }],
+      },
       free: { on: { LeaseAsked: { target: 'saving', actions: lend } } },
       saving: { on: { saved: { guard: 'isKept', target: 'lent', actions: handOver } } },
       lent: {
@@ -238,7 +245,10 @@ const hold = act<BorrowerContext, BorrowerEvent>(({ event }) => {
 });
 
 const giveBack = act<BorrowerContext, BorrowerEvent>(({ context }) => ({
-  commands: [record('lease-returned', { lease: context.lease }), send(context.keeper, { kind: 'LeaseReturned', lease: context.lease })],
+  commands: [
+    record('lease-returned', { lease: context.lease }),
+    send(context.keeper, { kind: 'LeaseReturned', lease: context.lease }),
+  ],
 }));
 
 const sayRefused = act<BorrowerContext, BorrowerEvent>(() => ({ commands: [record('lease-refused', {})] }));
@@ -268,7 +278,10 @@ const borrowerChart = roleSetup<BorrowerContext, BorrowerEvent>()
         states: {
           content: { after: { pause: { target: 'asking', actions: ask } } },
           asking: {
-            on: { LeaseLent: { target: 'holding', actions: hold }, LeaseRefused: { target: 'content', actions: sayRefused } },
+            on: {
+              LeaseLent: { target: 'holding', actions: hold },
+              LeaseRefused: { target: 'content', actions: sayRefused },
+            },
             after: { patience: 'content' },
           },
           holding: { after: { holdFor: { target: 'content', actions: giveBack } } },

@@ -1,21 +1,30 @@
-/** The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of them succeed. */
+/**
+ * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
+ * them succeed.
+ */
 import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
+import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
 import { commitmentTo } from '../../src/protocols/market/beacon.ts';
 import type { Call, CallOf } from '../../src/protocols/market/calls.ts';
 import { firstHalfOf, nextPartOf, revealOf } from '../../src/protocols/market/duties.ts';
 import type { Dispute, Lease, MarketJob } from '../../src/protocols/market/entries.ts';
+import { witnessOf } from '../../src/protocols/market/work-proof/referee.ts';
 import { grantConsent } from '../../src/protocols/personal-data/consent.ts';
 import { rememberedByText } from '../../src/protocols/remembered.ts';
-import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
-import { witnessOf } from '../../src/protocols/market/work-proof/referee.ts';
 import { committedIn, modelOf, terms, trainingsOf, work } from './work.ts';
 
 /** `isFalse` marks contents that an honest worker would not send. */
 export type Plausible = { readonly call: Call; readonly words: string; readonly isFalse: boolean };
 
-const plausible = (call: Call, detail = '', isFalse = false): Plausible => ({ call, words: `${call.type} ${detail}`.trim(), isFalse });
+const plausible = (call: Call, detail = '', isFalse = false): Plausible => ({
+  call,
+  words: `${call.type} ${detail}`.trim(),
+  isFalse,
+});
 
-const witnessOfText = rememberedByText(1_024, (text) => witnessOf(work, modelOf(text.slice(0, 64)), Number(text.slice(64))));
+const witnessOfText = rememberedByText(1_024, (text) =>
+  witnessOf(work, modelOf(text.slice(0, 64)), Number(text.slice(64))),
+);
 
 function movesIn(entry: MarketJob, lease: Lease, { range, subject }: Dispute, segments: number): Plausible[] {
   const turn = { job: entry.id, move: entry.move };
@@ -23,8 +32,12 @@ function movesIn(entry: MarketJob, lease: Lease, { range, subject }: Dispute, se
   const middles = new Set(trainingsOf(lease, segments).map(({ digests }) => digests[half]!));
   const bytes = subject === 'delivery' ? modelOf(range.after) : witnessOfText(`${range.before}${range.first}`);
   return [
-    ...Array.from(middles, (middle, place) => plausible({ type: 'split', ...turn, middle }, place > 0 ? 'falsely' : 'truly', place > 0)),
-    ...(['first', 'second'] as const).map((chosen) => plausible({ type: 'choose', ...turn, half: chosen }, `the ${chosen} half`)),
+    ...Array.from(middles, (middle, place) =>
+      plausible({ type: 'split', ...turn, middle }, place > 0 ? 'falsely' : 'truly', place > 0),
+    ),
+    ...(['first', 'second'] as const).map((chosen) =>
+      plausible({ type: 'choose', ...turn, half: chosen }, `the ${chosen} half`),
+    ),
     plausible(nextPartOf(entry, bytes), 'truly'),
     plausible(nextPartOf(entry, bytes.subarray(1)), 'falsely', true),
   ];
@@ -35,14 +48,26 @@ export function callsAbout(entry: MarketJob, segments: number): Plausible[] {
   const { id: job, offers: offer, lease, dispute } = entry;
   const of = { job, lease: entry.leases };
   const calls = [
-    plausible({ type: 'fund', job, baseFeeMax: 1_000 }), plausible({ type: 'cancel', job }), plausible({ type: 'claim', job }),
-    plausible({ type: 'accept', job, offer }), plausible({ type: 'decline', job, offer }), plausible({ type: 'approve', ...of }),
+    plausible({ type: 'fund', job, baseFeeMax: 1_000 }),
+    plausible({ type: 'cancel', job }),
+    plausible({ type: 'claim', job }),
+    plausible({ type: 'accept', job, offer }),
+    plausible({ type: 'decline', job, offer }),
+    plausible({ type: 'approve', ...of }),
     ...(['sound', 'unavailable'] as const).map((finding) => plausible({ type: 'attest', ...of, finding }, finding)),
-    ...([0, 'lease', 'delivery'] as const).map((about) => plausible({ type: 'dispute', ...of, about }, about === 0 ? 'segment' : about)),
+    ...([0, 'lease', 'delivery'] as const).map((about) =>
+      plausible({ type: 'dispute', ...of, about }, about === 0 ? 'segment' : about),
+    ),
   ];
   if (lease === null) return calls;
   for (const { root, skipped } of trainingsOf(lease, segments)) {
-    calls.push(plausible({ type: 'commit', ...of, root }, skipped === null ? 'truly' : `without step ${skipped}`, skipped !== null));
+    calls.push(
+      plausible(
+        { type: 'commit', ...of, root },
+        skipped === null ? 'truly' : `without step ${skipped}`,
+        skipped !== null,
+      ),
+    );
   }
   if (lease.challenge !== null) calls.push(plausible(revealOf(job, lease, committedIn(lease, segments)!.checkpoints)));
   return dispute === null ? calls : [...calls, ...movesIn(entry, lease, dispute, segments)];
@@ -53,17 +78,34 @@ const secretOfText = rememberedByText(1_024, (text) => {
   return { secret, commitment: commitmentTo(text.slice(0, 64), secret) };
 });
 
-/** The secret behind an auditor's commitment of this number. It is public: no participant here tries to foresee the beacon. */
-export const secretOf = (account: string, number: number): { secret: Digest; commitment: Digest } => secretOfText(`${account}${number}`);
+/**
+ * The secret behind an auditor's commitment of this number. It is public: no participant here tries to foresee the
+ * beacon.
+ */
+export const secretOf = (account: string, number: number): { secret: Digest; commitment: Digest } =>
+  secretOfText(`${account}${number}`);
 
-export const beaconCall = (account: string, commitments: number, round: number): CallOf<'beacon'> =>
-  ({ type: 'beacon', round, secret: secretOf(account, commitments).secret, next: secretOf(account, commitments + 1).commitment });
+export const beaconCall = (account: string, commitments: number, round: number): CallOf<'beacon'> => ({
+  type: 'beacon',
+  round,
+  secret: secretOf(account, commitments).secret,
+  next: secretOf(account, commitments + 1).commitment,
+});
 
-const manifestOfText = rememberedByText(1_024, (text) => grantConsent({
-  subject: text.slice(0, 64), dataProduct: `rows-${text.slice(64)}`, purpose: 'training',
-  retention: { from: '1970-01-01T00:00:00Z', until: '2100-01-01T00:00:00Z' },
-}));
+const manifestOfText = rememberedByText(1_024, (text) =>
+  grantConsent({
+    subject: text.slice(0, 64),
+    dataProduct: `rows-${text.slice(64)}`,
+    purpose: 'training',
+    retention: { from: '1970-01-01T00:00:00Z', until: '2100-01-01T00:00:00Z' },
+  }),
+);
 
 /** A sponsor that owns its data grants its consent of this number to itself. */
-export const consentCall = (sponsor: string, number: number, until: number): CallOf<'grant-consent'> =>
-  ({ type: 'grant-consent', manifest: manifestOfText(`${sponsor}${number}`), data: terms.data, sponsor, until });
+export const consentCall = (sponsor: string, number: number, until: number): CallOf<'grant-consent'> => ({
+  type: 'grant-consent',
+  manifest: manifestOfText(`${sponsor}${number}`),
+  data: terms.data,
+  sponsor,
+  until,
+});

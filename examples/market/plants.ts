@@ -3,18 +3,27 @@ import { isLess, least } from '../../src/protocols/chain/ledger/amounts.ts';
 import type { Books, MarketRules } from '../../src/protocols/market/books.ts';
 import { soundRules as sound } from '../../src/protocols/market/rules.ts';
 
-export const withCalls = (calls: Partial<MarketRules['calls']>): MarketRules => ({ ...sound, calls: { ...sound.calls, ...calls } });
+export const withCalls = (calls: Partial<MarketRules['calls']>): MarketRules => ({
+  ...sound,
+  calls: { ...sound.calls, ...calls },
+});
 
 /** The same books with some parts replaced. */
-export const altered = (books: Books, changes: Partial<Books>): Books => Object.assign(Object.create(books) as Books, changes);
+export const altered = (books: Books, changes: Partial<Books>): Books =>
+  Object.assign(Object.create(books) as Books, changes);
 
 export const withParameters = (books: Books, changes: Partial<Books['parameters']>): Books =>
   altered(books, { parameters: { ...books.parameters, ...changes } });
 
 /** All rules, on books with some parts replaced. */
 export function onBooks(changesOf: (books: Books) => Partial<Books>): MarketRules {
-  const wrapped = <Parts extends object>(parts: Parts): Parts => Object.fromEntries(Object.entries(parts).map(([name, part]) =>
-    [name, (books: Books, ...others: unknown[]) => part(altered(books, changesOf(books)), ...others)])) as Parts;
+  const wrapped = <Parts extends object>(parts: Parts): Parts =>
+    Object.fromEntries(
+      Object.entries(parts).map(([name, part]) => [
+        name,
+        (books: Books, ...others: unknown[]) => part(altered(books, changesOf(books)), ...others),
+      ]),
+    ) as Parts;
   return { ...sound, calls: wrapped(sound.calls), endOfBlock: wrapped(sound.endOfBlock) };
 }
 
@@ -37,21 +46,31 @@ export const lifeCyclePlants = {
   }),
 
   // A resolved dispute still blocks its lease.
-  P3: { ...stuckAfterDispute, timeOut: (books, job) => (job.status === 'resolved' ? undefined : sound.timeOut(books, job)) },
+  P3: {
+    ...stuckAfterDispute,
+    timeOut: (books, job) => (job.status === 'resolved' ? undefined : sound.timeOut(books, job)),
+  },
 
   // Only the sponsor's approval ends a review.
   P4: {
     ...sound,
-    timeOut: (books, job) => (job.status === 'revealed' && !job.lease!.review.includes('approved') ? undefined : sound.timeOut(books, job)),
+    timeOut: (books, job) =>
+      job.status === 'revealed' && !job.lease!.review.includes('approved') ? undefined : sound.timeOut(books, job),
   },
 
   // A commitment starts the clock of the audit, and its sender is not checked.
-  P5: withCalls({ commit: (books, from, call) => sound.calls.commit(books, books.job(call.job)?.lease?.worker ?? from, call) }),
+  P5: withCalls({
+    commit: (books, from, call) => sound.calls.commit(books, books.job(call.job)?.lease?.worker ?? from, call),
+  }),
 
   // The window of disputes has no end.
   P6: withCalls({
     dispute: (books, from, call) =>
-      sound.calls.dispute(altered(books, { jobIn: (id, ...states) => altered(books, { height: 0 }).jobIn(id, ...states) }), from, call),
+      sound.calls.dispute(
+        altered(books, { jobIn: (id, ...states) => altered(books, { height: 0 }).jobIn(id, ...states) }),
+        from,
+        call,
+      ),
   }),
 
   // Any account disputes like the sponsor, and without a deposit.
@@ -71,7 +90,8 @@ export const lifeCyclePlants = {
     slash(account, charge, amount, job, winner = null) {
       books.slash(account, charge, amount, job, winner);
       const { stake, locked } = books.member(account);
-      if (charge === 'fraud' && winner !== null && isLess(locked, stake)) books.slash(account, charge, least(amount, stake), job);
+      if (charge === 'fraud' && winner !== null && isLess(locked, stake))
+        books.slash(account, charge, least(amount, stake), job);
     },
   })),
 } satisfies Record<string, MarketRules>;

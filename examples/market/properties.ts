@@ -3,20 +3,33 @@ import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Events } from '../../src/protocols/chain/ledger/events.ts';
 import { tokensAddUp } from '../../src/protocols/chain/ledger/invariants.ts';
 import type { Call } from '../../src/protocols/market/calls.ts';
-import { consentKey, hasEnded, marketJobKey, memberKey } from '../../src/protocols/market/entries.ts';
-import type { JobStatus, MarketJob } from '../../src/protocols/market/entries.ts';
+import {
+  consentKey,
+  hasEnded,
+  marketJobKey,
+  memberKey,
+  type JobStatus,
+  type MarketJob,
+} from '../../src/protocols/market/entries.ts';
 import { challengersHaveStanding, depositsAreLocked } from '../../src/protocols/market/invariants/disputes.ts';
 import {
-  deadlinesHold, disputesEnd, escrowEnds, noJobStandsStill, reviewsEnd, rightParty,
+  deadlinesHold,
+  disputesEnd,
+  escrowEnds,
+  noJobStandsStill,
+  reviewsEnd,
+  rightParty,
 } from '../../src/protocols/market/invariants/jobs.ts';
 import { consentIsValid, slashedOnce } from '../../src/protocols/market/invariants/leases.ts';
-import { accounts, entryOf, grant, jobId, now, parties } from './steps.ts';
-import type { Entries, Stepped } from './steps.ts';
+import { accounts, entryOf, grant, jobId, now, parties, type Entries, type Stepped } from './steps.ts';
 import { committedIn } from './work.ts';
 
 /** `call` and `sender` are undefined where a deadline passed. */
 export type Step = Stepped & {
-  readonly before: Entries; readonly call: Call | undefined; readonly sender: string | undefined; readonly segments: number;
+  readonly before: Entries;
+  readonly call: Call | undefined;
+  readonly sender: string | undefined;
+  readonly segments: number;
 };
 
 export const jobIn = (entries: Entries): MarketJob => entryOf(entries, marketJobKey(jobId))!;
@@ -25,19 +38,35 @@ const eventsOf = <Kind extends keyof Events>({ events }: Step, kind: Kind): Even
   events.filter((event) => event.kind === kind).map(({ data }) => data as ValueMap & Events[Kind]);
 
 /** With the end of every path, this shows that the job ends even if all parties but a stranger are silent. */
-const claimMoves = (...states: readonly JobStatus[]) => (step: Step): boolean =>
-  step.call?.type !== 'claim' || !states.includes(jobIn(step.before).status) || eventsOf(step, 'job-moved').length > 0;
+const claimMoves =
+  (...states: readonly JobStatus[]) =>
+  (step: Step): boolean =>
+    step.call?.type !== 'claim' ||
+    !states.includes(jobIn(step.before).status) ||
+    eventsOf(step, 'job-moved').length > 0;
 
 function isOfRightParty({ before, call, sender }: Step): boolean {
   const { sponsor, offer, lease, dispute } = jobIn(before);
   switch (call?.type) {
-    case 'fund': case 'cancel': case 'approve': return sender === sponsor;
-    case 'accept': case 'decline': return sender === offer?.worker;
-    case 'commit': case 'reveal': return sender === lease?.worker;
-    case 'attest': return lease!.seats.some(({ account }) => account === sender);
-    case 'choose': return sender === dispute?.challenger;
-    case 'split': case 'witness': return sender === dispute?.defenders[dispute.lost];
-    default: return true;
+    case 'fund':
+    case 'cancel':
+    case 'approve':
+      return sender === sponsor;
+    case 'accept':
+    case 'decline':
+      return sender === offer?.worker;
+    case 'commit':
+    case 'reveal':
+      return sender === lease?.worker;
+    case 'attest':
+      return lease!.seats.some(({ account }) => account === sender);
+    case 'choose':
+      return sender === dispute?.challenger;
+    case 'split':
+    case 'witness':
+      return sender === dispute?.defenders[dispute.lost];
+    default:
+      return true;
   }
 }
 
@@ -59,23 +88,42 @@ function locksNothing(entries: Entries): boolean {
 /** In the order in which they are tried: the first that fails names the fault. */
 export const stepProperties: readonly (readonly [name: string, holds: (step: Step) => boolean])[] = [
   [rightParty.name, isOfRightParty],
-  [challengersHaveStanding.name, ({ before, call, sender }) => call?.type !== 'dispute' || sender === accounts.sponsor
-    || jobIn(before).lease!.seats.some(({ account, finding }) => account === sender && finding === null)],
-  [deadlinesHold.name, ({ before, call }) =>
-    call === undefined || !('job' in call) || jobIn(before).deadline < now === (call.type === 'claim')],
+  [
+    challengersHaveStanding.name,
+    ({ before, call, sender }) =>
+      call?.type !== 'dispute' ||
+      sender === accounts.sponsor ||
+      jobIn(before).lease!.seats.some(({ account, finding }) => account === sender && finding === null),
+  ],
+  [
+    deadlinesHold.name,
+    ({ before, call }) =>
+      call === undefined || !('job' in call) || jobIn(before).deadline < now === (call.type === 'claim'),
+  ],
   [noJobStandsStill.name, claimMoves('draft', 'funded', 'assigned', 'committed')],
   [reviewsEnd.name, claimMoves('revealed')],
   [disputesEnd.name, claimMoves('disputed', 'resolved')],
-  [consentIsValid.name, (step) =>
-    eventsOf(step, 'lease-begun').length === 0 || !entryOf(step.before, consentKey(grant.manifest.hash))!.isRevoked],
+  [
+    consentIsValid.name,
+    (step) =>
+      eventsOf(step, 'lease-begun').length === 0 || !entryOf(step.before, consentKey(grant.manifest.hash))!.isRevoked,
+  ],
   [escrowEnds.name, ({ entries }) => !hasEnded(jobIn(entries).status) || jobIn(entries).escrow === 0],
   [depositsAreLocked.name, ({ call, gained }) => call?.type !== 'dispute' || gained === 0],
   [tokensAddUp.name, ({ gained }) => gained === 0],
-  [slashedOnce.name, (step) => {
-    const { lease } = jobIn(step.before);
-    const charges = eventsOf(step, 'market-charged').filter((charge) => charge.account === lease?.worker && charge.for !== 'deposit');
-    return charges.length <= 1 && charges.every(({ amount }) => Number(amount) <= Number(lease!.stake));
-  }],
+  [
+    slashedOnce.name,
+    (step) => {
+      const { lease } = jobIn(step.before);
+      const charges = eventsOf(step, 'market-charged').filter(
+        (charge) => charge.account === lease?.worker && charge.for !== 'deposit',
+      );
+      return charges.length <= 1 && charges.every(({ amount }) => Number(amount) <= Number(lease!.stake));
+    },
+  ],
   ['the referee upholds each true step, and refutes each skipped one', isRefereeRight],
-  ['a job that has ended locks no stake and no deposit', ({ entries }) => !hasEnded(jobIn(entries).status) || locksNothing(entries)],
+  [
+    'a job that has ended locks no stake and no deposit',
+    ({ entries }) => !hasEnded(jobIn(entries).status) || locksNothing(entries),
+  ],
 ];

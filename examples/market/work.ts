@@ -1,11 +1,13 @@
-/** One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out. */
-import type { Lease } from '../../src/protocols/market/entries.ts';
-import { rememberedByText } from '../../src/protocols/remembered.ts';
 import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
+/**
+ * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
+ */
+import type { Lease } from '../../src/protocols/market/entries.ts';
 import { rootOfCheckpoints } from '../../src/protocols/market/work-proof/commitments.ts';
 import { makeJob } from '../../src/protocols/market/work-proof/kinds.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../src/protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../src/protocols/market/work-proof/training.ts';
+import { rememberedByText } from '../../src/protocols/remembered.ts';
 
 export const stepsMost = 5;
 
@@ -14,7 +16,10 @@ export { work };
 export const terms = termsOf(work);
 export const firstModel = stateDigest(firstState);
 
-/** Each step is taken or left out, so these are all the models that a job can reach. They stand in for the blobs that nodes exchange. */
+/**
+ * Each step is taken or left out, so these are all the models that a job can reach. They stand in for the blobs that
+ * nodes exchange.
+ */
 const models = new Map([[firstModel, firstState]]);
 for (let first = 0; first < stepsMost; first += 1) {
   const reached = Array.from(models.values(), (state) => stateAfter(work, state, { first, steps: 1 }));
@@ -23,8 +28,16 @@ for (let first = 0; first < stepsMost; first += 1) {
 
 export const modelOf = (digest: Digest): Uint8Array => models.get(digest)!;
 
-/** `digests` are those of the model before each step of a lease, and after the last. `skipped` is the step that was left out. */
-type Training = { readonly skipped: number | null; readonly digests: Digest[]; readonly checkpoints: Digest[]; readonly root: Digest };
+/**
+ * `digests` are those of the model before each step of a lease, and after the last. `skipped` is the step that was left
+ * out.
+ */
+type Training = {
+  readonly skipped: number | null;
+  readonly digests: Digest[];
+  readonly checkpoints: Digest[];
+  readonly root: Digest;
+};
 
 const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
   const [artifact, first, steps, segments] = JSON.parse(text) as [Digest, number, number, number];
@@ -32,9 +45,14 @@ const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
   return Array.from(new Set([null, first, first + steps - 1]), (skipped) => {
     const digests = [artifact];
     for (let step = first; step < first + steps; step += 1) {
-      digests.push(stateDigest(stateAfter(work, modelOf(digests.at(-1)!), { first: step, steps: step === skipped ? 0 : 1 })));
+      digests.push(
+        stateDigest(stateAfter(work, modelOf(digests.at(-1)!), { first: step, steps: step === skipped ? 0 : 1 })),
+      );
     }
-    const starts = Array.from({ length: segmentCount(span, segments) }, (_, index) => segmentOf(span, segments, index).first - first);
+    const starts = Array.from(
+      { length: segmentCount(span, segments) },
+      (_, index) => segmentOf(span, segments, index).first - first,
+    );
     const checkpoints = [...starts, steps].map((done) => digests[done]!);
     return { skipped, digests, checkpoints, root: rootOfCheckpoints(checkpoints) };
   });

@@ -1,11 +1,9 @@
 /**
- * Two rules of hivemind's matchmaking, as planted bugs. Peers are ordered by the times that they announce, and a peer that awaits an
- * answer handles no request (`Bounds.locks`).
+ * Two rules of hivemind's matchmaking, as planted bugs. Peers are ordered by the times that they announce, and a peer
+ * that awaits an answer handles no request (`Bounds.locks`).
  */
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { namesOf } from './world.ts';
-import type { World } from './world.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
+import { namesOf, type World } from './world.ts';
 
 export const plantedRules = ['stale-times', 'equal-times'] as const;
 
@@ -20,7 +18,8 @@ export function ordersOf(rules: string, count: number): NodeId[][][] {
   if (rules === 'orrery') return [names.map(() => names)];
   // A peer follows only a strictly earlier time, so with equal times each takes itself for the first.
   if (rules === 'equal-times') return [names.map(ledBy)];
-  // All have renewed their times, and each still reads the former time of one other peer, which is the earliest that it sees.
+  // All have renewed their times, and each still reads the former time of one other peer, which is the earliest that it
+  // sees.
   return choicesOf(names.map((self) => names.filter((name) => name !== self).map(ledBy)));
 }
 

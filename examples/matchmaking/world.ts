@@ -1,13 +1,20 @@
 /** Peers, the messages between them, and what may happen next. */
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { startMatchmaking, stepMatchmaking } from '../../src/protocols/swarm/matchmaking/matchmaking.ts';
-import type { MatchmakingInput } from '../../src/protocols/swarm/matchmaking/matchmaking.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
+import {
+  startMatchmaking,
+  stepMatchmaking,
+  type MatchmakingInput,
+} from '../../src/protocols/swarm/matchmaking/matchmaking.ts';
 import type { MatchmakingMessage } from '../../src/protocols/swarm/matchmaking/messages.ts';
 import { peersOf } from '../../src/protocols/swarm/matchmaking/rules.ts';
 import type { Matchmaking, MatchmakingSetup } from '../../src/protocols/swarm/matchmaking/state.ts';
 
-type Budgets = { readonly waits: number; readonly timeouts: number; readonly losses: number; readonly restarts: number };
+type Budgets = {
+  readonly waits: number;
+  readonly timeouts: number;
+  readonly losses: number;
+  readonly restarts: number;
+};
 export type Bounds = Budgets & { readonly steps: number; readonly locks: boolean; readonly namesCandidates: boolean };
 
 type Peer = {
@@ -16,7 +23,12 @@ type Peer = {
   readonly state: Matchmaking;
   /** The step that it seeks, or seeks next. */
   readonly step: number;
-  readonly joined: readonly { readonly ticket: string; readonly id: string; readonly step: number; readonly members: readonly NodeId[] }[];
+  readonly joined: readonly {
+    readonly ticket: string;
+    readonly id: string;
+    readonly step: number;
+    readonly members: readonly NodeId[];
+  }[];
   /** The messages on their way to it, by sender. */
   readonly inbox: readonly (readonly MatchmakingMessage[])[];
 };
@@ -33,28 +45,56 @@ const profile = { bitsPerSecond: 0, speed: 0, samples: 0, digest: '' };
 
 export const namesOf = ({ peers }: World): NodeId[] => names.slice(0, peers.length);
 
-const setupOf = (index: number, peers: readonly NodeId[], incarnation: number): MatchmakingSetup =>
-  ({ self: names[index]!, incarnation, peers, minGroup: 2, maxGroup: peers.length, groupWait: 1, requestTimeout: 1 });
+const setupOf = (index: number, peers: readonly NodeId[], incarnation: number): MatchmakingSetup => ({
+  self: names[index]!,
+  incarnation,
+  peers,
+  minGroup: 2,
+  maxGroup: peers.length,
+  groupWait: 1,
+  requestTimeout: 1,
+});
 
-export function firstWorld({ waits, timeouts, losses, restarts }: Bounds, orders: readonly (readonly NodeId[])[]): World {
+export function firstWorld(
+  { waits, timeouts, losses, restarts }: Bounds,
+  orders: readonly (readonly NodeId[])[],
+): World {
   const inbox = orders.map(() => []);
   return {
-    peers: orders.map((order, index) =>
-      ({ order, incarnation: 0, state: startMatchmaking(setupOf(index, order, 0)), step: 0, joined: [], inbox })),
+    peers: orders.map((order, index) => ({
+      order,
+      incarnation: 0,
+      state: startMatchmaking(setupOf(index, order, 0)),
+      step: 0,
+      joined: [],
+      inbox,
+    })),
     left: { waits, timeouts, losses, restarts },
   };
 }
 
-const withPeer = (world: World, index: number, changes: Partial<Peer>): World =>
-  ({ ...world, peers: world.peers.with(index, { ...world.peers[index]!, ...changes }) });
+const withPeer = (world: World, index: number, changes: Partial<Peer>): World => ({
+  ...world,
+  peers: world.peers.with(index, { ...world.peers[index]!, ...changes }),
+});
 
-/** The clock stands at 0, so a timer is due only if `due` sets its time to 0. A refused peer goes on to the next step. */
+/**
+ * The clock stands at 0, so a timer is due only if `due` sets its time to 0. A refused peer goes on to the next step.
+ */
 function stepped(world: World, index: number, input: MatchmakingInput, due: Partial<Matchmaking> = {}): World {
   const peer = world.peers[index]!;
-  const { state, commands, outcome } = stepMatchmaking(setupOf(index, peer.order, peer.incarnation), { ...peer.state, ...due }, input, 0);
+  const { state, commands, outcome } = stepMatchmaking(
+    setupOf(index, peer.order, peer.incarnation),
+    { ...peer.state, ...due },
+    input,
+    0,
+  );
   const ticket = `${peer.incarnation}.${state.searches}`;
   const groups = outcome?.type === 'formed' ? [outcome.group] : [];
-  const joined = [...peer.joined, ...groups.map(({ id, step, members }) => ({ ticket, id, step, members: peersOf(members) }))];
+  const joined = [
+    ...peer.joined,
+    ...groups.map(({ id, step, members }) => ({ ticket, id, step, members: peersOf(members) })),
+  ];
   let next = withPeer(world, index, { state, joined, step: peer.step + (outcome === null ? 0 : 1) });
   for (const command of commands) {
     if (command.type !== 'send') continue;
@@ -68,10 +108,18 @@ function stepped(world: World, index: number, input: MatchmakingInput, due: Part
 export function after({ namesCandidates }: Bounds, world: World, action: Action): World {
   const { peer: index } = action;
   const peer = world.peers[index]!;
-  const spent = (budget: keyof Budgets): World => ({ ...world, left: { ...world.left, [budget]: world.left[budget] - 1 } });
+  const spent = (budget: keyof Budgets): World => ({
+    ...world,
+    left: { ...world.left, [budget]: world.left[budget] - 1 },
+  });
   switch (action.what) {
     case 'is ready':
-      return stepped(world, index, { type: 'seek', step: peer.step, profile, ...(namesCandidates && { candidates: peer.order }) });
+      return stepped(world, index, {
+        type: 'seek',
+        step: peer.step,
+        profile,
+        ...(namesCandidates && { candidates: peer.order }),
+      });
     case 'seeks without': {
       const candidates = peer.order.filter((name) => name !== action.absent);
       return stepped(spent('timeouts'), index, { type: 'seek', step: peer.step, profile, candidates });
@@ -81,19 +129,30 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
     case 'gives up on its leader': {
       // It repeats its request first, and no answer comes in between.
       let next = spent('timeouts');
-      for (let search = peer.state.search; search?.asked === peer.state.search!.asked; search = next.peers[index]!.state.search) {
+      for (
+        let search = peer.state.search;
+        search?.asked === peer.state.search!.asked;
+        search = next.peers[index]!.state.search
+      ) {
         next = stepped(next, index, { type: 'wake' }, { search: { ...search, repeatAt: 0 } });
       }
       return next;
     }
     case 'restarts': {
       const incarnation = peer.incarnation + 1;
-      return withPeer(spent('restarts'), index, { incarnation, state: startMatchmaking(setupOf(index, peer.order, incarnation)) });
+      return withPeer(spent('restarts'), index, {
+        incarnation,
+        state: startMatchmaking(setupOf(index, peer.order, incarnation)),
+      });
     }
     default: {
       const [message, ...rest] = peer.inbox[action.from]!;
-      const taken = withPeer(action.what === 'gets' ? world : spent('losses'), index, { inbox: peer.inbox.with(action.from, rest) });
-      return action.what === 'gets' ? stepped(taken, index, { type: 'message', from: names[action.from]!, message: message! }) : taken;
+      const taken = withPeer(action.what === 'gets' ? world : spent('losses'), index, {
+        inbox: peer.inbox.with(action.from, rest),
+      });
+      return action.what === 'gets'
+        ? stepped(taken, index, { type: 'message', from: names[action.from]!, message: message! })
+        : taken;
     }
   }
 }
@@ -105,7 +164,8 @@ export function actionsOf({ steps, locks, namesCandidates }: Bounds, { peers, le
     if (search === null && step < steps) actions.push({ what: 'is ready', peer });
     for (const [from, [message]] of inbox.entries()) {
       if (message === undefined) continue;
-      if (!(locks && awaitsAnswer && message.kind === 'GroupAsked')) actions.push({ what: 'gets', peer, from, kind: message.kind });
+      if (!(locks && awaitsAnswer && message.kind === 'GroupAsked'))
+        actions.push({ what: 'gets', peer, from, kind: message.kind });
       if (left.losses > 0) actions.push({ what: 'misses', peer, from, kind: message.kind });
     }
     if (closeAt !== null && left.waits > 0) actions.push({ what: 'ends its wait', peer });

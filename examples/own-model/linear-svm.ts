@@ -1,9 +1,16 @@
 /** A model of one's own: a linear support vector machine, one class against the rest, with the squared hinge loss. */
-import { defineTrainable } from '../../src/protocols/learning/training/model.ts';
-import type { Batch, Prediction, Weights } from '../../src/protocols/learning/training/model.ts';
+import {
+  defineTrainable,
+  type Batch,
+  type Prediction,
+  type Weights,
+} from '../../src/protocols/learning/training/model.ts';
 
 /** `slopes` is the gradient of the loss by the predictions. */
-function forward({ weight, bias }: Weights<'weight' | 'bias'>, batch: Batch): Prediction & { readonly slopes: readonly number[] } {
+function forward(
+  { weight, bias }: Weights<'weight' | 'bias'>,
+  batch: Batch,
+): Prediction & { readonly slopes: readonly number[] } {
   const { size, inputs, outputs, x, y } = batch;
   const predictions: number[] = [];
   const slopes: number[] = [];
@@ -11,7 +18,8 @@ function forward({ weight, bias }: Weights<'weight' | 'bias'>, batch: Batch): Pr
   for (let sample = 0; sample < size; sample += 1) {
     for (let output = 0; output < outputs; output += 1) {
       let score = bias[output]!;
-      for (let input = 0; input < inputs; input += 1) score += weight[output * inputs + input]! * x[sample * inputs + input]!;
+      for (let input = 0; input < inputs; input += 1)
+        score += weight[output * inputs + input]! * x[sample * inputs + input]!;
       const sign = y[sample] === output ? 1 : -1;
       const missing = Math.max(0, 1 - sign * score);
       loss += (missing * missing) / size;
@@ -24,7 +32,10 @@ function forward({ weight, bias }: Weights<'weight' | 'bias'>, batch: Batch): Pr
 
 export default defineTrainable({
   firstWeights: ({ inputs, outputs }, random) => ({
-    weight: { shape: [outputs, inputs], values: Array.from({ length: outputs * inputs }, () => (random() - 0.5) / inputs) },
+    weight: {
+      shape: [outputs, inputs],
+      values: Array.from({ length: outputs * inputs }, () => (random() - 0.5) / inputs),
+    },
     bias: { shape: [outputs], values: new Float32Array(outputs) },
   }),
 
@@ -36,7 +47,8 @@ export default defineTrainable({
       if (slope === 0) continue;
       const [sample, output] = [Math.floor(at / outputs), at % outputs];
       bias[output]! += slope;
-      for (let input = 0; input < inputs; input += 1) weight[output * inputs + input]! += slope * x[sample * inputs + input]!;
+      for (let input = 0; input < inputs; input += 1)
+        weight[output * inputs + input]! += slope * x[sample * inputs + input]!;
     }
     return { loss, predictions, gradients: { weight, bias } };
   },

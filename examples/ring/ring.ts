@@ -11,14 +11,21 @@
  * nothing.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, reject, roleSetup, send } from '../../src/actors/define.ts';
-import type { Effects, IssuedCommand, RoleEvent } from '../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  send,
+  type Effects,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { uniform } from '../../src/kernel/draws.ts';
-import { inIdOrder } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import type { Property } from '../../src/kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../src/kernel/properties.ts';
+import { inIdOrder, type NodeId } from '../../src/kernel/ids.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
 
@@ -32,7 +39,9 @@ const body = new Uint8Array(bodyBytes).fill(0x2a);
 
 const BodySchema = Schema.Uint8Array.check(
   // The constraint tells property tests what to draw.
-  Schema.makeFilter((bytes) => bytes.length === bodyBytes, { arbitraryConstraint: { minLength: bodyBytes, maxLength: bodyBytes } }),
+  Schema.makeFilter((bytes) => bytes.length === bodyBytes, {
+    arbitraryConstraint: { minLength: bodyBytes, maxLength: bodyBytes },
+  }),
 );
 
 const messages = [
@@ -84,7 +93,8 @@ const allHome: Property<null> = {
   kind: 'eventually',
   watches: ['token-home', 'ring-complete'],
   start: () => null,
-  observe: (_, observation) => (observation.kind === 'ring-complete' ? satisfied : observation.kind === 'token-home' ? unmet : irrelevant),
+  observe: (_, observation) =>
+    observation.kind === 'ring-complete' ? satisfied : observation.kind === 'token-home' ? unmet : irrelevant,
 };
 
 export const ringProtocol = defineProtocol({
@@ -140,13 +150,26 @@ function firstContext(input: StartInput): RingContext {
   const { tokens, laps, repeatAfter } = input.config['ring'] as { tokens: number; laps: number; repeatAfter: number };
   const next = ring[(ring.indexOf(input.self) + 1) % ring.length]!;
   return {
-    self: input.self, next, members: ring.length, tokens, laps, repeatAfterMs: repeatAfter / 1_000,
-    waiting: [], inHand: null, passed: 0, repeats: 0, taken: 0, home: 0,
+    self: input.self,
+    next,
+    members: ring.length,
+    tokens,
+    laps,
+    repeatAfterMs: repeatAfter / 1_000,
+    waiting: [],
+    inHand: null,
+    passed: 0,
+    repeats: 0,
+    taken: 0,
+    home: 0,
   };
 }
 
 /** Takes a token in hand, on the next turn. */
-function pass(context: RingContext, inHand: Carried): Effects<RingContext> & { readonly commands: readonly IssuedCommand[] } {
+function pass(
+  context: RingContext,
+  inHand: Carried,
+): Effects<RingContext> & { readonly commands: readonly IssuedCommand[] } {
   const passed = context.passed + 1;
   return { context: { inHand, passed, repeats: 0 }, commands: [passing(context.next, passed, inHand)] };
 }
@@ -169,7 +192,12 @@ const take = act<RingContext, RingEvent>(({ context, event }) => {
 });
 
 /** The token has made its last lap and stays here. */
-function bringHome(context: RingContext, turn: number, token: number, commands: readonly IssuedCommand[]): Effects<RingContext> {
+function bringHome(
+  context: RingContext,
+  turn: number,
+  token: number,
+  commands: readonly IssuedCommand[],
+): Effects<RingContext> {
   const home = context.home + 1;
   const told = [...commands, record('token-home', { token })];
   if (home === context.tokens) told.push(record('ring-complete', { tokens: home }));
@@ -235,12 +263,19 @@ function ringChart(starter: boolean) {
         },
         idle: { on: { TokenPassed: { target: 'received', actions: take } } },
         received: {
-          always: [{ guard: 'handIsFull', target: 'passing' }, { guard: 'allTokensHome', target: 'done' }, { target: 'idle' }],
+          always: [
+            { guard: 'handIsFull', target: 'passing' },
+            { guard: 'allTokensHome', target: 'done' },
+            { target: 'idle' },
+          ],
         },
         passing: {
           on: {
             TokenPassed: { actions: take },
-            TokenAcknowledged: [{ guard: 'acknowledgesHand', target: 'received', actions: release }, { actions: refuse }],
+            TokenAcknowledged: [
+              { guard: 'acknowledgesHand', target: 'received', actions: release },
+              { actions: refuse },
+            ],
           },
           after: { repeatAfter: { target: 'passing', reenter: true, actions: repeat } },
         },

@@ -9,14 +9,21 @@
 import { assert } from '../../src/kernel/assert.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import { mayStand } from '../../src/protocols/raft/elections.ts';
 import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
+import { mayStand } from '../../src/protocols/raft/elections.ts';
 import { awaitsDisk } from '../../src/protocols/raft/rules.ts';
-import { isDiskTrouble } from './actions.ts';
-import type { Action, CommitteeBounds, Cut, Delivery, DiskTrouble, Interruption, Save } from './actions.ts';
+import {
+  isDiskTrouble,
+  type Action,
+  type CommitteeBounds,
+  type Cut,
+  type Delivery,
+  type DiskTrouble,
+  type Interruption,
+  type Save,
+} from './actions.ts';
 import type { Memory } from './memories.ts';
-import { emptyChannel, inputs, Parts } from './parts.ts';
-import type { NumberedReaction } from './parts.ts';
+import { emptyChannel, inputs, Parts, type NumberedReaction } from './parts.ts';
 import type { Seat, SeatOptions } from './seat.ts';
 
 /** A number that stands for no bound, where the terms are bound enough: no member stands or proposes twice in one. */
@@ -27,7 +34,14 @@ export type State = readonly number[];
 
 type Spent = 'candidacies' | 'heartbeats' | 'crashes' | 'cuts' | 'proposals' | 'refusals';
 /** Each of these takes four bits of one number. */
-const shiftOf: Readonly<Record<Spent, number>> = { candidacies: 0, heartbeats: 4, crashes: 8, cuts: 12, proposals: 16, refusals: 20 };
+const shiftOf: Readonly<Record<Spent, number>> = {
+  candidacies: 0,
+  heartbeats: 4,
+  crashes: 8,
+  cuts: 12,
+  proposals: 16,
+  refusals: 20,
+};
 const spentBy = { stand: 'candidacies', beat: 'heartbeats', propose: 'proposals' } as const;
 
 export class Committee {
@@ -53,7 +67,8 @@ export class Committee {
     this.#places = members.map((_, place) => place);
     this.width = members.length ** 2 + 2;
     this.channels = this.#places.flatMap((from) =>
-      this.#places.filter((to) => to !== from).map((to) => ({ from, to, at: this.channelAt(from, to) })));
+      this.#places.filter((to) => to !== from).map((to) => ({ from, to, at: this.channelAt(from, to) })),
+    );
     for (const name of Object.keys(shiftOf) as Spent[]) assert(bounds[name] <= 15, `${name} are at most 15`);
   }
 
@@ -76,7 +91,10 @@ export class Committee {
 
   /** What a committee does without faults. */
   #firstStep(state: State): Exclude<Action, Cut> | undefined {
-    const possible = this.#places.flatMap((place) => [...this.#savesOf(state, place), ...this.#deliveriesTo(state, place)]);
+    const possible = this.#places.flatMap((place) => [
+      ...this.#savesOf(state, place),
+      ...this.#deliveriesTo(state, place),
+    ]);
     return possible.find((action) => action.what === 'save' || action.crash === null);
   }
 
@@ -138,8 +156,15 @@ export class Committee {
   #newsTo(state: State, to: number): readonly Delivery[] {
     const news = this.parts.echoes?.newsTo(to, state, this) ?? [];
     return news.flatMap(({ from, message }) =>
-      this.#interruptions(state, to, this.parts.hearing(from, message))
-        .map((crash): Delivery => ({ what: 'deliver', from, to, position: -1, message, crash })));
+      this.#interruptions(state, to, this.parts.hearing(from, message)).map((crash): Delivery => ({
+        what: 'deliver',
+        from,
+        to,
+        position: -1,
+        message,
+        crash,
+      })),
+    );
   }
 
   #savesOf(state: State, member: number): readonly Save[] {
@@ -170,7 +195,9 @@ export class Committee {
     } else if (mayStand(seat) && term < this.#bounds.terms && this.left(state, 'candidacies') > 0) {
       whats.push('stand');
     }
-    return whats.flatMap((what) => this.#interruptions(state, member, inputs[what]).map((crash) => ({ what, member, crash })));
+    return whats.flatMap((what) =>
+      this.#interruptions(state, member, inputs[what]).map((crash) => ({ what, member, crash })),
+    );
   }
 
   /** Taking an input whole, and each way to crash while the disk answers its saves. */
@@ -178,7 +205,11 @@ export class Committee {
     if (!this.#isPrompt || this.left(state, 'crashes') === 0) return [null];
     const ways: (Interruption | null)[] = [null];
     let seat = this.parts.react(state[member]!, input).seat;
-    for (let saves = 0; this.parts.seat(seat).pending.length > 0; saves += 1, seat = this.parts.react(seat, inputs.save).seat) {
+    for (
+      let saves = 0;
+      this.parts.seat(seat).pending.length > 0;
+      saves += 1, seat = this.parts.react(seat, inputs.save).seat
+    ) {
       ways.push({ saves, keepsDisk: true });
       if (!this.#keepsDisk) ways.push({ saves, keepsDisk: false });
     }
@@ -189,7 +220,8 @@ export class Committee {
     const possible: Action[] = [];
     if (this.left(state, 'crashes') > 0) {
       const { pending } = this.seatAt(state, member);
-      for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1) possible.push({ what: 'crash', member, kept });
+      for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1)
+        possible.push({ what: 'crash', member, kept });
     }
     // A partition adds no behaviour for datagrams: any of them may be lost anyway.
     if (this.#isStream && this.left(state, 'cuts') > 0) possible.push({ what: 'cut', member });
@@ -258,7 +290,8 @@ export class Committee {
       const at = this.channelAt(member, to);
       after[at] = parts.appended(after[at]!, message);
     }
-    if (reaction.recorded >= 0) after[this.width - 2] = parts.memories.observed(after[this.width - 2]!, reaction.recorded);
+    if (reaction.recorded >= 0)
+      after[this.width - 2] = parts.memories.observed(after[this.width - 2]!, reaction.recorded);
   }
 
   #spend(after: number[], name: Spent): void {

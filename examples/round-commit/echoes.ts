@@ -37,16 +37,25 @@ export class Echoes {
    * What a member may hear at any time: refusals that tell of a later term, or of lives in which others have
    * lost their memory, as far as any member knows of them.
    */
-  newsTo(to: number, state: State, committee: Committee): readonly { readonly from: number; readonly message: number }[] {
+  newsTo(
+    to: number,
+    state: State,
+    committee: Committee,
+  ): readonly { readonly from: number; readonly message: number }[] {
     const states = Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state);
     const { term, crashVector } = states[to]!;
     const terms = range(term, Math.max(...states.map((one) => one.term)));
-    const vectors = crashVector.reduce<readonly CrashVector[]>((begun, life, place) => {
-      const lives = place === to ? [life] : range(life, Math.max(...states.map((one) => one.crashVector[place]!)));
-      return begun.flatMap((vector) => lives.map((one) => [...vector, one]));
-    }, [[]]);
+    const vectors = crashVector.reduce<readonly CrashVector[]>(
+      (begun, life, place) => {
+        const lives = place === to ? [life] : range(life, Math.max(...states.map((one) => one.crashVector[place]!)));
+        return begun.flatMap((vector) => lives.map((one) => [...vector, one]));
+      },
+      [[]],
+    );
     const from = (to + 1) % states.length;
-    const news = terms.flatMap((heard) => vectors.map((vector) => ({ from, message: this.leftOut.refusalIn(heard, vector) })));
+    const news = terms.flatMap((heard) =>
+      vectors.map((vector) => ({ from, message: this.leftOut.refusalIn(heard, vector) })),
+    );
     return news.filter(({ message }) => !this.isIdle(state, to, this.#parts.hearing(from, message)));
   }
 
@@ -60,7 +69,10 @@ export class Echoes {
   complete(after: number[], before: State | null, committee: Committee): void {
     const terms = termsOf(after, committee);
     const earlier = before === null ? terms : termsOf(before, committee);
-    assert(terms.every((term, place) => term >= earlier[place]!), 'a member went back to an earlier term');
+    assert(
+      terms.every((term, place) => term >= earlier[place]!),
+      'a member went back to an earlier term',
+    );
     for (const place of committee.members.keys()) this.leftOut.see(place, after[place]!);
     this.#resound(after, before, committee);
     after[committee.width - 2] = this.#parts.memories.electionsSince(after.at(-2)!, Math.min(...terms));
@@ -104,7 +116,8 @@ export class Echoes {
   }
 }
 
-const range = (first: number, last: number): readonly number[] => Array.from({ length: last - first + 1 }, (_, more) => first + more);
+const range = (first: number, last: number): readonly number[] =>
+  Array.from({ length: last - first + 1 }, (_, more) => first + more);
 
 function termsOf(state: State, committee: Committee): readonly number[] {
   return Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state.term);

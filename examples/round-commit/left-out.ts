@@ -18,7 +18,9 @@ import type { NumberedReaction, Parts } from './parts.ts';
 type TermMessage = Extract<RoundCommitMessage, { readonly term: number }>;
 
 function isRefusal(message: RoundCommitMessage): boolean {
-  return (message.kind === 'VoteAnswered' && !message.granted) || (message.kind === 'EntriesAnswered' && !message.accepted);
+  return (
+    (message.kind === 'VoteAnswered' && !message.granted) || (message.kind === 'EntriesAnswered' && !message.accepted)
+  );
 }
 
 /** Whether a message from `from` can teach a member nothing, now or later, that it may not hear anyhow. */
@@ -27,7 +29,8 @@ function teachesNothing({ term, votedFor }: RoundCommitState, from: NodeId, mess
   // Members ask where others stand, and are told, in any term.
   if (message.kind === 'StandingRequested' || message.kind === 'StandingTold') return false;
   // Terms only grow, and no member votes twice in one.
-  const isVotedAway = message.kind === 'VoteRequested' && message.term === term && votedFor !== null && votedFor !== from;
+  const isVotedAway =
+    message.kind === 'VoteRequested' && message.term === term && votedFor !== null && votedFor !== from;
   return message.term < term || isVotedAway;
 }
 
@@ -74,7 +77,15 @@ export class LeftOut {
     if (state.standing !== 'leader') return [];
     const { term, crashVector } = state;
     return Array.from({ length: storedIndex(state) }, (_, place) =>
-      this.#parts.numberMessage({ kind: 'EntriesAnswered', term, sequence: 1, accepted: false, index: place + 1, crashVector }));
+      this.#parts.numberMessage({
+        kind: 'EntriesAnswered',
+        term,
+        sequence: 1,
+        accepted: false,
+        index: place + 1,
+        crashVector,
+      }),
+    );
   }
 
   /** What a member makes of a message if that teaches it a later term and lives that lost their memory, or nothing. */
@@ -96,12 +107,16 @@ export class LeftOut {
     if (!('term' in message) || !teachesNothing(state, parts.members[from]!, message)) return;
     const found = parts.react(seat, input);
     const expected = this.#expected(seat, from, message);
-    const repeated = this.requestsTo(expected.seat)
-      .flatMap((request) => parts.react(expected.seat, parts.hearing(from, request)).sent);
+    const repeated = this.requestsTo(expected.seat).flatMap(
+      (request) => parts.react(expected.seat, parts.hearing(from, request)).sent,
+    );
     const isSaid = (sent: number) => isRefusal(parts.message(sent)) || repeated.some((one) => one.message === sent);
     assert(
-      found.seat === expected.seat && found.recorded === expected.recorded && found.sent.every((one) => isSaid(one.message)),
-      () => `${state.self} in term ${state.term} makes more of ${message.kind} of term ${message.term} than can be left out`,
+      found.seat === expected.seat &&
+        found.recorded === expected.recorded &&
+        found.sent.every((one) => isSaid(one.message)),
+      () =>
+        `${state.self} in term ${state.term} makes more of ${message.kind} of term ${message.term} than can be left out`,
     );
   }
 }

@@ -6,10 +6,8 @@
  * judged: the exploration ends there.
  */
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../src/kernel/codec.ts';
-import { parseNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import { roundCommitProtocol } from '../../src/protocols/learning/round-commit/protocol.ts';
 import { Numbering, PairTable } from './numbering.ts';
@@ -65,7 +63,9 @@ export class Memories {
     return recorded < 0 || this.observed(memory, recorded) === memory;
   }
 
-  /** The memory without elections before `term`, which make no difference once every member is in that term for good. */
+  /**
+   * The memory without elections before `term`, which make no difference once every member is in that term for good.
+   */
   electionsSince(memory: number, term: number): number {
     return this.#recent.get(memory, term, () => {
       const { remembered, broken } = this.memory(memory);
@@ -80,7 +80,15 @@ export class Memories {
       const { place, facts } = this.#recorded.value(recorded);
       const node = this.#members[place]!;
       const role = parseNodeId(node)?.role ?? '';
-      const observations = facts.map(({ kind, data }) => ({ sequence: 0, at: 0, node, role, honest: true, kind, data }));
+      const observations = facts.map(({ kind, data }) => ({
+        sequence: 0,
+        at: 0,
+        node,
+        role,
+        honest: true,
+        kind,
+        data,
+      }));
       return this.numberMemory(observations.reduce(judged, this.memory(memory)));
     });
   }
@@ -107,7 +115,8 @@ function judged(memory: Memory, observation: Observation): Memory {
   for (const [index, promise] of promises.entries()) {
     if (!promise.watches.includes(observation.kind)) continue;
     const { applies, holds, because } = promise.observe(remembered[index]!, observation);
-    if (applies && !holds) return { remembered, broken: { promise: promise.name, because: because ?? 'it does not hold' } };
+    if (applies && !holds)
+      return { remembered, broken: { promise: promise.name, because: because ?? 'it does not hold' } };
   }
   return { remembered, broken: null };
 }
@@ -116,6 +125,8 @@ function judged(memory: Memory, observation: Observation): Memory {
 function withoutWords(value: Value): Value {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map(withoutWords);
-  const kept = Object.entries(value as { [key: string]: Value }).filter(([name]) => name !== 'words' && name !== 'node');
+  const kept = Object.entries(value as { [key: string]: Value }).filter(
+    ([name]) => name !== 'words' && name !== 'node',
+  );
   return Object.fromEntries(kept.map(([name, one]) => [name, withoutWords(one)]));
 }

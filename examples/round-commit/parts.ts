@@ -6,8 +6,7 @@
  * Numbers are given in the order of first appearance, so they mean something within one instance only.
  */
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import type { Network } from './actions.ts';
@@ -16,12 +15,36 @@ import { outdatedIn, steppedBackTo, withPlainNumber, withPlainNumbers } from './
 import { Memories } from './memories.ts';
 import { Numbering, PairTable } from './numbering.ts';
 import {
-  acknowledgeSave, beat, canonicalSeat, crash, plainState, hear, proposeTo, refuseSave, resign, restart, roundCommand, stand, tryAgain,
+  acknowledgeSave,
+  beat,
+  canonicalSeat,
+  crash,
+  plainState,
+  hear,
+  proposeTo,
+  refuseSave,
+  resign,
+  restart,
+  roundCommand,
+  stand,
+  tryAgain,
+  type Reaction,
+  type Seat,
+  type SeatOptions,
 } from './seat.ts';
-import type { Reaction, Seat, SeatOptions } from './seat.ts';
 
 /** Inputs of a seat; those from `hear` on stand for a message and its sender. */
-export const inputs = { save: 0, stand: 1, beat: 2, propose: 3, restart: 4, refuse: 5, saveAgain: 6, resign: 7, hear: 8 } as const;
+export const inputs = {
+  save: 0,
+  stand: 1,
+  beat: 2,
+  propose: 3,
+  restart: 4,
+  refuse: 5,
+  saveAgain: 6,
+  resign: 7,
+  hear: 8,
+} as const;
 
 /** What a seat does with an input, in numbers; members are their places. */
 export interface NumberedReaction {
@@ -86,7 +109,9 @@ export class Parts {
     return number;
   }
 
-  /** The messages of a channel: of a stream oldest first, of others in the order of their bytes; of echoes each once. */
+  /**
+   * The messages of a channel: of a stream oldest first, of others in the order of their bytes; of echoes each once.
+   */
   channel(number: number): readonly number[] {
     return this.#channels.value(number);
   }
@@ -110,7 +135,8 @@ export class Parts {
   /** The channel once the leader of `term` at one of its ends went back to the other end. */
   outdated(channel: number, term: number): number {
     return this.#outdated.get(channel, term, () =>
-      this.numberChannel(this.channel(channel).map((one) => this.numberMessage(outdatedIn(this.message(one), term)))));
+      this.numberChannel(this.channel(channel).map((one) => this.numberMessage(outdatedIn(this.message(one), term)))),
+    );
   }
 
   /**
@@ -121,7 +147,8 @@ export class Parts {
     if (channel === emptyChannel) return channel;
     const kind = (channel * this.members.length + from) * 2 + Number(outlives);
     return this.#unspent.get(seat, kind, () =>
-      this.numberChannel(this.channel(channel).filter((message) => !this.#isSpent(seat, from, message, outlives))));
+      this.numberChannel(this.channel(channel).filter((message) => !this.#isSpent(seat, from, message, outlives))),
+    );
   }
 
   /**
@@ -132,7 +159,8 @@ export class Parts {
    */
   #isSpent(number: number, from: number, message: number, outlives: boolean): boolean {
     const heard = this.message(message);
-    const answersNothing = heard.kind === 'VoteAnswered' || heard.kind === 'EntriesAnswered' || heard.kind === 'EntriesStored';
+    const answersNothing =
+      heard.kind === 'VoteAnswered' || heard.kind === 'EntriesAnswered' || heard.kind === 'EntriesStored';
     const { state, pending } = this.seat(number);
     if (this.echoes?.leftOut.has(number, from, message)) return true;
     if (!answersNothing || heard.term > state.term) return false;
@@ -188,7 +216,10 @@ export class Parts {
     const heard = this.#heard(input);
     return {
       seat: this.numberSeat(seat),
-      sent: sent.map(({ to, message }) => ({ to: place(to), message: this.numberMessage(withPlainNumber(message, heard)) })),
+      sent: sent.map(({ to, message }) => ({
+        to: place(to),
+        message: this.numberMessage(withPlainNumber(message, heard)),
+      })),
       steppedBackTo: steppedBackTo(seat.state).map(place),
       recorded: this.memories.numberRecorded(place(seat.state.self), recorded),
     };

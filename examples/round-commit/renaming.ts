@@ -1,3 +1,4 @@
+import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
 /**
  * The members of a committee trade names.
  *
@@ -6,11 +7,9 @@
  * can do with other names, and states that differ by names count as one with `--symmetry`.
  */
 import type { Renaming, Symmetry } from '../../src/checker/model.ts';
-import { compareNodeIds } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
+import { compareNodeIds, type NodeId } from '../../src/kernel/ids.ts';
 import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
-import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
 import type { Committee, State } from './committee.ts';
 import { PairTable } from './numbering.ts';
 import type { Seat } from './seat.ts';
@@ -27,7 +26,10 @@ export class MemberSymmetry {
 
   constructor(committee: Committee) {
     this.#committee = committee;
-    this.#all = permutationsOf(committee.members.map((_, place) => place)).map((newNumberOf, index) => ({ index, newNumberOf }));
+    this.#all = permutationsOf(committee.members.map((_, place) => place)).map((newNumberOf, index) => ({
+      index,
+      newNumberOf,
+    }));
   }
 
   /** For the checker. */
@@ -78,14 +80,23 @@ export class MemberSymmetry {
     if (renaming.index === 0) return number;
     const { parts } = this.#committee;
     return this.#seats.get(number, renaming.index, () =>
-      parts.numberSeat(this.#inOrder(parts.seat(number) as unknown as Value, renaming) as unknown as Seat));
+      parts.numberSeat(this.#inOrder(parts.seat(number) as unknown as Value, renaming) as unknown as Seat),
+    );
   }
 
   #channel(number: number, renaming: Renaming): number {
     const { parts } = this.#committee;
     return this.#channels.get(number, renaming.index, () =>
-      parts.numberChannel(parts.channel(number).map((message) =>
-        parts.numberMessage(this.#inOrder(parts.message(message) as unknown as Value, renaming) as unknown as RoundCommitMessage))));
+      parts.numberChannel(
+        parts
+          .channel(number)
+          .map((message) =>
+            parts.numberMessage(
+              this.#inOrder(parts.message(message) as unknown as Value, renaming) as unknown as RoundCommitMessage,
+            ),
+          ),
+      ),
+    );
   }
 
   #memory(number: number, renaming: Renaming): number {
@@ -114,7 +125,8 @@ export class MemberSymmetry {
       if (Array.isArray(one)) return one.map(ordered);
       const fields = Object.entries(one as ValueMap).map(([key, field]): [string, Value] => {
         if (key === 'crashVector') return [key, oldNumberOf.map((old) => (field as readonly Value[])[old]!)];
-        if (key === 'followers') return [key, [...(field as { node: NodeId }[])].sort((a, b) => compareNodeIds(a.node, b.node))];
+        if (key === 'followers')
+          return [key, [...(field as { node: NodeId }[])].sort((a, b) => compareNodeIds(a.node, b.node))];
         return [key, ordered(field)];
       });
       return Object.fromEntries(fields);

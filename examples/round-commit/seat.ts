@@ -9,17 +9,28 @@
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import type { RejectCommand, SaveCommand } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { isVoteKey, newestVote } from '../../src/protocols/raft/disk-records.ts';
-import type { VoteRecord } from '../../src/protocols/raft/disk-records.ts';
-import { standForElection } from '../../src/protocols/raft/elections.ts';
-import type { LogCommand, RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
-import type { RaftCommand } from '../../src/protocols/raft/member.ts';
-import type { Outcome, RoundCommitState } from '../../src/protocols/learning/round-commit/committee.ts';
-import type { CommitteeOptions } from '../../src/protocols/learning/round-commit/options.ts';
 import {
-  askStandings, firstMember, giveUpLead, heartbeatDue, propose, receive, restoreMember, saveAgain, takeSaved, takeSaveFailed, toVerify,
-  turnOf, verify,
+  askStandings,
+  firstMember,
+  giveUpLead,
+  heartbeatDue,
+  propose,
+  receive,
+  restoreMember,
+  saveAgain,
+  takeSaved,
+  takeSaveFailed,
+  toVerify,
+  turnOf,
+  verify,
+  type Outcome,
+  type RoundCommitState,
 } from '../../src/protocols/learning/round-commit/committee.ts';
+import type { LogCommand, RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
+import type { CommitteeOptions } from '../../src/protocols/learning/round-commit/options.ts';
+import { isVoteKey, newestVote, type VoteRecord } from '../../src/protocols/raft/disk-records.ts';
+import { standForElection } from '../../src/protocols/raft/elections.ts';
+import type { RaftCommand } from '../../src/protocols/raft/member.ts';
 
 export interface Seat {
   readonly state: RoundCommitState;
@@ -162,11 +173,21 @@ export function restart(seat: Seat, options: SeatOptions, damaged: readonly stri
 export function plainState(state: RoundCommitState): RoundCommitState {
   const { standing, commitIndex } = state;
   const life = standing === 'returning' ? state.life : state.crashVector[state.members.indexOf(state.self)]!;
-  const log = state.log.map((entry) => (entry.verified && entry.evidence?.kind === 'model' ? { ...entry, evidence: null } : entry));
-  const followers = standing === 'leader'
-    ? state.followers
-    : state.followers.map((one) => (one.matchIndex <= commitIndex ? { ...one, matchIndex: 0 } : one));
-  return { ...state, life, log, followers, knownCommitted: Math.max(state.knownCommitted, commitIndex), diskWait: null };
+  const log = state.log.map((entry) =>
+    entry.verified && entry.evidence?.kind === 'model' ? { ...entry, evidence: null } : entry,
+  );
+  const followers =
+    standing === 'leader'
+      ? state.followers
+      : state.followers.map((one) => (one.matchIndex <= commitIndex ? { ...one, matchIndex: 0 } : one));
+  return {
+    ...state,
+    life,
+    log,
+    followers,
+    knownCommitted: Math.max(state.knownCommitted, commitIndex),
+    diskWait: null,
+  };
 }
 
 /**
@@ -180,8 +201,10 @@ export function canonicalSeat({ state, records, pending, dead }: Seat): Value {
   const disk = canonicalDisk(records);
   if (dead) return { self: state.self, disk: disk.records, life: state.life };
   const order = state.owedSaves.map(({ ticket }) => ticket);
-  const renamed = <S extends { key: string; value: Value; ticket: string }>(save: S) =>
-    ({ ...recounted(save, disk.sequence), ticket: String(order.indexOf(save.ticket) + 1) });
+  const renamed = <S extends { key: string; value: Value; ticket: string }>(save: S) => ({
+    ...recounted(save, disk.sequence),
+    ticket: String(order.indexOf(save.ticket) + 1),
+  });
   const fresh = {
     ...state,
     voteSequence: state.voteSequence - disk.sequence,
@@ -190,7 +213,11 @@ export function canonicalSeat({ state, records, pending, dead }: Seat): Value {
     saveSequence: 0,
     sequence: state.standing === 'leader' ? state.sequence : 0,
   };
-  return { disk: disk.records, pending: pending.map((save) => ({ ...renamed(save) })), state: fresh as unknown as Value };
+  return {
+    disk: disk.records,
+    pending: pending.map((save) => ({ ...renamed(save) })),
+    state: fresh as unknown as Value,
+  };
 }
 
 function canonicalDisk(records: ValueMap): { records: ValueMap; sequence: number } {

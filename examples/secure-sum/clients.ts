@@ -1,27 +1,26 @@
 /** The real clients of a secure sum, as a graph of their states. Each request is put to each state once. */
-import { defineAct } from '../../src/crypto/acts.ts';
-import type { NodeSignatures } from '../../src/crypto/acts.ts';
+import { defineAct, type NodeSignatures } from '../../src/crypto/acts.ts';
 import { scenarioSignatures } from '../../src/crypto/scenario-keys.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
-import { Vault } from '../../src/crypto/vault.ts';
-import type { VaultEntry } from '../../src/crypto/vault.ts';
+import { Vault, type VaultEntry } from '../../src/crypto/vault.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
-import { drawWord, numberedKey, seedKey } from '../../src/kernel/draws.ts';
-import type { DrawKey } from '../../src/kernel/draws.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
+import { drawWord, numberedKey, seedKey, type DrawKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { VaultCall } from '../../src/kernel/vault.ts';
 import {
-  contextOf, digestOfSum, sealedShareBytes, survivorsStatement, writeSurvivors, writeTable,
+  contextOf,
+  digestOfSum,
+  sealedShareBytes,
+  survivorsStatement,
+  writeSurvivors,
+  writeTable,
 } from '../../src/protocols/learning/secure-sum/bodies.ts';
-import { answerRequest, maskVector } from '../../src/protocols/learning/secure-sum/client.ts';
-import type { ClientAnswer } from '../../src/protocols/learning/secure-sum/client.ts';
+import { answerRequest, maskVector, type ClientAnswer } from '../../src/protocols/learning/secure-sum/client.ts';
 import type { SumStep } from '../../src/protocols/learning/secure-sum/messages.ts';
 import type { SecureSumOptions } from '../../src/protocols/learning/secure-sum/options.ts';
-import { groupsOf, holdersOf } from '../../src/protocols/learning/secure-sum/rules.ts';
-import type { Group, Sum } from '../../src/protocols/learning/secure-sum/rules.ts';
+import { groupsOf, holdersOf, type Group, type Sum } from '../../src/protocols/learning/secure-sum/rules.ts';
 
 /** Seats, as the bits of a number. */
 export type Seats = number;
@@ -68,7 +67,11 @@ export type Move = { readonly text: string; readonly to: number };
 export type Given = { readonly list: Seats; readonly seeds: Seats; readonly keys: Seats };
 
 /** A client that has advertised keys, or one that has not and so keeps no state of interest. */
-export type Advertised = { readonly id: string; readonly entries: readonly VaultEntry[]; readonly advert: Uint8Array | null };
+export type Advertised = {
+  readonly id: string;
+  readonly entries: readonly VaultEntry[];
+  readonly advert: Uint8Array | null;
+};
 
 const [round, length] = [1, 1];
 const mask = defineAct('model/mask', (_, vault) => maskVector(vault, round, new BigUint64Array(length)));
@@ -104,18 +107,22 @@ export class Clients {
     this.#names = Array.from({ length: setting.clients }, (_, index) => makeNodeId('client', index));
     this.group = groupsOf(setting.options, this.#sumOf(1))[0]!;
     this.#signatures = this.group.members.map((name) => scenarioSignatures(standInPrimitives, name));
-    this.#vaults = this.#signatures.map((signatures, seat) => new Vault(code, {
-      primitives: {
-        ...standInPrimitives,
-        seal: (...input) => {
-          this.#plaintexts.push(input[4]);
-          return standInPrimitives.seal(...input);
-        },
-      },
-      blobs: { read: (ref) => this.#blobs.get(ref), write: (bytes) => this.#blobs.put(bytes) },
-      signatures: setting.bug === 'trusting' ? { ...signatures, verify: () => true } : signatures,
-      random: (bytes) => seededBytes(numberedKey(seedKey(seat, 0), this.#entropy.sum, (this.#entropy.draws += 1)), bytes),
-    }));
+    this.#vaults = this.#signatures.map(
+      (signatures, seat) =>
+        new Vault(code, {
+          primitives: {
+            ...standInPrimitives,
+            seal: (...input) => {
+              this.#plaintexts.push(input[4]);
+              return standInPrimitives.seal(...input);
+            },
+          },
+          blobs: { read: (ref) => this.#blobs.get(ref), write: (bytes) => this.#blobs.put(bytes) },
+          signatures: setting.bug === 'trusting' ? { ...signatures, verify: () => true } : signatures,
+          random: (bytes) =>
+            seededBytes(numberedKey(seedKey(seat, 0), this.#entropy.sum, (this.#entropy.draws += 1)), bytes),
+        }),
+    );
   }
 
   client(id: number): Client {
@@ -128,11 +135,19 @@ export class Clients {
 
   #intern(client: Omit<Client, 'id'>): Client {
     const content = toHex(hash(encode({ ...client, dealt: client.dealt?.id ?? null })));
-    return remembered(this.#byContent, content, () => this.#all[this.#all.push({ ...client, id: this.#all.length }) - 1]!);
+    return remembered(
+      this.#byContent,
+      content,
+      () => this.#all[this.#all.push({ ...client, id: this.#all.length }) - 1]!,
+    );
   }
 
   /** Undefined if the vault refuses. */
-  #run(seat: number, entries: readonly VaultEntry[], call: VaultCall): { result: Value; entries: readonly VaultEntry[] } | undefined {
+  #run(
+    seat: number,
+    entries: readonly VaultEntry[],
+    call: VaultCall,
+  ): { result: Value; entries: readonly VaultEntry[] } | undefined {
     const vault = this.#vaults[seat]!;
     vault.load(entries);
     const event = vault.run({ type: 'vault', ticket: 0, calls: [call] });
@@ -163,22 +178,33 @@ export class Clients {
   deal(honest: readonly Advertised[], sum: number, attempt: number): readonly number[] {
     return remembered(this.#sums, `${sum} ${attempt} ${honest.map(({ id }) => id).join()}`, () => {
       const { options } = this.#setting;
-      const all = this.group.members.map((_, seat) => honest[seat] ?? this.advertise(seat, undefined, sum, attempt, false));
-      const table = writeTable(new Map(all.flatMap(({ advert }, seat) => (advert === null ? [] : [[seat, advert] as const]))));
-      const context = this.#vaults[0]!.transact((vault) => contextOf(vault, digestOfSum(vault, options, this.#sumOf(attempt)), table));
+      const all = this.group.members.map(
+        (_, seat) => honest[seat] ?? this.advertise(seat, undefined, sum, attempt, false),
+      );
+      const table = writeTable(
+        new Map(all.flatMap(({ advert }, seat) => (advert === null ? [] : [[seat, advert] as const]))),
+      );
+      const context = this.#vaults[0]!.transact((vault) =>
+        contextOf(vault, digestOfSum(vault, options, this.#sumOf(attempt)), table),
+      );
       const dealt: Dealt = { id: this.#sums.size, attempt, context, sealed: new Map(), plain: new Map() };
       const size = sealedShareBytes(options, this.group);
-      return all.map(({ entries }, seat) => {
-        this.#entropy = { sum, draws: 100 };
-        this.#plaintexts = [];
-        const done = this.#ask(seat, entries, attempt, 'shares', table);
-        const begun = { seat, dealers: 0, isMasked: false, signed: [] };
-        if (done === undefined) return this.#intern({ ...begun, entries: [], dealt: null }).id;
-        const holders = holdersOf(this.group, seat).filter((holder) => all[holder]!.advert !== null);
-        dealt.sealed.set(seat, new Map(holders.map((holder, index) => [holder, done.bytes.slice(index * size, (index + 1) * size)])));
-        dealt.plain.set(seat, new Map(holders.map((holder, index) => [holder, this.#plaintexts[index]!])));
-        return this.#intern({ ...begun, entries: done.entries, dealt }).id;
-      }).slice(0, honest.length);
+      return all
+        .map(({ entries }, seat) => {
+          this.#entropy = { sum, draws: 100 };
+          this.#plaintexts = [];
+          const done = this.#ask(seat, entries, attempt, 'shares', table);
+          const begun = { seat, dealers: 0, isMasked: false, signed: [] };
+          if (done === undefined) return this.#intern({ ...begun, entries: [], dealt: null }).id;
+          const holders = holdersOf(this.group, seat).filter((holder) => all[holder]!.advert !== null);
+          dealt.sealed.set(
+            seat,
+            new Map(holders.map((holder, index) => [holder, done.bytes.slice(index * size, (index + 1) * size)])),
+          );
+          dealt.plain.set(seat, new Map(holders.map((holder, index) => [holder, this.#plaintexts[index]!])));
+          return this.#intern({ ...begun, entries: done.entries, dealt }).id;
+        })
+        .slice(0, honest.length);
     });
   }
 
@@ -193,34 +219,53 @@ export class Clients {
         const to = this.#intern({ ...client, ...changes }).id;
         if (to !== id) moves.push({ text: `client ${seat} ${text}`, to });
       };
-      const shares = new Map([...dealt.sealed].flatMap(([dealer, sealed]) => (sealed.has(seat) ? [[dealer, sealed.get(seat)!]] : [])));
+      const shares = new Map(
+        [...dealt.sealed].flatMap(([dealer, sealed]) => (sealed.has(seat) ? [[dealer, sealed.get(seat)!]] : [])),
+      );
       const masked = this.#run(seat, entries, mask.call({}));
       if (masked) add('masks its update', { entries: masked.entries, isMasked: true });
       for (let seats = 0; seats < 1 << this.#setting.clients; seats += 1) {
         const inbox = new Map([...shares].filter(([dealer]) => (seats >> dealer) & 1));
-        const received = inbox.size === seatsIn(seats).length && this.#ask(seat, entries, dealt.attempt, 'deliver', writeTable(inbox));
+        const received =
+          inbox.size === seatsIn(seats).length && this.#ask(seat, entries, dealt.attempt, 'deliver', writeTable(inbox));
         if (received) add(`gets the shares of ${seatsText(seats)}`, { entries: received.entries, dealers: seats });
         if (signed.some(([list]) => list === seats)) continue;
         const confirmed = this.#ask(seat, entries, dealt.attempt, 'confirm', writeSurvivors(seatsIn(seats)));
         if (!confirmed) continue;
-        add(`signs the survivors ${seatsText(seats)}`, { entries: confirmed.entries, signed: [...signed, [seats, confirmed.bytes]] });
+        add(`signs the survivors ${seatsText(seats)}`, {
+          entries: confirmed.entries,
+          signed: [...signed, [seats, confirmed.bytes]],
+        });
       }
       return moves;
     });
   }
 
-  /** What a client gives for any subset of the signatures that the server has. Colluders sign any list that the server asks for. */
+  /**
+   * What a client gives for any subset of the signatures that the server has. Colluders sign any list that the server
+   * asks for.
+   */
   answersOf(client: Client, honest: readonly Client[]): readonly Given[] {
     const list = client.signed.at(-1)?.[0];
     if (list === undefined) return [];
     const rows = honest.map(({ signed }) => signed.find(([other]) => other === list) ?? signed[0]);
     return remembered(this.#bestAnswers, `${client.id} ${rows.map((row) => row?.[0]).join()}`, () => {
       const statement = survivorsStatement(client.dealt!.context, seatsIn(list));
-      const all = this.#signatures.map(({ sign }, seat) => (seat < honest.length ? rows[seat] : [list, sign(statement)] as const));
-      const answers = Array.from({ length: 1 << all.length }, (_, seats) => seatsIn(seats).filter((seat) => all[seat] !== undefined))
-        .map((seats) => remembered(this.#answers, `${client.id} ${seats.map((seat) => `${seat}:${all[seat]![0]}`).join()}`, () =>
-          this.#reveal(client, new Map(seats.map((seat) => [seat, all[seat]![1]])))));
-      return [...new Map(answers.flatMap((given) => (given === null ? [] : [[JSON.stringify(given), given] as const]))).values()];
+      const all = this.#signatures.map(({ sign }, seat) =>
+        seat < honest.length ? rows[seat] : ([list, sign(statement)] as const),
+      );
+      const answers = Array.from({ length: 1 << all.length }, (_, seats) =>
+        seatsIn(seats).filter((seat) => all[seat] !== undefined),
+      ).map((seats) =>
+        remembered(this.#answers, `${client.id} ${seats.map((seat) => `${seat}:${all[seat]![0]}`).join()}`, () =>
+          this.#reveal(client, new Map(seats.map((seat) => [seat, all[seat]![1]]))),
+        ),
+      );
+      return [
+        ...new Map(
+          answers.flatMap((given) => (given === null ? [] : [[JSON.stringify(given), given] as const])),
+        ).values(),
+      ];
     });
   }
 
@@ -231,10 +276,11 @@ export class Clients {
     const answer = toHex(done.bytes);
     const seatsWhere = (test: (seat: number) => boolean): Seats =>
       this.group.members.reduce((seats, _, other) => seats | (Number(test(other)) << other), 0);
-    const halves = (from: number): Seats => seatsWhere((dealer) => {
-      const share = dealt!.plain.get(dealer)?.get(seat);
-      return share?.length === 64 && answer.includes(toHex(share.subarray(from, from + 32)));
-    });
+    const halves = (from: number): Seats =>
+      seatsWhere((dealer) => {
+        const share = dealt!.plain.get(dealer)?.get(seat);
+        return share?.length === 64 && answer.includes(toHex(share.subarray(from, from + 32)));
+      });
     const list = seatsWhere((other) => done.revealed!.survivors.includes(this.group.members[other]!));
     return { list, seeds: halves(0), keys: halves(32) };
   }

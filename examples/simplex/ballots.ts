@@ -1,12 +1,13 @@
 /** Every ballot of a few views as one bit, so that a set of votes or of certificates is one number. */
-import { isSameBallot, nullifyBallot } from '../../src/protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../src/protocols/chain/simplex/votes.ts';
+import { isSameBallot, nullifyBallot, type Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 
 /** The ballots of three views take 27 bits. */
 export const viewsMax = 3;
 
 function ballotsOf(view: number): Ballot[] {
-  const blocks = Array.from({ length: view }, (_, parent) => ['a', 'b'].map((digest) => ({ epoch: 0, view, parent, digest }))).flat();
+  const blocks = Array.from({ length: view }, (_, parent) =>
+    ['a', 'b'].map((digest) => ({ epoch: 0, view, parent, digest })),
+  ).flat();
   const votes = (vote: 'notarize' | 'finalize'): Ballot[] => blocks.map((block) => ({ vote, ...block }));
   return [...votes('notarize'), ...votes('finalize'), nullifyBallot(0, view)];
 }

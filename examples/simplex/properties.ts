@@ -6,7 +6,8 @@ import { ballotsIn, ballotWords } from './ballots.ts';
 type Certificates = Readonly<Record<VoteKind, readonly Ballot[]>>;
 type Claim = readonly [name: string, kind: 'always' | 'sometimes', holds: (certificates: Certificates) => boolean];
 
-const isSameBlock = (a: Ballot, b: Ballot): boolean => a.view === b.view && a.parent === b.parent && a.digest === b.digest;
+const isSameBlock = (a: Ballot, b: Ballot): boolean =>
+  a.view === b.view && a.parent === b.parent && a.digest === b.digest;
 const hasView = (some: readonly Ballot[], view: number): boolean => some.some((one) => one.view === view);
 const agree = (some: readonly Ballot[], others: readonly Ballot[]): boolean =>
   some.every((a) => others.every((b) => a.view !== b.view || isSameBlock(a, b)));
@@ -22,20 +23,43 @@ const extendAll = (blocks: readonly Ballot[], { finalize, notarize }: Certificat
 
 const safety: readonly Claim[] = [
   ['final blocks lie on one chain', 'always', (all) => extendAll(all.finalize, all)],
-  ['a finalized view is never nullified', 'always', ({ finalize, nullify }) => finalize.every(({ view }) => !hasView(nullify, view))],
+  [
+    'a finalized view is never nullified',
+    'always',
+    ({ finalize, nullify }) => finalize.every(({ view }) => !hasView(nullify, view)),
+  ],
   ['a view notarizes one block at most', 'always', ({ notarize }) => agree(notarize, notarize)],
-  ['a finalized view certifies no other block', 'always', ({ finalize, notarize }) => agree(finalize, [...finalize, ...notarize])],
-  ['a finalized block was notarized', 'always', ({ finalize, notarize }) => finalize.every((a) => notarize.some((b) => isSameBlock(a, b)))],
+  [
+    'a finalized view certifies no other block',
+    'always',
+    ({ finalize, notarize }) => agree(finalize, [...finalize, ...notarize]),
+  ],
+  [
+    'a finalized block was notarized',
+    'always',
+    ({ finalize, notarize }) => finalize.every((a) => notarize.some((b) => isSameBlock(a, b))),
+  ],
   ['no notarized block passes over a finalized view', 'always', (all) => extendAll(all.notarize, all)],
 ];
 
 const witnesses = (views: number): readonly Claim[] => [
   ['every view is finalized', 'sometimes', ({ finalize }) => finalize.length === views],
-  ['a view is both notarized and nullified', 'sometimes', ({ notarize, nullify }) => notarize.some(({ view }) => hasView(nullify, view))],
-  ['a notarized block is abandoned', 'sometimes', ({ finalize, notarize }) =>
-    finalize.some((final) => notarize.some(({ view }) => final.parent < view && view < final.view))],
-  ['a block of a nullified view becomes final through a descendant', 'sometimes', ({ finalize, nullify }) =>
-    finalize.some(({ parent }) => hasView(nullify, parent))],
+  [
+    'a view is both notarized and nullified',
+    'sometimes',
+    ({ notarize, nullify }) => notarize.some(({ view }) => hasView(nullify, view)),
+  ],
+  [
+    'a notarized block is abandoned',
+    'sometimes',
+    ({ finalize, notarize }) =>
+      finalize.some((final) => notarize.some(({ view }) => final.parent < view && view < final.view)),
+  ],
+  [
+    'a block of a nullified view becomes final through a descendant',
+    'sometimes',
+    ({ finalize, nullify }) => finalize.some(({ parent }) => hasView(nullify, parent)),
+  ],
 ];
 
 /** Few sets of certificates occur, so each is judged once. */

@@ -1,14 +1,30 @@
-/** An honest validator of the model: the rules of src/protocols/chain/simplex/rules.ts, with one planted bug or none. */
+/**
+ * An honest validator of the model: the rules of src/protocols/chain/simplex/rules.ts, with one planted bug or none.
+ */
 import {
-  firstVoter, mayNotarize, onCertificate, onProposal, onTimeout, parentToExtend, roundOf, safeParent, withOwnVote,
+  firstVoter,
+  mayNotarize,
+  onCertificate,
+  onProposal,
+  onTimeout,
+  parentToExtend,
+  roundOf,
+  safeParent,
+  withOwnVote,
+  type Turn,
+  type Voter,
 } from '../../src/protocols/chain/simplex/rules.ts';
-import type { Turn, Voter } from '../../src/protocols/chain/simplex/rules.ts';
-import { nullifyBallot } from '../../src/protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../src/protocols/chain/simplex/votes.ts';
+import { nullifyBallot, type Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 import { ballots, ballotsIn, ballotWords, blockWords, has, indexOf } from './ballots.ts';
 
 export const plants = [
-  'none', 'nullifies-after-finalizing', 'finalizes-after-nullifying', 'no-parent-check', 'votes-twice', 'forgets-votes', 'small-quorum',
+  'none',
+  'nullifies-after-finalizing',
+  'finalizes-after-nullifying',
+  'no-parent-check',
+  'votes-twice',
+  'forgets-votes',
+  'small-quorum',
 ] as const;
 export type Plant = (typeof plants)[number];
 
@@ -63,14 +79,18 @@ export class Validators {
     const moves: Move[] = [];
     const add = (on: Move['on'], ballot: number, event: string, turn: Turn): void => {
       if (turn.voter === voter && turn.cast === undefined) return;
-      const after = this.#numberOf({ voter: turn.voter, cast: turn.cast === undefined ? cast : cast | (1 << indexOf(turn.cast)) });
+      const after = this.#numberOf({
+        voter: turn.voter,
+        cast: turn.cast === undefined ? cast : cast | (1 << indexOf(turn.cast)),
+      });
       const isItsChoice = on === 'proposal' && ballots[ballot]!.parent === parentToExtend(voter)?.view;
       const words = turn.cast === undefined ? event : `${event}, and votes to ${ballotWords(turn.cast)}`;
       if (after !== state) moves.push({ on, ballot, isItsChoice, after, words });
     };
     for (const [index, ballot] of ballots.entries()) {
       if (ballot.view > this.#views) break;
-      if (ballot.vote === 'notarize') add('proposal', index, `is proposed ${blockWords(ballot)}`, this.#onProposal(voter, ballot));
+      if (ballot.vote === 'notarize')
+        add('proposal', index, `is proposed ${blockWords(ballot)}`, this.#onProposal(voter, ballot));
       add('certificate', index, `sees a quorum to ${ballotWords(ballot)}`, this.#onCertificate(voter, ballot));
     }
     if (voter.view <= this.#views) add('itself', -1, 'times out', onTimeout(voter));
@@ -84,7 +104,9 @@ export class Validators {
     // It loses its certificates, and perhaps the final blocks that were not on its disk yet.
     const kept = ballotsIn(cast);
     for (const final of voter.final.view === 0 ? [genesis] : [genesis, voter.final]) {
-      add('itself', -1, `restarts at the final view ${final.view}`, { voter: kept.reduce(withOwnVote, firstVoter(0, final)) });
+      add('itself', -1, `restarts at the final view ${final.view}`, {
+        voter: kept.reduce(withOwnVote, firstVoter(0, final)),
+      });
     }
     return moves;
   }
@@ -100,14 +122,15 @@ export class Validators {
 
   #onCertificate(voter: Voter, ballot: Ballot): Turn {
     const turn = onCertificate(voter, ballot);
-    const isCareless = this.#plant === 'finalizes-after-nullifying' && ballot.vote === 'notarize' && turn.voter !== voter;
+    const isCareless =
+      this.#plant === 'finalizes-after-nullifying' && ballot.vote === 'notarize' && turn.voter !== voter;
     return isCareless ? { ...turn, cast: { ...ballot, vote: 'finalize' } } : turn;
   }
 }
 
 /**
- * For a model whose states are the votes alone. Given the certificates that exist, it finds every run of one validator that needs no
- * others, and so each vote that may follow a set of votes. There `after` is the larger set.
+ * For a model whose states are the votes alone. Given the certificates that exist, it finds every run of one validator
+ * that needs no others, and so each vote that may follow a set of votes. There `after` is the larger set.
  */
 export function nextVotesOf(validators: Validators): (cast: number, certified: number) => readonly Move[] {
   const tables = new Map<number, Map<number, Move[]>>();

@@ -1,20 +1,19 @@
 /**
- * A ticket machine that stands at several offices: every buyer gets a number of its own, also when an office burns down.
+ * A ticket machine that stands at several offices: every buyer gets a number of its own, also when an office burns
+ * down.
  *
- * The offices replicate one book (protocols/raft): which number was sold last, and to whom. A buyer asks any office for one
- * ticket at a time, and repeats that at the next office until it is answered.
+ * The offices replicate one book (protocols/raft): which number was sold last, and to whom. A buyer asks any office for
+ * one ticket at a time, and repeats that at the next office until it is answered.
  *
  * In order: the book, the properties, the offices, the buyers. It is the shortest way to consensus
  * in a protocol of one's own.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
 import { replicaChart } from '../../src/actors/raft/replica.ts';
 import { seatPoints } from '../../src/actors/raft/seat.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { factOf, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../../src/protocols/define.ts';
 import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../src/protocols/raft/invariants.ts';
@@ -25,7 +24,10 @@ import { replicated } from '../../src/protocols/raft/state-machine.ts';
 
 /** A buyer's `request` counts up within each of its lives. */
 type Sale = { readonly buyer: NodeId; readonly life: number; readonly request: number };
-type Book = { readonly last: number; readonly sold: { readonly [who: string]: { readonly request: number; readonly ticket: number } } };
+type Book = {
+  readonly last: number;
+  readonly sold: { readonly [who: string]: { readonly request: number; readonly ticket: number } };
+};
 
 const sale = { buyer: NodeIdSchema, life: CountSchema, request: CountSchema };
 const whoOf = ({ buyer, life }: Sale): string => `${buyer} in life ${life}`;
@@ -33,7 +35,8 @@ const whoOf = ({ buyer, life }: Sale): string => `${buyer} in life ${life}`;
 const book = replicated<Sale, Book>({
   command: Schema.Struct(sale),
   state: Schema.Struct({
-    last: CountSchema, sold: Schema.Record(Schema.String, Schema.Struct({ request: CountSchema, ticket: CountSchema })),
+    last: CountSchema,
+    sold: Schema.Record(Schema.String, Schema.Struct({ request: CountSchema, ticket: CountSchema })),
   }),
   start: { last: 0, sold: {} },
   apply({ last, sold }, wanted) {
@@ -56,7 +59,10 @@ const eachTicketOnce: Property<Record<string, string>> = {
     const who = `${observation.node} (life ${life}, request ${request})`;
     const before = (state[`ticket ${ticket}`] ??= who);
     if (before === who) return satisfied;
-    return violated(`${before} and ${who} both bought ticket ${ticket}`, factOf(observation, `bought ticket ${ticket}`));
+    return violated(
+      `${before} and ${who} both bought ticket ${ticket}`,
+      factOf(observation, `bought ticket ${ticket}`),
+    );
   },
 };
 
@@ -91,28 +97,34 @@ export const ticketProtocol = defineProtocol({
 type Wanted = { kind: 'TicketWanted' } & Sale;
 type Sold = { kind: 'TicketSold'; life: number; request: number; ticket: number };
 
-const officeWith = (machine: typeof book) => defineRole({
-  name: 'ticket-office',
-  about: 'Sells tickets out of one book with the other offices.',
-  protocols: [ticketProtocol],
-  knows: ['ticket-office'],
-  tasks: [],
-  ticks: true,
-  buggifyPoints: seatPoints,
-  machine: replicaChart<Sale, Book, Wanted>({
-    machine,
-    section: 'tickets',
-    asks: { TicketWanted: ({ buyer, life, request }) => ({ buyer, life, request }) },
-    answer: (wanted, { sold }) => [send(wanted.buyer, { kind: 'TicketSold', life: wanted.life, ...sold[whoOf(wanted)]! })],
-  }),
-});
+const officeWith = (machine: typeof book) =>
+  defineRole({
+    name: 'ticket-office',
+    about: 'Sells tickets out of one book with the other offices.',
+    protocols: [ticketProtocol],
+    knows: ['ticket-office'],
+    tasks: [],
+    ticks: true,
+    buggifyPoints: seatPoints,
+    machine: replicaChart<Sale, Book, Wanted>({
+      machine,
+      section: 'tickets',
+      asks: { TicketWanted: ({ buyer, life, request }) => ({ buyer, life, request }) },
+      answer: (wanted, { sold }) => [
+        send(wanted.buyer, { kind: 'TicketSold', life: wanted.life, ...sold[whoOf(wanted)]! }),
+      ],
+    }),
+  });
 
 export const ticketOffice = officeWith(book);
 
 /** The same with a mistake: an office takes its own word for that of a majority. */
 export const hastyOffice = officeWith({
   ...book,
-  raft: { ...book.raft, firstMember: (self, members, life) => ({ ...book.raft.firstMember(self, members, life), quorum: 1 }) },
+  raft: {
+    ...book.raft,
+    firstMember: (self, members, life) => ({ ...book.raft.firstMember(self, members, life), quorum: 1 }),
+  },
 });
 
 // The buyers.
@@ -149,7 +161,9 @@ export const ticketBuyer = defineRole({
     .extend({
       guards: {
         isAwaited: ({ context, event }) =>
-          event.type === 'TicketSold' && event.message.life === context.life && event.message.request === context.request,
+          event.type === 'TicketSold' &&
+          event.message.life === context.life &&
+          event.message.request === context.request,
         hasEnough: ({ context }) => context.request > context.options.each,
       },
       delays: { repeatAfter: ({ context }) => context.options.repeatAfter / 1_000 },
@@ -157,7 +171,10 @@ export const ticketBuyer = defineRole({
     .createMachine({
       id: 'ticket-buyer',
       context: ({ input: { self, incarnation: life, config } }) => {
-        const { known, tickets: options } = config as unknown as { known: { 'ticket-office': NodeId[] }; tickets: BuyerContext['options'] };
+        const { known, tickets: options } = config as unknown as {
+          known: { 'ticket-office': NodeId[] };
+          tickets: BuyerContext['options'];
+        };
         return { self, life, offices: known['ticket-office'], options, request: 1, tries: 0 };
       },
       initial: 'starting',

@@ -32,7 +32,10 @@ export class EndpointError extends Error {
 }
 
 const unreachable = (): never => {
-  throw new EndpointError({ code: 'unreachable', message: 'The connection to the server failed. Check that "orrery serve" still runs.' });
+  throw new EndpointError({
+    code: 'unreachable',
+    message: 'The connection to the server failed. Check that "orrery serve" still runs.',
+  });
 };
 
 async function request(path: string, key: string, init: RequestInit = {}): Promise<Response> {
@@ -48,7 +51,12 @@ export async function modelCard(key: string): Promise<ModelCard> {
 }
 
 /** The chunks of a streamed completion, from server-sent events. A stream that ends without `[DONE]` was cut off. */
-export async function* streamed(path: string, key: string, body: object, signal: AbortSignal): AsyncGenerator<Chunk, void> {
+export async function* streamed(
+  path: string,
+  key: string,
+  body: object,
+  signal: AbortSignal,
+): AsyncGenerator<Chunk, void> {
   const asked = JSON.stringify({ ...body, stream: true, stream_options: { include_usage: true } });
   const response = await request(path, key, { method: 'POST', body: asked, signal });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -1,8 +1,7 @@
 /** The state of the chat page. It stays in memory, the key included. */
 import { signal } from '@preact/signals';
 import { counted } from '../../src/kernel/plain-words.ts';
-import { EndpointError, modelCard, streamed } from './client.ts';
-import type { ModelCard } from './client.ts';
+import { EndpointError, modelCard, streamed, type ModelCard } from './client.ts';
 
 export interface Exchange {
   readonly prompt: string;
@@ -31,7 +30,9 @@ function show(error: unknown): void {
   const words = error instanceof Error ? error.message : String(error);
   needsKey.value = code === 'invalid_api_key';
   if (needsKey.value) problem.value = key === '' ? '' : 'The server refused this key.';
-  else problem.value = code === 'context_length_exceeded' && exchanges.value.length > 0 ? `${words} "New chat" starts over.` : words;
+  else
+    problem.value =
+      code === 'context_length_exceeded' && exchanges.value.length > 0 ? `${words} "New chat" starts over.` : words;
 }
 
 export async function connect(typedKey = key): Promise<void> {
@@ -51,22 +52,36 @@ export function clear(): void {
 }
 
 const messagesOf = (earlier: readonly Exchange[], prompt: string): object[] => [
-  ...earlier.flatMap((one) => [{ role: 'user', content: one.prompt }, { role: 'assistant', content: one.answer }]),
+  ...earlier.flatMap((one) => [
+    { role: 'user', content: one.prompt },
+    { role: 'assistant', content: one.answer },
+  ]),
   { role: 'user', content: prompt },
 ];
 
-/** Streams the answer to a prompt. Returns false if it failed or was stopped before any text, so that the prompt can be sent again. */
+/**
+ * Streams the answer to a prompt. Returns false if it failed or was stopped before any text, so that the prompt can be
+ * sent again.
+ */
 export async function send(prompt: string, { temperature, tokensMax }: Settings): Promise<boolean> {
   const { id, chat } = model.value!;
   const earlier = exchanges.value;
   const stop = (running.value = new AbortController());
-  const body = { model: id, temperature, max_tokens: tokensMax, ...(chat ? { messages: messagesOf(earlier, prompt) } : { prompt }) };
+  const body = {
+    model: id,
+    temperature,
+    max_tokens: tokensMax,
+    ...(chat ? { messages: messagesOf(earlier, prompt) } : { prompt }),
+  };
   const beganMs = performance.now();
   let [answer, note, tokens, firstMs, isCut] = ['', '', 0, 0, false];
   problem.value = '';
   exchanges.value = [...earlier, { prompt, answer }];
   try {
-    for await (const { choices: [choice], usage } of streamed(chat ? 'v1/chat/completions' : 'v1/completions', key, body, stop.signal)) {
+    for await (const {
+      choices: [choice],
+      usage,
+    } of streamed(chat ? 'v1/chat/completions' : 'v1/completions', key, body, stop.signal)) {
       firstMs ||= performance.now() - beganMs;
       answer += choice?.delta?.content ?? choice?.text ?? '';
       isCut ||= choice?.finish_reason === 'length';
@@ -74,8 +89,9 @@ export async function send(prompt: string, { temperature, tokensMax }: Settings)
       exchanges.value = [...earlier, { prompt, answer }];
     }
     const pace = (1_000 * tokens) / (performance.now() - beganMs);
-    note = `${counted(tokens, 'token')}${isCut ? ', which is the limit' : ''} · the first after ${(firstMs / 1_000).toFixed(2)} s`
-      + ` · ${pace.toFixed(1)} a second`;
+    note =
+      `${counted(tokens, 'token')}${isCut ? ', which is the limit' : ''} · the first after ${(firstMs / 1_000).toFixed(2)} s` +
+      ` · ${pace.toFixed(1)} a second`;
   } catch (error) {
     if (answer === '') exchanges.value = earlier;
     if (!stop.signal.aborted) show(error);

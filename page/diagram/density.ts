@@ -1,9 +1,9 @@
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 /**
- * Counts events by node and pixel column, for time ranges with too many events to draw. A column's intensity is the logarithm
- * of its count, so that one event among thousands is still visible.
+ * Counts events by node and pixel column, for time ranges with too many events to draw. A column's intensity is the
+ * logarithm of its count, so that one event among thousands is still visible.
  */
 import { lowerBound } from '../trace/trace-window.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
 import type { TimeView } from './time-scale.ts';
 
 /** Counts by node, then by column: entry `node * columns + column`. */
@@ -13,7 +13,13 @@ export interface Counts {
 }
 
 /** Counts the visible events of a view in one pass, which is fast enough for every frame. */
-export function countEvents(events: EventColumns, mask: Uint8Array, nodes: number, { from, to }: TimeView, columns: number): Counts {
+export function countEvents(
+  events: EventColumns,
+  mask: Uint8Array,
+  nodes: number,
+  { from, to }: TimeView,
+  columns: number,
+): Counts {
   const counts = new Uint32Array(nodes * columns);
   const { atUs, node } = events;
   const scale = columns / (to - from);

@@ -1,8 +1,7 @@
 /** A run as a space-time diagram, on a canvas that is repainted at most once a frame. */
-import { computed, effect, signal, untracked } from '@preact/signals';
-import type { Signal } from '@preact/signals';
-import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
 import { colour, theme } from '../state/theme.ts';
@@ -16,8 +15,7 @@ import { keepPainted } from './keep-painted.ts';
 import { axisHeight } from './paint-axis.ts';
 import { paintScene } from './paint.ts';
 import { layOutRows, nodeNear } from './rows.ts';
-import { momentAt } from './scene.ts';
-import type { Scene, Selection } from './scene.ts';
+import { momentAt, type Scene, type Selection } from './scene.ts';
 
 /** How many links of a chain are drawn. */
 const linksMax = 400;
@@ -45,8 +43,12 @@ class DiagramState {
 
   /** The same for both runs, so that their lines are at the same heights. */
   readonly #top = computed(() => {
-    const summaries = [this.run, this.explorer.run.value, this.explorer.beside.value].flatMap((run) => run?.summary ?? []);
-    return axisHeight + Math.max(...summaries.map(({ faults, endUs }) => faultLanes(faults, endUs).count)) * laneHeight + 4;
+    const summaries = [this.run, this.explorer.run.value, this.explorer.beside.value].flatMap(
+      (run) => run?.summary ?? [],
+    );
+    return (
+      axisHeight + Math.max(...summaries.map(({ faults, endUs }) => faultLanes(faults, endUs).count)) * laneHeight + 4
+    );
   });
 
   readonly #rows = computed(() => {

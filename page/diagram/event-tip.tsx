@@ -3,8 +3,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { eventSources } from '../../src/explorer/event-columns.ts';
 import { isMessage, none } from '../trace/trace-window.ts';
-import { xOf, yOf } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { xOf, yOf, type Scene } from './scene.ts';
 import { durationWords, momentWords } from './time-scale.ts';
 
 const tipWidth = 250;
@@ -25,8 +24,14 @@ export function EventTip({ scene }: { readonly scene: ReadonlySignal<Scene> }): 
   return (
     <div class="tip" style={place}>
       <b>{summary.kinds[columns.kind[hovered]!]}</b>
-      <span>{isLost ? 'never reached' : 'at'} {summary.nodes[columns.node[hovered]!]!.id}, {momentWords(at)}</span>
-      {isMessage(columns, hovered) ? <span>from {sender}, {durationWords(took)} in transit</span> : null}
+      <span>
+        {isLost ? 'never reached' : 'at'} {summary.nodes[columns.node[hovered]!]!.id}, {momentWords(at)}
+      </span>
+      {isMessage(columns, hovered) ? (
+        <span>
+          from {sender}, {durationWords(took)} in transit
+        </span>
+      ) : null}
     </div>
   );
 }

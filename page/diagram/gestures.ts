@@ -1,7 +1,7 @@
 /**
- * Turns wheel, drag and pinch gestures into zooming, panning and scrolling. The wheel zooms around the pointer; with Shift, or
- * sideways, it pans; over the names, or with Alt, it scrolls the rows. A drag pans in both directions, two fingers zoom, and a
- * press without movement is a click.
+ * Turns wheel, drag and pinch gestures into zooming, panning and scrolling. The wheel zooms around the pointer; with
+ * Shift, or sideways, it pans; over the names, or with Alt, it scrolls the rows. A drag pans in both directions, two
+ * fingers zoom, and a press without movement is a click.
  */
 
 export interface Gestures {
@@ -58,7 +58,9 @@ export function listenToGestures(element: HTMLElement, gestures: Gestures): () =
     const other = [...fingers].find(([id]) => id !== event.pointerId)?.[1];
     fingers.set(event.pointerId, now);
     if (other !== undefined) {
-      const [wide, wider] = [Math.abs(before.x - other.x), Math.abs(now.x - other.x)].map((width) => Math.max(width, 12));
+      const [wide, wider] = [Math.abs(before.x - other.x), Math.abs(now.x - other.x)].map((width) =>
+        Math.max(width, 12),
+      );
       gestures.zoom(wide! / wider!, (now.x + other.x) / 2);
     } else if (moved >= dragFrom) {
       gestures.leave();

@@ -1,7 +1,6 @@
 /** Paints the area above the rows: the time axis, the labels of faults, and the markers of findings. */
 import { faultLanes, laneHeight } from './fault-lanes.ts';
-import { xOf, yOf } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { xOf, yOf, type Scene } from './scene.ts';
 import { axisMarks, momentWords } from './time-scale.ts';
 
 export const axisHeight = 24;
@@ -80,7 +79,10 @@ export function paintMoments(context: CanvasRenderingContext2D, scene: Scene): v
     if (x < frame.left || x > frame.width) continue;
     context.fillStyle = scene.colour('bad');
     context.fillRect(x - 0.5, frame.top, 1, frame.height - frame.top);
-    const y = yOf(scene, summary.nodes.findIndex(({ id }) => id === node));
+    const y = yOf(
+      scene,
+      summary.nodes.findIndex(({ id }) => id === node),
+    );
     // Some findings belong to no node.
     if (Number.isNaN(y)) continue;
     context.beginPath();

@@ -1,20 +1,18 @@
+import { eventSources } from '../../src/explorer/event-columns.ts';
 /**
- * Paints messages as arrows and events as marks, or their density if there are too many. Lines are grouped by colour, because
- * canvas draws one long path faster than many short ones. Above `arrowsMax`, only every second, fourth, eighth… arrow is drawn.
- * They are chosen by index, so the choice is stable while the view moves.
+ * Paints messages as arrows and events as marks, or their density if there are too many. Lines are grouped by colour,
+ * because canvas draws one long path faster than many short ones. Above `arrowsMax`, only every second, fourth, eighth…
+ * arrow is drawn. They are chosen by index, so the choice is stable while the view moves.
  */
 import type { ColourName } from '../../src/report/theme.ts';
-import { eventSources } from '../../src/explorer/event-columns.ts';
 import { forEachMessage, lowerBound } from '../trace/trace-window.ts';
 import { countEvents, strengthOf } from './density.ts';
-import { xOf, yOf } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { xOf, yOf, type Scene } from './scene.ts';
 
 const arrowsMax = 1_500;
 const marksMax = 4_000;
 const headsMax = 400;
 const [message, timer, lost] = ['message', 'timer', 'lost'].map((source) => eventSources.indexOf(source as 'message'));
-
 
 /** Paints the plot area. Returns a note on what was omitted, or an empty text. */
 export function paintEvents(context: CanvasRenderingContext2D, scene: Scene, scratch: OffscreenCanvas): string {
@@ -133,7 +131,10 @@ interface PaintedCounts {
 
 /** Paints counts of all nodes between two x coordinates. */
 export function paintCounts(
-  context: CanvasRenderingContext2D, scene: Scene, scratch: OffscreenCanvas, { counts, columns, x, width }: PaintedCounts,
+  context: CanvasRenderingContext2D,
+  scene: Scene,
+  scratch: OffscreenCanvas,
+  { counts, columns, x, width }: PaintedCounts,
 ): void {
   const nodes = scene.summary.nodes.length;
   if (scratch.width !== columns || scratch.height !== nodes) Object.assign(scratch, { width: columns, height: nodes });
@@ -152,6 +153,7 @@ export function paintCounts(
   context.imageSmoothingEnabled = false;
   for (const node of scene.rows.nodes) {
     const y = yOf(scene, node);
-    if (y > -bar && y < scene.frame.height + bar) context.drawImage(scratch, 0, node, columns, 1, x, Math.round(y - bar / 2), width, bar);
+    if (y > -bar && y < scene.frame.height + bar)
+      context.drawImage(scratch, 0, node, columns, 1, x, Math.round(y - bar / 2), width, bar);
   }
 }

@@ -1,7 +1,6 @@
 /** Paints the lifelines of nodes, how each ended, and the faults that affected them. */
 import type { RunNode } from '../../src/explorer/api.ts';
-import { xOf, yOf } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { xOf, yOf, type Scene } from './scene.ts';
 
 /** Shades the nodes that each fault affects; a fault that names no node covers all rows. */
 export function paintFaultBands(context: CanvasRenderingContext2D, scene: Scene): void {
@@ -60,7 +59,13 @@ export function paintScrollBar(context: CanvasRenderingContext2D, { frame, rows,
   if (rows.height <= height) return;
   context.fillStyle = colour('pale');
   context.beginPath();
-  context.roundRect(frame.width - 7, frame.top + 2 + (frame.scroll / rows.height) * height, 4, (height / rows.height) * height - 4, 2);
+  context.roundRect(
+    frame.width - 7,
+    frame.top + 2 + (frame.scroll / rows.height) * height,
+    4,
+    (height / rows.height) * height - 4,
+    2,
+  );
   context.fill();
 }
 

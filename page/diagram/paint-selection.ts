@@ -1,8 +1,7 @@
 /** Paints the selected event with its causal past, its causal future and its chain of causes. */
 import { isMessage, none } from '../trace/trace-window.ts';
 import { addHead } from './paint-events.ts';
-import { xOf, yOf } from './scene.ts';
-import type { Scene, Selection } from './scene.ts';
+import { xOf, yOf, type Scene, type Selection } from './scene.ts';
 
 /** Shades past and future on the line of each node, under the events. */
 export function paintCone(context: CanvasRenderingContext2D, scene: Scene, { cone, place }: Selection): void {
@@ -31,12 +30,19 @@ export function paintCone(context: CanvasRenderingContext2D, scene: Scene, { con
 }
 
 /** The chain of causes and the direct effects as strong arrows, over the events, and a ring around the event. */
-export function paintChain(context: CanvasRenderingContext2D, scene: Scene, { place, causes, effects }: Selection): void {
+export function paintChain(
+  context: CanvasRenderingContext2D,
+  scene: Scene,
+  { place, causes, effects }: Selection,
+): void {
   const past = new Path2D();
   const future = new Path2D();
   for (const link of causes) addArrow(past, scene, link);
   for (const effect of effects) addArrow(future, scene, effect);
-  for (const [colour, path] of [['series-4', future], ['series-1', past]] as const) {
+  for (const [colour, path] of [
+    ['series-4', future],
+    ['series-1', past],
+  ] as const) {
     context.strokeStyle = scene.colour(colour);
     context.lineWidth = 2;
     context.stroke(path);
@@ -56,7 +62,12 @@ function addArrow(path: Path2D, scene: Scene, place: number): void {
 }
 
 /** A ring around one event. */
-export function paintRing(context: CanvasRenderingContext2D, scene: Scene, place: number, colour: 'ink' | 'quiet'): void {
+export function paintRing(
+  context: CanvasRenderingContext2D,
+  scene: Scene,
+  place: number,
+  colour: 'ink' | 'quiet',
+): void {
   const { columns } = scene.window;
   const [x, y] = [xOf(scene, columns.atUs[place]!), yOf(scene, columns.node[place]!)];
   if (Number.isNaN(y)) return;

@@ -18,7 +18,8 @@ const groupGap = 8;
 /** Spreads the rows over the available height, down to a readable minimum; the rest scrolls. */
 export function layOutRows(nodes: readonly RunNode[], hiddenRoles: ReadonlySet<string>, available: number): Rows {
   const shown = nodes.map((_, place) => place).filter((place) => !hiddenRoles.has(nodes[place]!.role));
-  const isNewGroup = (order: number): boolean => order > 0 && nodes[shown[order]!]!.role !== nodes[shown[order - 1]!]!.role;
+  const isNewGroup = (order: number): boolean =>
+    order > 0 && nodes[shown[order]!]!.role !== nodes[shown[order - 1]!]!.role;
   const gaps = shown.filter((_, order) => isNewGroup(order)).length * groupGap;
   const ideal = Math.floor((available - gaps - groupGap) / Math.max(shown.length, 1));
   const rowHeight = Math.min(Math.max(ideal, rowHeightMin), rowHeightMax);

@@ -39,9 +39,13 @@ export function revealing(view: TimeView, at: number): TimeView {
 const steps = [1, 2, 5];
 
 /** Axis ticks at round times, at least `gap` µs apart. */
-export function axisMarks({ from, to }: TimeView, gap: number): { readonly step: number; readonly marks: readonly number[] } {
+export function axisMarks(
+  { from, to }: TimeView,
+  gap: number,
+): { readonly step: number; readonly marks: readonly number[] } {
   const power = 10 ** Math.floor(Math.log10(Math.max(gap, 1)));
-  const step = [...steps.map((factor) => factor * power), 10 * power].find((candidate) => candidate >= gap) ?? 10 * power;
+  const step =
+    [...steps.map((factor) => factor * power), 10 * power].find((candidate) => candidate >= gap) ?? 10 * power;
   const marks: number[] = [];
   for (let mark = Math.max(0, Math.ceil(from / step)) * step; mark <= to; mark += step) marks.push(mark);
   return { step, marks };

@@ -1,14 +1,13 @@
+import type { ComponentChildren, JSX } from 'preact';
 /** Asks what to change after the selected event, and starts the branch. */
 import { useEffect, useState } from 'preact/hooks';
-import type { ComponentChildren, JSX } from 'preact';
 import { momentWords } from '../diagram/time-scale.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import type { EventOnPage } from '../state/event-on-page.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { Jobs } from '../state/jobs.ts';
 import type { PageBranches, Readiness } from '../state/page-branches.ts';
-import { branchRequest, isDeliveredMessage, harms } from './edits.ts';
-import type { EditFields, EditKind, Harm } from './edits.ts';
+import { branchRequest, isDeliveredMessage, harms, type EditFields, type EditKind, type Harm } from './edits.ts';
 
 const harmNames = Object.keys(harms);
 
@@ -20,7 +19,13 @@ interface BranchDialogProps {
   readonly close: () => void;
 }
 
-export function BranchDialog({ explorer, jobs, branches, event: { selected, detail }, close }: BranchDialogProps): JSX.Element {
+export function BranchDialog({
+  explorer,
+  jobs,
+  branches,
+  event: { selected, detail },
+  close,
+}: BranchDialogProps): JSX.Element {
   const { run, event } = selected;
   const window = run.window.value;
   const isMessage = detail.source === 'message' && isDeliveredMessage(window, event);
@@ -31,7 +36,7 @@ export function BranchDialog({ explorer, jobs, branches, event: { selected, deta
     harm: 'kill',
     forMs: undefined,
     from: detail.from ?? detail.node,
-    to: detail.from === null ? nodes.find((id) => id !== detail.node) ?? detail.node : detail.node,
+    to: detail.from === null ? (nodes.find((id) => id !== detail.node) ?? detail.node) : detail.node,
     delayMs: 500,
     salt: 1,
   });
@@ -52,39 +57,82 @@ export function BranchDialog({ explorer, jobs, branches, event: { selected, deta
   const choice = (kind: EditKind, words: string, more?: ComponentChildren): JSX.Element => (
     <div class={fields.kind === kind ? 'choice chosen' : 'choice'}>
       <label>
-        <input type="radio" name="edit" value={kind} checked={fields.kind === kind} onChange={() => change({ kind })} />{words}
+        <input type="radio" name="edit" value={kind} checked={fields.kind === kind} onChange={() => change({ kind })} />
+        {words}
       </label>
       {fields.kind === kind && more !== undefined ? <div class="more">{more}</div> : null}
     </div>
   );
-  const delay = <Milliseconds label="by" value={fields.delayMs} isRequired change={(delayMs) => change({ delayMs: delayMs ?? 0 })} />;
+  const delay = (
+    <Milliseconds
+      label="by"
+      value={fields.delayMs}
+      isRequired
+      change={(delayMs) => change({ delayMs: delayMs ?? 0 })}
+    />
+  );
   return (
     <Dialog title="Branch from here" close={close}>
       <form onSubmit={(submitted) => void begin(submitted)}>
         <p class="quiet">
-          Everything up to <b>{detail.kind}</b> at {detail.node}, {momentWords(detail.atUs)}, stays the same, and so do the random draws
-          that the change does not affect.
+          Everything up to <b>{detail.kind}</b> at {detail.node}, {momentWords(detail.atUs)}, stays the same, and so do
+          the random draws that the change does not affect.
         </p>
         {isMessage ? choice('drop', `This ${detail.kind} never arrives`) : null}
         {isMessage ? choice('delay', `This ${detail.kind} arrives later`, delay) : null}
-        {choice('harm', 'A node fails', <>
-          <Choose label="node" value={fields.node} values={nodes} change={(node) => change({ node })} />
-          <Choose label="" value={fields.harm} values={harmNames} words={harms} change={(harm) => change({ harm: harm as Harm })} />
-          <Milliseconds label="for" value={fields.forMs} isRequired={fields.harm === 'pause'} change={(forMs) => change({ forMs })} />
-        </>)}
-        {choice('delay link', 'A link becomes slow', <>
-          <Choose label="from" value={fields.from} values={nodes} change={(from) => change({ from })} />
-          <Choose label="to" value={fields.to} values={nodes} change={(to) => change({ to })} />
-          {delay}
-        </>)}
-        {choice('reseed', 'Random draws change from here on', (
-          <label>salt <input type="number" min={0} max={4294967295} step={1} required value={fields.salt}
-            onInput={({ currentTarget }) => change({ salt: currentTarget.valueAsNumber })} /></label>
-        ))}
+        {choice(
+          'harm',
+          'A node fails',
+          <>
+            <Choose label="node" value={fields.node} values={nodes} change={(node) => change({ node })} />
+            <Choose
+              label=""
+              value={fields.harm}
+              values={harmNames}
+              words={harms}
+              change={(harm) => change({ harm: harm as Harm })}
+            />
+            <Milliseconds
+              label="for"
+              value={fields.forMs}
+              isRequired={fields.harm === 'pause'}
+              change={(forMs) => change({ forMs })}
+            />
+          </>,
+        )}
+        {choice(
+          'delay link',
+          'A link becomes slow',
+          <>
+            <Choose label="from" value={fields.from} values={nodes} change={(from) => change({ from })} />
+            <Choose label="to" value={fields.to} values={nodes} change={(to) => change({ to })} />
+            {delay}
+          </>,
+        )}
+        {choice(
+          'reseed',
+          'Random draws change from here on',
+          <label>
+            salt{' '}
+            <input
+              type="number"
+              min={0}
+              max={4294967295}
+              step={1}
+              required
+              value={fields.salt}
+              onInput={({ currentTarget }) => change({ salt: currentTarget.valueAsNumber })}
+            />
+          </label>,
+        )}
         <footer>
           {explorer.isStored(run) ? <BranchStorage readiness={readiness} isStored={isStored} keep={keep} /> : null}
-          {refusal === undefined ? null : <p class="keeping quiet">Only this browser has the run, and cannot branch from it: {refusal}.</p>}
-          <button type="submit" class="strong" disabled={readiness === undefined || refusal !== undefined}>Run branch</button>
+          {refusal === undefined ? null : (
+            <p class="keeping quiet">Only this browser has the run, and cannot branch from it: {refusal}.</p>
+          )}
+          <button type="submit" class="strong" disabled={readiness === undefined || refusal !== undefined}>
+            Run branch
+          </button>
         </footer>
       </form>
     </Dialog>
@@ -110,8 +158,13 @@ function BranchStorage({ readiness, isStored, keep }: BranchStorageProps): JSX.E
   return (
     <div class="keeping">
       <label>
-        <input type="checkbox" checked={isStored || reason !== undefined} disabled={reason !== undefined}
-          onChange={({ currentTarget }) => keep(currentTarget.checked)} /> Keep it as a run folder
+        <input
+          type="checkbox"
+          checked={isStored || reason !== undefined}
+          disabled={reason !== undefined}
+          onChange={({ currentTarget }) => keep(currentTarget.checked)}
+        />{' '}
+        Keep it as a run folder
       </label>
       <p class="quiet">{reason === undefined ? said : `The server runs it, since this browser cannot: ${reason}.`}</p>
     </div>
@@ -129,9 +182,16 @@ interface ChooseProps {
 
 function Choose({ label, value, values, words, change }: ChooseProps): JSX.Element {
   return (
-    <label>{label} <select value={value} onChange={({ currentTarget }) => change(currentTarget.value)}>
-      {values.map((one) => <option key={one} value={one}>{words?.[one] ?? one}</option>)}
-    </select></label>
+    <label>
+      {label}{' '}
+      <select value={value} onChange={({ currentTarget }) => change(currentTarget.value)}>
+        {values.map((one) => (
+          <option key={one} value={one}>
+            {words?.[one] ?? one}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }
 
@@ -144,8 +204,19 @@ interface MillisecondsProps {
 
 function Milliseconds({ label, value, isRequired, change }: MillisecondsProps): JSX.Element {
   return (
-    <label>{label} <input type="number" min={0} max={864_000_000} step="any" value={value ?? ''} required={isRequired}
+    <label>
+      {label}{' '}
+      <input
+        type="number"
+        min={0}
+        max={864_000_000}
+        step="any"
+        value={value ?? ''}
+        required={isRequired}
         placeholder={isRequired ? '' : 'ever'}
-      onInput={({ currentTarget }) => change(currentTarget.value === '' ? undefined : currentTarget.valueAsNumber)} /> ms</label>
+        onInput={({ currentTarget }) => change(currentTarget.value === '' ? undefined : currentTarget.valueAsNumber)}
+      />{' '}
+      ms
+    </label>
   );
 }

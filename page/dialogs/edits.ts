@@ -1,7 +1,6 @@
 /** Converts the fields of the branch dialog into a request. */
 import type { BranchRequest, Edit } from '../../src/explorer/api.ts';
-import { isMessage, placeOf } from '../trace/trace-window.ts';
-import type { TraceWindow } from '../trace/trace-window.ts';
+import { isMessage, placeOf, type TraceWindow } from '../trace/trace-window.ts';
 
 export type EditKind = 'drop' | 'delay' | 'harm' | 'delay link' | 'reseed';
 
@@ -34,7 +33,9 @@ export function isDeliveredMessage({ columns }: TraceWindow, event: number): boo
   return place > 0 && isMessage(columns, place);
 }
 
-/** The request for a branch. A change to a message applies before its event; any other change applies after the event. */
+/**
+ * The request for a branch. A change to a message applies before its event; any other change applies after the event.
+ */
 export function branchRequest({ columns }: TraceWindow, event: number, fields: EditFields): BranchRequest {
   const editsMessage = fields.kind === 'drop' || fields.kind === 'delay';
   const place = placeOf(columns.event, event);

@@ -12,16 +12,33 @@ const gestures = [
 export function HelpDialog({ close }: { readonly close: () => void }): JSX.Element {
   return (
     <Dialog title="Keys" close={close}>
-      <table class="keys"><tbody>
-        {shortcuts.map(({ shown, words }) => (
-          <tr key={words}><td>{shown.map((key) => <kbd key={key}>{key}</kbd>)}</td><td>{words}</td></tr>
-        ))}
-        {gestures.map(([what, words]) => <tr key={what}><td>{what}</td><td>{words}</td></tr>)}
-      </tbody></table>
+      <table class="keys">
+        <tbody>
+          {shortcuts.map(({ shown, words }) => (
+            <tr key={words}>
+              <td>
+                {shown.map((key) => (
+                  <kbd key={key}>{key}</kbd>
+                ))}
+              </td>
+              <td>{words}</td>
+            </tr>
+          ))}
+          {gestures.map(([what, words]) => (
+            <tr key={what}>
+              <td>{what}</td>
+              <td>{words}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
       <label>
-        <input type="checkbox" checked={areLettersOn.value}
-          onChange={({ currentTarget }) => enableLetters(currentTarget.checked)} /> Letters
-        and digits are keys, too
+        <input
+          type="checkbox"
+          checked={areLettersOn.value}
+          onChange={({ currentTarget }) => enableLetters(currentTarget.checked)}
+        />{' '}
+        Letters and digits are keys, too
       </label>
     </Dialog>
   );

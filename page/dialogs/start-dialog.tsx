@@ -1,6 +1,6 @@
+import type { JSX } from 'preact';
 /** The scenarios, runs and hunts of the folder. */
 import { useEffect, useState } from 'preact/hooks';
-import type { JSX } from 'preact';
 import type { Hunt, RunList, ScenarioEntry, World } from '../../src/explorer/api.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { HuntFailures, huntStatus, huntTitle } from '../parts/hunt-view.tsx';
@@ -21,11 +21,13 @@ export function StartDialog({ explorer, ...actions }: Actions & { readonly explo
   const [hunts, setHunts] = useState<readonly Hunt[]>();
   useEffect(() => {
     const { client } = explorer;
-    void explorer.attempt(undefined, () => Promise.all([
-      client.runs().then(setRuns),
-      client.scenarios().then((list) => setScenarios(list.scenarios)),
-      client.hunts().then((list) => setHunts(list.hunts)),
-    ]));
+    void explorer.attempt(undefined, () =>
+      Promise.all([
+        client.runs().then(setRuns),
+        client.scenarios().then((list) => setScenarios(list.scenarios)),
+        client.hunts().then((list) => setHunts(list.hunts)),
+      ]),
+    );
   }, [explorer]);
   const open = (run: string, beside?: string): void => {
     actions.close();
@@ -35,7 +37,11 @@ export function StartDialog({ explorer, ...actions }: Actions & { readonly explo
   const loading = <p class="quiet">Loading…</p>;
   return (
     <Dialog title="Scenarios, runs and hunts" close={actions.close}>
-      {explorer.error.value === undefined ? null : <p class="bad problem" role="alert">{explorer.error.value}</p>}
+      {explorer.error.value === undefined ? null : (
+        <p class="bad problem" role="alert">
+          {explorer.error.value}
+        </p>
+      )}
       <div class="folder">
         <section>
           <h3>Start a scenario</h3>
@@ -53,23 +59,35 @@ export function StartDialog({ explorer, ...actions }: Actions & { readonly explo
 }
 
 function HuntList({ list, hunts, jobs, close }: Actions & { readonly list: readonly Hunt[] }): JSX.Element {
-  if (list.length === 0) return <p class="quiet">No hunts yet. A hunt runs a scenario with many seeds and groups the failures.</p>;
+  if (list.length === 0)
+    return <p class="quiet">No hunts yet. A hunt runs a scenario with many seeds and groups the failures.</p>;
   const show = (hunt: Hunt): void => {
     hunts.show(hunt);
     close();
   };
   return (
-    <ul class="hunts">{list.map((hunt) => (
-      <li key={hunt.hunt}>
-        <button type="button" class="link" onClick={() => show(hunt)}>{huntTitle(hunt)}</button>
-        <small> seeds {hunt.seeds} {hunt.scenarios[0]?.set.join(' ')} · {huntStatus(hunt)}</small>
-        <HuntFailures hunt={hunt} jobs={jobs} onOpen={() => show(hunt)} />
-      </li>
-    ))}</ul>
+    <ul class="hunts">
+      {list.map((hunt) => (
+        <li key={hunt.hunt}>
+          <button type="button" class="link" onClick={() => show(hunt)}>
+            {huntTitle(hunt)}
+          </button>
+          <small>
+            {' '}
+            seeds {hunt.seeds} {hunt.scenarios[0]?.set.join(' ')} · {huntStatus(hunt)}
+          </small>
+          <HuntFailures hunt={hunt} jobs={jobs} onOpen={() => show(hunt)} />
+        </li>
+      ))}
+    </ul>
   );
 }
 
-const worlds: readonly (readonly [World, string])[] = [['sim', 'simulated'], ['memory', 'live, in one process'], ['tcp', 'live, over TCP']];
+const worlds: readonly (readonly [World, string])[] = [
+  ['sim', 'simulated'],
+  ['memory', 'live, in one process'],
+  ['tcp', 'live, over TCP'],
+];
 
 /** Shrunk scenarios of one original share its name, so they are listed by file. */
 function labelOf({ file, name, isShrunk, problem }: ScenarioEntry): string {
@@ -77,7 +95,7 @@ function labelOf({ file, name, isShrunk, problem }: ScenarioEntry): string {
 }
 
 const groupOf = ({ file, isShrunk }: ScenarioEntry): string =>
-  (isShrunk === true ? 'shrunk failures' : file.slice(0, file.indexOf('/') + 1) || './');
+  isShrunk === true ? 'shrunk failures' : file.slice(0, file.indexOf('/') + 1) || './';
 
 interface StartFormProps extends Actions {
   readonly scenarios: readonly ScenarioEntry[];
@@ -102,29 +120,73 @@ function StartForm({ scenarios, current, jobs, hunts, close }: StartFormProps): 
   };
   return (
     <>
-      <select aria-label="Scenario" size={9} value={file} onChange={({ currentTarget }) => setFile(currentTarget.value || file)}>
+      <select
+        aria-label="Scenario"
+        size={9}
+        value={file}
+        onChange={({ currentTarget }) => setFile(currentTarget.value || file)}
+      >
         {[...Map.groupBy(scenarios, groupOf)].map(([group, entries]) => (
           <optgroup key={group} label={group}>
-            {entries.map((entry) => <option key={entry.file} value={entry.file}>{labelOf(entry)}</option>)}
+            {entries.map((entry) => (
+              <option key={entry.file} value={entry.file}>
+                {labelOf(entry)}
+              </option>
+            ))}
           </optgroup>
         ))}
       </select>
-      <p class={chosen.problem === null ? 'quiet about' : 'bad about'}><code>{file}</code><br />{chosen.problem ?? chosen.about}</p>
-      <label>overrides <input type="text" form="start-run" placeholder="network.loss=5% limits.virtualTime=30s" value={overrides}
-        onInput={({ currentTarget }) => setOverrides(currentTarget.value)} /></label>
+      <p class={chosen.problem === null ? 'quiet about' : 'bad about'}>
+        <code>{file}</code>
+        <br />
+        {chosen.problem ?? chosen.about}
+      </p>
+      <label>
+        overrides{' '}
+        <input
+          type="text"
+          form="start-run"
+          placeholder="network.loss=5% limits.virtualTime=30s"
+          value={overrides}
+          onInput={({ currentTarget }) => setOverrides(currentTarget.value)}
+        />
+      </label>
       <form id="start-run" onSubmit={(event) => void submit(event, run)}>
-        <label>seed <input type="number" min={0} step={1} placeholder="default" value={seed}
-          onInput={({ currentTarget }) => setSeed(currentTarget.value)} /></label>
-        <label>world <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
-          {worlds.map(([name, words]) => <option key={name} value={name}>{words}</option>)}
-        </select></label>
-        <button type="submit" class="strong" disabled={chosen.problem !== null}>Start</button>
+        <label>
+          seed{' '}
+          <input
+            type="number"
+            min={0}
+            step={1}
+            placeholder="default"
+            value={seed}
+            onInput={({ currentTarget }) => setSeed(currentTarget.value)}
+          />
+        </label>
+        <label>
+          world{' '}
+          <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
+            {worlds.map(([name, words]) => (
+              <option key={name} value={name}>
+                {words}
+              </option>
+            ))}
+          </select>
+        </label>
+        <button type="submit" class="strong" disabled={chosen.problem !== null}>
+          Start
+        </button>
       </form>
-      <form onSubmit={(event) => void submit(event, () => hunts.start({ file, set, seeds: seeds.replaceAll(' ', '') }))}>
-        <label>seeds to hunt
+      <form
+        onSubmit={(event) => void submit(event, () => hunts.start({ file, set, seeds: seeds.replaceAll(' ', '') }))}
+      >
+        <label>
+          seeds to hunt
           <input type="text" required value={seeds} onInput={({ currentTarget }) => setSeeds(currentTarget.value)} />
         </label>
-        <button type="submit" disabled={chosen.problem !== null}>Hunt</button>
+        <button type="submit" disabled={chosen.problem !== null}>
+          Hunt
+        </button>
       </form>
     </>
   );

@@ -1,4 +1,6 @@
-/** A role's statechart as nested boxes (Harel 1987). Active states are highlighted, and those just exited are outlined. */
+/**
+ * A role's statechart as nested boxes (Harel 1987). Active states are highlighted, and those just exited are outlined.
+ */
 import type { JSX } from 'preact';
 import type { Chart, NodeState } from '../../src/explorer/api.ts';
 
@@ -28,14 +30,22 @@ export function ChartView({ chart, before, after }: ChartViewProps): JSX.Element
     <section class="chart">
       <h3>Statechart of {chart.role}</h3>
       <div class="boxes">
-        {(childrenOf.get(root?.id ?? null) ?? []).map((state) => <StateBox key={state.id} state={state} highlights={highlights} />)}
+        {(childrenOf.get(root?.id ?? null) ?? []).map((state) => (
+          <StateBox key={state.id} state={state} highlights={highlights} />
+        ))}
       </div>
       {leaving.length === 0 ? null : (
         <details class="ways">
-          <summary>{leaving.length === 1 ? '1 transition' : `${leaving.length} transitions`} from the active states</summary>
-          <table><tbody>
-            {leaving.map((transition, index) => <TransitionRow key={index} transition={transition} states={chart.states} />)}
-          </tbody></table>
+          <summary>
+            {leaving.length === 1 ? '1 transition' : `${leaving.length} transitions`} from the active states
+          </summary>
+          <table>
+            <tbody>
+              {leaving.map((transition, index) => (
+                <TransitionRow key={index} transition={transition} states={chart.states} />
+              ))}
+            </tbody>
+          </table>
         </details>
       )}
     </section>
@@ -49,21 +59,38 @@ function StateBox({ state, highlights }: { readonly state: State; readonly highl
   const names = ['box', state.type, isActive ? 'active' : '', isLeft ? 'left' : '', children.length > 0 ? 'outer' : ''];
   const words = isActive ? `${state.key}, active` : isLeft ? `${state.key}, just left` : undefined;
   return (
-    <div class={names.filter((name) => name !== '').join(' ')} aria-label={words} aria-current={isActive ? 'true' : undefined}>
+    <div
+      class={names.filter((name) => name !== '').join(' ')}
+      aria-label={words}
+      aria-current={isActive ? 'true' : undefined}
+    >
       <span class="name">{state.key}</span>
       {children.length === 0 ? null : (
-        <div class="boxes">{children.map((child) => <StateBox key={child.id} state={child} highlights={highlights} />)}</div>
+        <div class="boxes">
+          {children.map((child) => (
+            <StateBox key={child.id} state={child} highlights={highlights} />
+          ))}
+        </div>
       )}
     </div>
   );
 }
 
-function TransitionRow({ transition, states }: { readonly transition: Transition; readonly states: readonly State[] }): JSX.Element {
+function TransitionRow({
+  transition,
+  states,
+}: {
+  readonly transition: Transition;
+  readonly states: readonly State[];
+}): JSX.Element {
   const { event, guard, targets } = transition;
   const keyOf = (id: string): string => states.find((state) => state.id === id)?.key ?? id;
   return (
     <tr>
-      <td>{event === '' ? 'at once' : event}{guard === null ? null : <span class="quiet"> if {guard}</span>}</td>
+      <td>
+        {event === '' ? 'at once' : event}
+        {guard === null ? null : <span class="quiet"> if {guard}</span>}
+      </td>
       <td>{targets.length === 0 ? <span class="quiet">stays</span> : `→ ${targets.map(keyOf).join(', ')}`}</td>
     </tr>
   );

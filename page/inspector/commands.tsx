@@ -3,8 +3,7 @@ import type { JSX } from 'preact';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';
-import { isBranch } from './values.ts';
-import type { Json } from './values.ts';
+import { isBranch, type Json } from './values.ts';
 
 type Fields = Readonly<Record<string, Json>>;
 
@@ -26,7 +25,9 @@ export function Commands({ commands, effects, goTo }: CommandsProps): JSX.Elemen
   const left = [...effects];
   return (
     <section class="commands">
-      <h3>Commands <small>{commands.length === 0 ? 'none' : commands.length}</small></h3>
+      <h3>
+        Commands <small>{commands.length === 0 ? 'none' : commands.length}</small>
+      </h3>
       <ol>
         {commands.map((command, index) => {
           const fields = command as Fields;
@@ -50,7 +51,11 @@ export function Commands({ commands, effects, goTo }: CommandsProps): JSX.Elemen
 /** A command's summary, expandable if it has details. */
 function CommandView({ fields }: { readonly fields: Fields }): JSX.Element {
   const body = bodyOf(fields);
-  return isBranch(body) ? <ValueTree name={commandWords(fields)} value={body} /> : <div class="leaf">{commandWords(fields)}</div>;
+  return isBranch(body) ? (
+    <ValueTree name={commandWords(fields)} value={body} />
+  ) : (
+    <div class="leaf">{commandWords(fields)}</div>
+  );
 }
 
 /** Removes and returns the first effect that matches a send, so that two equal messages link to two arrivals. */
@@ -68,7 +73,8 @@ const actsOf = ({ acts, calls }: Fields): readonly unknown[] =>
 /** A command in a few words. */
 export function commandWords(fields: Fields): string {
   const { type, to, message, id, delayUs, task, key, kind, reason } = fields;
-  if (type === 'send') return `send ${String((message as Fields)['kind'])} to ${String(to)}${'session' in fields ? ', sealed' : ''}`;
+  if (type === 'send')
+    return `send ${String((message as Fields)['kind'])} to ${String(to)}${'session' in fields ? ', sealed' : ''}`;
   if (type === 'arm') return `arm ${withTimerNames(String(id))} for ${durationWords(Number(delayUs))}`;
   if (type === 'cancel') return `cancel ${withTimerNames(String(id))}`;
   if (type === 'compute') return `compute ${String(task)} ${String(key)}`;
@@ -84,5 +90,9 @@ export function commandWords(fields: Fields): string {
 /** The details that the summary omits. */
 function bodyOf({ type, message, value, data, input, generation, event, calls, result }: Fields): Json {
   if (type === 'arm') return { generation: generation ?? null, event: event ?? null };
-  return { send: message, save: value, record: data, reject: data, compute: input, vault: calls, answer: result }[String(type)] ?? null;
+  return (
+    { send: message, save: value, record: data, reject: data, compute: input, vault: calls, answer: result }[
+      String(type)
+    ] ?? null
+  );
 }

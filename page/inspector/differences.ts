@@ -1,6 +1,5 @@
 /** What changed between two values, part by part. */
-import { entriesOf, isBranch } from './values.ts';
-import type { Json } from './values.ts';
+import { entriesOf, isBranch, type Json } from './values.ts';
 
 /** A part that changed, itself or somewhere inside. `before` or `after` is undefined where the part was not there. */
 export interface Change {
@@ -16,11 +15,15 @@ export interface Change {
 /** Compares two values; undefined when they are equal. */
 export function compareValues(key: string, before: Json | undefined, after: Json | undefined): Change | undefined {
   if (!isBranch(before) || !isBranch(after) || Array.isArray(before) !== Array.isArray(after)) {
-    return JSON.stringify(before) === JSON.stringify(after) ? undefined : { key, before, after, inside: [], unchanged: 0 };
+    return JSON.stringify(before) === JSON.stringify(after)
+      ? undefined
+      : { key, before, after, inside: [], unchanged: 0 };
   }
   const [old, fresh] = [new Map(entriesOf(before)), new Map(entriesOf(after))];
   const keys = [...new Set([...old.keys(), ...fresh.keys()])];
-  const inside = keys.map((name) => compareValues(name, old.get(name), fresh.get(name))).filter((change) => change !== undefined);
+  const inside = keys
+    .map((name) => compareValues(name, old.get(name), fresh.get(name)))
+    .filter((change) => change !== undefined);
   return inside.length === 0 ? undefined : { key, before, after, inside, unchanged: keys.length - inside.length };
 }
 

@@ -7,8 +7,7 @@ import type { Explorer, Selected } from '../state/explorer.ts';
 import { directEffects } from '../trace/light-cone.ts';
 import { none, placeOf } from '../trace/trace-window.ts';
 import { ChartView } from './chart-view.tsx';
-import { Commands } from './commands.tsx';
-import type { Effect } from './commands.tsx';
+import { Commands, type Effect } from './commands.tsx';
 import { FindingView, findingsBeside } from './finding-view.tsx';
 import { StateDifference } from './state-difference.tsx';
 import { ValueTree } from './value-tree.tsx';
@@ -24,7 +23,12 @@ interface EventViewProps {
 
 const effectsMax = 500;
 
-export function EventView({ explorer, event: { selected, detail, chart }, isStale, branchHere }: EventViewProps): JSX.Element {
+export function EventView({
+  explorer,
+  event: { selected, detail, chart },
+  isStale,
+  branchHere,
+}: EventViewProps): JSX.Element {
   const { node, kind, atUs, from, cause, words, source, before, after } = detail;
   const goTo = (event: number): void => explorer.select(selected.run, event);
   const isLost = source === 'lost';
@@ -33,18 +37,43 @@ export function EventView({ explorer, event: { selected, detail, chart }, isStal
     <article class={isStale ? 'event stale' : 'event'} aria-label={words} aria-busy={isStale}>
       <header>
         <h2>{kind}</h2>
-        <p class="lead">{isLost ? 'never reached' : 'at'} <b>{node}</b>{from === null ? null : <> from <b>{from}</b></>}</p>
-        <dl class="facts">
-          <div><dt>time</dt><dd>{momentWords(atUs)}</dd></div>
-          {sentAt === undefined ? null : (
-            <div><dt>{from === null ? 'since request' : 'in transit'}</dt><dd>{durationWords(atUs - sentAt)}</dd></div>
+        <p class="lead">
+          {isLost ? 'never reached' : 'at'} <b>{node}</b>
+          {from === null ? null : (
+            <>
+              {' '}
+              from <b>{from}</b>
+            </>
           )}
-          <div><dt>event</dt><dd>{detail.event}</dd></div>
+        </p>
+        <dl class="facts">
+          <div>
+            <dt>time</dt>
+            <dd>{momentWords(atUs)}</dd>
+          </div>
+          {sentAt === undefined ? null : (
+            <div>
+              <dt>{from === null ? 'since request' : 'in transit'}</dt>
+              <dd>{durationWords(atUs - sentAt)}</dd>
+            </div>
+          )}
+          <div>
+            <dt>event</dt>
+            <dd>{detail.event}</dd>
+          </div>
         </dl>
         {detail.fate === null ? null : <p class="bad">{detail.fate}</p>}
         <div class="actions">
-          {cause === null ? null : <button type="button" onClick={() => goTo(cause)}>Go to its cause</button>}
-          {selected.run.hasEnded ? <button type="button" class="strong" onClick={branchHere}>Branch from here…</button> : null}
+          {cause === null ? null : (
+            <button type="button" onClick={() => goTo(cause)}>
+              Go to its cause
+            </button>
+          )}
+          {selected.run.hasEnded ? (
+            <button type="button" class="strong" onClick={branchHere}>
+              Branch from here…
+            </button>
+          ) : null}
         </div>
       </header>
       {findingsBeside(selected.run.summary.findings, detail.event).map((finding, index) => (
@@ -54,9 +83,13 @@ export function EventView({ explorer, event: { selected, detail, chart }, isStal
         <h3>{isLost ? 'Message' : 'Input'}</h3>
         <ValueTree name={source === 'message' || isLost ? 'message' : source} value={detail.input as Json} open={2} />
       </section>
-      {isLost ? null : <Commands commands={detail.commands as readonly Json[]} effects={effectsOf(selected)} goTo={goTo} />}
+      {isLost ? null : (
+        <Commands commands={detail.commands as readonly Json[]} effects={effectsOf(selected)} goTo={goTo} />
+      )}
       {detail.stateRefusal === null ? null : <p class="quiet">{detail.stateRefusal}</p>}
-      {chart === undefined || (before === null && after === null) ? null : <ChartView chart={chart} before={before} after={after} />}
+      {chart === undefined || (before === null && after === null) ? null : (
+        <ChartView chart={chart} before={before} after={after} />
+      )}
       {before === null && after === null ? null : <StateDifference before={before} after={after} />}
     </article>
   );

@@ -19,25 +19,36 @@ export function FindingView({ explorer, run, finding, event }: FindingViewProps)
   const place = `${momentWords(finding.atUs, 1e3)}${finding.node === '' ? '' : ` on ${finding.node}`}`;
   return (
     <div class={`finding ${verdictTone(finding.class)}`} role="group" aria-label={label}>
-      <p class="quiet">{label}, at {finding.event === event ? 'this event' : place}</p>
+      <p class="quiet">
+        {label}, at {finding.event === event ? 'this event' : place}
+      </p>
       <button type="button" class="what" onClick={() => explorer.select(run, finding.event, finding.atUs)}>
         {finding.property === '' ? finding.class : finding.property}
       </button>
       <p>{finding.message}</p>
-      <ul>{finding.facts.map((fact, index) => (
-        <li key={index} aria-current={fact.event === event ? 'true' : undefined}>
-          <span class="quiet">{momentWords(fact.atUs, 1e3)}</span>
-          <button type="button" class="link" onClick={() => explorer.select(run, fact.event, fact.atUs)}>
-            {fact.words.startsWith(fact.node) ? fact.words : `${fact.node}: ${fact.words}`}
-          </button>
-        </li>
-      ))}</ul>
+      <ul>
+        {finding.facts.map((fact, index) => (
+          <li key={index} aria-current={fact.event === event ? 'true' : undefined}>
+            <span class="quiet">{momentWords(fact.atUs, 1e3)}</span>
+            <button type="button" class="link" onClick={() => explorer.select(run, fact.event, fact.atUs)}>
+              {fact.words.startsWith(fact.node) ? fact.words : `${fact.node}: ${fact.words}`}
+            </button>
+          </li>
+        ))}
+      </ul>
     </div>
   );
 }
 
-/** The findings that involve an event. Otherwise the first failure, which stays in view while the user follows its causes. */
+/**
+ * The findings that involve an event. Otherwise the first failure, which stays in view while the user follows its
+ * causes.
+ */
 export function findingsBeside(findings: readonly RunFinding[], event: number): RunFinding[] {
-  const involved = findings.filter((finding) => finding.event === event || finding.facts.some((fact) => fact.event === event));
-  return involved.length > 0 ? involved : findings.filter((finding) => verdictTone(finding.class) === 'bad').slice(0, 1);
+  const involved = findings.filter(
+    (finding) => finding.event === event || finding.facts.some((fact) => fact.event === event),
+  );
+  return involved.length > 0
+    ? involved
+    : findings.filter((finding) => verdictTone(finding.class) === 'bad').slice(0, 1);
 }

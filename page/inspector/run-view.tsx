@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import type { RunSummary } from '../../src/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
-import type { Explorer } from '../state/explorer.ts';
-import type { RunOnPage } from '../state/run-on-page.ts';
 import { PasteLine } from '../parts/paste-line.tsx';
 import { RepeatHere } from '../parts/repeat-here.tsx';
+import type { Explorer } from '../state/explorer.ts';
+import type { RunOnPage } from '../state/run-on-page.ts';
 import { FindingView } from './finding-view.tsx';
 
 interface RunViewProps {
@@ -18,16 +18,43 @@ export function RunView({ explorer, run }: RunViewProps): JSX.Element {
   return (
     <article class="run">
       <p class="lead">{about}</p>
-      {edits.length === 0 ? null : <section><h3>What was changed</h3><ul>{edits.map((edit) => <li key={edit}>{edit}</li>)}</ul></section>}
+      {edits.length === 0 ? null : (
+        <section>
+          <h3>What was changed</h3>
+          <ul>
+            {edits.map((edit) => (
+              <li key={edit}>{edit}</li>
+            ))}
+          </ul>
+        </section>
+      )}
       <dl class="facts">
-        <div><dt>nodes</dt><dd>{nodes.length}</dd></div>
-        <div><dt>events</dt><dd>{events.toLocaleString('en')}</dd></div>
-        {messages === null ? null : <div><dt>messages</dt><dd>{messages.toLocaleString('en')}</dd></div>}
-        <div><dt>{world === 'sim' ? 'virtual time' : 'time'}</dt><dd>{durationWords(endUs)}</dd></div>
+        <div>
+          <dt>nodes</dt>
+          <dd>{nodes.length}</dd>
+        </div>
+        <div>
+          <dt>events</dt>
+          <dd>{events.toLocaleString('en')}</dd>
+        </div>
+        {messages === null ? null : (
+          <div>
+            <dt>messages</dt>
+            <dd>{messages.toLocaleString('en')}</dd>
+          </div>
+        )}
+        <div>
+          <dt>{world === 'sim' ? 'virtual time' : 'time'}</dt>
+          <dd>{durationWords(endUs)}</dd>
+        </div>
       </dl>
       <Findings explorer={explorer} run={run} />
       <Faults explorer={explorer} summary={run.summary} />
-      {notes.map((note) => <p key={note} class="quiet">{note}</p>)}
+      {notes.map((note) => (
+        <p key={note} class="quiet">
+          {note}
+        </p>
+      ))}
       {run.hasEnded ? (
         <section>
           <h3>Run it again</h3>
@@ -43,15 +70,25 @@ function Findings({ explorer, run }: RunViewProps): JSX.Element {
   const { findings } = run.summary;
   return (
     <section>
-      <h3>Findings <small>{findings.length === 0 ? 'none' : findings.length}</small></h3>
-      {findings.map((finding, index) => <FindingView key={index} explorer={explorer} run={run} finding={finding} />)}
+      <h3>
+        Findings <small>{findings.length === 0 ? 'none' : findings.length}</small>
+      </h3>
+      {findings.map((finding, index) => (
+        <FindingView key={index} explorer={explorer} run={run} finding={finding} />
+      ))}
     </section>
   );
 }
 
 const faultsMax = 100;
 
-function Faults({ explorer, summary }: { readonly explorer: Explorer; readonly summary: RunSummary }): JSX.Element | null {
+function Faults({
+  explorer,
+  summary,
+}: {
+  readonly explorer: Explorer;
+  readonly summary: RunSummary;
+}): JSX.Element | null {
   const { faults, endUs } = summary;
   if (faults.length === 0) return null;
   const show = (beginUs: number, until: number): void => {
@@ -60,14 +97,25 @@ function Faults({ explorer, summary }: { readonly explorer: Explorer; readonly s
   };
   return (
     <section>
-      <h3>Faults <small>{faults.length}</small></h3>
-      <table class="faults"><tbody>{faults.slice(0, faultsMax).map(({ id, words, beginUs, endUs: until, hits }) => (
-        <tr key={id}>
-          <td class="number">{momentWords(beginUs, 1e4)}</td>
-          <td><button type="button" class="link" onClick={() => show(beginUs, until)}>{id}</button> <span class="quiet">{words}</span></td>
-          <td class="number quiet">{hits === 1 ? '1 hit' : `${hits} hits`}</td>
-        </tr>
-      ))}</tbody></table>
+      <h3>
+        Faults <small>{faults.length}</small>
+      </h3>
+      <table class="faults">
+        <tbody>
+          {faults.slice(0, faultsMax).map(({ id, words, beginUs, endUs: until, hits }) => (
+            <tr key={id}>
+              <td class="number">{momentWords(beginUs, 1e4)}</td>
+              <td>
+                <button type="button" class="link" onClick={() => show(beginUs, until)}>
+                  {id}
+                </button>{' '}
+                <span class="quiet">{words}</span>
+              </td>
+              <td class="number quiet">{hits === 1 ? '1 hit' : `${hits} hits`}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
       {faults.length > faultsMax ? <p class="quiet">and {faults.length - faultsMax} more</p> : null}
     </section>
   );

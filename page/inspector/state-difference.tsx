@@ -1,11 +1,9 @@
 /** A node's state before and after a step. Changes are expanded; the full state is collapsed below them. */
 import type { JSX } from 'preact';
 import type { NodeState } from '../../src/explorer/api.ts';
-import { compareValues, countChanges } from './differences.ts';
-import type { Change } from './differences.ts';
+import { compareValues, countChanges, type Change } from './differences.ts';
 import { ValueTree } from './value-tree.tsx';
-import { entriesOf, isBranch, leafText } from './values.ts';
-import type { Json } from './values.ts';
+import { entriesOf, isBranch, leafText, type Json } from './values.ts';
 
 interface StateDifferenceProps {
   readonly before: NodeState | null;
@@ -17,13 +15,21 @@ export function StateDifference({ before, after }: StateDifferenceProps): JSX.El
   const whole = snapshotOf(after ?? before);
   return (
     <section class="state">
-      <h3>State {change === undefined ? <small>unchanged</small> : <small>{changesWords(countChanges(change))}</small>}</h3>
+      <h3>
+        State {change === undefined ? <small>unchanged</small> : <small>{changesWords(countChanges(change))}</small>}
+      </h3>
       {change === undefined ? null : (
         <div class="changes">
-          {(change.inside.length === 0 ? [change] : change.inside).map((one) => <ChangeView key={one.key} change={one} />)}
+          {(change.inside.length === 0 ? [change] : change.inside).map((one) => (
+            <ChangeView key={one.key} change={one} />
+          ))}
         </div>
       )}
-      {whole === undefined ? null : <div class="values"><ValueTree name={after === null ? 'before' : 'after'} value={whole} /></div>}
+      {whole === undefined ? null : (
+        <div class="values">
+          <ValueTree name={after === null ? 'before' : 'after'} value={whole} />
+        </div>
+      )}
     </section>
   );
 }
@@ -50,8 +56,15 @@ function ChangeView({ change }: { readonly change: Change }): JSX.Element {
   }
   return (
     <details open={countChanges(change) <= 40}>
-      <summary><span class="key">{key}</span>{unchanged > 0 ? <span class="quiet">{unchanged} more unchanged</span> : null}</summary>
-      <div class="branch">{inside.map((one) => <ChangeView key={one.key} change={one} />)}</div>
+      <summary>
+        <span class="key">{key}</span>
+        {unchanged > 0 ? <span class="quiet">{unchanged} more unchanged</span> : null}
+      </summary>
+      <div class="branch">
+        {inside.map((one) => (
+          <ChangeView key={one.key} change={one} />
+        ))}
+      </div>
     </details>
   );
 }
@@ -67,7 +80,10 @@ interface SideProps {
 function Side({ mark, words, kind, value }: SideProps): JSX.Element {
   return (
     <div class={kind}>
-      <span class="mark" aria-hidden="true">{mark}</span><span class="unseen">{words} </span>
+      <span class="mark" aria-hidden="true">
+        {mark}
+      </span>
+      <span class="unseen">{words} </span>
       {isBranch(value) ? <ValueTree value={value} /> : <span>{leafText(value)}</span>}
     </div>
   );

@@ -1,6 +1,6 @@
 /**
- * Formats the JSON values of snapshots and messages. Bytes arrive as `{"$bytes": hex}`, non-finite numbers as `{"$number":
- * "NaN"}`, and large values as digest and length (src/kernel/blobs.ts); all three are shown as leaves.
+ * Formats the JSON values of snapshots and messages. Bytes arrive as `{"$bytes": hex}`, non-finite numbers as
+ * `{"$number": "NaN"}`, and large values as digest and length (src/kernel/blobs.ts); all three are shown as leaves.
  */
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
@@ -13,7 +13,9 @@ const summaryMax = 64;
 
 /** Whether a value has parts to be opened. */
 export function isBranch(value: Json | undefined): value is Branch {
-  return typeof value === 'object' && value !== null && specialText(value) === undefined && Object.keys(value).length > 0;
+  return (
+    typeof value === 'object' && value !== null && specialText(value) === undefined && Object.keys(value).length > 0
+  );
 }
 
 /** The parts of a value by name; a list's are numbered. */

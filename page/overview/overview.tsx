@@ -1,18 +1,16 @@
 /**
- * The whole run in one strip: activity, faults, findings, and the visible range. Dragging moves the range, its edges resize it,
- * and a press elsewhere moves it there. For keyboards and screen readers it is a slider.
+ * The whole run in one strip: activity, faults, findings, and the visible range. Dragging moves the range, its edges
+ * resize it, and a press elsewhere moves it there. For keyboards and screen readers it is a slider.
  */
-import { computed, signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
-import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { computed, signal, type Signal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { keepPainted } from '../diagram/keep-painted.ts';
-import { momentWords } from '../diagram/time-scale.ts';
-import type { TimeView } from '../diagram/time-scale.ts';
+import { momentWords, type TimeView } from '../diagram/time-scale.ts';
 import type { Explorer } from '../state/explorer.ts';
 import { theme } from '../state/theme.ts';
-import { paintOverview } from './paint-overview.ts';
 import { activityOf } from './activity.ts';
+import { paintOverview } from './paint-overview.ts';
 
 const edgePixels = 7;
 
@@ -52,7 +50,10 @@ export function Overview({ explorer }: { readonly explorer: Explorer }): JSX.Ele
       return;
     }
     const by = ((x - held.x) / width.value) * end;
-    const moved = { from: held.view.from + (held.grip === 'to' ? 0 : by), to: held.view.to + (held.grip === 'from' ? 0 : by) };
+    const moved = {
+      from: held.view.from + (held.grip === 'to' ? 0 : by),
+      to: held.view.to + (held.grip === 'from' ? 0 : by),
+    };
     if (moved.to > moved.from) explorer.look(moved);
   };
   const onPointerUp = (): void => {
@@ -68,11 +69,22 @@ export function Overview({ explorer }: { readonly explorer: Explorer }): JSX.Ele
     event.stopPropagation();
   };
   return (
-    <canvas ref={canvas} class="overview" tabIndex={0} role="slider" aria-label="Visible time range"
-      aria-valuemin={0} aria-valuemax={Math.round(end / 1e3)} aria-valuenow={Math.round((from + to) / 2e3)}
+    <canvas
+      ref={canvas}
+      class="overview"
+      tabIndex={0}
+      role="slider"
+      aria-label="Visible time range"
+      aria-valuemin={0}
+      aria-valuemax={Math.round(end / 1e3)}
+      aria-valuenow={Math.round((from + to) / 2e3)}
       aria-valuetext={`${momentWords(Math.max(from, 0), 1e4)} to ${momentWords(Math.min(to, end), 1e4)}`}
-      onPointerDown={onPointerDown} onPointerMove={onPointerMove} onPointerUp={onPointerUp} onPointerCancel={onPointerUp}
-      onKeyDown={onKeyDown} />
+      onPointerDown={onPointerDown}
+      onPointerMove={onPointerMove}
+      onPointerUp={onPointerUp}
+      onPointerCancel={onPointerUp}
+      onKeyDown={onKeyDown}
+    />
   );
 }
 
@@ -83,8 +95,14 @@ function paintStrip(canvas: HTMLCanvasElement, explorer: Explorer, width: Signal
     return run === undefined ? undefined : activityOf(run, explorer.endUs.value);
   });
   const state = computed(() => ({
-    width: width.value, view: explorer.view.value, end: explorer.endUs.value, theme: theme.value, activity: activity.value,
-    selectedAt: explorer.selectedAt(), partsAtUs: explorer.difference.value?.atUs ?? undefined, summary: explorer.run.value?.summary,
+    width: width.value,
+    view: explorer.view.value,
+    end: explorer.endUs.value,
+    theme: theme.value,
+    activity: activity.value,
+    selectedAt: explorer.selectedAt(),
+    partsAtUs: explorer.difference.value?.atUs ?? undefined,
+    summary: explorer.run.value?.summary,
   }));
   return keepPainted(canvas, {
     resize: (wide) => void (width.value = wide),

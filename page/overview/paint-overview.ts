@@ -31,7 +31,11 @@ export function paintOverview(canvas: HTMLCanvasElement, state: OverviewState): 
   context.globalAlpha = 1;
   if (activity !== undefined) paintCurve(context, activity, width);
   paintRange(context, Math.max(0, xOf(view.from)), Math.min(width, xOf(view.to)), width);
-  const marks = [...findings.map(({ atUs }) => [atUs, 'bad'] as const), [partsAtUs, 'alert'] as const, [selectedAt, 'ink'] as const];
+  const marks = [
+    ...findings.map(({ atUs }) => [atUs, 'bad'] as const),
+    [partsAtUs, 'alert'] as const,
+    [selectedAt, 'ink'] as const,
+  ];
   for (const [at, name] of marks) {
     if (at === undefined) continue;
     context.fillStyle = colour(name);

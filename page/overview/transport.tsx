@@ -1,8 +1,7 @@
 /** Buttons to step through events, go to the next finding, and zoom. */
 import type { JSX } from 'preact';
 import { momentWords, rangeWords } from '../diagram/time-scale.ts';
-import { findingEvents } from '../state/explorer.ts';
-import type { Explorer } from '../state/explorer.ts';
+import { findingEvents, type Explorer } from '../state/explorer.ts';
 
 export function Transport({ explorer }: { readonly explorer: Explorer }): JSX.Element {
   const findings = findingEvents((explorer.selected.value?.run ?? explorer.run.value)?.summary);
@@ -10,18 +9,39 @@ export function Transport({ explorer }: { readonly explorer: Explorer }): JSX.El
   const { from, to } = explorer.view.value;
   return (
     <div class="transport" role="toolbar" aria-label="Steps">
-      <Press name="Previous event" keys="←" press={() => explorer.step(-1)}>◀</Press>
-      <Press name="Next event" keys="→" press={() => explorer.step(1)}>▶</Press>
+      <Press name="Previous event" keys="←" press={() => explorer.step(-1)}>
+        ◀
+      </Press>
+      <Press name="Next event" keys="→" press={() => explorer.step(1)}>
+        ▶
+      </Press>
       <output class="now" aria-label="Moment">
         {at === undefined ? rangeWords(Math.max(from, 0), Math.min(to, explorer.endUs.value)) : momentWords(at)}
       </output>
-      <button type="button" disabled={findings.length === 0} title="Next finding (N)" onClick={() => explorer.toFinding(1)}>
-        {findings.length === 0 ? 'No findings' : <>Next finding<small>{findings.length}</small></>}
+      <button
+        type="button"
+        disabled={findings.length === 0}
+        title="Next finding (N)"
+        onClick={() => explorer.toFinding(1)}
+      >
+        {findings.length === 0 ? (
+          'No findings'
+        ) : (
+          <>
+            Next finding<small>{findings.length}</small>
+          </>
+        )}
       </button>
       <span class="space" />
-      <Press name="Zoom out" keys="−" press={() => explorer.zoom(1.6)}>−</Press>
-      <Press name="Zoom in" keys="+" press={() => explorer.zoom(1 / 1.6)}>+</Press>
-      <button type="button" title="Whole run (0)" onClick={explorer.fit}>Whole run</button>
+      <Press name="Zoom out" keys="−" press={() => explorer.zoom(1.6)}>
+        −
+      </Press>
+      <Press name="Zoom in" keys="+" press={() => explorer.zoom(1 / 1.6)}>
+        +
+      </Press>
+      <button type="button" title="Whole run (0)" onClick={explorer.fit}>
+        Whole run
+      </button>
     </div>
   );
 }
@@ -34,5 +54,9 @@ interface PressProps {
 }
 
 function Press({ name, keys, press, children }: PressProps): JSX.Element {
-  return <button type="button" class="icon" aria-label={name} title={`${name} (${keys})`} onClick={press}>{children}</button>;
+  return (
+    <button type="button" class="icon" aria-label={name} title={`${name} (${keys})`} onClick={press}>
+      {children}
+    </button>
+  );
 }

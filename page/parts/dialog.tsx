@@ -1,6 +1,9 @@
-/** A native modal dialog, so that Escape closes it and focus is trapped and restored. Focus starts at the title, for screen readers. */
-import { useEffect, useRef } from 'preact/hooks';
 import type { ComponentChildren, JSX } from 'preact';
+/**
+ * A native modal dialog, so that Escape closes it and focus is trapped and restored. Focus starts at the title, for
+ * screen readers.
+ */
+import { useEffect, useRef } from 'preact/hooks';
 
 interface DialogProps {
   readonly title: string;
@@ -22,9 +25,13 @@ export function Dialog({ title, close, children }: DialogProps): JSX.Element {
   return (
     <dialog ref={element} aria-label={title} onClose={close} onClick={onClick}>
       <div class="inside">
-        <h2 ref={heading} tabIndex={-1}>{title}</h2>
+        <h2 ref={heading} tabIndex={-1}>
+          {title}
+        </h2>
         {children}
-        <button type="button" class="plain close" aria-label="Close" onClick={close}>✕</button>
+        <button type="button" class="plain close" aria-label="Close" onClick={close}>
+          ✕
+        </button>
       </div>
     </dialog>
   );

@@ -19,19 +19,39 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
     <section class="difference" aria-label="Two runs">
       <header>
         <h3>Two runs</h3>
-        <button type="button" onClick={() => explorer.closeBeside()}>Close comparison</button>
+        <button type="button" onClick={() => explorer.closeBeside()}>
+          Close comparison
+        </button>
       </header>
-      <table><tbody>
-        <tr><td>above</td><td>{run.summary.run}</td><td><Verdict verdict={run.summary.verdict} /></td></tr>
-        <tr>
-          <td>below</td>
-          <td>{beside.summary.edits.join('; ') || beside.summary.run}</td>
-          <td><Verdict verdict={beside.summary.verdict} /></td>
-        </tr>
-      </tbody></table>
+      <table>
+        <tbody>
+          <tr>
+            <td>above</td>
+            <td>{run.summary.run}</td>
+            <td>
+              <Verdict verdict={run.summary.verdict} />
+            </td>
+          </tr>
+          <tr>
+            <td>below</td>
+            <td>{beside.summary.edits.join('; ') || beside.summary.run}</td>
+            <td>
+              <Verdict verdict={beside.summary.verdict} />
+            </td>
+          </tr>
+        </tbody>
+      </table>
       <Figures above={{ source, summary: run.summary }} below={beside} />
-      {at === undefined ? <p>{difference === undefined ? 'Traces of different nodes are not compared.' : 'The traces are equal.'}</p> : (
-        <p>The traces diverge at <button type="button" class="link" onClick={() => showMoment(explorer, at)}>{momentWords(at)}</button>.</p>
+      {at === undefined ? (
+        <p>{difference === undefined ? 'Traces of different nodes are not compared.' : 'The traces are equal.'}</p>
+      ) : (
+        <p>
+          The traces diverge at{' '}
+          <button type="button" class="link" onClick={() => showMoment(explorer, at)}>
+            {momentWords(at)}
+          </button>
+          .
+        </p>
       )}
       {finding === undefined ? null : (
         <button type="button" class="link" onClick={() => explorer.select(beside, finding.event, finding.atUs)}>
@@ -39,7 +59,14 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
         </button>
       )}
       {difference === undefined || at === undefined ? null : (
-        <details><summary>In the traces</summary>{difference.words.map((line) => <p key={line} class="quiet">{line}</p>)}</details>
+        <details>
+          <summary>In the traces</summary>
+          {difference.words.map((line) => (
+            <p key={line} class="quiet">
+              {line}
+            </p>
+          ))}
+        </details>
       )}
       {explorer.isStored(beside) ? null : <SaveScenario explorer={explorer} run={beside} />}
     </section>
@@ -77,7 +104,9 @@ function useMeasures({ source, summary }: ComparedRun): Measures {
         ({ message }: Error) => isCurrent && setMeasures({ ...noMeasures, problem: message }),
       );
     }
-    return () => { isCurrent = false; };
+    return () => {
+      isCurrent = false;
+    };
   }, [source, summary]);
   return measures;
 }
@@ -94,17 +123,33 @@ function Figures({ above, below }: { readonly above: ComparedRun; readonly below
   const problem = upper.problem ?? lower.problem;
   const rows = [
     ...figures.map(([name, of]) => [name, of(above.summary), of(below.summary)]),
-    ...[...new Set([...upper.values.keys(), ...lower.values.keys()])].sort()
+    ...[...new Set([...upper.values.keys(), ...lower.values.keys()])]
+      .sort()
       .map((name) => [name, measureText(upper.values.get(name)), measureText(lower.values.get(name))]),
   ];
   return (
     <table class="figures">
-      <thead><tr><td /><th>above</th><th>below</th></tr></thead>
+      <thead>
+        <tr>
+          <td />
+          <th>above</th>
+          <th>below</th>
+        </tr>
+      </thead>
       <tbody>
         {rows.map(([name, first, second], index) => (
-          <tr key={index} class={first === second ? 'quiet' : ''}><th>{name}</th><td>{first}</td><td>{second}</td></tr>
+          <tr key={index} class={first === second ? 'quiet' : ''}>
+            <th>{name}</th>
+            <td>{first}</td>
+            <td>{second}</td>
+          </tr>
         ))}
-        {problem === undefined ? null : <tr class="quiet"><th>measures</th><td colSpan={2}>{problem}</td></tr>}
+        {problem === undefined ? null : (
+          <tr class="quiet">
+            <th>measures</th>
+            <td colSpan={2}>{problem}</td>
+          </tr>
+        )}
       </tbody>
     </table>
   );

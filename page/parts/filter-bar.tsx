@@ -1,6 +1,6 @@
+import type { JSX } from 'preact';
 /** Filters by role and event kind; the message kinds are also the diagram's legend. */
 import { useState } from 'preact/hooks';
-import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
 import type { KindCount } from '../state/kind-colours.ts';
 import { isFiltering, noFilter } from '../trace/event-filter.ts';
@@ -29,16 +29,25 @@ export function FilterBar({ explorer }: { readonly explorer: Explorer }): JSX.El
     <div class="filters" role="toolbar" aria-label="Filters">
       <div class="group" role="group" aria-label="Roles">
         {roles.map(([role, nodes]) => (
-          <button key={role} type="button" class="chip" aria-pressed={!filter.hiddenRoles.has(role)}
-            onClick={() => change({ hiddenRoles: toggled(filter.hiddenRoles, role) })}>
+          <button
+            key={role}
+            type="button"
+            class="chip"
+            aria-pressed={!filter.hiddenRoles.has(role)}
+            onClick={() => change({ hiddenRoles: toggled(filter.hiddenRoles, role) })}
+          >
             {role} <small>{nodes.length}</small>
           </button>
         ))}
       </div>
       <div class="group" role="group" aria-label="Kinds of events">
         {kinds.slice(0, isWhole ? kinds.length : kindsMax).map((kind) => (
-          <KindChip key={kind.kind} kind={kind} isShown={!filter.hiddenKinds.has(kind.kind)}
-            toggle={() => change({ hiddenKinds: toggled(filter.hiddenKinds, kind.kind) })} />
+          <KindChip
+            key={kind.kind}
+            kind={kind}
+            isShown={!filter.hiddenKinds.has(kind.kind)}
+            toggle={() => change({ hiddenKinds: toggled(filter.hiddenKinds, kind.kind) })}
+          />
         ))}
         {kinds.length <= kindsMax ? null : (
           <button type="button" class="link" onClick={() => setWhole(!isWhole)}>
@@ -48,7 +57,10 @@ export function FilterBar({ explorer }: { readonly explorer: Explorer }): JSX.El
       </div>
       {isFiltering(filter) ? (
         <button type="button" class="link" onClick={() => change(noFilter)}>
-          show all <small>{shown.toLocaleString('en')} of {held.toLocaleString('en')}</small>
+          show all{' '}
+          <small>
+            {shown.toLocaleString('en')} of {held.toLocaleString('en')}
+          </small>
         </button>
       ) : null}
     </div>
@@ -63,8 +75,15 @@ interface KindChipProps {
 
 function KindChip({ kind, isShown, toggle }: KindChipProps): JSX.Element {
   return (
-    <button type="button" class="chip" aria-pressed={isShown} onClick={toggle} title={`${kind.count.toLocaleString('en')} events`}>
-      <i class={kind.isMessage ? 'dot' : 'tick'} style={{ background: `var(--${kind.colour})` }} />{kind.kind}
+    <button
+      type="button"
+      class="chip"
+      aria-pressed={isShown}
+      onClick={toggle}
+      title={`${kind.count.toLocaleString('en')} events`}
+    >
+      <i class={kind.isMessage ? 'dot' : 'tick'} style={{ background: `var(--${kind.colour})` }} />
+      {kind.kind}
     </button>
   );
 }

@@ -1,21 +1,30 @@
-/** A hunt's progress and its distinct failures. A click on a failure runs its first seed and opens the run at the finding. */
+/**
+ * A hunt's progress and its distinct failures. A click on a failure runs its first seed and opens the run at the
+ * finding.
+ */
 import type { JSX } from 'preact';
+import type { Hunt } from '../../src/explorer/api.ts';
 import { counted } from '../../src/kernel/plain-words.ts';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
-import type { Hunt } from '../../src/explorer/api.ts';
-import { isRunning } from '../state/hunts.ts';
-import type { Hunts } from '../state/hunts.ts';
+import { isRunning, type Hunts } from '../state/hunts.ts';
 import type { Jobs } from '../state/jobs.ts';
 import { Verdict } from './verdict.tsx';
 
 export const huntTitle = ({ scenarios }: Hunt): string => scenarios.map(({ name }) => name).join(', ');
 
-const runsOf = (groups: readonly { readonly runs: number }[]): number => groups.reduce((sum, { runs }) => sum + runs, 0);
+const runsOf = (groups: readonly { readonly runs: number }[]): number =>
+  groups.reduce((sum, { runs }) => sum + runs, 0);
 
 /** `running: 37 of 1000 runs, 2 failed` */
 export function huntStatus({ state, interrupted, planned, scenarios }: Hunt): string {
-  const status = { running: 'running', stopping: 'stopping', refused: 'error', ended: interrupted ? 'stopped' : 'finished' }[state];
-  const runs = planned === null ? counted(runsOf(scenarios), 'run') : `${runsOf(scenarios)} of ${counted(planned, 'run')}`;
+  const status = {
+    running: 'running',
+    stopping: 'stopping',
+    refused: 'error',
+    ended: interrupted ? 'stopped' : 'finished',
+  }[state];
+  const runs =
+    planned === null ? counted(runsOf(scenarios), 'run') : `${runsOf(scenarios)} of ${counted(planned, 'run')}`;
   return `${status}: ${runs}, ${runsOf(scenarios.flatMap(({ failures }) => failures))} failed`;
 }
 
@@ -26,12 +35,22 @@ export function HuntView({ hunts, jobs }: { readonly hunts: Hunts; readonly jobs
   return (
     <section class="job" aria-label="Hunt">
       <header>
-        <h3>Hunt in {huntTitle(hunt)} <small>seeds {hunt.seeds}</small></h3>
-        {isRunning(hunt)
-          ? <button type="button" disabled={hunt.state === 'stopping'} onClick={() => void hunts.stop(hunt)}>Stop</button>
-          : <button type="button" onClick={() => hunts.show(undefined)}>Close</button>}
+        <h3>
+          Hunt in {huntTitle(hunt)} <small>seeds {hunt.seeds}</small>
+        </h3>
+        {isRunning(hunt) ? (
+          <button type="button" disabled={hunt.state === 'stopping'} onClick={() => void hunts.stop(hunt)}>
+            Stop
+          </button>
+        ) : (
+          <button type="button" onClick={() => hunts.show(undefined)}>
+            Close
+          </button>
+        )}
       </header>
-      {isRunning(hunt) ? <progress aria-label="Finished runs" value={runsOf(hunt.scenarios)} max={hunt.planned ?? 1} /> : null}
+      {isRunning(hunt) ? (
+        <progress aria-label="Finished runs" value={runsOf(hunt.scenarios)} max={hunt.planned ?? 1} />
+      ) : null}
       <p class="quiet">{huntStatus(hunt)}</p>
       {hunt.message === '' ? null : <p class="bad">{hunt.message}</p>}
       {never.length === 0 ? null : <p class="alert">Happened in no run: {never.join('; ')}</p>}
@@ -49,24 +68,33 @@ interface HuntFailuresProps {
 export function HuntFailures({ hunt, jobs, onOpen }: HuntFailuresProps): JSX.Element {
   // Sorted by seed and not by frequency, so that rows do not move under the pointer.
   const rows = hunt.scenarios.flatMap(({ name, file, set, failures }) =>
-    failures.toSorted((a, b) => a.firstSeed - b.firstSeed).map((failure) => ({ name, file, set, ...failure })));
+    failures.toSorted((a, b) => a.firstSeed - b.firstSeed).map((failure) => ({ name, file, set, ...failure })),
+  );
   const open = async ({ file, set, firstSeed: seed }: (typeof rows)[number]): Promise<void> => {
     // Only an override replaces a seed that the scenario file names.
     if (await jobs.startFailure({ file, seed, set: [...set, `seed=${seed}`] })) onOpen?.();
   };
   return (
-    <ul class="failures">{rows.map((row) => (
-      <li key={`${row.file} ${row.shape}`}>
-        <Verdict verdict={row.verdict} />
-        <div>
-          {/* A run that hung or killed its worker process would do the same to the server. */}
-          {row.verdict === 'lost' ? row.message
-            : <button type="button" class="link" title={withTimerNames(row.shape)} onClick={() => void open(row)}>
-              {row.property || row.message.split('\n')[0]}
-            </button>}
-        </div>
-        <small>{hunt.scenarios.length > 1 ? `${row.name}, ` : ''}{counted(row.runs, 'run')}, first seed {row.firstSeed}</small>
-      </li>
-    ))}</ul>
+    <ul class="failures">
+      {rows.map((row) => (
+        <li key={`${row.file} ${row.shape}`}>
+          <Verdict verdict={row.verdict} />
+          <div>
+            {/* A run that hung or killed its worker process would do the same to the server. */}
+            {row.verdict === 'lost' ? (
+              row.message
+            ) : (
+              <button type="button" class="link" title={withTimerNames(row.shape)} onClick={() => void open(row)}>
+                {row.property || row.message.split('\n')[0]}
+              </button>
+            )}
+          </div>
+          <small>
+            {hunt.scenarios.length > 1 ? `${row.name}, ` : ''}
+            {counted(row.runs, 'run')}, first seed {row.firstSeed}
+          </small>
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -1,6 +1,6 @@
+import type { JSX } from 'preact';
 /** A command line with a button that copies it. */
 import { useState } from 'preact/hooks';
-import type { JSX } from 'preact';
 
 export function PasteLine({ text }: { readonly text: string }): JSX.Element {
   const [isCopied, setCopied] = useState(false);
@@ -12,7 +12,9 @@ export function PasteLine({ text }: { readonly text: string }): JSX.Element {
   return (
     <div class="paste">
       <code>{text}</code>
-      <button type="button" onClick={() => void copy()}>{isCopied ? 'copied' : 'copy'}</button>
+      <button type="button" onClick={() => void copy()}>
+        {isCopied ? 'copied' : 'copy'}
+      </button>
     </div>
   );
 }

@@ -1,9 +1,9 @@
+import type { JSX } from 'preact';
 /**
- * Repeats the run in the browser, and shows the verdict and whether the trace is identical. The result belongs to one run, so
- * the caller must pass a different `key` for each.
+ * Repeats the run in the browser, and shows the verdict and whether the trace is identical. The result belongs to one
+ * run, so the caller must pass a different `key` for each.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { JSX } from 'preact';
 import { accelerationLines } from '../../src/judge/acceleration.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';
@@ -13,7 +13,9 @@ import { Verdict } from './verdict.tsx';
 
 type SimulationEnd = Awaited<ReturnType<PageSimulator['repeat']>>;
 
-type Repetition = { readonly kind: 'running'; readonly words: string } | (SimulationEnd & { readonly expected: string | null });
+type Repetition =
+  | { readonly kind: 'running'; readonly words: string }
+  | (SimulationEnd & { readonly expected: string | null });
 
 export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; readonly run: RunOnPage }): JSX.Element {
   const [repetition, setRepetition] = useState<Repetition>();
@@ -44,14 +46,27 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
     setRepetition(undefined);
   };
   if (repetition?.kind === 'running') {
-    return <p class="simulation">In this browser: {repetition.words} <button type="button" onClick={cancel}>Cancel</button></p>;
+    return (
+      <p class="simulation">
+        In this browser: {repetition.words}{' '}
+        <button type="button" onClick={cancel}>
+          Cancel
+        </button>
+      </p>
+    );
   }
   return (
     <div class="simulation">
-      <button type="button" onClick={() => void attempt()}>Repeat it in this browser</button>{' '}
+      <button type="button" onClick={() => void attempt()}>
+        Repeat it in this browser
+      </button>{' '}
       <label>
-        <input type="checkbox" checked={usesWebGpu} onChange={({ currentTarget }) => setUsesWebGpu(currentTarget.checked)} />
-        {' '}Train through WebGPU
+        <input
+          type="checkbox"
+          checked={usesWebGpu}
+          onChange={({ currentTarget }) => setUsesWebGpu(currentTarget.checked)}
+        />{' '}
+        Train through WebGPU
       </label>
       {repetition === undefined ? null : <Outcome end={repetition} expected={repetition.expected} />}
     </div>
@@ -60,14 +75,23 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
 
 function Outcome({ end, expected }: { readonly end: SimulationEnd; readonly expected: string | null }): JSX.Element {
   if (end.kind === 'refused') return <p role="status">A browser cannot run it: {end.messages.join('; ')}.</p>;
-  const { trace, verdict, events, findings: [finding] } = end.verdict;
+  const {
+    trace,
+    verdict,
+    events,
+    findings: [finding],
+  } = end.verdict;
   const ofDevice = accelerationLines(end.verdict);
   const comparison = trace === expected ? <b class="good">the same trace</b> : <b class="bad">a different trace</b>;
   return (
     <p role="status">
       <Verdict verdict={verdict} /> after {events.toLocaleString('en')} events
       {ofDevice.length === 0 ? null : <>; {ofDevice.join('; ')}</>}
-      {expected === null || ofDevice.length > 0 ? null : <>, and {comparison} <code>{trace}</code></>}
+      {expected === null || ofDevice.length > 0 ? null : (
+        <>
+          , and {comparison} <code>{trace}</code>
+        </>
+      )}
       {finding === undefined ? null : <>: {[finding.property, finding.message].filter(Boolean).join(': ')}</>}
     </p>
   );

@@ -18,8 +18,10 @@ export function SaveScenario({ explorer, run }: { readonly explorer: Explorer; r
   return (
     <p class="quiet">
       This branch is lost when the page closes.{' '}
-      <button type="button" class="link" onClick={() => void explorer.attempt(undefined, save)}>Save it as {fileName}</button> to run it
-      anywhere: <code>{run.summary.replay}</code>
+      <button type="button" class="link" onClick={() => void explorer.attempt(undefined, save)}>
+        Save it as {fileName}
+      </button>{' '}
+      to run it anywhere: <code>{run.summary.replay}</code>
     </p>
   );
 }

@@ -3,7 +3,13 @@ import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
 import type { Search } from '../state/search.ts';
 
-export function SearchField({ explorer, search }: { readonly explorer: Explorer; readonly search: Search }): JSX.Element | null {
+export function SearchField({
+  explorer,
+  search,
+}: {
+  readonly explorer: Explorer;
+  readonly search: Search;
+}): JSX.Element | null {
   if (explorer.run.value === undefined) return null;
   const { text } = explorer.filter.value;
   const filter = (wanted: string): void => {
@@ -16,9 +22,19 @@ export function SearchField({ explorer, search }: { readonly explorer: Explorer;
   };
   return (
     <form role="search" onSubmit={submit}>
-      {text === '' ? null : <button type="submit" class="link">search event contents ↵</button>}
-      <input type="search" id="filter-text" placeholder="Filter by kind or node" value={text} aria-label="Filter by kind or node"
-        onInput={({ currentTarget }) => filter(currentTarget.value)} />
+      {text === '' ? null : (
+        <button type="submit" class="link">
+          search event contents ↵
+        </button>
+      )}
+      <input
+        type="search"
+        id="filter-text"
+        placeholder="Filter by kind or node"
+        value={text}
+        aria-label="Filter by kind or node"
+        onInput={({ currentTarget }) => filter(currentTarget.value)}
+      />
     </form>
   );
 }

@@ -1,14 +1,11 @@
 /** The chats: mode, fingerprints, messages. */
 import { useSignal } from '@preact/signals';
-import { Fragment } from 'preact';
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { membersOf, modeWords, shortName, type Chat, type Line } from '../../src/apps/peers/views.ts';
 import { counted, printableLines } from '../../src/kernel/plain-words.ts';
-import { membersOf, modeWords, shortName } from '../../src/apps/peers/views.ts';
-import type { Chat, Line } from '../../src/apps/peers/views.ts';
 import { useAction } from './controls.tsx';
-import { call, selectedChat } from './state.ts';
-import type { View } from './state.ts';
+import { call, selectedChat, type View } from './state.ts';
 
 export function Chats({ node, history: { chats, lines } }: View): JSX.Element {
   const seen = useRef(new Map<string, number>()).current;
@@ -20,7 +17,9 @@ export function Chats({ node, history: { chats, lines } }: View): JSX.Element {
       <div class="row wrap">
         <h2>Chats</h2>
         {chats.map((one) => {
-          const unread = lines.filter(({ chat, line, from }) => chat === one.chat && from !== null && line > (seen.get(chat) ?? 0)).length;
+          const unread = lines.filter(
+            ({ chat, line, from }) => chat === one.chat && from !== null && line > (seen.get(chat) ?? 0),
+          ).length;
           return (
             <button key={one.chat} aria-pressed={one === shown} onClick={() => (selectedChat.value = one.chat)}>
               {membersOf(one)} {unread > 0 && <span class="badge alert">{unread} new</span>}
@@ -28,9 +27,16 @@ export function Chats({ node, history: { chats, lines } }: View): JSX.Element {
           );
         })}
       </div>
-      {shown === undefined
-        ? <p class="empty">{hint}</p>
-        : <Conversation key={shown.chat} own={node.fingerprint} chat={shown} lines={lines.filter(({ chat }) => chat === shown.chat)} />}
+      {shown === undefined ? (
+        <p class="empty">{hint}</p>
+      ) : (
+        <Conversation
+          key={shown.chat}
+          own={node.fingerprint}
+          chat={shown}
+          lines={lines.filter(({ chat }) => chat === shown.chat)}
+        />
+      )}
     </section>
   );
 }
@@ -55,17 +61,29 @@ function Conversation({ own, chat, lines }: Shown & { readonly own: string }): J
         <summary>Compare these fingerprints by phone or in person</summary>
         <dl>
           <dt>You</dt>
-          <dd><code>{own}</code></dd>
+          <dd>
+            <code>{own}</code>
+          </dd>
           {chat.members.map(({ peer, fingerprint, state }) => (
             <Fragment key={peer}>
-              <dt>{shortName(peer)} {state !== 'joined' && <small class="alert">{state}</small>}</dt>
-              <dd><code>{fingerprint}</code></dd>
+              <dt>
+                {shortName(peer)} {state !== 'joined' && <small class="alert">{state}</small>}
+              </dt>
+              <dd>
+                <code>{fingerprint}</code>
+              </dd>
             </Fragment>
           ))}
         </dl>
       </details>
       <Lines chat={chat} lines={lines} />
-      {chat.state === 'open' ? <Composer chat={chat.chat} /> : <p class="alert" role="status">This chat has ended.</p>}
+      {chat.state === 'open' ? (
+        <Composer chat={chat.chat} />
+      ) : (
+        <p class="alert" role="status">
+          This chat has ended.
+        </p>
+      )}
     </>
   );
 }
@@ -108,19 +126,33 @@ function Composer({ chat }: { readonly chat: string }): JSX.Element {
     const text = area.value;
     if (text.trim() === '') return;
     area.value = problem.value = '';
-    queue.current = queue.current.then(() => call('chat.send', { chat, text })).catch((error: Error) => {
-      area.value = text + area.value;
-      problem.value = `Not sent: ${error.message}`;
-    });
+    queue.current = queue.current
+      .then(() => call('chat.send', { chat, text }))
+      .catch((error: Error) => {
+        area.value = text + area.value;
+        problem.value = `Not sent: ${error.message}`;
+      });
   };
   const sendOnEnter = (event: KeyboardEvent): void => {
     if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) send(event);
   };
   return (
     <form onSubmit={send} autocomplete="off">
-      {problem.value !== '' && <p class="bad" role="alert">{problem.value}</p>}
+      {problem.value !== '' && (
+        <p class="bad" role="alert">
+          {problem.value}
+        </p>
+      )}
       <div class="row ends">
-        <textarea class="grow" ref={field} rows={1} aria-label="Message" placeholder="Message" spellcheck={false} onKeyDown={sendOnEnter} />
+        <textarea
+          class="grow"
+          ref={field}
+          rows={1}
+          aria-label="Message"
+          placeholder="Message"
+          spellcheck={false}
+          onKeyDown={sendOnEnter}
+        />
         <button class="primary">Send</button>
       </div>
     </form>

@@ -10,7 +10,9 @@ export interface Action {
   /** Does nothing while an earlier run is under way. */
   readonly run: (work: () => Promise<unknown>) => void;
   /** A handler for a form. It passes on the trimmed fields that are not empty. */
-  readonly submit: (work: (fields: Record<string, string>, form: HTMLFormElement) => Promise<unknown>) => (event: Event) => void;
+  readonly submit: (
+    work: (fields: Record<string, string>, form: HTMLFormElement) => Promise<unknown>,
+  ) => (event: Event) => void;
 }
 
 export function useAction(): Action {
@@ -20,7 +22,9 @@ export function useAction(): Action {
     if (isBusy.value) return;
     isBusy.value = true;
     problem.value = '';
-    void work().catch((error: Error) => (problem.value = error.message)).finally(() => (isBusy.value = false));
+    void work()
+      .catch((error: Error) => (problem.value = error.message))
+      .finally(() => (isBusy.value = false));
   };
   const submit: Action['submit'] = (work) => (event) => {
     event.preventDefault();
@@ -31,14 +35,41 @@ export function useAction(): Action {
     });
     run(() => work(fields, form));
   };
-  const shown = problem.value === '' ? null : <p class="bad" role="alert">{capitalized(problem.value)}</p>;
+  const shown =
+    problem.value === '' ? null : (
+      <p class="bad" role="alert">
+        {capitalized(problem.value)}
+      </p>
+    );
   return { isBusy: isBusy.value, problem: shown, run, submit };
 }
 
-export function Panel({ title, children }: { readonly title: string; readonly children: ComponentChildren }): JSX.Element {
-  return <section aria-label={title}><h2>{title}</h2>{children}</section>;
+export function Panel({
+  title,
+  children,
+}: {
+  readonly title: string;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  return (
+    <section aria-label={title}>
+      <h2>{title}</h2>
+      {children}
+    </section>
+  );
 }
 
-export function Field({ label, children }: { readonly label: string; readonly children: ComponentChildren }): JSX.Element {
-  return <label class="field"><small>{label}</small>{children}</label>;
+export function Field({
+  label,
+  children,
+}: {
+  readonly label: string;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  return (
+    <label class="field">
+      <small>{label}</small>
+      {children}
+    </label>
+  );
 }

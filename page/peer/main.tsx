@@ -1,6 +1,5 @@
 /** The page that a live peer serves to its owner. */
-import { render } from 'preact';
-import type { JSX } from 'preact';
+import { render, type JSX } from 'preact';
 import { followTheme } from '../state/theme.ts';
 import { Chats } from './chats.tsx';
 import { Console } from './console.tsx';
@@ -15,14 +14,29 @@ function App(): JSX.Element {
     <>
       <header>
         <h1>Orrery peer</h1>
-        {shown && <p><small>Your fingerprint</small> <code>{shown.node.fingerprint}</code></p>}
+        {shown && (
+          <p>
+            <small>Your fingerprint</small> <code>{shown.node.fingerprint}</code>
+          </p>
+        )}
       </header>
-      {outage.value !== '' && <p class="banner" role="alert">{outage.value}</p>}
+      {outage.value !== '' && (
+        <p class="banner" role="alert">
+          {outage.value}
+        </p>
+      )}
       {shown && (
         <main>
-          <div class="column"><Connect {...shown} /><Peers {...shown} /><Console /></div>
+          <div class="column">
+            <Connect {...shown} />
+            <Peers {...shown} />
+            <Console />
+          </div>
           <Chats {...shown} />
-          <div class="column"><TrainingPanel {...shown} /><Settings {...shown} /></div>
+          <div class="column">
+            <TrainingPanel {...shown} />
+            <Settings {...shown} />
+          </div>
         </main>
       )}
     </>

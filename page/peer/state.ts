@@ -1,8 +1,15 @@
 /** The page's copy of the node's state, and its calls to the node. */
 import { signal } from '@preact/signals';
-import { pathOf } from '../../src/apps/peers/routes.ts';
-import type { Call } from '../../src/apps/peers/routes.ts';
-import type { Encryption, History, NodeStatus, PeerList, ProxyState, Training, Work } from '../../src/apps/peers/views.ts';
+import { pathOf, type Call } from '../../src/apps/peers/routes.ts';
+import type {
+  Encryption,
+  History,
+  NodeStatus,
+  PeerList,
+  ProxyState,
+  Training,
+  Work,
+} from '../../src/apps/peers/views.ts';
 
 export interface View {
   readonly node: NodeStatus;
@@ -26,14 +33,16 @@ export function takeToken(): void {
   history.replaceState(null, '', '/');
 }
 
-export const call: Call = (operation, input = {}) => request(pathOf(operation), { method: 'POST', body: JSON.stringify(input) });
+export const call: Call = (operation, input = {}) =>
+  request(pathOf(operation), { method: 'POST', body: JSON.stringify(input) });
 
 export async function request<Result>(path: string, options: RequestInit = {}): Promise<Result> {
   const headers = { Authorization: `Bearer ${sessionStorage.getItem('token')}`, 'Content-Type': 'application/json' };
   const response = await fetch(path, { ...options, headers }).catch(() => {
     throw new Error('The node does not answer. Start it, and open the address that "orrery peer page" prints.');
   });
-  if (response.status === 401) throw new Error('This page has no valid token. Open the address that "orrery peer page" prints.');
+  if (response.status === 401)
+    throw new Error('This page has no valid token. Open the address that "orrery peer page" prints.');
   const answer = (await response.json()) as { message?: string };
   if (!response.ok) throw new Error(answer.message);
   return answer as Result;
@@ -42,11 +51,23 @@ export async function request<Result>(path: string, options: RequestInit = {}): 
 async function read(node: NodeStatus): Promise<View> {
   const known = view.value?.history.lines ?? [];
   const [list, news, encryption, proxy, training, work] = await Promise.all([
-    call<PeerList>('peers.list'), call<History>('chat.history', { after: known.at(-1)?.line ?? 0 }), call<Encryption>('encryption.get'),
-    call<ProxyState>('proxy.get'), call<Training>('training.status'), call<Work>('work.status'),
+    call<PeerList>('peers.list'),
+    call<History>('chat.history', { after: known.at(-1)?.line ?? 0 }),
+    call<Encryption>('encryption.get'),
+    call<ProxyState>('proxy.get'),
+    call<Training>('training.status'),
+    call<Work>('work.status'),
   ]);
   const kept = known.filter(({ chat, line }) => news.chats.some((one) => one.chat === chat && line >= one.firstLine));
-  return { node, list, encryption, proxy, training, work, history: { chats: news.chats, lines: [...kept, ...news.lines] } };
+  return {
+    node,
+    list,
+    encryption,
+    proxy,
+    training,
+    work,
+    history: { chats: news.chats, lines: [...kept, ...news.lines] },
+  };
 }
 
 /** Reads the state again after each change, at most five times a second. */

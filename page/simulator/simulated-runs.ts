@@ -1,19 +1,18 @@
-/**
- * Makes branches in the page: simulates the original, then the changed scenario. The original provides the message identities
- * that edits refer to, and the trace to compare with.
- */
-import { sha256Pure } from '../../src/crypto/digest.ts';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import { Simulation } from '../../src/browser/simulation.ts';
-import { RunInMemory } from '../../src/run/run-in-memory.ts';
+/**
+ * Makes branches in the page: simulates the original, then the changed scenario. The original provides the message
+ * identities that edits refer to, and the trace to compare with.
+ */
+import { sha256Pure } from '../../src/crypto/digest.ts';
 import type { BranchRequest } from '../../src/explorer/api.ts';
 import { changedText } from '../../src/explorer/changed-text.ts';
-import { answerAboutRuns } from '../../src/explorer/named-runs.ts';
-import type { NamedRuns } from '../../src/explorer/named-runs.ts';
+import { answerAboutRuns, type NamedRuns } from '../../src/explorer/named-runs.ts';
 import { Query } from '../../src/explorer/query.ts';
 import { RequestRefused } from '../../src/explorer/request-refused.ts';
 import type { BranchWords } from '../../src/explorer/run-summary.ts';
 import type { ShownRun } from '../../src/explorer/shown-run.ts';
+import { RunInMemory } from '../../src/run/run-in-memory.ts';
 import type { KnownRun, SimulationProgress } from './messages.ts';
 import { simulatedRun } from './simulated-run.ts';
 
@@ -28,7 +27,8 @@ interface Kept {
 
 export type Tell = (progress: SimulationProgress) => void;
 
-const tooLong = 'The run has a longer trace than this page can hold. Tick "Keep it as a run folder" to run it on the server.';
+const tooLong =
+  'The run has a longer trace than this page can hold. Tick "Keep it as a run folder" to run it on the server.';
 
 const noBranch: BranchWords = { of: null, edits: [] };
 
@@ -77,25 +77,42 @@ export class SimulatedRuns implements NamedRuns {
     const run = await this.#simulate(text, signal, (progress) => tell({ ...progress, isOriginal: true }));
     if (signal.aborted) throw new RequestRefused(409, 'The branch was cancelled before it began.');
     if (trace !== null && run.standing.trace !== trace) {
-      throw new RequestRefused(409, `${name} was made by other code: this page gets a different trace from its scenario`);
+      throw new RequestRefused(
+        409,
+        `${name} was made by other code: this page gets a different trace from its scenario`,
+      );
     }
     this.#keep(name, { run, branch: noBranch });
     return run;
   }
 
-  async #simulate(text: string, cancelled: AbortSignal, tell: (progress: Omit<SimulationProgress, 'isOriginal'>) => void) {
+  async #simulate(
+    text: string,
+    cancelled: AbortSignal,
+    tell: (progress: Omit<SimulationProgress, 'isOriginal'>) => void,
+  ) {
     const opened = this.#simulation.open(text);
     if (opened.kind === 'refused') throw new RequestRefused(422, opened.messages.join('; '));
     const full = new AbortController();
     const recorder = new RunInMemory(sha256Pure, traceBytesMax, () => full.abort());
     const signal = AbortSignal.any([cancelled, full.signal]);
-    const end = await this.#simulation.run(this.#request(text), signal, (message) => {
-      if (message.kind === 'progress') tell(message.progress);
-    }, recorder);
+    const end = await this.#simulation.run(
+      this.#request(text),
+      signal,
+      (message) => {
+        if (message.kind === 'progress') tell(message.progress);
+      },
+      recorder,
+    );
     if (end.kind === 'refused') throw new RequestRefused(422, end.messages.join('; '));
     if (full.signal.aborted) throw new RequestRefused(413, tooLong);
     const { scenario } = opened;
-    return simulatedRun(recorder, text, { scenario, registry: this.#simulation.registry }, await this.#simulation.suppliesOf(scenario));
+    return simulatedRun(
+      recorder,
+      text,
+      { scenario, registry: this.#simulation.registry },
+      await this.#simulation.suppliesOf(scenario),
+    );
   }
 
   #keep(name: string, kept: Kept): void {
@@ -106,7 +123,8 @@ export class SimulatedRuns implements NamedRuns {
 
   #named(name: string): Kept {
     const kept = this.#kept.get(name);
-    if (kept === undefined) throw new RequestRefused(404, `this page does not keep ${name} any more; make the branch again`);
+    if (kept === undefined)
+      throw new RequestRefused(404, `this page does not keep ${name} any more; make the branch again`);
     return kept;
   }
 
@@ -121,7 +139,10 @@ export class SimulatedRuns implements NamedRuns {
   /** Answers a request about runs that were simulated here. */
   answer(path: string): Promise<unknown> {
     const { pathname, searchParams } = new URL(path, 'http://page/');
-    const [, name = '', ...rest] = pathname.split('/').filter((word) => word !== '').map(decodeURIComponent);
+    const [, name = '', ...rest] = pathname
+      .split('/')
+      .filter((word) => word !== '')
+      .map(decodeURIComponent);
     return answerAboutRuns(this, name, rest, new Query(searchParams));
   }
 }

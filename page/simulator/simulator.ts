@@ -44,18 +44,26 @@ export class PageSimulator {
     const send = (message: ToWorker): void => worker.postMessage(message, []);
     const over = new AbortController();
     return new Promise<Answer>((resolve, reject) => {
-      worker.addEventListener('message', ({ data }: MessageEvent<FromWorker>) => {
-        if (data.id !== id) return;
-        if (data.kind === 'progress') onProgress?.(data.progress);
-        else if (data.kind === 'answer') resolve(data.answer as Answer);
-        else reject(new Error(data.message));
-      }, over);
-      worker.addEventListener('error', ({ message }) => {
-        // A failed worker no longer responds; the next request starts a new one.
-        worker.terminate();
-        if (this.#worker === worker) this.#worker = undefined;
-        reject(new Error(`The simulator of this page failed: ${message}`));
-      }, over);
+      worker.addEventListener(
+        'message',
+        ({ data }: MessageEvent<FromWorker>) => {
+          if (data.id !== id) return;
+          if (data.kind === 'progress') onProgress?.(data.progress);
+          else if (data.kind === 'answer') resolve(data.answer as Answer);
+          else reject(new Error(data.message));
+        },
+        over,
+      );
+      worker.addEventListener(
+        'error',
+        ({ message }) => {
+          // A failed worker no longer responds; the next request starts a new one.
+          worker.terminate();
+          if (this.#worker === worker) this.#worker = undefined;
+          reject(new Error(`The simulator of this page failed: ${message}`));
+        },
+        over,
+      );
       send({ id, ...wanted });
       signal?.addEventListener('abort', () => send({ id, kind: 'cancel' }), over);
       if (signal?.aborted === true) send({ id, kind: 'cancel' });

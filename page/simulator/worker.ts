@@ -1,7 +1,8 @@
-/** The worker that simulates, so that the page stays responsive. Runs are sequential; requests are answered in between. */
+/**
+ * The worker that simulates, so that the page stays responsive. Runs are sequential; requests are answered in between.
+ */
 import type { FromWorker, ToWorker } from './messages.ts';
-import { SimulatedRuns } from './simulated-runs.ts';
-import type { Tell } from './simulated-runs.ts';
+import { SimulatedRuns, type Tell } from './simulated-runs.ts';
 
 const runs = new SimulatedRuns();
 const cancellations = new Map<number, AbortController>();
@@ -36,8 +37,11 @@ addEventListener('message', ({ data }: MessageEvent<ToWorker>) => {
   const tell: Tell = (progress) => say({ id, kind: 'progress', progress });
   // Every error is shown to the user, whether it is a refusal or a bug.
   answerTo(data, cancellation.signal, tell)
-    .then((answer) => say({ id, kind: 'answer', answer }), (error: unknown) => {
-      say({ id, kind: 'refused', message: error instanceof Error ? error.message : String(error) });
-    })
+    .then(
+      (answer) => say({ id, kind: 'answer', answer }),
+      (error: unknown) => {
+        say({ id, kind: 'refused', message: error instanceof Error ? error.message : String(error) });
+      },
+    )
     .finally(() => cancellations.delete(id));
 });

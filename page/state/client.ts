@@ -3,10 +3,18 @@
  * Every request sends the token from the page's URL.
  */
 import type {
-  BranchRequest, Hunt, HuntList, HuntRequest, Job, LiveMessage, RunList, ScenarioList, Session, StartRequest,
+  BranchRequest,
+  Hunt,
+  HuntList,
+  HuntRequest,
+  Job,
+  LiveMessage,
+  RunList,
+  ScenarioList,
+  Session,
+  StartRequest,
 } from '../../src/explorer/api.ts';
-import { RunSource, runPath } from './run-source.ts';
-import type { ApiTransport } from './run-source.ts';
+import { RunSource, runPath, type ApiTransport } from './run-source.ts';
 
 /** A refused or failed request, with a message for the user. */
 export class Refused extends Error {
@@ -25,7 +33,8 @@ export class Client implements ApiTransport {
   session = (): Promise<Session> => this.json('session');
   runs = (): Promise<RunList> => this.json('runs?limit=10000');
   scenarios = (): Promise<ScenarioList> => this.json('scenarios');
-  branch = (run: string, request: BranchRequest): Promise<Job> => this.#send(`${runPath(run)}/branches`, posted(request));
+  branch = (run: string, request: BranchRequest): Promise<Job> =>
+    this.#send(`${runPath(run)}/branches`, posted(request));
   start = (request: StartRequest): Promise<Job> => this.#send('jobs', posted(request));
   cancel = (job: string): Promise<Job> => this.#send(`jobs/${encodeURIComponent(job)}`, { method: 'DELETE' });
   hunts = (): Promise<HuntList> => this.json('hunts');
@@ -68,7 +77,10 @@ export class Client implements ApiTransport {
       throw new Refused('The server does not answer. Is `orrery ui` still running?');
     }
     if (answer.ok) return answer;
-    const words = await answer.json().then((refusal: { message?: string }) => refusal.message, () => undefined);
+    const words = await answer.json().then(
+      (refusal: { message?: string }) => refusal.message,
+      () => undefined,
+    );
     throw new Refused(words ?? `The server answered with status ${answer.status}.`);
   }
 }

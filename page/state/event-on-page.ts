@@ -1,6 +1,6 @@
 /**
- * Loads the details of the selected event. The previous details stay until new ones arrive, so that fast stepping does not
- * flicker. Obsolete requests are aborted.
+ * Loads the details of the selected event. The previous details stay until new ones arrive, so that fast stepping does
+ * not flicker. Obsolete requests are aborted.
  */
 import { effect, signal, untracked } from '@preact/signals';
 import type { Chart, EventDetail } from '../../src/explorer/api.ts';
@@ -40,14 +40,18 @@ export class EventLoader {
   }
 
   async #fetch(selected: Selected, given: AbortSignal): Promise<void> {
-    const { source, summary: { run } } = selected.run;
+    const {
+      source,
+      summary: { run },
+    } = selected.run;
     try {
       const detail = await source.event(run, selected.event, given);
       const chart = await this.#chartOf(source, run, detail.role);
       if (given.aborted) return;
       this.event.value = { selected, detail, chart };
       // The time of an event outside the loaded range was unknown until now.
-      if (this.#explorer.selectedAt() === undefined) this.#explorer.look(revealing(this.#explorer.view.value, detail.atUs));
+      if (this.#explorer.selectedAt() === undefined)
+        this.#explorer.look(revealing(this.#explorer.view.value, detail.atUs));
     } catch (error) {
       if (!given.aborted) this.#explorer.error.value = error instanceof Error ? error.message : String(error);
     }

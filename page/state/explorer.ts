@@ -1,17 +1,14 @@
 /**
- * The page's state and the user's actions. One run is open, optionally with a second for comparison; they share the time range
- * and the filter. An event is identified by run and sequence number, so links to it stay valid.
+ * The page's state and the user's actions. One run is open, optionally with a second for comparison; they share the
+ * time range and the filter. An event is identified by run and sequence number, so links to it stay valid.
  */
 import { batch, computed, signal } from '@preact/signals';
-import type { ColourName } from '../../src/report/theme.ts';
 import type { Difference, RunSummary } from '../../src/explorer/api.ts';
-import { clampView, panView, revealing, zoomView } from '../diagram/time-scale.ts';
-import type { TimeView } from '../diagram/time-scale.ts';
+import type { ColourName } from '../../src/report/theme.ts';
+import { clampView, panView, revealing, zoomView, type TimeView } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';
-import { noFilter } from '../trace/event-filter.ts';
-import type { EventFilter } from '../trace/event-filter.ts';
-import { nextShown } from '../trace/steps.ts';
-import type { Direction } from '../trace/steps.ts';
+import { noFilter, type EventFilter } from '../trace/event-filter.ts';
+import { nextShown, type Direction } from '../trace/steps.ts';
 import { lowerBound, none, placeOf } from '../trace/trace-window.ts';
 import type { Place, Tab } from './address.ts';
 import type { Client } from './client.ts';
@@ -83,7 +80,10 @@ export class Explorer {
   }
 
   /** Opens what an address names. `reload` fetches the open run again, since a new run may have replaced it. */
-  async open({ run, beside, event, isBeside, view, tab }: Place & { readonly run: string }, reload = false): Promise<void> {
+  async open(
+    { run, beside, event, isBeside, view, tab }: Place & { readonly run: string },
+    reload = false,
+  ): Promise<void> {
     const opening = (this.#openings += 1);
     const { source } = this.client;
     await this.attempt(`Opening ${run}`, async () => {
@@ -105,7 +105,8 @@ export class Explorer {
         else if (!isOpen) this.fit();
         const of = isBeside === true ? other : opened;
         if (event !== undefined && of !== undefined) this.select(of, event);
-        else if (difference?.atUs !== undefined && difference.atUs !== null) this.look(revealing(this.view.value, difference.atUs));
+        else if (difference?.atUs !== undefined && difference.atUs !== null)
+          this.look(revealing(this.view.value, difference.atUs));
       });
       if (!isOpen && !opened.hasEnded) void follow(this, opened);
     });
@@ -119,7 +120,10 @@ export class Explorer {
     if (run?.summary.run === name && finding !== undefined) this.select(run, finding.event, finding.atUs);
   }
 
-  /** The browser's Back button returns from a tab or page, because the address is replaced in a new entry of the history. */
+  /**
+   * The browser's Back button returns from a tab or page, because the address is replaced in a new entry of the
+   * history.
+   */
   openTab(tab: Tab | undefined): void {
     history.pushState(null, '', location.href);
     this.tab.value = tab;
@@ -207,18 +211,26 @@ export class Explorer {
     const window = run.window.value;
     const { columns } = window;
     const here = this.selected.value === undefined ? none : placeOf(columns.event, this.selected.value.event);
-    const edge = direction === 1 ? lowerBound(columns.atUs, this.view.value.from) - 1 : lowerBound(columns.atUs, this.view.value.to);
+    const edge =
+      direction === 1
+        ? lowerBound(columns.atUs, this.view.value.from) - 1
+        : lowerBound(columns.atUs, this.view.value.to);
     const node = onSameNode && here !== none ? columns.node[here] : undefined;
     const next = nextShown(window, run.shown.value.mask, here === none ? edge : here, direction, node);
     if (next !== none) this.select(run, columns.event[next]!);
-    else if (!run.isWhole) void this.#stepOutside(run, direction, node === undefined ? undefined : run.summary.nodes[node]!.id);
+    else if (!run.isWhole)
+      void this.#stepOutside(run, direction, node === undefined ? undefined : run.summary.nodes[node]!.id);
   }
 
   /** Requests the next event outside the loaded range; the filter does not apply there. */
   async #stepOutside(run: RunOnPage, direction: Direction, node: string | undefined): Promise<void> {
     const from = this.selected.value?.event;
     if (from === undefined) return;
-    const wanted = { from, direction: direction === 1 ? 'forward' : 'back', ...(node === undefined ? {} : { node }) } as const;
+    const wanted = {
+      from,
+      direction: direction === 1 ? 'forward' : 'back',
+      ...(node === undefined ? {} : { node }),
+    } as const;
     const next = await this.attempt(undefined, () => run.source.next(run.summary.run, wanted));
     if (typeof next?.event === 'number') this.select(run, next.event);
   }

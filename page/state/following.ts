@@ -1,6 +1,6 @@
 /**
- * Polls the open run while it is in progress, and reopens it when it ends or is replaced. A view that includes the end of the
- * run follows it; any other view stays.
+ * Polls the open run while it is in progress, and reopens it when it ends or is replaced. A view that includes the end
+ * of the run follows it; any other view stays.
  */
 import { lowerBound, none, placeOf } from '../trace/trace-window.ts';
 import type { Explorer, Selected } from './explorer.ts';

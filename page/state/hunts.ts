@@ -38,7 +38,9 @@ export class Hunts {
   }
 
   async #refresh(hunt: Hunt): Promise<void> {
-    const next = await this.#explorer.client.hunt(hunt.hunt).catch(({ message }: Error): Hunt => ({ ...hunt, state: 'refused', message }));
+    const next = await this.#explorer.client
+      .hunt(hunt.hunt)
+      .catch(({ message }: Error): Hunt => ({ ...hunt, state: 'refused', message }));
     if (this.shown.value === hunt) this.show(next);
   }
 }

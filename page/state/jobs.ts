@@ -1,6 +1,6 @@
 /**
- * Tracks runs in progress, on the server or in this page. Runs started here open automatically: a scenario as soon as it has
- * events, a branch beside its original when it ends.
+ * Tracks runs in progress, on the server or in this page. Runs started here open automatically: a scenario as soon as
+ * it has events, a branch beside its original when it ends.
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { BranchRequest, Job, LiveMessage, StartRequest } from '../../src/explorer/api.ts';
@@ -30,16 +30,21 @@ export class Jobs {
   readonly isLost = signal(false);
   readonly job = computed(() => this.#jobs.value.get(this.watched.value ?? ''));
   /** Jobs that have not ended. */
-  readonly running = computed(() => [...this.#jobs.value.values()].filter(({ state }) => state === 'waiting' || state === 'running'));
+  readonly running = computed(() =>
+    [...this.#jobs.value.values()].filter(({ state }) => state === 'waiting' || state === 'running'),
+  );
 
   constructor(explorer: Explorer) {
     this.#explorer = explorer;
   }
 
   listen(): void {
-    this.#explorer.client.listen((message) => this.#hear(message), (isLost) => {
-      this.isLost.value = isLost;
-    });
+    this.#explorer.client.listen(
+      (message) => this.#hear(message),
+      (isLost) => {
+        this.isLost.value = isLost;
+      },
+    );
   }
 
   branch(run: string, request: BranchRequest): Promise<boolean> {
@@ -110,7 +115,10 @@ export class Jobs {
   #hear(message: LiveMessage): void {
     if (message.type === 'job') this.#keep(message.job);
     else if (message.job === this.watched.value) {
-      this.observations.value = [...message.observations.toReversed(), ...this.observations.value].slice(0, observationsMax);
+      this.observations.value = [...message.observations.toReversed(), ...this.observations.value].slice(
+        0,
+        observationsMax,
+      );
     }
   }
 

@@ -1,12 +1,19 @@
+import { eventSources, type EventColumns } from '../../src/explorer/event-columns.ts';
 /**
- * Assigns a colour to each kind of event. The most frequent kinds get the most distinct colours. Colours are keyed by name, so
- * that compared runs agree.
+ * Assigns a colour to each kind of event. The most frequent kinds get the most distinct colours. Colours are keyed by
+ * name, so that compared runs agree.
  */
 import type { ColourName } from '../../src/report/theme.ts';
-import { eventSources } from '../../src/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
 
-const palette: readonly ColourName[] = ['series-1', 'series-2', 'series-3', 'series-4', 'series-5', 'series-6', 'series-7'];
+const palette: readonly ColourName[] = [
+  'series-1',
+  'series-2',
+  'series-3',
+  'series-4',
+  'series-5',
+  'series-6',
+  'series-7',
+];
 const message = eventSources.indexOf('message');
 
 export interface KindCount {
@@ -16,9 +23,14 @@ export interface KindCount {
   readonly colour: ColourName;
 }
 
-/** Every kind that occurs, the messages first and the frequent ones before the rare. New colours are put among the `known` ones. */
+/**
+ * Every kind that occurs, the messages first and the frequent ones before the rare. New colours are put among the
+ * `known` ones.
+ */
 export function countKinds(
-  kinds: readonly string[], { count, kind, source }: EventColumns, known = new Map<string, ColourName>(),
+  kinds: readonly string[],
+  { count, kind, source }: EventColumns,
+  known = new Map<string, ColourName>(),
 ): KindCount[] {
   const counts = new Uint32Array(kinds.length);
   const messages = new Uint8Array(kinds.length);
@@ -27,7 +39,8 @@ export function countKinds(
     if (source[place] === message) messages[kind[place]!] = 1;
   }
   const found = kinds.map((name, place) => ({ kind: name, count: counts[place]!, isMessage: messages[place] === 1 }));
-  const inOrder = found.filter((one) => one.count > 0)
+  const inOrder = found
+    .filter((one) => one.count > 0)
     .toSorted((a, b) => Number(b.isMessage) - Number(a.isMessage) || b.count - a.count);
   return inOrder.map((one) => ({ ...one, colour: one.isMessage ? colourOf(one.kind, known) : 'quiet' }));
 }

@@ -1,6 +1,6 @@
 /**
- * Branches that run in the page's own simulator. What they need from the server is fetched when the branch dialog opens. They
- * are shown beside their original, and are lost when the page closes.
+ * Branches that run in the page's own simulator. What they need from the server is fetched when the branch dialog
+ * opens. They are shown beside their original, and are lost when the page closes.
  */
 import type { BranchRequest, Job } from '../../src/explorer/api.ts';
 import type { KnownRun, SimulationProgress } from '../simulator/messages.ts';
@@ -43,8 +43,20 @@ export class PageBranches {
     const cancellation = new AbortController();
     const { scenario, seed } = original.summary;
     const job: Job = {
-      job: `page-${(this.#begun += 1)}`, scenario, seed, world: 'sim', branchOf: of.run, state: 'running',
-      message: repeating, events: 0, atUs: 0, round: null, rounds: null, measures: {}, run: null, verdict: null,
+      job: `page-${(this.#begun += 1)}`,
+      scenario,
+      seed,
+      world: 'sim',
+      branchOf: of.run,
+      state: 'running',
+      message: repeating,
+      events: 0,
+      atUs: 0,
+      round: null,
+      rounds: null,
+      measures: {},
+      run: null,
+      verdict: null,
     };
     this.#jobs.updateLocal(job, () => cancellation.abort());
     const onProgress = (progress: SimulationProgress): void => this.#jobs.updateLocal({ ...job, ...jobPart(progress) });

@@ -1,6 +1,8 @@
-/** Prepares all text on the page: replaces control and bidirectional characters (kernel/plain-words), and xstate's ids of timers. */
-import { options } from 'preact';
-import type { ComponentChildren } from 'preact';
+/**
+ * Prepares all text on the page: replaces control and bidirectional characters (kernel/plain-words), and xstate's ids
+ * of timers.
+ */
+import { options, type ComponentChildren } from 'preact';
 import { printableLines } from '../../src/kernel/plain-words.ts';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 

@@ -1,19 +1,15 @@
 /**
- * A run on the page: its summary, the loaded events, and which are visible. A run of up to `eventsHeldMax` events is loaded
- * completely. For a longer one the page loads overall counts, and the events in view once there are few enough. A run in
- * progress grows here too.
+ * A run on the page: its summary, the loaded events, and which are visible. A run of up to `eventsHeldMax` events is
+ * loaded completely. For a longer one the page loads overall counts, and the events in view once there are few enough.
+ * A run in progress grows here too.
  */
-import { batch, computed, signal } from '@preact/signals';
-import type { ReadonlySignal, Signal } from '@preact/signals';
+import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import type { RunSummary } from '../../src/explorer/api.ts';
-import { densityCountsMax } from '../../src/explorer/event-columns.ts';
-import type { Density, EventColumns } from '../../src/explorer/event-columns.ts';
+import { densityCountsMax, type Density, type EventColumns } from '../../src/explorer/event-columns.ts';
 import type { TimeView } from '../diagram/time-scale.ts';
-import { shownEvents } from '../trace/event-filter.ts';
-import type { EventFilter, ShownEvents } from '../trace/event-filter.ts';
+import { shownEvents, type EventFilter, type ShownEvents } from '../trace/event-filter.ts';
 import { continues, grownColumns } from '../trace/grown-columns.ts';
-import { traceWindow } from '../trace/trace-window.ts';
-import type { TraceWindow } from '../trace/trace-window.ts';
+import { traceWindow, type TraceWindow } from '../trace/trace-window.ts';
 import type { RunSource } from './run-source.ts';
 
 /** The server's limit for one response; 43 bytes each. */
@@ -31,7 +27,11 @@ export class RunOnPage {
   #isFetching = false;
 
   private constructor(
-    source: RunSource, summary: RunSummary, window: TraceWindow, density: Density | undefined, filter: Signal<EventFilter>,
+    source: RunSource,
+    summary: RunSummary,
+    window: TraceWindow,
+    density: Density | undefined,
+    filter: Signal<EventFilter>,
   ) {
     this.source = source;
     this.#summary = signal(summary);
@@ -74,7 +74,10 @@ export class RunOnPage {
     const { columns } = this.window.peek();
     // Request the last loaded event again, to detect a replaced run.
     const held = Math.max(0, columns.count - 1);
-    const more = await this.source.events(run, { from: columns.event[held] ?? 0, limit: this.isWhole ? eventsHeldMax : 1 });
+    const more = await this.source.events(run, {
+      from: columns.event[held] ?? 0,
+      limit: this.isWhole ? eventsHeldMax : 1,
+    });
     const summary = await this.source.run(run);
     const isAnother = summary.events < this.summary.events || !continues(columns, more);
     if (summary.verdict !== null || isAnother) return summary.run;
@@ -117,7 +120,10 @@ export class RunOnPage {
     if (this.density === undefined) return this.window.value.columns.count;
     const { fromUs, toUs, buckets, nodes, counts } = this.density;
     const width = (toUs - fromUs) / buckets;
-    const [first, last] = [Math.max(0, Math.floor((from - fromUs) / width)), Math.min(buckets - 1, Math.floor((to - fromUs) / width))];
+    const [first, last] = [
+      Math.max(0, Math.floor((from - fromUs) / width)),
+      Math.min(buckets - 1, Math.floor((to - fromUs) / width)),
+    ];
     let count = 0;
     for (let node = 0; node < nodes; node += 1) {
       for (let bucket = first; bucket <= last; bucket += 1) count += counts[node * buckets + bucket]!;

@@ -1,9 +1,15 @@
 /** A source of runs: the server, or the page's simulator. Both implement src/explorer/api.ts. */
 import type {
-  Chart, Difference, EventDetail, Found, NextEvent, RunMeasures, RunSummary, ScenarioText,
+  Chart,
+  Difference,
+  EventDetail,
+  Found,
+  NextEvent,
+  RunMeasures,
+  RunSummary,
+  ScenarioText,
 } from '../../src/explorer/api.ts';
-import { decodeDensity, decodeEvents } from '../../src/explorer/event-columns.ts';
-import type { Density, EventColumns } from '../../src/explorer/event-columns.ts';
+import { decodeDensity, decodeEvents, type Density, type EventColumns } from '../../src/explorer/event-columns.ts';
 import type { ShownPage } from '../../src/explorer/view-api.ts';
 
 /** Sends a request, given as a path below `/api`, to a source of runs. */
@@ -41,7 +47,8 @@ export class RunSource {
     this.#transport.json(`${runPath(run)}/events/${event}`, signal);
   next = (run: string, wanted: NextWanted): Promise<NextEvent> =>
     this.#transport.json(`${runPath(run)}/next${query({ ...wanted, to: 'event' })}`);
-  chart = (run: string, role: string): Promise<Chart> => this.#transport.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
+  chart = (run: string, role: string): Promise<Chart> =>
+    this.#transport.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
   difference = (run: string, other: string): Promise<Difference> =>
     this.#transport.json(`${runPath(run)}/difference${query({ with: other })}`);
   measures = (run: string): Promise<RunMeasures> => this.#transport.json(`${runPath(run)}/measures`);
@@ -49,14 +56,19 @@ export class RunSource {
   view = (run: string, system: string, wanted: Parameters, signal: AbortSignal): Promise<ShownPage> =>
     this.#transport.json(`${runPath(run)}/views/${encodeURIComponent(system)}${query(wanted)}`, signal);
 
-  search = (run: string, wanted: { readonly text: string; readonly after?: number; readonly limit: number }): Promise<Found> =>
-    this.#transport.json(`${runPath(run)}/search${query(wanted)}`);
+  search = (
+    run: string,
+    wanted: { readonly text: string; readonly after?: number; readonly limit: number },
+  ): Promise<Found> => this.#transport.json(`${runPath(run)}/search${query(wanted)}`);
 
   async events(run: string, range: EventRange): Promise<EventColumns> {
     return decodeEvents(await this.#transport.bytes(`${runPath(run)}/events${query({ ...range })}`));
   }
 
-  async density(run: string, range: { readonly fromUs: number; readonly toUs: number; readonly buckets: number }): Promise<Density> {
+  async density(
+    run: string,
+    range: { readonly fromUs: number; readonly toUs: number; readonly buckets: number },
+  ): Promise<Density> {
     return decodeDensity(await this.#transport.bytes(`${runPath(run)}/density${query(range)}`));
   }
 }
@@ -64,6 +76,8 @@ export class RunSource {
 export const runPath = (run: string): string => `runs/${encodeURIComponent(run)}`;
 
 function query(parameters: Parameters): string {
-  const given = Object.entries(parameters).filter(([, value]) => value !== undefined).map(([name, value]) => [name, String(value)]);
+  const given = Object.entries(parameters)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => [name, String(value)]);
   return given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
 }

@@ -1,7 +1,6 @@
 /** The colours of reports, on this page: as variables for its style sheets, and as values for the canvas. */
 import { signal } from '@preact/signals';
-import { colourOf, themeDeclarations } from '../../src/report/theme.ts';
-import type { ColourName, ThemeName } from '../../src/report/theme.ts';
+import { colourOf, themeDeclarations, type ColourName, type ThemeName } from '../../src/report/theme.ts';
 
 const dark = matchMedia('(prefers-color-scheme: dark)');
 

@@ -1,7 +1,7 @@
 /** Cells, tables and their paging in a system's view. */
 import type { JSX } from 'preact';
-import { grouped } from '../../src/kernel/plain-words.ts';
 import type { ShownCell, ShownTable } from '../../src/explorer/view-api.ts';
+import { grouped } from '../../src/kernel/plain-words.ts';
 
 /** What the links of a view do. */
 export interface Links {
@@ -15,11 +15,24 @@ export function Cell({ cell, links }: { readonly cell: ShownCell; readonly links
   if (typeof cell !== 'object') return <>{Number.isSafeInteger(cell) ? grouped(cell) : cell}</>;
   if ('event' in cell) {
     const inspect = (): void => links.toEvent(cell.event, cell.atUs);
-    return <button type="button" class="link" title="Inspect this event" onClick={inspect}>{secondsText(cell.atUs)}</button>;
+    return (
+      <button type="button" class="link" title="Inspect this event" onClick={inspect}>
+        {secondsText(cell.atUs)}
+      </button>
+    );
   }
   const { text, full, tone, page } = cell;
-  if (page === undefined) return <span class={tone} title={full}>{text}</span>;
-  return <button type="button" class="link" title={full} onClick={() => links.toPage(page)}><span class={tone}>{text}</span></button>;
+  if (page === undefined)
+    return (
+      <span class={tone} title={full}>
+        {text}
+      </span>
+    );
+  return (
+    <button type="button" class="link" title={full} onClick={() => links.toPage(page)}>
+      <span class={tone}>{text}</span>
+    </button>
+  );
 }
 
 interface PartHeadProps {
@@ -30,19 +43,37 @@ interface PartHeadProps {
 }
 
 export function PartHead({ part: { title, from, step, total }, last, move }: PartHeadProps): JSX.Element {
-  const moves = [['First', '«', 0], ['Previous', '‹', from - step], ['Next', '›', from + step], ['Last', '»', last]] as const;
+  const moves = [
+    ['First', '«', 0],
+    ['Previous', '‹', from - step],
+    ['Next', '›', from + step],
+    ['Last', '»', last],
+  ] as const;
   return (
     <header>
       <h3>{title}</h3>
-      {total <= step ? null : <>
-        <small>{grouped(from + 1)}–{grouped(Math.min(from + step, total))} of {grouped(total)}</small>
-        {moves.map(([name, sign, wanted]) => {
-          const to = Math.max(0, Math.min(wanted, last));
-          return (
-            <button key={name} type="button" class="icon" aria-label={name} disabled={to === from} onClick={() => move(to)}>{sign}</button>
-          );
-        })}
-      </>}
+      {total <= step ? null : (
+        <>
+          <small>
+            {grouped(from + 1)}–{grouped(Math.min(from + step, total))} of {grouped(total)}
+          </small>
+          {moves.map(([name, sign, wanted]) => {
+            const to = Math.max(0, Math.min(wanted, last));
+            return (
+              <button
+                key={name}
+                type="button"
+                class="icon"
+                aria-label={name}
+                disabled={to === from}
+                onClick={() => move(to)}
+              >
+                {sign}
+              </button>
+            );
+          })}
+        </>
+      )}
     </header>
   );
 }
@@ -55,17 +86,33 @@ interface TableProps {
 
 export function Table({ table, links, move }: TableProps): JSX.Element {
   const { title, columns, rows, step, total } = table;
-  const classes = columns.map((_, index) => (rows.some((row) => typeof row[index] === 'number') ? 'number' : undefined));
+  const classes = columns.map((_, index) =>
+    rows.some((row) => typeof row[index] === 'number') ? 'number' : undefined,
+  );
   return (
     <section aria-label={title}>
       <PartHead part={table} last={step * Math.floor((total - 1) / step)} move={move} />
-      {total === 0 ? <p class="quiet">No row matches the filter.</p> : (
+      {total === 0 ? (
+        <p class="quiet">No row matches the filter.</p>
+      ) : (
         <table>
-          <thead><tr>{columns.map((column, index) => <th key={column} scope="col" class={classes[index]}>{column}</th>)}</tr></thead>
+          <thead>
+            <tr>
+              {columns.map((column, index) => (
+                <th key={column} scope="col" class={classes[index]}>
+                  {column}
+                </th>
+              ))}
+            </tr>
+          </thead>
           <tbody>
             {rows.map((row, place) => (
               <tr key={place}>
-                {row.map((cell, index) => <td key={index} class={classes[index]}><Cell cell={cell} links={links} /></td>)}
+                {row.map((cell, index) => (
+                  <td key={index} class={classes[index]}>
+                    <Cell cell={cell} links={links} />
+                  </td>
+                ))}
               </tr>
             ))}
           </tbody>

@@ -1,8 +1,7 @@
 /** The graph of a system's view: buttons on a grid, over the lines that lead to their parents. */
 import type { JSX } from 'preact';
 import type { ShownGraph } from '../../src/explorer/view-api.ts';
-import { PartHead } from './cells.tsx';
-import type { Links } from './cells.tsx';
+import { PartHead, type Links } from './cells.tsx';
 
 /** In pixels. */
 export const columnWidth = 104;
@@ -27,7 +26,9 @@ interface GraphProps {
 
 export function Graph({ graph, page, links, move }: GraphProps): JSX.Element {
   const { title, columns, from, step, total } = graph;
-  const boxes = columns.flatMap((column, index) => column.boxes.map((box) => ({ ...box, column: index, label: column.label })));
+  const boxes = columns.flatMap((column, index) =>
+    column.boxes.map((box) => ({ ...box, column: index, label: column.label })),
+  );
   // Rows that are empty in these columns take no space.
   const rows = [...new Set(boxes.flatMap(({ row, parent }) => [row, parent?.[1] ?? row]))].toSorted((a, b) => a - b);
   const [width, height] = [columns.length * columnWidth, labelHeight + rowHeight * rows.length];
@@ -36,18 +37,39 @@ export function Graph({ graph, page, links, move }: GraphProps): JSX.Element {
       <PartHead part={graph} last={total - step} move={move} />
       <div class="graph" style={{ width: `${width}px`, height: `${height}px` }}>
         <svg width={width} height={height} aria-hidden="true">
-          {columns.map(({ label }, index) => <text key={index} x={index * columnWidth + gap + boxWidth / 2} y={13}>{label}</text>)}
-          {boxes.map(({ parent, column, row, tone }, index) => parent && (
-            <path key={index} class={tone} d={lineBetween(parent[0] - from, rows.indexOf(parent[1]), column, rows.indexOf(row))} />
+          {columns.map(({ label }, index) => (
+            <text key={index} x={index * columnWidth + gap + boxWidth / 2} y={13}>
+              {label}
+            </text>
           ))}
+          {boxes.map(
+            ({ parent, column, row, tone }, index) =>
+              parent && (
+                <path
+                  key={index}
+                  class={tone}
+                  d={lineBetween(parent[0] - from, rows.indexOf(parent[1]), column, rows.indexOf(row))}
+                />
+              ),
+          )}
         </svg>
         {boxes.map(({ column, row, label, lines, tone, page: own }) => (
           <button
-            key={`${from + column} ${row}`} type="button" class={tone} onClick={() => links.toPage(own)}
-            aria-label={`${label}: ${lines.join(', ')}`} aria-current={own === page}
-            style={{ left: `${column * columnWidth + gap}px`, top: `${labelHeight + rows.indexOf(row) * rowHeight}px`, ...boxSize }}
+            key={`${from + column} ${row}`}
+            type="button"
+            class={tone}
+            onClick={() => links.toPage(own)}
+            aria-label={`${label}: ${lines.join(', ')}`}
+            aria-current={own === page}
+            style={{
+              left: `${column * columnWidth + gap}px`,
+              top: `${labelHeight + rows.indexOf(row) * rowHeight}px`,
+              ...boxSize,
+            }}
           >
-            {lines.map((line) => <span key={line}>{line}</span>)}
+            {lines.map((line) => (
+              <span key={line}>{line}</span>
+            ))}
           </button>
         ))}
       </div>

@@ -9,19 +9,25 @@ export interface Playhead {
   stopAt(atUs: number): void;
 }
 
-/** At the end of a run in progress, the playhead takes this long to pass over what is new, so that pieces appear one by one. */
+/**
+ * At the end of a run in progress, the playhead takes this long to pass over what is new, so that pieces appear one by
+ * one.
+ */
 const catchUpUs = 1_000_000;
 
 /** It begins at the end, and stays there while a run grows, unless it is moved away. */
 export function usePlayhead(endUs: number, isGrowing: boolean): Playhead {
-  const [{ atUs, speed, follows }, set] = useState<{ atUs: number; speed?: number; follows: boolean }>({ atUs: endUs, follows: true });
+  const [{ atUs, speed, follows }, set] = useState<{ atUs: number; speed?: number; follows: boolean }>({
+    atUs: endUs,
+    follows: true,
+  });
   const nowUs = follows && !isGrowing ? endUs : Math.min(atUs, endUs);
   const shownUs = useRef(nowUs);
   shownUs.current = nowUs;
   // A frame that came between a change and a later clean-up would undo the change.
   useLayoutEffect(() => {
     const [fromUs, beganMs] = [shownUs.current, performance.now()];
-    const rate = follows ? (endUs - fromUs) / catchUpUs : speed ?? 0;
+    const rate = follows ? (endUs - fromUs) / catchUpUs : (speed ?? 0);
     if (rate === 0) return undefined;
     const advance = (): void => {
       const nextUs = Math.min(endUs, fromUs + (performance.now() - beganMs) * 1_000 * rate);
@@ -32,7 +38,8 @@ export function usePlayhead(endUs: number, isGrowing: boolean): Playhead {
     return () => cancelAnimationFrame(frame);
   }, [endUs, speed, follows]);
   return {
-    nowUs, speed,
+    nowUs,
+    speed,
     play: (wanted) => set({ atUs: follows ? 0 : nowUs, speed: wanted, follows: false }),
     stopAt: (wantedUs) => set({ atUs: wantedUs, follows: wantedUs >= endUs }),
   };

@@ -3,8 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ShownReplay } from '../../src/explorer/view-api.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
-import { PartHead, secondsText } from './cells.tsx';
-import type { Links } from './cells.tsx';
+import { PartHead, secondsText, type Links } from './cells.tsx';
 import { usePlayhead } from './playhead.ts';
 
 type Text = ShownReplay['texts']['items'][number];
@@ -40,18 +39,35 @@ export function Replay({ replay: { texts, map }, run, selectedUs, links, move }:
           {speed === undefined ? 'Play' : 'Pause'}
         </button>
         <input
-          type="range" aria-label="Time of the replay" aria-valuetext={secondsText(nowUs)} min={0} max={1_000}
-          value={(1_000 * nowUs) / (endUs || 1)} onInput={({ currentTarget }) => stopAt((currentTarget.valueAsNumber * endUs) / 1_000)}
+          type="range"
+          aria-label="Time of the replay"
+          aria-valuetext={secondsText(nowUs)}
+          min={0}
+          max={1_000}
+          value={(1_000 * nowUs) / (endUs || 1)}
+          onInput={({ currentTarget }) => stopAt((currentTarget.valueAsNumber * endUs) / 1_000)}
         />
         <span class="number">{secondsText(nowUs)}</span>
-        <select aria-label="Speed" value={chosen} onChange={({ currentTarget }) => changeSpeed(Number(currentTarget.value))}>
-          {speeds.map((one) => <option key={one} value={one}>{one} ×</option>)}
+        <select
+          aria-label="Speed"
+          value={chosen}
+          onChange={({ currentTarget }) => changeSpeed(Number(currentTarget.value))}
+        >
+          {speeds.map((one) => (
+            <option key={one} value={one}>
+              {one} ×
+            </option>
+          ))}
         </select>
       </div>
       <section aria-label={texts.title}>
         <PartHead part={texts} last={texts.total - texts.step} move={(from) => move('text', from)} />
         {texts.total === 0 ? <p class="quiet">There are none.</p> : null}
-        <div class="texts">{texts.items.map((text) => <Growing key={text.title} text={text} nowUs={nowUs} links={links} />)}</div>
+        <div class="texts">
+          {texts.items.map((text) => (
+            <Growing key={text.title} text={text} nowUs={nowUs} links={links} />
+          ))}
+        </div>
       </section>
       <section aria-label={map.title}>
         <PartHead part={map} last={map.total - map.step} move={(from) => move('row', from)} />
@@ -72,32 +88,68 @@ function Value({ changes, nowUs }: { readonly changes: Text['states']; readonly 
   const change = changes.findLast(({ at }) => at <= nowUs);
   if (change === undefined) return null;
   const { text, tone, share } = change;
-  const gauge = share === undefined ? null : <i class="gauge"><i style={{ width: `${100 * share}%` }} /></i>;
-  return <span class={tone}>{gauge}{text}</span>;
+  const gauge =
+    share === undefined ? null : (
+      <i class="gauge">
+        <i style={{ width: `${100 * share}%` }} />
+      </i>
+    );
+  return (
+    <span class={tone}>
+      {gauge}
+      {text}
+    </span>
+  );
 }
 
 /** Pieces that are still to come keep their room, so that nothing below them moves. */
-function Growing({ text, nowUs, links }: { readonly text: Text; readonly nowUs: number; readonly links: Links }): JSX.Element {
+function Growing({
+  text,
+  nowUs,
+  links,
+}: {
+  readonly text: Text;
+  readonly nowUs: number;
+  readonly links: Links;
+}): JSX.Element {
   const { title, given, states, pieces } = text;
   const count = pieces.findLastIndex(({ at }) => at <= nowUs) + 1;
   return (
     <article aria-label={title} class={(states[0]?.at ?? 0) > nowUs ? 'unborn' : undefined}>
-      <header><b>{title}</b><Value changes={states} nowUs={nowUs} /></header>
+      <header>
+        <b>{title}</b>
+        <Value changes={states} nowUs={nowUs} />
+      </header>
       <p dir="auto">
         <span class="given quiet">{given}</span>
         {pieces.slice(0, count).map(({ at, event, text: piece, note }, index) => (
           <span
-            key={index} class={note === undefined ? 'piece' : 'piece marked'} onClick={() => links.toEvent(event, at)}
+            key={index}
+            class={note === undefined ? 'piece' : 'piece marked'}
+            onClick={() => links.toEvent(event, at)}
             title={note === undefined ? secondsText(at) : `${secondsText(at)}: ${note}`}
-          >{piece}</span>
+          >
+            {piece}
+          </span>
         ))}
-        <span class="unborn">{pieces.slice(count).map((piece) => piece.text).join('')}</span>
+        <span class="unborn">
+          {pieces
+            .slice(count)
+            .map((piece) => piece.text)
+            .join('')}
+        </span>
       </p>
     </article>
   );
 }
 
-function BarMap({ map: { places, columns, rows }, nowUs }: { readonly map: ShownReplay['map']; readonly nowUs: number }): JSX.Element {
+function BarMap({
+  map: { places, columns, rows },
+  nowUs,
+}: {
+  readonly map: ShownReplay['map'];
+  readonly nowUs: number;
+}): JSX.Element {
   const grid = { gridTemplateColumns: `repeat(${places.length}, minmax(0, 1fr))` };
   const every = Math.ceil(places.length / placeLabelsMax);
   const labels = places.map((place, index) => (index % every === 0 || index === places.length - 1 ? place : ''));
@@ -106,8 +158,18 @@ function BarMap({ map: { places, columns, rows }, nowUs }: { readonly map: Shown
       <thead>
         <tr>
           <td />
-          <th scope="col"><div class="places" style={grid}>{labels.map((label, index) => <div key={index}>{label}</div>)}</div></th>
-          {columns.map((column) => <th key={column} scope="col">{column}</th>)}
+          <th scope="col">
+            <div class="places" style={grid}>
+              {labels.map((label, index) => (
+                <div key={index}>{label}</div>
+              ))}
+            </div>
+          </th>
+          {columns.map((column) => (
+            <th key={column} scope="col">
+              {column}
+            </th>
+          ))}
         </tr>
       </thead>
       <tbody>
@@ -116,18 +178,30 @@ function BarMap({ map: { places, columns, rows }, nowUs }: { readonly map: Shown
             <th scope="row">{name}</th>
             <td>
               <div class="places" style={grid}>
-                {bars.filter(({ at, untilUs }) => at <= nowUs && nowUs < (untilUs ?? Infinity)).map(({ from, to, text, tone, isSolid }) => {
-                  const label = `${text} ${places[from]}${to - from > 1 ? ` to ${places[to - 1]}` : ''}`;
-                  return (
-                    <div
-                      key={label} class={`bar ${tone}${isSolid ? ' solid' : ''}`} style={{ gridColumn: `${from + 1} / ${to + 1}` }}
-                      role="img" aria-label={label} title={label}
-                    ><b>{text}</b></div>
-                  );
-                })}
+                {bars
+                  .filter(({ at, untilUs }) => at <= nowUs && nowUs < (untilUs ?? Infinity))
+                  .map(({ from, to, text, tone, isSolid }) => {
+                    const label = `${text} ${places[from]}${to - from > 1 ? ` to ${places[to - 1]}` : ''}`;
+                    return (
+                      <div
+                        key={label}
+                        class={`bar ${tone}${isSolid ? ' solid' : ''}`}
+                        style={{ gridColumn: `${from + 1} / ${to + 1}` }}
+                        role="img"
+                        aria-label={label}
+                        title={label}
+                      >
+                        <b>{text}</b>
+                      </div>
+                    );
+                  })}
               </div>
             </td>
-            {values.map((changes, index) => <td key={index}><Value changes={changes} nowUs={nowUs} /></td>)}
+            {values.map((changes, index) => (
+              <td key={index}>
+                <Value changes={changes} nowUs={nowUs} />
+              </td>
+            ))}
           </tr>
         ))}
       </tbody>

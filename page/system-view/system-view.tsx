@@ -1,15 +1,19 @@
-/** A system's own view of the open run, in place of the diagram. The system describes its pages (src/actors/system-view.ts). */
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
+/**
+ * A system's own view of the open run, in place of the diagram. The system describes its pages
+ * (src/actors/system-view.ts).
+ */
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OfferedView, ShownPage } from '../../src/explorer/view-api.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
-import { Cell, secondsText, Table } from './cells.tsx';
-import type { Links } from './cells.tsx';
+import { Cell, secondsText, Table, type Links } from './cells.tsx';
 import { columnWidth, Graph } from './graph.tsx';
 import { Replay } from './replay.tsx';
 
-/** A run in progress is read from its start for each answer, so the page rests several times as long as an answer took. */
+/**
+ * A run in progress is read from its start for each answer, so the page rests several times as long as an answer took.
+ */
 const restMsMin = 1_000;
 const restPerWork = 4;
 const columnsMax = 100;
@@ -26,7 +30,8 @@ function usePage(run: RunOnPage, system: string, parameters: Parameters | undefi
     let again: ReturnType<typeof setTimeout> | undefined;
     const ask = async (): Promise<void> => {
       const beganMs = performance.now();
-      const shown = await run.source.view(run.summary.run, system, JSON.parse(asked), obsolete.signal)
+      const shown = await run.source
+        .view(run.summary.run, system, JSON.parse(asked), obsolete.signal)
         .catch(({ message }: Error) => message);
       if (obsolete.signal.aborted) return;
       setAnswer(shown);
@@ -50,7 +55,7 @@ interface SystemViewProps {
 export function SystemView({ explorer, run: first, view: { system, title, menu } }: SystemViewProps): JSX.Element {
   const [showsSecond, showSecond] = useState(false);
   const second = explorer.beside.value;
-  const run = showsSecond ? second ?? first : first;
+  const run = showsSecond ? (second ?? first) : first;
   const page = explorer.tab.value?.page ?? menu[0]!.page;
   const body = useRef<HTMLDivElement>(null);
   const [columns, setColumns] = useState<number>();
@@ -59,7 +64,9 @@ export function SystemView({ explorer, run: first, view: { system, title, menu }
   const parameters = chosen['page'] === page ? chosen : { page };
   const shown = usePage(run, system, columns === undefined ? undefined : { ...parameters, columns });
   useEffect(() => {
-    const sizes = new ResizeObserver(([size]) => setColumns(Math.min(columnsMax, Math.floor(size!.contentRect.width / columnWidth))));
+    const sizes = new ResizeObserver(([size]) =>
+      setColumns(Math.min(columnsMax, Math.floor(size!.contentRect.width / columnWidth))),
+    );
     sizes.observe(body.current!);
     return () => sizes.disconnect();
   }, []);
@@ -74,25 +81,45 @@ export function SystemView({ explorer, run: first, view: { system, title, menu }
     <div class="system-view" role="region" aria-label={title}>
       <nav aria-label={`Pages of ${title}`}>
         {menu.map((one) => (
-          <button key={one.page} type="button" class="tab" aria-current={one.page === page} onClick={() => links.toPage(one.page)}>
+          <button
+            key={one.page}
+            type="button"
+            class="tab"
+            aria-current={one.page === page}
+            onClick={() => links.toPage(one.page)}
+          >
             {one.title}
           </button>
         ))}
         <span class="space" />
         {second === undefined ? null : (
-          <select aria-label="Shown run" onChange={({ currentTarget }) => showSecond(currentTarget.selectedIndex === 1)}>
-            {[first, second].map((one, index) => <option key={index} selected={one === run}>{one.summary.run}</option>)}
+          <select
+            aria-label="Shown run"
+            onChange={({ currentTarget }) => showSecond(currentTarget.selectedIndex === 1)}
+          >
+            {[first, second].map((one, index) => (
+              <option key={index} selected={one === run}>
+                {one.summary.run}
+              </option>
+            ))}
           </select>
         )}
         <input
-          type="search" aria-label="Filter rows" placeholder="Filter rows" value={parameters['filter'] ?? ''}
+          type="search"
+          aria-label="Filter rows"
+          placeholder="Filter rows"
+          value={parameters['filter'] ?? ''}
           onInput={({ currentTarget }) => choose({ page, filter: currentTarget.value })}
         />
       </nav>
       <div ref={body} class="pages" tabIndex={0}>
-        {typeof shown === 'object'
-          ? <Page shown={shown} run={run} selectedUs={explorer.selectedAt()} links={links} move={move} />
-          : <p class={shown === undefined ? 'waiting quiet' : 'bad'} role="status">{shown ?? 'Reading the observations of the run…'}</p>}
+        {typeof shown === 'object' ? (
+          <Page shown={shown} run={run} selectedUs={explorer.selectedAt()} links={links} move={move} />
+        ) : (
+          <p class={shown === undefined ? 'waiting quiet' : 'bad'} role="status">
+            {shown ?? 'Reading the observations of the run…'}
+          </p>
+        )}
       </div>
     </div>
   );
@@ -112,11 +139,26 @@ function Page({ shown, run, selectedUs, links, move }: PageProps): JSX.Element {
     <>
       <h2>{title}</h2>
       <p class="quiet">{lead}</p>
-      {readUntilUs === null ? null : <p class="alert">The run is too long for this view, which ends at {secondsText(readUntilUs)}.</p>}
+      {readUntilUs === null ? null : (
+        <p class="alert">The run is too long for this view, which ends at {secondsText(readUntilUs)}.</p>
+      )}
       {graph === null ? null : <Graph graph={graph} page={page} links={links} move={(from) => move('column', from)} />}
-      {replay === undefined ? null : <Replay replay={replay} run={run} selectedUs={selectedUs} links={links} move={move} />}
-      <dl class="facts">{facts.map(([name, cell]) => <div key={name}><dt>{name}</dt><dd><Cell cell={cell} links={links} /></dd></div>)}</dl>
-      {tables.map((table, index) => <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />)}
+      {replay === undefined ? null : (
+        <Replay replay={replay} run={run} selectedUs={selectedUs} links={links} move={move} />
+      )}
+      <dl class="facts">
+        {facts.map(([name, cell]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>
+              <Cell cell={cell} links={links} />
+            </dd>
+          </div>
+        ))}
+      </dl>
+      {tables.map((table, index) => (
+        <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />
+      ))}
     </>
   );
 }

@@ -1,7 +1,7 @@
-/** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import type { RunSummary } from '../../src/explorer/api.ts';
 import type { EventColumns } from '../../src/explorer/event-columns.ts';
+/** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
 export interface EventFilter {
   /** Roles whose nodes have no line. */
@@ -28,7 +28,11 @@ export interface ShownEvents {
 type Named = Pick<RunSummary, 'nodes' | 'kinds'>;
 
 /** Applies a filter to all events at once. */
-export function shownEvents({ nodes, kinds }: Named, { count, node, kind }: EventColumns, filter: EventFilter): ShownEvents {
+export function shownEvents(
+  { nodes, kinds }: Named,
+  { count, node, kind }: EventColumns,
+  filter: EventFilter,
+): ShownEvents {
   const wanted = filter.text.trim().toLowerCase();
   const has = (text: string): boolean => wanted !== '' && text.toLowerCase().includes(wanted);
   const nodeShown = Uint8Array.from(nodes, ({ role }) => (filter.hiddenRoles.has(role) ? 0 : 1));

@@ -1,12 +1,14 @@
 /** Appends new events to the columns of a growing run. The new events start with the last one already loaded. */
-import { eventColumnsFor } from '../../src/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
+import { eventColumnsFor, type EventColumns } from '../../src/explorer/event-columns.ts';
 
 /** Whether the new events continue the loaded ones; otherwise they belong to another run. */
 export function continues(held: EventColumns, more: EventColumns): boolean {
   const last = held.count - 1;
   if (last < 0) return true;
-  return more.count > 0 && (['event', 'atUs', 'node', 'kind', 'source'] as const).every((name) => held[name][last] === more[name][0]);
+  return (
+    more.count > 0 &&
+    (['event', 'atUs', 'node', 'kind', 'source'] as const).every((name) => held[name][last] === more[name][0])
+  );
 }
 
 export function grownColumns(held: EventColumns, more: EventColumns): EventColumns {

@@ -1,16 +1,18 @@
 /**
- * The causal past and future of an event (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978).
- * On each node the past is a prefix of its events and the future a suffix, so a cone is two numbers per node. One backward and
- * one forward pass find them, since causes precede effects. A lost message has no effects.
+ * The causal past and future of an event (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System",
+ * 1978). On each node the past is a prefix of its events and the future a suffix, so a cone is two numbers per node.
+ * One backward and one forward pass find them, since causes precede effects. A lost message has no effects.
  */
 import { eventSources } from '../../src/explorer/event-columns.ts';
-import { none } from './trace-window.ts';
-import type { TraceWindow } from './trace-window.ts';
+import { none, type TraceWindow } from './trace-window.ts';
 
 export interface LightCone {
   /** For each node the place of its last event in the past, the event itself included; `none` where there is none. */
   readonly lastBefore: Int32Array;
-  /** For each node the place of its first event in the future, the event itself included; the count of events where there is none. */
+  /**
+   * For each node the place of its first event in the future, the event itself included; the count of events where
+   * there is none.
+   */
   readonly firstAfter: Int32Array;
 }
 

@@ -1,10 +1,9 @@
 /**
- * The loaded events of a run: the server's columns, with indexes for drawing and stepping. An event's "place" is its index in
- * the columns; `placeOf` finds it from a sequence number. Times never decrease, so binary search finds a time. An arrow is
- * stored at its arrival, with the time and node of its sending.
+ * The loaded events of a run: the server's columns, with indexes for drawing and stepping. An event's "place" is its
+ * index in the columns; `placeOf` finds it from a sequence number. Times never decrease, so binary search finds a time.
+ * An arrow is stored at its arrival, with the time and node of its sending.
  */
-import { eventSources } from '../../src/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
+import { eventSources, type EventColumns } from '../../src/explorer/event-columns.ts';
 
 /** The index that means "no such event". */
 export const none = -1;
@@ -60,7 +59,12 @@ export function placeOf(events: Float64Array, sequence: number): number {
 }
 
 /** Calls back for each message that ends at `from` or later and was sent before `until`, in order. */
-export function forEachMessage({ columns, earliestSent }: TraceWindow, from: number, until: number, visit: (place: number) => void): void {
+export function forEachMessage(
+  { columns, earliestSent }: TraceWindow,
+  from: number,
+  until: number,
+  visit: (place: number) => void,
+): void {
   const { count, atUs, causeAtUs } = columns;
   let place = lowerBound(atUs, from);
   while (place < count) {

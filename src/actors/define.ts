@@ -6,13 +6,27 @@
  * (test/tidy checks this), because they need things that a fold does not have.
  */
 import type * as Schema from 'effect/Schema';
-import { raise as xstateRaise, setup } from 'xstate';
-import type { ActionFunction, AnyMachineSnapshot, AnyStateMachine } from 'xstate';
+import {
+  raise as xstateRaise,
+  setup,
+  type ActionFunction,
+  type AnyMachineSnapshot,
+  type AnyStateMachine,
+} from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type {
-  AnswerCommand, ComputeCommand, DeclineCommand, HostEvent, Message, RecordCommand, RejectCommand, SaveCommand, SendCommand, Stamp,
+  AnswerCommand,
+  ComputeCommand,
+  DeclineCommand,
+  HostEvent,
+  Message,
+  RecordCommand,
+  RejectCommand,
+  SaveCommand,
+  SendCommand,
+  Stamp,
   StartInput,
 } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -20,10 +34,8 @@ import { merged } from '../kernel/merging.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
-import { anObject, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
-import type { Expected } from '../kernel/user-calls.ts';
-import { sealedKind } from '../kernel/vault.ts';
-import type { VaultCall, VaultCommand } from '../kernel/vault.ts';
+import { anObject, checkedAnswer, warnOnce, type Expected } from '../kernel/user-calls.ts';
+import { sealedKind, type VaultCall, type VaultCommand } from '../kernel/vault.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
@@ -34,7 +46,10 @@ export interface RoleDefinition {
   readonly machine: AnyStateMachine;
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
-  /** Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and properties. */
+  /**
+   * Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and
+   * properties.
+   */
   readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
   /** Roles whose addresses are in its configuration, as `config.known[role]`. */
   readonly knows: readonly string[];
@@ -43,7 +58,10 @@ export interface RoleDefinition {
   readonly tasks: readonly TaskDefinition[];
   /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
   readonly acts?: readonly AnyAct[];
-  /** The ciphers of its sessions. Sealed messages of all kinds travel on the role's first protocol, so that they keep one order. */
+  /**
+   * The ciphers of its sessions. Sealed messages of all kinds travel on the role's first protocol, so that they keep
+   * one order.
+   */
   readonly ciphers?: readonly SessionCipher[];
   /** Whether a node of this configuration calls any of those; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
@@ -53,14 +71,23 @@ export interface RoleDefinition {
   readonly sensesDevice?: (config: ValueMap) => boolean;
   /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
   readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
-  /** Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the level `debug`. */
+  /**
+   * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
+   * level `debug`.
+   */
   readonly confidential?: boolean;
   /** The observation kinds of a confidential role that its operator needs, and that are logged as usual. */
   readonly logged?: readonly string[];
-  /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */
+  /**
+   * What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event
+   * `operation`.
+   */
   readonly operations?: OperationDefinitions;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
-  readonly proxies?: (config: ValueMap) => { readonly clients: readonly NodeId[]; readonly fallback: 'none' | 'direct' };
+  readonly proxies?: (config: ValueMap) => {
+    readonly clients: readonly NodeId[];
+    readonly fallback: 'none' | 'direct';
+  };
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /**
@@ -93,7 +120,10 @@ export interface OperationDefinition {
   readonly changes: boolean;
   /** It only validates: the actor gets the input as it was sent. */
   readonly input: Schema.Struct<Schema.Struct.Fields>;
-  /** What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any value. */
+  /**
+   * What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any
+   * value.
+   */
   readonly result?: Schema.Top;
 }
 
@@ -121,7 +151,14 @@ export type ChartStates = string | { readonly [region: string]: ChartStates };
 
 /** What an action may issue. Timers come from the chart's `after`, never from here. */
 export type IssuedCommand =
-  | SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand | AnswerCommand | DeclineCommand;
+  | SendCommand
+  | ComputeCommand
+  | SaveCommand
+  | RecordCommand
+  | RejectCommand
+  | VaultCommand
+  | AnswerCommand
+  | DeclineCommand;
 
 /** Only roles with a vault, an owner or `sensesDevice` get these, so others may raise events of the same names. */
 type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead';
@@ -153,7 +190,15 @@ export interface Effects<Context> {
 
 /** An action of a chart, in the one form that roles use. */
 export type RoleAction<Context extends object, Event extends { type: string }> = ActionFunction<
-  Context, Event, Event, undefined, never, never, never, never, IssuedCommand
+  Context,
+  Event,
+  Event,
+  undefined,
+  never,
+  never,
+  never,
+  never,
+  IssuedCommand
 >;
 
 /** Types for `setup`, so that a chart's context, events and delays are checked. */
@@ -200,7 +245,10 @@ export function act<Context extends object, Event extends { type: string }>(
   const isAsync = decide.constructor.name === 'AsyncFunction';
   assert(!isAsync, 'an action is `async`: actions must be synchronous; use `compute` for slow work');
   const neverCalled = () => assert(false, 'xstate resolves this action and never calls it');
-  return Object.assign(neverCalled, { type: actType, decide, resolve, execute }) as unknown as RoleAction<Context, Event>;
+  return Object.assign(neverCalled, { type: actType, decide, resolve, execute }) as unknown as RoleAction<
+    Context,
+    Event
+  >;
 }
 
 const someEffects: Expected = {
@@ -224,7 +272,10 @@ export function checkEffects(effects: Effects<object>): void {
 const noCommands: readonly IssuedCommand[] = [];
 
 /** The context after an action; undefined where it did not touch it. */
-export function contextAfter<Context extends object>(before: Context, { context, wholeContext }: Effects<Context>): Context | undefined {
+export function contextAfter<Context extends object>(
+  before: Context,
+  { context, wholeContext }: Effects<Context>,
+): Context | undefined {
   return wholeContext !== undefined || context === undefined ? wholeContext : merged(before, context);
 }
 
@@ -241,7 +292,10 @@ export function raise<Context extends object, Event extends { type: string }>(
   make: (args: { context: Context; event: Event }) => { readonly type: Event['type'] },
 ): RoleAction<Context, Event> {
   const action = xstateRaise<Context, Event, Event, undefined, never, never>(({ context, event }) => {
-    return stampedLike(stampOf(event), checkedAnswer('the function of `raise`', make({ context, event }), anObject)) as unknown as Event;
+    return stampedLike(
+      stampOf(event),
+      checkedAnswer('the function of `raise`', make({ context, event }), anObject),
+    ) as unknown as Event;
   });
   return action as RoleAction<Context, Event>;
 }
@@ -265,11 +319,20 @@ function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly
 }
 
 export const send = (to: NodeId, message: Message, session?: string): SendCommand =>
-  (session === undefined ? { type: 'send', to, message } : { type: 'send', to, message, session });
-export const vault = (ticket: Value, ...calls: readonly VaultCall[]): VaultCommand => ({ type: 'vault', ticket, calls });
+  session === undefined ? { type: 'send', to, message } : { type: 'send', to, message, session };
+export const vault = (ticket: Value, ...calls: readonly VaultCall[]): VaultCommand => ({
+  type: 'vault',
+  ticket,
+  calls,
+});
 export const answer = (id: string, result: Value): AnswerCommand => ({ type: 'answer', id, result });
 export const decline = (id: string, reason: string): DeclineCommand => ({ type: 'decline', id, reason });
-export const compute = (task: string, key: string, input: Value): ComputeCommand => ({ type: 'compute', task, key, input });
+export const compute = (task: string, key: string, input: Value): ComputeCommand => ({
+  type: 'compute',
+  task,
+  key,
+  input,
+});
 export const save = (key: string, value: Value, ticket = ''): SaveCommand => ({ type: 'save', key, value, ticket });
 export const observe = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
 /** The former name of `observe`. */
@@ -281,13 +344,22 @@ const roleNamePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 /** Checks a role once, where it is defined: names, and that no two protocols share a message kind. */
 export function defineRole(definition: RoleDefinition): RoleDefinition {
   const { name } = definition;
-  assert(typeof name === 'string', 'a role has no name: write defineRole({ name: \'my-role\', … })');
+  assert(typeof name === 'string', "a role has no name: write defineRole({ name: 'my-role', … })");
   assert(roleNamePattern.test(name), `role "${name}" is not in lower-case with dashes`);
-  assert(typeof definition.protocols === 'object', `the role "${name}" does not list its protocols: write protocols: [] for none`);
+  assert(
+    typeof definition.protocols === 'object',
+    `the role "${name}" does not list its protocols: write protocols: [] for none`,
+  );
   const kinds = definition.protocols.flatMap((protocol) => protocol.messages.map((message) => message.kind));
   const twice = kinds.find((kind, index) => kinds.indexOf(kind) < index);
-  assert(twice === undefined, `role ${name} uses two protocols that define the same message kind, ${twice}: rename it in one`);
+  assert(
+    twice === undefined,
+    `role ${name} uses two protocols that define the same message kind, ${twice}: rename it in one`,
+  );
   const hidesSealed = definition.ciphers !== undefined && kinds.includes(sealedKind);
-  assert(!hidesSealed, `role ${name} has ciphers, so the host uses the message kind ${sealedKind}: rename the role's own`);
+  assert(
+    !hidesSealed,
+    `role ${name} has ciphers, so the host uses the message kind ${sealedKind}: rename the role's own`,
+  );
   return Object.freeze(definition);
 }

@@ -5,8 +5,7 @@
  * is armed beyond the end of every run rather than left out, so that one chart serves both.
  */
 import { buggify } from '../kernel/buggify.ts';
-import { uniform } from '../kernel/draws.ts';
-import type { Dice } from '../kernel/draws.ts';
+import { uniform, type Dice } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
 
 /**

@@ -74,7 +74,12 @@ export interface ViewReplay {
 }
 
 /** A value from `at` until the next one of its list. `share`, from 0 to 1, adds a gauge. */
-export type ViewChange = { readonly at: Micros; readonly text: string; readonly tone?: ViewTone; readonly share?: number };
+export type ViewChange = {
+  readonly at: Micros;
+  readonly text: string;
+  readonly tone?: ViewTone;
+  readonly share?: number;
+};
 
 /** A text that grows piece by piece behind what was `given`. It appears with its first state. */
 export interface ViewText {
@@ -82,7 +87,10 @@ export interface ViewText {
   readonly given: string;
   readonly states: readonly ViewChange[];
   /** A `note` marks its piece. */
-  readonly pieces: readonly (Pick<ViewObservation, 'at' | 'sequence'> & { readonly text: string; readonly note?: string })[];
+  readonly pieces: readonly (Pick<ViewObservation, 'at' | 'sequence'> & {
+    readonly text: string;
+    readonly note?: string;
+  })[];
 }
 
 /** Rows of bars over a common line of `places`. Beside the bars, each row has a value for each of the `columns`. */
@@ -93,7 +101,11 @@ export interface ViewMap {
   readonly rows: readonly ViewMapRow[];
 }
 
-export type ViewMapRow = { readonly name: string; readonly bars: readonly ViewBar[]; readonly values: readonly (readonly ViewChange[])[] };
+export type ViewMapRow = {
+  readonly name: string;
+  readonly bars: readonly ViewBar[];
+  readonly values: readonly (readonly ViewChange[])[];
+};
 
 /** Covers the places `[from, to)`, and earlier bars there. `untilUs` is null if it lasts to the end. */
 export type ViewBar = {

@@ -1,3 +1,10 @@
+import type { VaultEntry } from '../crypto/vault.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Message } from '../kernel/contract.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { SeenObservation } from '../kernel/properties.ts';
+import type { Table } from '../kernel/table.ts';
+import type { Micros } from '../kernel/time.ts';
 /**
  * How a system is described to the framework.
  *
@@ -8,13 +15,6 @@
  * What a definition says of observation kinds holds for every role that emits them, a user's own included.
  */
 import type { AdversaryDefinition } from './adversaries/define.ts';
-import type { VaultEntry } from '../crypto/vault.ts';
-import type { ValueMap } from '../kernel/codec.ts';
-import type { Message } from '../kernel/contract.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { SeenObservation } from '../kernel/properties.ts';
-import type { Table } from '../kernel/table.ts';
-import type { Micros } from '../kernel/time.ts';
 import type { RoleDefinition } from './define.ts';
 import type { ViewDefinition } from './system-view.ts';
 
@@ -69,7 +69,10 @@ export interface ProgressDefinition {
   readonly isTrafficInSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
 }
 
-/** The observation kinds with which a node begins and ceases to lead the others; `term` is a field of the first one, new each time. */
+/**
+ * The observation kinds with which a node begins and ceases to lead the others; `term` is a field of the first one, new
+ * each time.
+ */
 export interface LeadershipDefinition {
   readonly begun: string;
   readonly ended: string;
@@ -88,12 +91,23 @@ export interface ReportDefinition {
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
-  /** Sections that show the reader's table `data` as text, where it has rows. `isInSummary` also puts a short one on the terminal. */
-  readonly listings?: readonly { readonly title: string; readonly lead: string; readonly data: string; readonly isInSummary?: boolean }[];
+  /**
+   * Sections that show the reader's table `data` as text, where it has rows. `isInSummary` also puts a short one on the
+   * terminal.
+   */
+  readonly listings?: readonly {
+    readonly title: string;
+    readonly lead: string;
+    readonly data: string;
+    readonly isInSummary?: boolean;
+  }[];
   readonly nodeMetrics?: NodeMetricsDefinition;
 }
 
-/** Numbers that each node reports in each round. They get a section of the report, and go into the exports `csv` and `tensorboard`. */
+/**
+ * Numbers that each node reports in each round. They get a section of the report, and go into the exports `csv` and
+ * `tensorboard`.
+ */
 export interface NodeMetricsDefinition {
   /** What such a node is called; the plural adds an s. */
   readonly noun: string;
@@ -181,6 +195,9 @@ export interface RoleDuties {
   readonly entrance?: string;
   /** The role of which a majority has to stay up: its nodes are replaced one by one. */
   readonly committee: string;
-  /** The role that users connect to: its control servers are reached from outside, like those of roles with `operations`. */
+  /**
+   * The role that users connect to: its control servers are reached from outside, like those of roles with
+   * `operations`.
+   */
   readonly front?: string;
 }

@@ -13,5 +13,15 @@ import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
 export const systems: readonly SystemDefinition[] = [
-  learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous, swarm, inference,
+  learning,
+  gossip,
+  peers,
+  chain,
+  market,
+  tunnels,
+  mixnet,
+  mesh,
+  asynchronous,
+  swarm,
+  inference,
 ];

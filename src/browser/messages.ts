@@ -1,6 +1,6 @@
+import type { VerdictFile } from '../run/folder/verdict-file.ts';
 /** Messages between a page and the worker that runs simulations for it, one run at a time. */
 import type { RunProgress, Standing } from '../run/result.ts';
-import type { VerdictFile } from '../run/folder/verdict-file.ts';
 
 export type ToSimulator =
   | {

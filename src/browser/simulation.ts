@@ -2,11 +2,15 @@
  * Runs scenarios with only what a browser has: the same simulator, charts and training, hence the same
  * traces.
  *
- * A browser lacks what lies outside of a scenario's text: roles from files, data sets from files, and language models but the tiny one.
- * Task results are cached from run to run, so that a run that differs late from the last one trains again only from
- * there.
+ * A browser lacks what lies outside of a scenario's text: roles from files, data sets from files, and language models
+ * but the tiny one. Task results are cached from run to run, so that a run that differs late from the last one trains
+ * again only from there.
  */
 import { systems } from '../actors/systems.ts';
+import { InlineRunner } from '../compute/inline-runner.ts';
+import { TaskCache } from '../compute/task-cache.ts';
+import { Accelerator } from '../compute/webgpu/accelerator.ts';
+import { HeldDevice } from '../compute/webgpu/held-device.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { useStepper } from '../host/step.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
@@ -15,20 +19,15 @@ import { BlobStore } from '../kernel/blobs.ts';
 import { BackendUnavailable, DeviceFailure, numerics, startBackend, webGpuNumerics } from '../ml/backend.ts';
 import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { SectionRefused } from '../protocols/define.ts';
-import { Accelerator } from '../compute/webgpu/accelerator.ts';
-import { HeldDevice } from '../compute/webgpu/held-device.ts';
-import { InlineRunner } from '../compute/inline-runner.ts';
-import { TaskCache } from '../compute/task-cache.ts';
 import { execute } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
-import { prepareSections } from '../scenario/prepare.ts';
-import { createRegistry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { problemText } from '../scenario/problems.ts';
-import { openScenario, resolveScenario } from '../scenario/resolve.ts';
-import { nodeAt } from '../scenario/source.ts';
-import type { SourceNode } from '../scenario/source.ts';
 import { reportOf, verdictFileOf } from '../run/verdict-of.ts';
+import { prepareSections } from '../scenario/prepare.ts';
+import { problemText } from '../scenario/problems.ts';
+import { createRegistry } from '../scenario/registry.ts';
+import { openScenario, resolveScenario } from '../scenario/resolve.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { nodeAt, type SourceNode } from '../scenario/source.ts';
 import type { FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
 import { tinyModelFile } from './tiny-model.ts';
 
@@ -72,17 +71,24 @@ export class Simulation {
 
   /** Runs to the end and returns the result; `tell` gets frequent progress reports. `recorder` stores the events. */
   async run(
-    request: RunRequest, signal: AbortSignal, tell: (message: FromSimulator) => void, recorder?: RunRecorder,
+    request: RunRequest,
+    signal: AbortSignal,
+    tell: (message: FromSimulator) => void,
+    recorder?: RunRecorder,
   ): Promise<SimulationEnd> {
     const opened = this.open(request.scenario);
     if (opened.kind === 'refused') return opened;
     const accelerator = request.accelerator && new Accelerator(() => new HeldDevice(gpuOfBrowser));
     try {
       const supplies = await this.suppliesOf(opened.scenario);
-      await accelerator?.open(prepareSections(opened.scenario, this.registry, supplies, new BlobStore(sha256Pure)), this.registry);
+      await accelerator?.open(
+        prepareSections(opened.scenario, this.registry, supplies, new BlobStore(sha256Pure)),
+        this.registry,
+      );
       return await this.#execute(opened.scenario, request, signal, tell, recorder, accelerator);
     } catch (error) {
-      if (error instanceof SectionRefused || error instanceof BackendUnavailable) return { kind: 'refused', messages: [error.message] };
+      if (error instanceof SectionRefused || error instanceof BackendUnavailable)
+        return { kind: 'refused', messages: [error.message] };
       throw error;
     } finally {
       await accelerator?.close();
@@ -97,7 +103,9 @@ export class Simulation {
   }
 
   #filesOf({ sections }: ResolvedScenario): string[] {
-    return Object.entries(sections).flatMap(([key, section]) => this.registry.sections.get(key)?.files?.(section) ?? []);
+    return Object.entries(sections).flatMap(
+      ([key, section]) => this.registry.sections.get(key)?.files?.(section) ?? [],
+    );
   }
 
   /** Rejects with `BackendUnavailable` where this browser cannot train. The address of a binary is ignored. */
@@ -117,14 +125,18 @@ export class Simulation {
     useStepper('compiled');
     const placements = new PlacementTally(webGpuNumerics);
     const executed = await execute(scenario, this.registry, {
-      ...await this.suppliesOf(scenario),
+      ...(await this.suppliesOf(scenario)),
       runnerFor: (blobs) =>
-        accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements.add('browser', placement)) ?? this.#runner(blobs),
+        accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements.add('browser', placement)) ??
+        this.#runner(blobs),
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn,
       signal,
       onProgress: ({ virtualUs, events, wallSeconds, round, rounds, measures, standing }) =>
-        tell({ kind: 'progress', progress: { virtualUs, events, wallSeconds, round, rounds, measures, ...standing!() } }),
+        tell({
+          kind: 'progress',
+          progress: { virtualUs, events, wallSeconds, round, rounds, measures, ...standing!() },
+        }),
       pure: false,
       ...(recorder === undefined ? {} : { recorder }),
     });
@@ -152,7 +164,9 @@ export class Simulation {
 
 function gpuOfBrowser(): GPU {
   if ('gpu' in navigator) return navigator.gpu;
-  throw new DeviceFailure('this browser does not offer it here: it needs a recent browser, and a page from https or localhost');
+  throw new DeviceFailure(
+    'this browser does not offer it here: it needs a recent browser, and a page from https or localhost',
+  );
 }
 
 function namesRoleFiles(root: SourceNode): boolean {
@@ -167,10 +181,14 @@ function namesRoleFiles(root: SourceNode): boolean {
 function yieldTurn(): Promise<void> {
   return new Promise((done) => {
     const { port1, port2 } = new MessageChannel();
-    port1.addEventListener('message', () => {
-      port1.close();
-      done();
-    }, { once: true });
+    port1.addEventListener(
+      'message',
+      () => {
+        port1.close();
+        done();
+      },
+      { once: true },
+    );
     port1.start();
     port2.postMessage(null);
   });

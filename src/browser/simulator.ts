@@ -28,10 +28,14 @@ export class BrowserSimulator {
     const send = (message: ToSimulator): void => worker.postMessage(message, []);
     const over = new AbortController();
     return new Promise<SimulationEnd>((resolve, reject) => {
-      worker.addEventListener('message', ({ data }: MessageEvent<FromSimulator>) => {
-        if (data.kind === 'progress') onProgress?.(data.progress);
-        else resolve(data);
-      }, over);
+      worker.addEventListener(
+        'message',
+        ({ data }: MessageEvent<FromSimulator>) => {
+          if (data.kind === 'progress') onProgress?.(data.progress);
+          else resolve(data);
+        },
+        over,
+      );
       worker.addEventListener('error', ({ message }) => reject(new Error(`the simulator failed: ${message}`)), over);
       send({ kind: 'run', ...request });
       signal?.addEventListener('abort', () => send({ kind: 'interrupt' }), over);

@@ -6,16 +6,14 @@
  * reduction the fewest steps are those of the reduced graph.
  */
 import { assert } from '../kernel/assert.ts';
-import { Discoveries } from './discoveries.ts';
-import type { Discovery } from './discoveries.ts';
+import { Discoveries, type Discovery } from './discoveries.ts';
 import type { Exploration, ExplorationEnd, ExplorationOptions } from './exploration.ts';
 import { Fingerprints } from './fingerprint.ts';
+import { frontierOf, type Frontier } from './frontier.ts';
 import type { Model } from './model.ts';
 import { lastStateOf, pathTo } from './path.ts';
 import { StubbornSets } from './stubborn-sets.ts';
 import { actionsMax, VisitedStates } from './visited-states.ts';
-import { frontierOf } from './frontier.ts';
-import type { Frontier } from './frontier.ts';
 
 export class BreadthFirst<State, Action> implements Exploration<State> {
   readonly visited = new VisitedStates();
@@ -87,7 +85,10 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
 
   #expand(state: State, number: number): void {
     const actions = this.#model.actions(state);
-    assert(actions.length <= actionsMax, () => `${this.#model.name} offers more than ${actionsMax} actions in one state`);
+    assert(
+      actions.length <= actionsMax,
+      () => `${this.#model.name} offers more than ${actionsMax} actions in one state`,
+    );
     if (this.#level >= this.#options.depthMax) {
       this.#wasCut ||= actions.length > 0;
       return;
@@ -103,7 +104,12 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   }
 
   /** Takes the actions of the smallest stubborn set that postpones nothing. Returns false when there is none. */
-  #leaveReduced(stubborn: StubbornSets<State, Action>, state: State, actions: readonly Action[], number: number): boolean {
+  #leaveReduced(
+    stubborn: StubbornSets<State, Action>,
+    state: State,
+    actions: readonly Action[],
+    number: number,
+  ): boolean {
     for (const { positions, mayPutOff } of stubborn.of(state, actions, this.#discoveries.open)) {
       const nexts = positions.map((index) => this.#model.next(state, actions[index]!));
       if (!nexts.some((next) => next !== null && (!mayPutOff || this.#waits(next, number)))) continue;

@@ -1,3 +1,5 @@
+import { editDistance } from '../kernel/misspelt.ts';
+import { checkKind } from '../kernel/properties.ts';
 /**
  * Guards a user's model: checks its parts once, and the answer of every call.
  *
@@ -6,12 +8,22 @@
  * reorders arrays is accepted: from then on every call is compared, and the order is put back.
  */
 import {
-  aBoolean, aNumber, anArray, anObject, aString, aValue, callUser, checkedAnswer, isObject, thrownBy, UserMistake,
-  valueWords, warnOnce, withCheckedCalls,
+  aBoolean,
+  aNumber,
+  anArray,
+  anObject,
+  aString,
+  aValue,
+  callUser,
+  checkedAnswer,
+  isObject,
+  thrownBy,
+  UserMistake,
+  valueWords,
+  warnOnce,
+  withCheckedCalls,
+  type Expected,
 } from '../kernel/user-calls.ts';
-import type { Expected } from '../kernel/user-calls.ts';
-import { checkKind } from '../kernel/properties.ts';
-import { editDistance } from '../kernel/misspelt.ts';
 import { ordersIn, restoreOrders } from './array-orders.ts';
 import type { Model, ModelProperty, Reduction, Symmetry } from './model.ts';
 import { changedState, contentsOf, writeState } from './state-words.ts';
@@ -31,7 +43,8 @@ const firstStates: Expected = {
 /** An empty array, a function and `violated(…)` would count as true, which their author cannot have meant. */
 const aCondition: Expected = {
   words: aBoolean.words,
-  accepts: (answer) => typeof answer !== 'function' && !Array.isArray(answer) && !(isObject(answer) && 'applies' in answer),
+  accepts: (answer) =>
+    typeof answer !== 'function' && !Array.isArray(answer) && !(isObject(answer) && 'applies' in answer),
 };
 
 const aLook: Expected = { words: aNumber.words, accepts: (answer) => !Number.isNaN(Number(answer)) };
@@ -59,7 +72,9 @@ export function checkedModel<State, Action>(given: Model<State, Action>): Model<
     ...(plain.fingerprint && { fingerprint: plain.fingerprint }),
     actions: watch(actionsTitle, given.actions.bind(given), anArray),
     next: checkedNext(given, watch, reordering),
-    ...(restore && { restore: (words) => callUser('`restore` of the model', () => restore.call(given, words), aState) }),
+    ...(restore && {
+      restore: (words) => callUser('`restore` of the model', () => restore.call(given, words), aState),
+    }),
     ...(describe && { describe: watch('`describe` of the model', describe.bind(given), anObject) }),
     ...(symmetry && { symmetry: checkedSymmetry(symmetry, watch) }),
     ...(reduction && { reduction: checkedReduction(reduction, watch) }),
@@ -68,7 +83,8 @@ export function checkedModel<State, Action>(given: Model<State, Action>): Model<
 
 function checkParts<State>(model: Model<State, unknown>): void {
   const missing = (['init', 'actions', 'next'] as const).find((name) => typeof model[name] !== 'function');
-  if (missing !== undefined) throw new UserMistake(`the model has no function \`${missing}\`: return one from \`build\``);
+  if (missing !== undefined)
+    throw new UserMistake(`the model has no function \`${missing}\`: return one from \`build\``);
   const { properties } = model;
   if (!anArray.accepts(properties) || !properties.every((property) => anObject.accepts(property))) {
     throw new UserMistake('`properties` of the model must be an array of { name, kind, holds }');
@@ -89,7 +105,9 @@ function checkParts<State>(model: Model<State, unknown>): void {
 
 /** Guards a function of a state and further arguments. */
 type Watch<State> = <Rest extends unknown[], Answer>(
-  what: string, call: (state: State, ...rest: Rest) => Answer, expected?: Expected,
+  what: string,
+  call: (state: State, ...rest: Rest) => Answer,
+  expected?: Expected,
 ) => (state: State, ...rest: Rest) => Answer;
 
 /** Adds to `reordering` each function that has reordered an array of a state. */
@@ -137,15 +155,21 @@ function watcherOf<State>(model: Model<State, unknown>, reordering: Set<string>)
 
 /** `next` is called most often, so its later calls take a path of their own that the engine can inline. */
 function checkedNext<State, Action>(
-  model: Model<State, Action>, watch: Watch<State>, reordering: ReadonlySet<string>,
+  model: Model<State, Action>,
+  watch: Watch<State>,
+  reordering: ReadonlySet<string>,
 ): typeof model.next {
   const what = '`next` of the model';
   const next = model.next.bind(model);
-  const watched = watch(what, (state, action: Action) => {
-    // An action may be a position in the order that `actions` made.
-    if (reordering.has(actionsTitle)) model.actions(state);
-    return next(state, action);
-  }, aSuccessor);
+  const watched = watch(
+    what,
+    (state, action: Action) => {
+      // An action may be a position in the order that `actions` made.
+      if (reordering.has(actionsTitle)) model.actions(state);
+      return next(state, action);
+    },
+    aSuccessor,
+  );
   let callsLeft = comparedCallsMax;
   return (state, action) => {
     if (callsLeft > 0 || reordering.size > 0) {
@@ -195,7 +219,11 @@ function checkedFingerprint<State>(fingerprint: Fingerprint<State>): Fingerprint
 }
 
 /** An answer that is no boolean counts as it does in an `if`, with a warning. */
-function condition<State>(what: string, holds: (state: State) => unknown, watch: Watch<State>): (state: State) => boolean {
+function condition<State>(
+  what: string,
+  holds: (state: State) => unknown,
+  watch: Watch<State>,
+): (state: State) => boolean {
   const watched = watch(what, holds, aCondition);
   return (state) => {
     const answer = watched(state);

@@ -6,10 +6,8 @@
  * would hide what lies behind it from a shorter path.
  */
 import { assert } from '../kernel/assert.ts';
-import { DepthFirstStack } from './depth-first-stack.ts';
-import type { Frame } from './depth-first-stack.ts';
-import { Discoveries } from './discoveries.ts';
-import type { Discovery } from './discoveries.ts';
+import { DepthFirstStack, type Frame } from './depth-first-stack.ts';
+import { Discoveries, type Discovery } from './discoveries.ts';
 import type { Exploration, ExplorationEnd, ExplorationOptions } from './exploration.ts';
 import { Fingerprints } from './fingerprint.ts';
 import type { Model } from './model.ts';
@@ -58,7 +56,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
   }
 
   advance(statesMax: number): boolean {
-    for (let left = 0; left < statesMax && this.end === null; ) {
+    for (let left = 0; left < statesMax && this.end === null;) {
       const frame = this.#stack.top();
       if (frame === null) {
         if (this.#firstIndex === this.#firstStates.length) this.end = 'complete';
@@ -101,7 +99,8 @@ export class DepthFirst<State, Action> implements Exploration<State> {
       positions.some((position) => {
         const next = this.#model.next(state, actions[position]!);
         return next !== null && (!mayPutOff || this.#isNew(next));
-      }));
+      }),
+    );
     frame.positions = chosen?.positions ?? null;
   }
 
@@ -126,7 +125,10 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     this.#discoveries.judge(state, number);
     if (this.#options.stopAtViolation && this.#discoveries.hasViolation) this.end = 'violation';
     const frame = this.#stack.push(state, number, action, 0);
-    assert(frame.held!.actions.length <= actionsMax, `${model.name} offers more than ${actionsMax} actions in one state`);
+    assert(
+      frame.held!.actions.length <= actionsMax,
+      `${model.name} offers more than ${actionsMax} actions in one state`,
+    );
     this.depth = Math.max(this.depth, this.#stack.length - 1);
     return true;
   }

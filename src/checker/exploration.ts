@@ -1,7 +1,8 @@
 /**
  * Options and results common to all explorers.
  *
- * An explorer works in slices: `advance(n)` expands at most n states. Only the caller checks clocks and signals, between slices.
+ * An explorer works in slices: `advance(n)` expands at most n states. Only the caller checks clocks and signals,
+ * between slices.
  */
 import type { Discovery } from './discoveries.ts';
 import type { VisitedStates } from './visited-states.ts';

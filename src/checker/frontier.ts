@@ -1,8 +1,8 @@
 /**
  * The frontier of a breadth-first exploration: a FIFO queue of states to expand.
  *
- * If the model can restore a state from its words, the queue holds words in blocks of typed arrays. Otherwise it holds objects, up
- * to a bound; further states are rebuilt from their paths, which costs time but no memory.
+ * If the model can restore a state from its words, the queue holds words in blocks of typed arrays. Otherwise it holds
+ * objects, up to a bound; further states are rebuilt from their paths, which costs time but no memory.
  */
 import { assert, present } from '../kernel/assert.ts';
 import type { Model } from './model.ts';
@@ -21,7 +21,9 @@ export interface Frontier<State> {
 
 /** The frontier that suits the model. `remake` rebuilds a state from its number. */
 export function frontierOf<State>(
-  model: Model<State, unknown>, heldMax: number, remake: (number: number) => State,
+  model: Model<State, unknown>,
+  heldMax: number,
+  remake: (number: number) => State,
 ): Frontier<State> {
   return model.restore === undefined ? new HeldStates(heldMax, remake) : new PackedStates(model);
 }

@@ -42,7 +42,11 @@ export interface SequentialSpecification<State, Operation, Result> {
   readonly objectOf?: (operation: Operation) => string;
 }
 
-export interface LinearizationRequest<State, Operation, Result> extends SequentialSpecification<State, Operation, Result> {
+export interface LinearizationRequest<State, Operation, Result> extends SequentialSpecification<
+  State,
+  Operation,
+  Result
+> {
   readonly operations: readonly HistoricOperation<Operation, Result>[];
   /** Applications of operations that may be tried in all, 1 or more. */
   readonly stepsMax: number;
@@ -88,7 +92,8 @@ export function linearize<State, Operation, Result>(
   const { operations, stepsMax } = request;
   assertInteger(stepsMax, 'stepsMax', 1, Number.MAX_SAFE_INTEGER);
   for (const { after } of operations) {
-    for (const index of after) assert(operations[index]?.result !== undefined, 'an operation is after one that had returned');
+    for (const index of after)
+      assert(operations[index]?.result !== undefined, 'an operation is after one that had returned');
   }
   const positions = topologicalPositions(operations.map(({ after }) => after));
   const objects = operationsByObject(request);
@@ -108,7 +113,13 @@ export function linearize<State, Operation, Result>(
     orders.push(order);
   }
   if (orders.length < 2) return { verdict: 'linearizable', order: orders[0] ?? [] };
-  return { verdict: 'linearizable', order: joinedOrder(operations.map(({ after }) => after), orders) };
+  return {
+    verdict: 'linearizable',
+    order: joinedOrder(
+      operations.map(({ after }) => after),
+      orders,
+    ),
+  };
 }
 
 /** Indices of each object's operations; the object with the fewest first, so that a hard one starves no easy one. */
@@ -132,6 +143,10 @@ function within<Operation, Result>(
   members: readonly number[],
   positions: Int32Array,
 ): readonly HistoricOperation<Operation, Result>[] {
-  const after = orderWithin(operations.map((one) => one.after), members, positions);
+  const after = orderWithin(
+    operations.map((one) => one.after),
+    members,
+    positions,
+  );
   return members.map((index, rank) => ({ ...operations[index]!, after: after[rank]! }));
 }

@@ -8,12 +8,17 @@
  */
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
-import { inIdOrder } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../kernel/properties.ts';
-import { linearize } from './linearizability.ts';
-import type { HistoricOperation, SequentialSpecification } from './linearizability.ts';
+import { inIdOrder, type NodeId } from '../kernel/ids.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../kernel/properties.ts';
+import { linearize, type HistoricOperation, type SequentialSpecification } from './linearizability.ts';
 
 /** The observation kinds of clients: data `{ operation }` when one begins, `{ result }` when it returns. */
 export const operationInvoked = 'operation-invoked';
@@ -54,12 +59,17 @@ export function linearizableProperty<State, Operation extends Value, Result exte
   const judge = (history: History, observation: Observation): Outcome => {
     const { operations, clients } = inOneList<Operation, Result>(history);
     const found = linearize({ ...specification, sameResult: isSameValue, operations, stepsMax });
-    const unjudged = (): string => `"${name}" cannot be judged: ${operations.length} operations have no order within ${stepsMax} steps`;
+    const unjudged = (): string =>
+      `"${name}" cannot be judged: ${operations.length} operations have no order within ${stepsMax} steps`;
     assert(found.verdict !== 'unknown', unjudged);
     if (found.verdict === 'linearizable') return satisfied;
-    const told = operations.map(({ operation, result }, index) => `${clients[index]} ${textOf(operation)} → ${textOf(result)}`);
-    return violated(`no order of the operations explains their results: ${told.join('; ')}`,
-      factOf(observation, `${observation.node} was told ${textOf(observation.data['result']!)}`));
+    const told = operations.map(
+      ({ operation, result }, index) => `${clients[index]} ${textOf(operation)} → ${textOf(result)}`,
+    );
+    return violated(
+      `no order of the operations explains their results: ${told.join('; ')}`,
+      factOf(observation, `${observation.node} was told ${textOf(observation.data['result']!)}`),
+    );
   };
   const property: Property<never> = {
     name,
@@ -92,7 +102,9 @@ function begin({ clients }: History, client: NodeId, operation: Value): void {
 const hasReturned = ({ result }: ClientOperation): boolean => result.length > 0;
 
 /** All operations, client by client in id order, with the operations before each as indices. */
-function inOneList<Operation, Result>({ clients }: History): {
+function inOneList<Operation, Result>({
+  clients,
+}: History): {
   readonly operations: readonly HistoricOperation<Operation, Result>[];
   readonly clients: readonly NodeId[];
 } {

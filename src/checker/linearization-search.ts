@@ -50,7 +50,8 @@ type History<Operation, Result> = readonly HistoricOperation<Operation, Result>[
 /** Looks for an order of all operations that returned, and of pending ones as needed. */
 export function searchOrder<State, Operation, Result>(
   operations: History<Operation, Result>,
-  specification: SequentialSpecification<State, Operation, Result> & Pick<LinearizationRequest<State, Operation, Result>, 'stopped'>,
+  specification: SequentialSpecification<State, Operation, Result> &
+    Pick<LinearizationRequest<State, Operation, Result>, 'stopped'>,
   stepsMax: number,
 ): Search<Result> {
   const { start, key, stopped } = specification;
@@ -80,7 +81,8 @@ export function searchOrder<State, Operation, Result>(
     const place = places.at(-1)!;
     const move = place.moves[place.tried];
     if (move === undefined) {
-      if (longest === undefined || unplaced < longest.unplaced) longest = { order: [...order], refused: place.refused, unplaced };
+      if (longest === undefined || unplaced < longest.unplaced)
+        longest = { order: [...order], refused: place.refused, unplaced };
       const last = order.pop();
       places.pop();
       if (last === undefined) return { kind: 'stuck', order: longest.order, refused: longest.refused };

@@ -13,8 +13,7 @@
  * which doing nothing changes the state into itself therefore breaks every such property.
  */
 import { assert } from '../kernel/assert.ts';
-import { DepthFirstStack } from './depth-first-stack.ts';
-import type { Frame } from './depth-first-stack.ts';
+import { DepthFirstStack, type Frame } from './depth-first-stack.ts';
 import type { ExplorationEnd, ExplorationOptions } from './exploration.ts';
 import { Fingerprints } from './fingerprint.ts';
 import type { Model, ModelProperty } from './model.ts';

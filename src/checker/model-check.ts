@@ -7,10 +7,9 @@
  * only where there are any. A model that throws ends the check, with the path to where it threw.
  */
 import { BreadthFirst } from './breadth-first.ts';
-import { LivenessSearch } from './liveness.ts';
-import type { BrokenPromise } from './liveness.ts';
 import { DepthFirst } from './depth-first.ts';
 import type { Exploration, ExplorationOptions } from './exploration.ts';
+import { LivenessSearch, type BrokenPromise } from './liveness.ts';
 import type { Model, ModelPath, ModelProperty } from './model.ts';
 import { followPath, lastStateOf, pathTo } from './path.ts';
 
@@ -145,7 +144,9 @@ export class ModelCheck<State, Action> {
 }
 
 function becauseOf<State>(
-  property: ModelProperty<State>, path: ModelPath<State, unknown> | null, broken: BrokenPromise | null,
+  property: ModelProperty<State>,
+  path: ModelPath<State, unknown> | null,
+  broken: BrokenPromise | null,
 ): string {
   if (property.kind === 'sometimes') return 'it holds in no reachable state';
   if (broken !== null) {

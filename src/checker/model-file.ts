@@ -52,7 +52,10 @@ export function defineModel<State, Action, const Declared extends Parameters>(
   const { name, about } = declaration;
   // A model without parameters may leave them out.
   const parameters = { ...declaration.parameters };
-  assert(/^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/u.test(name), `a model's name is lower-case words with hyphens, got "${name}"`);
+  assert(
+    /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/u.test(name),
+    `a model's name is lower-case words with hyphens, got "${name}"`,
+  );
   return {
     kind: 'orrery-model',
     name,

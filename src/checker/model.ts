@@ -170,6 +170,4 @@ export interface ModelStep<State, Action> {
 }
 
 /** A path as files of a scenario by name, the scenario itself as `scenario.yaml`; or why there is none, in words. */
-export type ScenarioText =
-  | { readonly files: ReadonlyMap<string, string> }
-  | { readonly refused: string };
+export type ScenarioText = { readonly files: ReadonlyMap<string, string> } | { readonly refused: string };

@@ -18,7 +18,8 @@ export interface PathVerdict {
 
 /** The verdict of each property along the path. */
 export function judgePath<State, Action>(
-  model: Model<State, Action>, path: ModelPath<State, Action>,
+  model: Model<State, Action>,
+  path: ModelPath<State, Action>,
 ): readonly PathVerdict[] {
   const states: readonly State[] = [path.first, ...path.steps.map((step) => step.state)];
   const isOver = stepsFrom(model, states.at(-1) as State).length === 0;

@@ -11,16 +11,15 @@ import type { VisitedStates } from './visited-states.ts';
 
 /** The path along which the state of this number was first reached. */
 export function pathTo<State, Action>(
-  model: Model<State, Action>, visited: VisitedStates, number: number,
+  model: Model<State, Action>,
+  visited: VisitedStates,
+  number: number,
 ): ModelPath<State, Action> {
   const actions: number[] = [];
   let at = number;
   for (; visited.parentOf(at) >= 0; at = visited.parentOf(at)) actions.push(visited.actionOf(at));
   const followed = followPath(model, [-1 - visited.parentOf(at), ...actions.toReversed()]);
-  assert(
-    !('refused' in followed),
-    () => `${model.name} is not deterministic: ${refusalOf(followed)}`,
-  );
+  assert(!('refused' in followed), () => `${model.name} is not deterministic: ${refusalOf(followed)}`);
   return followed;
 }
 
@@ -30,7 +29,8 @@ function refusalOf(followed: ModelPath<unknown, unknown> | { readonly refused: s
 
 /** The path with these numbers, or why there is none. */
 export function followPath<State, Action>(
-  model: Model<State, Action>, numbers: readonly number[],
+  model: Model<State, Action>,
+  numbers: readonly number[],
 ): ModelPath<State, Action> | { readonly refused: string } {
   const firstStates = model.init();
   const firstIndex = numbers[0] ?? 0;

@@ -14,13 +14,15 @@ const walkSalt = 0x77616c6b;
 
 /** A walk of at most `stepsMax` steps; it ends earlier where nothing can happen any more. */
 export function randomWalk<State, Action>(
-  model: Model<State, Action>, seed: number, stepsMax: number,
+  model: Model<State, Action>,
+  seed: number,
+  stepsMax: number,
 ): ModelPath<State, Action> {
   const key = seedKey(seed, walkSalt);
   const pick = (step: number, count: number): number =>
     Math.floor(drawUniform(numberedKey(key, step), purposes.selection) * count);
   const firstStates = model.init();
-  const within = firstStates.flatMap((state, index) => (model.within?.(state) ?? true ? [index] : []));
+  const within = firstStates.flatMap((state, index) => ((model.within?.(state) ?? true) ? [index] : []));
   assert(within.length > 0, `${model.name} has no initial state within its bounds`);
   const firstIndex = within[pick(0, within.length)]!;
   const first = firstStates[firstIndex] as State;
@@ -37,7 +39,10 @@ export function randomWalk<State, Action>(
 }
 
 /** The actions of a state that have a successor. */
-export function stepsFrom<State, Action>(model: Model<State, Action>, state: State): readonly ModelStep<State, Action>[] {
+export function stepsFrom<State, Action>(
+  model: Model<State, Action>,
+  state: State,
+): readonly ModelStep<State, Action>[] {
   return model.actions(state).flatMap((action, actionIndex) => {
     const next = model.next(state, action);
     const leadsOn = next !== null && (model.within === undefined || model.within(next));

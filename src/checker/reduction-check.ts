@@ -15,7 +15,8 @@ import type { SampleSize } from './symmetry-check.ts';
 
 /** What is wrong with the reduction, in one sentence; null when nothing was found. */
 export function reductionMistake<State, Action>(
-  model: Model<State, Action>, { walks, stepsMax, seed }: SampleSize,
+  model: Model<State, Action>,
+  { walks, stepsMax, seed }: SampleSize,
 ): string | null {
   const samples = new ReductionSamples(model);
   for (let walk = 0; walk < walks; walk += 1) {

@@ -1,6 +1,5 @@
 /** The words by which a model tells its states apart: its own, or those of the canonical bytes. */
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { encode, type Value } from '../kernel/codec.ts';
 import { namingField } from '../kernel/plain-values.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
 import type { Model } from './model.ts';

@@ -46,7 +46,8 @@ export class StubbornSets<State, Action> {
     this.#reduction = present(model.reduction, 'the reduction of a model that is explored with reduction');
     const { groups } = this.#reduction;
     this.#conflicts = groups.map((group, index) =>
-      groups.flatMap((other, at) => (at !== index && conflict(group, other) ? [at] : [])));
+      groups.flatMap((other, at) => (at !== index && conflict(group, other) ? [at] : [])),
+    );
     this.#changers = changersOf(groups);
     this.#offered = new Int32Array(groups.length);
     this.#isInSet = new Uint8Array(groups.length);

@@ -1,3 +1,4 @@
+import { present } from '../kernel/assert.ts';
 /**
  * Tries a model's symmetry on sampled states, since whether it is one cannot be seen in the code.
  *
@@ -6,9 +7,7 @@
  * that follow must be the same up to renaming. A mistake that is found is returned as text; none found
  * proves nothing.
  */
-import { drawWord, numberedKey, seedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import { present } from '../kernel/assert.ts';
+import { drawWord, numberedKey, seedKey, type DrawKey } from '../kernel/draws.ts';
 import { Fingerprints } from './fingerprint.ts';
 import type { Model, Renaming, Symmetry } from './model.ts';
 import { randomWalk, stepsFrom } from './random-walk.ts';
@@ -23,7 +22,10 @@ export interface SampleSize {
 }
 
 /** What is wrong with the symmetry, in one sentence; null when nothing was found. */
-export function symmetryMistake<State>(model: Model<State, unknown>, { walks, stepsMax, seed }: SampleSize): string | null {
+export function symmetryMistake<State>(
+  model: Model<State, unknown>,
+  { walks, stepsMax, seed }: SampleSize,
+): string | null {
   const symmetry = present(model.symmetry, 'the symmetry of a model whose symmetry is tried');
   const key = seedKey(seed, 0x73796d6d);
   const renamings = new Renamings(symmetry.nodes);
@@ -40,7 +42,10 @@ export function symmetryMistake<State>(model: Model<State, unknown>, { walks, st
 }
 
 function mistakeAt<State>(
-  model: Model<State, unknown>, symmetry: Symmetry<State>, state: State, renaming: Renaming,
+  model: Model<State, unknown>,
+  symmetry: Symmetry<State>,
+  state: State,
+  renaming: Renaming,
 ): string | null {
   const renamed = symmetry.renamed(state, renaming);
   for (const property of model.properties) {
@@ -48,7 +53,9 @@ function mistakeAt<State>(
   }
   const { newNumberOf } = renaming;
   if (symmetry.look !== undefined) {
-    const different = newNumberOf.findIndex((now, node) => symmetry.look!(state, node) !== symmetry.look!(renamed, now));
+    const different = newNumberOf.findIndex(
+      (now, node) => symmetry.look!(state, node) !== symmetry.look!(renamed, now),
+    );
     if (different >= 0) return `the look of node ${different} changes when nodes are renamed`;
   }
   if (!saysTheSame(model, symmetry, state, renaming, renamed)) {
@@ -65,7 +72,11 @@ function mistakeAt<State>(
 }
 
 function saysTheSame<State>(
-  model: Model<State, unknown>, symmetry: Symmetry<State>, state: State, renaming: Renaming, renamed: State,
+  model: Model<State, unknown>,
+  symmetry: Symmetry<State>,
+  state: State,
+  renaming: Renaming,
+  renamed: State,
 ): boolean {
   if (symmetry.fingerprintRenamed === undefined) return true;
   const [quick, whole] = [new WordWriter(), new WordWriter()];
@@ -88,7 +99,9 @@ function canonicalText<State>(model: Model<State, unknown>, states: readonly Sta
 function drawnNumbers<State>({ nodes, groups }: Symmetry<State>, key: DrawKey): readonly number[] {
   const newNumberOf = Array.from({ length: nodes }, (_, node) => node);
   for (const group of groups) {
-    const drawn = [...group].sort((a, b) => drawWord(numberedKey(key, a), 0) - drawWord(numberedKey(key, b), 0) || a - b);
+    const drawn = [...group].sort(
+      (a, b) => drawWord(numberedKey(key, a), 0) - drawWord(numberedKey(key, b), 0) || a - b,
+    );
     for (const [place, node] of drawn.entries()) newNumberOf[node] = group[place]!;
   }
   return newNumberOf;

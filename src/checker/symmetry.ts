@@ -45,7 +45,10 @@ export class CanonicalWords<State> {
     this.#lookAt = new Float64Array(this.#places.length);
     const members = this.#places.map((place) => place.number);
     assert(new Set(members).size === members.length, 'a node must be in at most one group of a symmetry');
-    assert(members.every((node) => node >= 0 && node < this.#symmetry.nodes), 'groups of a symmetry must contain only its nodes');
+    assert(
+      members.every((node) => node >= 0 && node < this.#symmetry.nodes),
+      'groups of a symmetry must contain only its nodes',
+    );
   }
 
   /** The words of the canonical form of `state`; valid until the next call. */

@@ -22,7 +22,10 @@ export class WordWriter {
     this.length = 0;
   }
 
-  /** Appends an integer in [−2^31, 2^32). Other values fail an assertion, because truncation would merge distinct states. */
+  /**
+   * Appends an integer in [−2^31, 2^32). Other values fail an assertion, because truncation would merge distinct
+   * states.
+   */
   word(value: number): void {
     if (this.length === this.words.length) this.#grow();
     this.words[this.length] = value;
@@ -35,7 +38,10 @@ export class WordWriter {
     this.word(bytes.length);
     for (let index = 0; index < bytes.length; index += 4) {
       this.word(
-        bytes[index]! | ((bytes[index + 1] ?? 0) << 8) | ((bytes[index + 2] ?? 0) << 16) | ((bytes[index + 3] ?? 0) << 24),
+        bytes[index]! |
+          ((bytes[index + 1] ?? 0) << 8) |
+          ((bytes[index + 2] ?? 0) << 16) |
+          ((bytes[index + 3] ?? 0) << 24),
       );
     }
   }
@@ -49,7 +55,10 @@ export class WordWriter {
 
 /** Words from 2^31 on come back negative; any other number that comes back changed has lost bits. */
 function assertIsWord(value: number): void {
-  assert(value >>> 0 === value, () => `${value} is not a 32-bit word: a fingerprint writes whole numbers, large ones as two words`);
+  assert(
+    value >>> 0 === value,
+    () => `${value} is not a 32-bit word: a fingerprint writes whole numbers, large ones as two words`,
+  );
 }
 
 /** Gives back the words of one state in the order in which they were written. */

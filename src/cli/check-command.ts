@@ -1,6 +1,5 @@
 /** Declares the verb `check` and its flags; verbs/ has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { CheckFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -18,7 +17,9 @@ function parseDepth(text: string): number {
 const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 
 const setOption = (): Option =>
-  new Option('--set <name=value>', 'set a parameter of the model; may be repeated').argParser(collect).default([], 'none');
+  new Option('--set <name=value>', 'set a parameter of the model; may be repeated')
+    .argParser(collect)
+    .default([], 'none');
 
 /** Declares `orrery check`. */
 export function addCheck(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -37,10 +38,16 @@ export function addCheck(program: Command, surroundings: Surroundings, end: (exi
     .option('--out <dir>', 'a folder for the summary and the counterexamples')
     .addOption(new Option('--json', 'print the summary as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .addHelpText('after', examples(
-      ['check every state of a model', 'orrery check examples/two-phase-commit.ts'],
-      ['check a larger instance with symmetry reduction', 'orrery check examples/two-phase-commit.ts --set managers=5 --symmetry'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['check every state of a model', 'orrery check examples/two-phase-commit.ts'],
+        [
+          'check a larger instance with symmetry reduction',
+          'orrery check examples/two-phase-commit.ts --set managers=5 --symmetry',
+        ],
+      ),
+    )
     .action(async (file: string, flags: CheckFlags) => {
       const { checkModel } = await import('./verbs/check.ts');
       end(await checkModel(file, flags, surroundings));

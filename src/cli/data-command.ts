@@ -2,8 +2,7 @@
  * Declares the verb `data` and its subcommands; verbs/data and verbs/data-show have the implementation, which
  * is imported when it is needed.
  */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { DataFetchFlags, DataShowFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -17,14 +16,20 @@ const collected = (value: string, earlier: readonly string[] = []): readonly str
 /** Declares `orrery data` with its parts. */
 export function addData(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   const data = program.command('data').description('list, inspect and download data sets').helpCommand(false);
-  data.addHelpText('after', examples(['list the data sets', 'orrery data list'], ['download MNIST', 'orrery data fetch mnist']));
+  data.addHelpText(
+    'after',
+    examples(['list the data sets', 'orrery data list'], ['download MNIST', 'orrery data fetch mnist']),
+  );
   data
     .command('list')
     .description('list the data sets and whether their files are present')
-    .addHelpText('after', examples(
-      ['show which data sets are on this machine', 'orrery data list'],
-      ['show only those that have not been downloaded', 'orrery data list | grep absent'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['show which data sets are on this machine', 'orrery data list'],
+        ['show only those that have not been downloaded', 'orrery data list | grep absent'],
+      ),
+    )
     .action(async () => {
       const { listData } = await import('./verbs/data.ts');
       end(await listData(surroundings));
@@ -42,7 +47,9 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
     .option('--ignore <column>', 'a column to exclude from the features; may be repeated', collected, [])
     .option('--categories <column>', 'CSV: a categorical column; may be repeated', collected, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
-    .addOption(new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices(['skip', 'refuse']))
+    .addOption(
+      new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices(['skip', 'refuse']),
+    )
     .addOption(new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']))
     .addOption(new Option('--targets <way>', 'how regression targets are scaled').choices(['standardised', 'raw']))
     .addOption(new Option('--features <way>', 'how features are scaled').choices(['standardised', 'raw', 'tokens']))
@@ -54,10 +61,16 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
     .option('--image-size <size>', 'images: resize to this side length, or to HEIGHTxWIDTH')
     .addOption(new Option('--colour <mode>', 'images: one channel or three').choices(['grey', 'rgb']))
     .addOption(new Option('--json', 'print the result as one line of JSON'))
-    .addHelpText('after', examples(
-      ['show a non-IID partition among 20 workers', 'orrery data show digits --workers 20 --partition dirichlet --alpha 0.1'],
-      ['show how a CSV file is read', 'orrery data show patients.csv --label diagnosis --ignore id'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'show a non-IID partition among 20 workers',
+          'orrery data show digits --workers 20 --partition dirichlet --alpha 0.1',
+        ],
+        ['show how a CSV file is read', 'orrery data show patients.csv --label diagnosis --ignore id'],
+      ),
+    )
     .action(async (name: string, flags: DataShowFlags) => {
       const { showData } = await import('./verbs/data-show.ts');
       end(await showData(name, flags, surroundings));
@@ -68,10 +81,13 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
     .argument('<names...>', 'names of data sets')
     .option('--from <url>', 'download from this mirror, which must use the same file names')
     .option('--to <dir>', "the download folder (default: orrery/data in the user's cache folder)")
-    .addHelpText('after', examples(
-      ['download MNIST into the cache folder', 'orrery data fetch mnist'],
-      ['download it into a folder of the project', 'orrery data fetch mnist --to data'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['download MNIST into the cache folder', 'orrery data fetch mnist'],
+        ['download it into a folder of the project', 'orrery data fetch mnist --to data'],
+      ),
+    )
     .action(async (names: readonly string[], flags: DataFetchFlags) => {
       const { fetchData } = await import('./verbs/data.ts');
       end(await fetchData(names, flags, surroundings));

@@ -1,6 +1,5 @@
 /** Declares the verb `deploy` and its flags; verbs/ has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import { examples } from '../terminal/examples.ts';
 import { parseFixedPort } from '../terminal/port-option.ts';
@@ -58,14 +57,19 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     .command('deploy')
     .description('write the files that run a live network, or a hunt, on other machines')
     .argument('<scenarios...>', 'scenario files (.yaml), inside the working folder; a live network has one')
-    .addOption(new Option('--target <target>', 'the deployment platform').choices(Object.keys(subjectOf)).makeOptionMandatory())
+    .addOption(
+      new Option('--target <target>', 'the deployment platform').choices(Object.keys(subjectOf)).makeOptionMandatory(),
+    )
     .requiredOption('--out <dir>', 'the folder to write')
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenarios; may be repeated')
         .argParser(collect)
         .default([], 'none'),
     )
-    .option('--image <name>', 'the container image (default: orrery-hunt:latest, or orrery-node:latest for a live network)')
+    .option(
+      '--image <name>',
+      'the container image (default: orrery-hunt:latest, or orrery-node:latest for a live network)',
+    )
     .addOption(
       new Option('--include <path>', 'a further file or folder of the project for the image; may be repeated')
         .argParser(collect)
@@ -81,13 +85,28 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     )
     .option('--storage <quantity>', "kubernetes: the size of one node's volume", '1Gi')
     .addOption(
-      new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated').argParser(collect).default([], 'this one'),
+      new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated')
+        .argParser(collect)
+        .default([], 'this one'),
     )
-    .addOption(new Option('--port <port>', 'systemd: the first port of each machine; a node takes two').argParser(parseFixedPort).default(4_001))
-    .addHelpText('after', examples(
-      ['write a Docker Compose project for a live network', 'orrery deploy scenarios/calm.yaml --target compose --out deployment'],
-      ['write a Kubernetes Job for a hunt', 'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job'],
-    ))
+    .addOption(
+      new Option('--port <port>', 'systemd: the first port of each machine; a node takes two')
+        .argParser(parseFixedPort)
+        .default(4_001),
+    )
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'write a Docker Compose project for a live network',
+          'orrery deploy scenarios/calm.yaml --target compose --out deployment',
+        ],
+        [
+          'write a Kubernetes Job for a hunt',
+          'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job',
+        ],
+      ),
+    )
     .action(async (scenarios: readonly string[], flags: DeployFlags) => {
       refuseInapplicableFlags(verb, flags);
       if (flags.target === 'kubernetes-job') {
@@ -103,8 +122,13 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
 function addFlagsOfHunts(verb: Command): void {
   verb
     .option('--seeds <seeds>', 'hunts: the seeds, such as 1..10000', '1..1000')
-    .option('--queue-secret <name/key>', "hunts: the Secret with the queue's address; without it, each pod hunts a slice of the seeds")
+    .option(
+      '--queue-secret <name/key>',
+      "hunts: the Secret with the queue's address; without it, each pod hunts a slice of the seeds",
+    )
     .addOption(new Option('--parallelism <n>', 'hunts: number of concurrent pods').argParser(parseCount).default(4))
-    .addOption(new Option('--completions <n>', 'hunts: total number of pods (default: --parallelism)').argParser(parseCount))
+    .addOption(
+      new Option('--completions <n>', 'hunts: total number of pods (default: --parallelism)').argParser(parseCount),
+    )
     .addOption(new Option('--processors <n>', 'hunts: processors of one pod').argParser(parseCount).default(2));
 }

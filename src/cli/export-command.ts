@@ -1,6 +1,5 @@
 /** Declares the verb `export`; verbs/export.ts has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { ExportFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -12,13 +11,15 @@ const dateMsMax = 9_223_372_036_854;
 function parseDate(text: string): number {
   const dateMs = Date.parse(text);
   const isValid = /^\d{4}-\d\d-\d\d(?:T.*)?$/u.test(text) && dateMs > 0 && dateMs <= dateMsMax;
-  if (!isValid) throw new InvalidArgumentError('expected a date after 1970, such as 2026-12-17 or 2026-12-17T08:30:00Z.');
+  if (!isValid)
+    throw new InvalidArgumentError('expected a date after 1970, such as 2026-12-17 or 2026-12-17T08:30:00Z.');
   return dateMs;
 }
 
 const beginOption = (): Option =>
   new Option('--begin <date>', 'otel and tensorboard: the start date of the run')
-    .argParser(parseDate).default(Date.UTC(2_000, 0), '2000-01-01');
+    .argParser(parseDate)
+    .default(Date.UTC(2_000, 0), '2000-01-01');
 
 export function addExport(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
@@ -26,12 +27,18 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
     .description('export a finished run for another tool')
     .argument('[run]', 'a run folder, or "latest"', 'latest')
     .addOption(new Option('--format <name>', 'the output format').choices(formats).default('perfetto'))
-    .option('--out <file>', 'the file, or - for standard output (default: SCENARIO-SEED with the extension of the format)')
+    .option(
+      '--out <file>',
+      'the file, or - for standard output (default: SCENARIO-SEED with the extension of the format)',
+    )
     .addOption(beginOption())
-    .addHelpText('after', examples(
-      ['export the latest run for Perfetto', 'orrery export'],
-      ['print a run as JSON lines', 'orrery export runs/calm/1 --format jsonl --out -'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['export the latest run for Perfetto', 'orrery export'],
+        ['print a run as JSON lines', 'orrery export runs/calm/1 --format jsonl --out -'],
+      ),
+    )
     .action(async (run: string, flags: ExportFlags) => {
       const { exportStoredRun } = await import('./verbs/export.ts');
       end(await exportStoredRun(run, flags, surroundings));

@@ -6,8 +6,7 @@
 import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { SystemDefinition } from '../actors/system.ts';
-import { conductHunt } from '../analysis/hunt/conduct.ts';
-import type { Conducted, HuntProgress } from '../analysis/hunt/conduct.ts';
+import { conductHunt, type Conducted, type HuntProgress } from '../analysis/hunt/conduct.ts';
 import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
 import type { WorkMaker } from '../analysis/hunt/make-work.ts';
 import { planHunt } from '../analysis/hunt/plan.ts';
@@ -18,16 +17,16 @@ import { HuntTallier } from '../analysis/hunt/tally.ts';
 import type { HuntPlan } from '../analysis/hunt/work.ts';
 import { queuedWorkMaker } from '../analysis/queue/queued-hunt.ts';
 import type { Ledger } from '../analysis/results/ledger.ts';
-import { CommandRefused } from '../terminal/command-refused.ts';
-import { PacedLines } from './paced-lines.ts';
-import { pasteLine } from './paste-line.ts';
-import { queueAddressOf, withQueue } from './queue-link.ts';
-import type { HuntFlags } from '../terminal/surroundings.ts';
-import type { Terminal } from '../terminal/terminal.ts';
 import { IntentTally } from '../host/intent.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import type { HuntResults, PasteLines } from '../report/hunt/results.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
+import type { HuntFlags } from '../terminal/surroundings.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { PacedLines } from './paced-lines.ts';
+import { pasteLine } from './paste-line.ts';
+import { queueAddressOf, withQueue } from './queue-link.ts';
 import { TimeLeft } from './time-left.ts';
 
 /** The result of a hunt, which may be partial, or the end of one that did not begin. */
@@ -47,7 +46,14 @@ export async function huntWith(
   const seeds = seedsOf(flags);
   const fromMs = terminal.nowMs();
   const dataFolder = dataFoldersOf(terminal.environment);
-  const planned = await planHunt({ files, overrides: flags.set, seeds, systems, dataFolder, variables: terminal.environment });
+  const planned = await planHunt({
+    files,
+    overrides: flags.set,
+    seeds,
+    systems,
+    dataFolder,
+    variables: terminal.environment,
+  });
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return { kind: 'invalid' };
@@ -56,18 +62,25 @@ export async function huntWith(
   const { jobs = availableParallelism(), quiet = false, again = false } = flags;
   if (!quiet) {
     const names = plan.scenarios.map(({ name }) => name).join(', ');
-    terminal.words(`Hunting in ${names} with the seeds ${huntSeedsText(plan.seeds)}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
+    terminal.words(
+      `Hunting in ${names} with the seeds ${huntSeedsText(plan.seeds)}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`,
+    );
     for (const note of notes) terminal.words(note);
   }
-  const conducted = await withWorkMaker(flags, terminal, { systems, dataFolder }, (makeWork) => conductHunt(plan, {
-    ledger, jobs, dataFolder, again,
-    ...(makeWork === undefined ? {} : { makeWork }),
-    memoryMebibytes: memoryOfOneJob(jobs),
-    timeMsMax: flags.runSeconds * 1_000,
-    timeMsBudget: flags.minutes === undefined ? Infinity : flags.minutes * 60_000,
-    signal: terminal.interrupted,
-    onProgress: new HuntProgressWriter(terminal, quiet).show,
-  }));
+  const conducted = await withWorkMaker(flags, terminal, { systems, dataFolder }, (makeWork) =>
+    conductHunt(plan, {
+      ledger,
+      jobs,
+      dataFolder,
+      again,
+      ...(makeWork === undefined ? {} : { makeWork }),
+      memoryMebibytes: memoryOfOneJob(jobs),
+      timeMsMax: flags.runSeconds * 1_000,
+      timeMsBudget: flags.minutes === undefined ? Infinity : flags.minutes * 60_000,
+      signal: terminal.interrupted,
+      onProgress: new HuntProgressWriter(terminal, quiet).show,
+    }),
+  );
   const roles = await rolesOfPlan(plan, systems);
   const results = resultsOf(plan, conducted, roles, (terminal.nowMs() - fromMs) / 1_000);
   if (!quiet) for (const words of earlyEndMessages(results)) terminal.words(words);
@@ -100,13 +113,29 @@ function resultsOf(
   const tallies = talliers.map((tallier) => tallier.tally());
   // An interrupted hunt has not read all of its known runs from the ledger.
   const known = tallies.reduce((sum, { runs }) => sum + runs, 0) - made;
-  return { plan, tallies, coverage: coverage.tallies(), known, repeated, interrupted, timeIsUp, wallSeconds, pasteLines };
+  return {
+    plan,
+    tallies,
+    coverage: coverage.tallies(),
+    known,
+    repeated,
+    interrupted,
+    timeIsUp,
+    wallSeconds,
+    pasteLines,
+  };
 }
 
 /** The commands that repeat and shrink one run. */
 const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
   const line = (verb: 'run' | 'shrink'): string =>
-    pasteLine({ verb, scenario: file, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides, world: 'sim' });
+    pasteLine({
+      verb,
+      scenario: file,
+      seed,
+      overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
+      world: 'sim',
+    });
   return { replay: line('run'), shrink: line('shrink') };
 };
 
@@ -180,7 +209,8 @@ export async function withWorkMaker<T>(
 ): Promise<T> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt');
   if (address === undefined) {
-    if (flags.jobs === 0) throw new CommandRefused('--jobs 0 leaves all runs to the workers of a queue: set one with --queue');
+    if (flags.jobs === 0)
+      throw new CommandRefused('--jobs 0 leaves all runs to the workers of a queue: set one with --queue');
     return hunt(undefined);
   }
   if (flags.jobs === 0 && address.startsWith('pglite:')) {

@@ -2,11 +2,10 @@
  * Declares the verb `hunt-worker` and its flags; verbs/hunt-worker has the implementation, which is imported
  * when it is needed.
  */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
-import { connectOption, parseDuration, queueOption } from './queue-options.ts';
 import type { HuntWorkerFlags, Surroundings } from '../terminal/surroundings.ts';
+import { connectOption, parseDuration, queueOption } from './queue-options.ts';
 
 /** More processes than any expected machine has processors. */
 const jobsMax = 256;
@@ -19,7 +18,8 @@ function parseAbove0(what: string, max: number, whole: boolean): (text: string) 
   return (text) => {
     const number = Number(text);
     const isValid = (whole ? /^\d+$/u : /^\d+(?:\.\d+)?$/u).test(text) && number > 0 && number <= max;
-    if (!isValid) throw new InvalidArgumentError(`${what} are a ${whole ? 'whole ' : ''}number above 0 and up to ${max}.`);
+    if (!isValid)
+      throw new InvalidArgumentError(`${what} are a ${whole ? 'whole ' : ''}number above 0 and up to ${max}.`);
     return number;
   };
 }
@@ -32,15 +32,21 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
     .addOption(queueOption())
     .addOption(connectOption())
     .addOption(
-      new Option('--jobs <n>', 'number of worker processes (default: one per processor)')
-        .argParser(parseAbove0('jobs', jobsMax, true)),
+      new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(
+        parseAbove0('jobs', jobsMax, true),
+      ),
     )
     .addOption(
-      new Option('--minutes <m>', 'start no new run after this time (default: no limit)')
-        .argParser(parseAbove0('minutes', minutesMax, false)),
+      new Option('--minutes <m>', 'start no new run after this time (default: no limit)').argParser(
+        parseAbove0('minutes', minutesMax, false),
+      ),
     )
     .addOption(new Option('--once', 'exit when the queue is empty').conflicts('idle'))
-    .addOption(new Option('--idle <duration>', 'exit when the queue has been empty this long (default: never)').argParser(parseDuration))
+    .addOption(
+      new Option('--idle <duration>', 'exit when the queue has been empty this long (default: never)').argParser(
+        parseDuration,
+      ),
+    )
     .option('--ledger <file>', 'where results are kept until the queue has them', 'hunts/ledger.sqlite')
     .addOption(
       new Option('--run-seconds <s>', 'wall time after which a run counts as hung')
@@ -48,10 +54,13 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
         .default(120),
     )
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .addHelpText('after', examples(
-      ['take work from a queue until interrupted', 'orrery hunt-worker --queue postgres://localhost/orrery'],
-      ['use the queue in ORRERY_QUEUE, and exit when it is empty', 'orrery hunt-worker --jobs 4 --once'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['take work from a queue until interrupted', 'orrery hunt-worker --queue postgres://localhost/orrery'],
+        ['use the queue in ORRERY_QUEUE, and exit when it is empty', 'orrery hunt-worker --jobs 4 --once'],
+      ),
+    )
     .action(async (flags: HuntWorkerFlags) => {
       const { huntWorker } = await import('./verbs/hunt-worker.ts');
       end(await huntWorker(flags, surroundings));

@@ -16,11 +16,17 @@ interface IdleFlags {
   readonly when: string;
 }
 
-const without = (other: string, flags: readonly string[]): IdleFlags =>
-  ({ flags, isIdle: ({ flagValue }) => [flagValue(other) ?? []].flat().length === 0, when: `without ${other}` });
+const without = (other: string, flags: readonly string[]): IdleFlags => ({
+  flags,
+  isIdle: ({ flagValue }) => [flagValue(other) ?? []].flat().length === 0,
+  when: `without ${other}`,
+});
 
-const beside = (other: string, flags: readonly string[]): IdleFlags =>
-  ({ flags, isIdle: ({ flagValue }) => flagValue(other) !== undefined, when: `with ${other}` });
+const beside = (other: string, flags: readonly string[]): IdleFlags => ({
+  flags,
+  isIdle: ({ flagValue }) => flagValue(other) !== undefined,
+  when: `with ${other}`,
+});
 
 /** The flags have no effect if `other` has a value, and it is none of these. */
 const unless = (other: string, values: readonly string[], flags: readonly string[]): IdleFlags => ({
@@ -32,8 +38,11 @@ const unless = (other: string, values: readonly string[], flags: readonly string
 /** The flags of `orrery ready` that only these checks read. */
 const ofChecks = (checks: readonly string[], flags: readonly string[]): IdleFlags => ({
   flags,
-  isIdle: ({ flagValue }) => flagValue('--only') !== undefined
-    && !String(flagValue('--only')).split(',').some((check) => checks.includes(check.trim())),
+  isIdle: ({ flagValue }) =>
+    flagValue('--only') !== undefined &&
+    !String(flagValue('--only'))
+      .split(',')
+      .some((check) => checks.includes(check.trim())),
   when: `unless --only names ${checks.join(' or ')}`,
 });
 
@@ -43,7 +52,8 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
     beside('--path', ['--steps', '--seed']),
     unless('--world', ['sim'], ['--stepper']),
     {
-      flags: ['--pack', '--from-journal'], when: 'on a model',
+      flags: ['--pack', '--from-journal'],
+      when: 'on a model',
       isIdle: ({ operands: [file = ''] }) => /\.[cm]?[jt]s$/u.test(file),
     },
   ],
@@ -55,14 +65,18 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
     without('--mutate', ['--mutants', '--equivalent', '--kill-share']),
     beside('--mutate', ['--minutes', '--ledger', '--again', '--out']),
     {
-      flags: ['--take-over-after', '--connect-within'], when: 'without --queue',
+      flags: ['--take-over-after', '--connect-within'],
+      when: 'without --queue',
       isIdle: ({ flagValue, terminal }) => !(flagValue('--queue') ?? terminal.environment['ORRERY_QUEUE']),
     },
   ],
-  infer: [{
-    flags: ['--top-k', '--top-p', '--seed'], when: 'unless --temperature is above 0',
-    isIdle: ({ flagValue }) => flagValue('--temperature') === 0,
-  }],
+  infer: [
+    {
+      flags: ['--top-k', '--top-p', '--seed'],
+      when: 'unless --temperature is above 0',
+      isIdle: ({ flagValue }) => flagValue('--temperature') === 0,
+    },
+  ],
   ready: [
     without('--backup', ['--backup-age']),
     without('--soak', ['--soak-time']),
@@ -76,7 +90,8 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
     unless('--partition', ['dirichlet'], ['--alpha']),
     unless('--partition', ['similarity'], ['--gamma']),
     {
-      flags: ['--targets'], when: 'unless --predict is numbers',
+      flags: ['--targets'],
+      when: 'unless --predict is numbers',
       isIdle: ({ flagValue }) => flagValue('--predict') !== 'numbers',
     },
   ],
@@ -88,7 +103,7 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
 };
 
 const verbOf = (command: Command): string =>
-  (command.parent === null ? '' : `${verbOf(command.parent)} ${command.name()}`.trim());
+  command.parent === null ? '' : `${verbOf(command.parent)} ${command.name()}`.trim();
 
 /** Warns of each flag that was given to a parsed command and has no effect. */
 export function warnOfIdleFlags(command: Command, terminal: Terminal): void {

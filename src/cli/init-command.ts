@@ -1,6 +1,5 @@
 /** Declares the verb `init` and its flags; verbs/init has the implementation, which is imported when it is needed. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
 import type { InitFlags } from './verbs/init.ts';
@@ -16,10 +15,13 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
     .argument('[dir]', 'the folder of the project', '.')
     .addOption(new Option('--template <name>', 'what to start from').choices(templateNames).default('protocol'))
     .option('--with-bug', 'plant a bug that a plain run misses and a hunt finds')
-    .addHelpText('after', examples(
-      ['start here, with a bug to find', 'orrery init --with-bug'],
-      ['start a replicated state machine in a new folder', 'orrery init bank --template raft'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['start here, with a bug to find', 'orrery init --with-bug'],
+        ['start a replicated state machine in a new folder', 'orrery init bank --template raft'],
+      ),
+    )
     .action(async (folder: string, flags: InitFlags) => {
       const { init } = await import('./verbs/init.ts');
       end(init(folder, flags, surroundings));

@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
-import { huntFailure } from '../report/hunt/latest-failure.ts';
-import type { HuntFailure } from '../report/hunt/latest-failure.ts';
+import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts';
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
@@ -24,11 +23,15 @@ function latestRunFailed(): boolean {
 }
 
 /**
- * The run or scenario that a command is about, with the flags that select it. Without an argument, it is the latest run,
- * which scripts rely on. The latest hunt's failure is taken only if there is no run or, for `shrink` and `why`, if that run did not fail.
+ * The run or scenario that a command is about, with the flags that select it. Without an argument, it is the latest
+ * run, which scripts rely on. The latest hunt's failure is taken only if there is no run or, for `shrink` and `why`, if
+ * that run did not fail.
  */
 export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'quiet'>>(
-  verb: 'shrink' | 'why' | 'replay', argument: string | undefined, flags: Flags, terminal: Terminal,
+  verb: 'shrink' | 'why' | 'replay',
+  argument: string | undefined,
+  flags: Flags,
+  terminal: Terminal,
 ): Promise<readonly [run: string, flags: Flags]> {
   if (argument !== undefined) {
     const isPath = argument === 'latest' || existsSync(followLink(argument));

@@ -9,9 +9,8 @@ import { diskErrorWords } from '../platform/system-words.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { Engine } from '../terminal/engine.ts';
 import { exitCodes } from '../terminal/exit-codes.ts';
+import { processTerminal, type Terminal } from '../terminal/terminal.ts';
 import { createProgram } from './program.ts';
-import { processTerminal } from '../terminal/terminal.ts';
-import type { Terminal } from '../terminal/terminal.ts';
 import { endUsage, withoutPasswords } from './usage-end.ts';
 
 /** Runs the verb that the arguments name (without node and script), and gives the exit code. */
@@ -21,9 +20,13 @@ export async function main(
   engine: () => Promise<Engine> = loadEngine,
 ): Promise<number> {
   let exitCode: number = exitCodes.pass;
-  const program = createProgram({ terminal, engine }, (code) => {
-    exitCode = code;
-  }, argv);
+  const program = createProgram(
+    { terminal, engine },
+    (code) => {
+      exitCode = code;
+    },
+    argv,
+  );
   redirectOutput(terminal, program);
   try {
     if (argv.length === 0) {
@@ -50,7 +53,11 @@ function redirectOutput(terminal: Terminal, command: Command): void {
 
 /** `error: unknown option '--sed'\n(Did you mean --seed?)` → `orrery: unknown option '--sed' (did you mean --seed?)` */
 function oneLine(text: string): string {
-  const line = text.trim().replace(/^error: /u, '').replaceAll(/\s*\n\s*/gu, ' ').replace('(Did you mean', '(did you mean');
+  const line = text
+    .trim()
+    .replace(/^error: /u, '')
+    .replaceAll(/\s*\n\s*/gu, ' ')
+    .replace('(Did you mean', '(did you mean');
   return `orrery: ${withoutPasswords(line)}`;
 }
 

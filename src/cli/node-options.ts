@@ -1,8 +1,6 @@
 /** The flags that configure a live node: one for each key of its configuration file, and the file itself. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { flagOf, nodeKeyNames, nodeKeys } from '../live/service/node-keys.ts';
-import type { NodeKey, NodeKeyName } from '../live/service/node-keys.ts';
+import { Option, type Command } from 'commander';
+import { flagOf, nodeKeyNames, nodeKeys, type NodeKey, type NodeKeyName } from '../live/service/node-keys.ts';
 
 const collect = (value: string, values: readonly string[] | undefined): readonly string[] => [...(values ?? []), value];
 

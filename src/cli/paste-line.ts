@@ -29,7 +29,9 @@ export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal,
   const worlds = world === 'sim' ? [] : ['--world', world, ...(webgpu === undefined ? [] : ['--webgpu', webgpu])];
   const journal = fromJournal === undefined ? [] : ['--from-journal', fromJournal];
   const earlier = resume === undefined ? [] : ['--resume', resume];
-  return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal, ...earlier].map(shellWord).join(' ');
+  return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal, ...earlier]
+    .map(shellWord)
+    .join(' ');
 }
 
 /** `npx orrery study sims/a.yaml --grid small`, with the flags that affect the results. */

@@ -5,12 +5,13 @@
  * `--help` loads only this file and its imports.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { examples } from '../terminal/examples.ts';
+import { parseFixedPort } from '../terminal/port-option.ts';
+import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addCheck } from './check-command.ts';
 import { addCompletion } from './completion-command.ts';
 import { addData } from './data-command.ts';
 import { addDeploy } from './deploy-command.ts';
-import { examples } from '../terminal/examples.ts';
-import { parseFixedPort } from '../terminal/port-option.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
 import { addHuntWorker } from './hunt-worker-command.ts';
@@ -29,7 +30,6 @@ import { addUi } from './ui-command.ts';
 import { addVerify } from './verify-command.ts';
 import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
-import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 
 function parseSeed(text: string): number {
   const seed = Number(text);
@@ -63,7 +63,8 @@ const stepsMax = 100_000;
 
 function parsePack(text: string): number {
   const pack = Number(text);
-  if (!/^[1-9]\d{0,2}$/u.test(text)) throw new InvalidArgumentError('nodes in a process are a whole number from 1 to 999.');
+  if (!/^[1-9]\d{0,2}$/u.test(text))
+    throw new InvalidArgumentError('nodes in a process are a whole number from 1 to 999.');
   return pack;
 }
 
@@ -81,15 +82,25 @@ const setOption = (): Option =>
 const jsonOption = (): Option => new Option('--json', 'print the verdict as one line of JSON');
 const quietOption = (): Option => new Option('--quiet', 'no progress on standard error');
 
-/** Makes the program; `end` receives the exit code of the verb that ran. With `argv`, it may leave out what they do not need. */
-export function createProgram(surroundings: Surroundings, end: (exitCode: number) => void, argv?: readonly string[]): Command {
+/**
+ * Makes the program; `end` receives the exit code of the verb that ran. With `argv`, it may leave out what they do not
+ * need.
+ */
+export function createProgram(
+  surroundings: Surroundings,
+  end: (exitCode: number) => void,
+  argv?: readonly string[],
+): Command {
   const program = new Command('orrery')
     .description('A deterministic simulator and test framework for decentralized machine-learning networks.')
     .version(version(), '--version', 'print the version')
-    .addHelpText('after', examples(
-      ['run a scenario that ships with Orrery', 'orrery run kill-five-workers'],
-      ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['run a scenario that ships with Orrery', 'orrery run kill-five-workers'],
+        ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
+      ),
+    )
     .helpCommand(false)
     .helpOption('--help', 'show this help')
     .hook('preAction', (_, verb) => warnOfIdleFlags(verb, surroundings.terminal));
@@ -125,7 +136,10 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
   program
     .command('run')
     .description('run a scenario, or one path of a model, and check its properties')
-    .argument('[scenario]', 'a scenario file or name, or a model file (.ts) (default: the only scenario of this folder)')
+    .argument(
+      '[scenario]',
+      'a scenario file or name, or a model file (.ts) (default: the only scenario of this folder)',
+    )
     .option('--watch', 'run again when the scenario, its code or its data change, and show the differences')
     .addOption(seedOption())
     .addOption(new Option('--world <world>', 'where the nodes run').choices(['sim', 'memory', 'tcp']))
@@ -133,23 +147,47 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .option('--out <dir>', 'folder of the run (default: runs/<scenario>/<seed>)')
     .option('--twice', 'run a second time in a fresh process and compare')
     .option('--no-report', 'write no report.html into the folder')
-    .addOption(new Option('--kept-answers', 'for the second run of --twice: repeat what the trainer answered').hideHelp())
+    .addOption(
+      new Option('--kept-answers', 'for the second run of --twice: repeat what the trainer answered').hideHelp(),
+    )
     .option('--pure', 'step each input twice and compare, to find state outside of snapshots')
-    .addOption(new Option('--wire <form>', 'how messages are passed to receivers (default: objects)').choices(['objects', 'bytes']))
-    .addOption(new Option('--stepper <name>', 'how statecharts are executed (default: compiled)').choices(['compiled', 'reference']))
+    .addOption(
+      new Option('--wire <form>', 'how messages are passed to receivers (default: objects)').choices([
+        'objects',
+        'bytes',
+      ]),
+    )
+    .addOption(
+      new Option('--stepper <name>', 'how statecharts are executed (default: compiled)').choices([
+        'compiled',
+        'reference',
+      ]),
+    )
     .addOption(new Option('--threads <n>', 'compute threads (default: one per processor)').argParser(parseThreads))
     .addOption(new Option('--pack <n>', 'maximum nodes per process with --world tcp (default: 1)').argParser(parsePack))
-    .option('--webgpu <nodes>', 'live worlds: train through WebGPU on "all", or on these roles and nodes (worker-00,worker-01)')
+    .option(
+      '--webgpu <nodes>',
+      'live worlds: train through WebGPU on "all", or on these roles and nodes (worker-00,worker-01)',
+    )
     .option('--resume <run>', 'continue from the checkpoint in the folder of an earlier run, or "latest"')
-    .option('--from-journal <run>', 're-create a live run in the simulator: its event order, clocks, random numbers and crashes')
+    .option(
+      '--from-journal <run>',
+      're-create a live run in the simulator: its event order, clocks, random numbers and crashes',
+    )
     .option('--path <numbers>', 'models: the path to follow instead of a random one, such as 0/3/1')
     .addOption(new Option('--steps <n>', 'models: maximum length of a random path (default: 50)').argParser(parseSteps))
     .addOption(jsonOption())
     .addOption(quietOption())
-    .addHelpText('after', examples(
-      ['run a shipped scenario with another seed and 5 % packet loss', 'orrery run kill-five-workers --seed 7 --set network.loss=5%'],
-      ['run the only scenario of this folder after every change', 'orrery run --watch'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'run a shipped scenario with another seed and 5 % packet loss',
+          'orrery run kill-five-workers --seed 7 --set network.loss=5%',
+        ],
+        ['run the only scenario of this folder after every change', 'orrery run --watch'],
+      ),
+    )
     .action(async (scenario: string | undefined, flags: RunFlags) => {
       const { startRun } = await import('./verbs/start-run.ts');
       end(await startRun(scenario, flags, surroundings));
@@ -163,18 +201,25 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
     .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the latest run)')
     .addOption(seedOption())
     .addOption(setOption())
-    .addOption(new Option('--break-at <event>', 'wait for a debugger, and stop in it before this event').argParser(parseEvent))
-    .addOption(new Option('--inspect-port <port>', 'debugger port on 127.0.0.1').argParser(parseFixedPort).default(9_229))
+    .addOption(
+      new Option('--break-at <event>', 'wait for a debugger, and stop in it before this event').argParser(parseEvent),
+    )
+    .addOption(
+      new Option('--inspect-port <port>', 'debugger port on 127.0.0.1').argParser(parseFixedPort).default(9_229),
+    )
     .addOption(jsonOption())
     .addOption(quietOption())
-    .addHelpText('after', examples(
-      ['check that the latest run repeats exactly', 'orrery replay'],
-      ['stop in a debugger before event 120', 'orrery replay runs/calm/1 --break-at 120'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['check that the latest run repeats exactly', 'orrery replay'],
+        ['stop in a debugger before event 120', 'orrery replay runs/calm/1 --break-at 120'],
+      ),
+    )
     .action(async (run: string | undefined, flags: ReplayFlags) => {
       const { replay } = await import('./verbs/replay.ts');
       const { subjectOf } = await import('./latest-failure.ts');
-      end(await replay(...await subjectOf('replay', run, flags, surroundings.terminal), surroundings));
+      end(await replay(...(await subjectOf('replay', run, flags, surroundings.terminal)), surroundings));
     });
 }
 
@@ -184,10 +229,13 @@ function addDoctor(program: Command, surroundings: Surroundings, end: (exitCode:
     .description('check this machine, or list the vocabulary of scenarios')
     .option('--properties', 'list phrases, measures and observation kinds')
     .option('--schema [file]', 'print the JSON Schema of scenario files, or write it to a file')
-    .addHelpText('after', examples(
-      ['check that this machine can run scenarios', 'orrery doctor'],
-      ['list what a scenario can expect', 'orrery doctor --properties'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['check that this machine can run scenarios', 'orrery doctor'],
+        ['list what a scenario can expect', 'orrery doctor --properties'],
+      ),
+    )
     .action(async (flags: DoctorFlags) => {
       const { doctor } = await import('./verbs/doctor.ts');
       end(await doctor(flags, surroundings));

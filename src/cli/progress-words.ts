@@ -2,8 +2,14 @@
 import type { RunProgress } from '../run/result.ts';
 
 /** `round 5 of 20`, `accuracy 0.873`, as far as the run has them. */
-export function learningParts({ round, rounds, measures }: Pick<RunProgress, 'round' | 'rounds' | 'measures'>): string[] {
-  const parts = Object.keys(measures).sort().map((name) => `${name} ${measureText(measures[name]!)}`);
+export function learningParts({
+  round,
+  rounds,
+  measures,
+}: Pick<RunProgress, 'round' | 'rounds' | 'measures'>): string[] {
+  const parts = Object.keys(measures)
+    .sort()
+    .map((name) => `${name} ${measureText(measures[name]!)}`);
   if (round !== null) parts.unshift(rounds === null ? `round ${round}` : `round ${round} of ${rounds}`);
   return parts;
 }

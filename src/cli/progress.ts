@@ -5,10 +5,10 @@
  * It has no effect on the run.
  */
 import { styleText } from 'node:util';
-import { learningParts } from './progress-words.ts';
-import type { Screen, Terminal } from '../terminal/terminal.ts';
 import { abridged, grouped, printable } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
+import type { Screen, Terminal } from '../terminal/terminal.ts';
+import { learningParts } from './progress-words.ts';
 
 /** Minimum time between two lines, and between two updates of a terminal. */
 const intervalMs = 1_000;
@@ -41,7 +41,8 @@ export class ProgressWriter {
     this.#title = undefined;
     this.#latest = progress;
     const now = this.#terminal.nowMs();
-    const isSoon = this.#shownAtMs !== undefined && now - this.#shownAtMs < (this.#block === undefined ? intervalMs : redrawMs);
+    const isSoon =
+      this.#shownAtMs !== undefined && now - this.#shownAtMs < (this.#block === undefined ? intervalMs : redrawMs);
     if (isSoon) return;
     this.#shownAtMs = now;
     if (this.#block === undefined) this.#log(progress);
@@ -90,7 +91,11 @@ export class ProgressWriter {
 /** `round 5 of 20 · accuracy 0.873 · virtual 31.2 s · 41,250 events · 2.0 s` */
 export function progressLine(progress: RunProgress): string {
   const { virtualUs, events, wallSeconds } = progress;
-  const times = [`virtual ${(virtualUs / 1_000_000).toFixed(1)} s`, `${grouped(events)} events`, `${wallSeconds.toFixed(1)} s`];
+  const times = [
+    `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`,
+    `${grouped(events)} events`,
+    `${wallSeconds.toFixed(1)} s`,
+  ];
   return [...learningParts(progress), ...times].join(' · ');
 }
 
@@ -152,8 +157,16 @@ export function statusLines(progress: RunProgress, eventsPerSecond: number | und
   if (standing !== undefined) {
     const { nodesUp, activeFaults } = standing();
     const faults = activeFaults.length === 0 ? 'no faults' : `faults: ${activeFaults.join(', ')}`;
-    lines.push({ text: `${grouped(nodesUp)} nodes up · ${faults}`, style: activeFaults.length === 0 ? 'dim' : 'yellow' });
+    lines.push({
+      text: `${grouped(nodesUp)} nodes up · ${faults}`,
+      style: activeFaults.length === 0 ? 'dim' : 'yellow',
+    });
   }
-  const times = [`${grouped(events)} events`, ...speed, `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`, `${wallSeconds.toFixed(1)} s`];
+  const times = [
+    `${grouped(events)} events`,
+    ...speed,
+    `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`,
+    `${wallSeconds.toFixed(1)} s`,
+  ];
   return [...lines, { text: times.join(' · '), style: 'dim' }];
 }

@@ -1,3 +1,5 @@
+import { QueueRefused } from '../analysis/queue/address.ts';
+import { QueueLink } from '../analysis/queue/link.ts';
 /**
  * Connects a command to its queue: finds the address in the flag or the environment, opens the connection,
  * and describes errors.
@@ -6,8 +8,6 @@
  * process inherits the environment, so both are cleared as soon as they are read.
  */
 import { codeId } from '../scenario/identity.ts';
-import { QueueRefused } from '../analysis/queue/address.ts';
-import { QueueLink } from '../analysis/queue/link.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { QueueFlags } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -15,7 +15,11 @@ import type { Terminal } from '../terminal/terminal.ts';
 const variable = 'ORRERY_QUEUE';
 
 /** The address of the queue; undefined where there is none. `title` becomes the title of the process. */
-export function queueAddressOf({ queue }: Pick<QueueFlags, 'queue'>, terminal: Terminal, title: string): string | undefined {
+export function queueAddressOf(
+  { queue }: Pick<QueueFlags, 'queue'>,
+  terminal: Terminal,
+  title: string,
+): string | undefined {
   const address = queue ?? terminal.environment[variable];
   delete process.env[variable];
   // On Linux and macOS the title replaces the arguments that other users see.
@@ -26,14 +30,19 @@ export function queueAddressOf({ queue }: Pick<QueueFlags, 'queue'>, terminal: T
 
 /** Runs a task with an open queue, and closes the queue. Errors of the queue become those of the command. */
 export async function withQueue<T>(
-  { address, connectWithin, meanwhile }: { readonly address: string; readonly connectWithin: number; readonly meanwhile: string },
+  {
+    address,
+    connectWithin,
+    meanwhile,
+  }: { readonly address: string; readonly connectWithin: number; readonly meanwhile: string },
   terminal: Terminal,
   use: (link: QueueLink) => Promise<T>,
 ): Promise<T> {
   let link: QueueLink | undefined;
   try {
     link = await QueueLink.open({
-      address, meanwhile,
+      address,
+      meanwhile,
       code: codeId(),
       connectMsMax: connectWithin,
       signal: terminal.interrupted,

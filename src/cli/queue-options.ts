@@ -20,7 +20,10 @@ function parseTakeOver(text: string): number {
 }
 
 export const queueOption = (): Option =>
-  new Option('--queue <address>', 'distribute runs through a queue: postgres://… or pglite:FOLDER (default: the variable ORRERY_QUEUE)');
+  new Option(
+    '--queue <address>',
+    'distribute runs through a queue: postgres://… or pglite:FOLDER (default: the variable ORRERY_QUEUE)',
+  );
 export const connectOption = (): Option =>
   new Option('--connect-within <duration>', 'timeout for the first connection to the queue')
     .argParser(parseDuration)

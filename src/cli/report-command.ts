@@ -12,10 +12,13 @@ export function addReport(program: Command, surroundings: Surroundings, end: (ex
     .option('--out <file>', 'the page (default: report.html in the run folder, or comparison.html)')
     .option('--svg <dir>', 'write every chart as SVG, too')
     .option('--csv <dir>', 'write the numbers of every chart as CSV, too')
-    .addHelpText('after', examples(
-      ['write the report of the latest run, and its charts as SVG', 'orrery report --svg charts'],
-      ['compare two runs', 'orrery report runs/calm/1 runs/calm/2 --compare'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['write the report of the latest run, and its charts as SVG', 'orrery report --svg charts'],
+        ['compare two runs', 'orrery report runs/calm/1 runs/calm/2 --compare'],
+      ),
+    )
     .action(async (runs: readonly string[], flags: ReportFlags) => {
       const { report } = await import('./verbs/report.ts');
       end(await report(runs, flags, surroundings));

@@ -1,4 +1,7 @@
-/** The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the report. */
+/**
+ * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
+ * report.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -7,10 +10,9 @@ import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
-import { learningParts } from './progress-words.ts';
-import { verdictStyle } from './styled-lines.ts';
-import type { Style, StyledLine } from './styled-lines.ts';
 import type { RunFlags } from '../terminal/surroundings.ts';
+import { learningParts } from './progress-words.ts';
+import { verdictStyle, type Style, type StyledLine } from './styled-lines.ts';
 
 const marks: Readonly<Record<ExpectationResult['status'], readonly [mark: string, style: Style, remark: string]>> = {
   met: ['✓', 'green', ''],
@@ -23,7 +25,12 @@ const plain = (text: string): StyledLine => ({ text });
 
 /** The details of a failure come first, so that the summary stays in view on a small terminal. */
 export function summaryLines(result: RunResult, file: string, flags: RunFlags): StyledLine[] {
-  const { verdict: { verdict, scenario, seed }, report, folder, notes = [] } = result;
+  const {
+    verdict: { verdict, scenario, seed },
+    report,
+    folder,
+    notes = [],
+  } = result;
   const details = report?.split('\n') ?? [];
   const commandsAt = details.findIndex((line) => /^to [a-z ]+:$/u.test(line));
   const commands = commandsAt < 0 ? [] : details.splice(commandsAt);
@@ -34,8 +41,9 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     { text: `${headingOf(verdict, result.verdict.findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
     ...expectationLines(result),
     ...outcomeLines(result, flags).map(plain),
-    ...[...commands, ...nextCommands(result, file, flags)]
-      .map((text): StyledLine => (text[0] === ' ' ? { text, style: 'cyan' } : { text })),
+    ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>
+      text[0] === ' ' ? { text, style: 'cyan' } : { text },
+    ),
     ...(folder === null ? [] : [...notes, `The run is in ${folder}.`].map(plain)),
     ...(page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : []),
   ];
@@ -46,13 +54,20 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   // Invariants and faults are checked without being listed under `expect`.
   const implied = verdict.findings
     .filter(({ property }) => property !== '' && !expectations.some(({ name }) => name === property))
-    .map((one): ExpectationResult => ({ kind: 'implied', name: one.property, status: one.class === 'vacuous' ? 'unexercised' : 'failed' }));
-  return [plain('expected:'), ...[...expectations, ...implied].map(({ kind, name, status }) => {
-    const [mark, style, remark] = marks[status];
-    // The name of a bound on a measure begins with its kind.
-    const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
-    return { text: `  ${mark} ${kind}: ${title}${remark}`, style };
-  })];
+    .map((one): ExpectationResult => ({
+      kind: 'implied',
+      name: one.property,
+      status: one.class === 'vacuous' ? 'unexercised' : 'failed',
+    }));
+  return [
+    plain('expected:'),
+    ...[...expectations, ...implied].map(({ kind, name, status }) => {
+      const [mark, style, remark] = marks[status];
+      // The name of a bound on a measure begins with its kind.
+      const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
+      return { text: `  ${mark} ${kind}: ${title}${remark}`, style };
+    }),
+  ];
 }
 
 function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
@@ -62,21 +77,33 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   const many = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
   const time = `${virtualSeconds.toFixed(3)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const hits = Object.values(faultHits);
-  const faults = hits.length === 0 ? '' : `; ${hits.filter((count) => count > 0).length} of ${counted(hits.length, 'fault')} took effect`;
+  const faults =
+    hits.length === 0
+      ? ''
+      : `; ${hits.filter((count) => count > 0).length} of ${counted(hits.length, 'fault')} took effect`;
   const lines = [`${many(events, 'event')} and ${many(messages, 'message')} in ${time}${faults}`];
-  const figures = [...(rounds === null ? [] : [counted(rounds, 'round')]), ...learningParts({ round: null, rounds: null, measures })];
+  const figures = [
+    ...(rounds === null ? [] : [counted(rounds, 'round')]),
+    ...learningParts({ round: null, rounds: null, measures }),
+  ];
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
   lines.push(...artifactLines, ...reportLines, ...accelerationLines(verdict));
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
-    if (twice === true) lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
+    if (twice === true)
+      lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
     // Only a replay has no folder of its own.
     else if (folder === null) lines.push('The replay agreed with the stored run.');
   }
   if (recreation !== undefined) {
     const { recorded, recreated, unmatched } = recreation;
-    const own = unmatched === 0 ? 'nothing else happened' : `${counted(unmatched, 'other event')} followed the scenario's own model`;
-    lines.push(`Of the ${counted(recorded, 'event')} of the live run ${recreated} happened again at the same moment; ${own}.`);
+    const own =
+      unmatched === 0
+        ? 'nothing else happened'
+        : `${counted(unmatched, 'other event')} followed the scenario's own model`;
+    lines.push(
+      `Of the ${counted(recorded, 'event')} of the live run ${recreated} happened again at the same moment; ${own}.`,
+    );
   }
   return ['happened:', ...lines.map((line) => `  ${line}`)];
 }
@@ -84,7 +111,8 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
 function nextCommands({ verdict, folder }: RunResult, file: string, { set, resume }: RunFlags): string[] {
   if (folder === null) return [];
   const explore = ['to explore it:', `  npx orrery ui ${shellWord(folder)}`];
-  if (verdict.verdict !== 'pass' || verdict.world !== 'sim' || verdict.recreation !== undefined || resume !== undefined) return explore;
+  if (verdict.verdict !== 'pass' || verdict.world !== 'sim' || verdict.recreation !== undefined || resume !== undefined)
+    return explore;
   const hunt = [file, ...set.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
   return [...explore, 'to try other seeds:', `  npx orrery hunt ${hunt} --seeds 1..100`];
 }

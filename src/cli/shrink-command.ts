@@ -2,8 +2,7 @@
  * Declares the verb `shrink` and its flags; verbs/shrink has the implementation, which is imported when it is
  * needed.
  */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { ShrinkFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -20,7 +19,8 @@ function parseMinutes(text: string): number {
 
 function parseSeed(text: string): number {
   const seed = Number(text);
-  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(seed)) throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
+  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(seed))
+    throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
   return seed;
 }
 
@@ -31,23 +31,36 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
   program
     .command('shrink')
     .description('reduce a failure to a minimal scenario that fails in the same way')
-    .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)')
-    .addOption(new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed))
+    .argument(
+      '[run]',
+      'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)',
+    )
     .addOption(
-      new Option('--set <path=value>', 'replace one value of the scenario; may be repeated').argParser(collect).default([], 'none'),
+      new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),
+    )
+    .addOption(
+      new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
+        .argParser(collect)
+        .default([], 'none'),
     )
     .option('--out <file>', 'the file to write (default: beside the run, as <seed>.shrunk.yaml)')
     .option('--keep', 'write it to scenarios/found instead, to stay under version control')
     .addOption(new Option('--minutes <m>', 'time limit for shrinking').argParser(parseMinutes).default(minutesDefault))
     .addOption(new Option('--json', 'print the result as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .addHelpText('after', examples(
-      ['shrink the failure of the latest run or hunt', 'orrery shrink'],
-      ['shrink a failing seed, and keep the result in scenarios/found', 'orrery shrink scenarios/lease.yaml --seed 17 --keep'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['shrink the failure of the latest run or hunt', 'orrery shrink'],
+        [
+          'shrink a failing seed, and keep the result in scenarios/found',
+          'orrery shrink scenarios/lease.yaml --seed 17 --keep',
+        ],
+      ),
+    )
     .action(async (run: string | undefined, flags: ShrinkFlags) => {
       const { shrink } = await import('./verbs/shrink.ts');
       const { subjectOf } = await import('./latest-failure.ts');
-      end(await shrink(...await subjectOf('shrink', run, flags, surroundings.terminal), surroundings));
+      end(await shrink(...(await subjectOf('shrink', run, flags, surroundings.terminal)), surroundings));
     });
 }

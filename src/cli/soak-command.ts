@@ -1,6 +1,5 @@
 /** Declares the verb `soak` and its flags; verbs/soak has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, readQuantity } from '../kernel/units.ts';
 import { examples } from '../terminal/examples.ts';
@@ -31,27 +30,48 @@ const repeated = (flags: string, about: string): Option =>
 
 /** Declares `orrery soak`. */
 export function addSoak(
-  program: Command, surroundings: Surroundings, end: (exitCode: number) => void, parseSeed: (text: string) => number,
+  program: Command,
+  surroundings: Surroundings,
+  end: (exitCode: number) => void,
+  parseSeed: (text: string) => number,
 ): void {
   program
     .command('soak')
     .description('keep live networks under drawn faults for hours, and judge whether they stay flat')
-    .argument('[scenarios...]', 'scenario files or names, run side by side (default: the shipped networks of all roles)')
+    .argument(
+      '[scenarios...]',
+      'scenario files or names, run side by side (default: the shipped networks of all roles)',
+    )
     .addOption(new Option('--for <duration>', 'how long the soak lasts (default: 2h)').argParser(parseDuration))
-    .addOption(new Option('--fault-every <duration>', 'time between the drawn faults of a network, or "off" (default: 90s)')
-      .argParser((text) => (text === 'off' ? text : parseDuration(text))))
+    .addOption(
+      new Option(
+        '--fault-every <duration>',
+        'time between the drawn faults of a network, or "off" (default: 90s)',
+      ).argParser((text) => (text === 'off' ? text : parseDuration(text))),
+    )
     .addOption(new Option('--seed <n>', 'seed of the faults (default: a random one)').argParser(parseSeed))
     .addOption(repeated('--set <path=value>', 'replace one value of the scenarios; may be repeated'))
     .addOption(repeated('--work <kind>', 'an observation that must keep coming; may be repeated'))
     .option('--out <dir>', 'folder of the soak (default: runs/soak/<seed>)')
-    .addOption(new Option('--judge <dir>', 'start nothing, and judge a finished, interrupted or running soak')
-      .conflicts(['for', 'faultEvery', 'seed', 'set', 'work', 'out']))
+    .addOption(
+      new Option('--judge <dir>', 'start nothing, and judge a finished, interrupted or running soak').conflicts([
+        'for',
+        'faultEvery',
+        'seed',
+        'set',
+        'work',
+        'out',
+      ]),
+    )
     .option('--json', 'print the verdict as one line of JSON')
     .option('--quiet', 'no progress on standard error')
-    .addHelpText('after', examples(
-      ['soak all built-in roles for two hours', 'orrery soak'],
-      ['soak a network of your own overnight', 'orrery soak scenarios/mine.yaml --for 8h --out runs/night'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['soak all built-in roles for two hours', 'orrery soak'],
+        ['soak a network of your own overnight', 'orrery soak scenarios/mine.yaml --for 8h --out runs/night'],
+      ),
+    )
     .action(async (scenarios: readonly string[], flags: SoakFlags) => {
       const { soak } = await import('./verbs/soak.ts');
       end(await soak(scenarios, flags, surroundings));

@@ -2,8 +2,7 @@
  * Declares the verb `status` and its flags; verbs/status has the implementation, which is imported when it is
  * needed.
  */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { StatusFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -15,10 +14,13 @@ export function addStatus(program: Command, surroundings: Surroundings, end: (ex
     .argument('[places...]', 'control addresses, or the folder of a deployment (default: 127.0.0.1:7070)')
     .option('--token-file <path>', 'the file with the token of nodes on other machines')
     .addOption(new Option('--json', 'print each line as JSON'))
-    .addHelpText('after', examples(
-      ['show the node on this machine', 'orrery status'],
-      ['show all nodes of a deployment as JSON', 'orrery status deployment --json'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['show the node on this machine', 'orrery status'],
+        ['show all nodes of a deployment as JSON', 'orrery status deployment --json'],
+      ),
+    )
     .action(async (places: readonly string[], flags: StatusFlags) => {
       const { status } = await import('./verbs/status.ts');
       end(await status(places, flags, surroundings));

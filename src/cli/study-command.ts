@@ -1,6 +1,5 @@
 /** Declares the verb `study` and its flags; verbs/study has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { StudyFlags, Surroundings } from '../terminal/surroundings.ts';
 
@@ -30,16 +29,21 @@ export function addStudy(program: Command, surroundings: Surroundings, end: (exi
         .argParser(collect)
         .default([], 'none'),
     )
-    .addOption(new Option('--grid <grid>', 'all values, or only those under "small"').choices(['full', 'small']).default('full'))
+    .addOption(
+      new Option('--grid <grid>', 'all values, or only those under "small"').choices(['full', 'small']).default('full'),
+    )
     .option('--ledger <file>', 'the database of finished runs', 'studies/ledger.sqlite')
     .option('--again', 'repeat runs that are already in the ledger, and compare their traces')
     .option('--gallery <dir>', 'run both grids, and write tables and charts for version control')
     .option('--measures', 'list what a study can measure')
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .addHelpText('after', examples(
-      ['try a study on its small grid', 'orrery study sims/cost-against-workers.yaml --grid small'],
-      ['list the available measures', 'orrery study --measures'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['try a study on its small grid', 'orrery study sims/cost-against-workers.yaml --grid small'],
+        ['list the available measures', 'orrery study --measures'],
+      ),
+    )
     .action(async (files: readonly string[], flags: StudyFlags) => {
       const { study } = await import('./verbs/study.ts');
       end(await study(files, flags, surroundings));

@@ -8,22 +8,19 @@ import { availableParallelism } from 'node:os';
 import type { SystemDefinition } from '../actors/system.ts';
 import type { LedgerEntry } from '../analysis/results/entry.ts';
 import type { Ledger } from '../analysis/results/ledger.ts';
-import { conduct } from '../analysis/study/conduct.ts';
-import type { Conducted, StudyProgress } from '../analysis/study/conduct.ts';
-import { planStudy } from '../analysis/study/plan.ts';
-import type { Planned, StudyPlan } from '../analysis/study/plan.ts';
+import { conduct, type Conducted, type StudyProgress } from '../analysis/study/conduct.ts';
+import { planStudy, type Planned, type StudyPlan } from '../analysis/study/plan.ts';
 import { readStudy } from '../analysis/study/study-file.ts';
-import { failureText, summarize } from '../analysis/study/summary.ts';
-import type { StudySummary } from '../analysis/study/summary.ts';
+import { failureText, summarize, type StudySummary } from '../analysis/study/summary.ts';
 import { unreadText } from '../analysis/study/unread.ts';
 import { counted } from '../kernel/plain-words.ts';
-import { CommandRefused } from '../terminal/command-refused.ts';
-import { memoryOfOneJob } from './hunt-session.ts';
-import { PacedLines } from './paced-lines.ts';
-import type { StudyFlags } from '../terminal/surroundings.ts';
-import type { Terminal } from '../terminal/terminal.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
 import { problemText } from '../scenario/problems.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
+import type { StudyFlags } from '../terminal/surroundings.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { memoryOfOneJob } from './hunt-session.ts';
+import { PacedLines } from './paced-lines.ts';
 import { TimeLeft } from './time-left.ts';
 
 /** The result of a study: its summary, or the reason why there is none. */
@@ -80,7 +77,12 @@ export class StudySession {
 
   async #plan(file: string, grid: 'full' | 'small'): Promise<Planned> {
     const { set, seeds } = this.#flags;
-    const read = await readStudy({ file, overrides: set, grid, ...(seeds === undefined ? {} : { seeds: parseSeeds(seeds) }) });
+    const read = await readStudy({
+      file,
+      overrides: set,
+      grid,
+      ...(seeds === undefined ? {} : { seeds: parseSeeds(seeds) }),
+    });
     if (read.kind === 'refused') return { kind: 'refused', messages: read.problems.map(problemText) };
     const variables = this.#terminal.environment;
     return planStudy(read.study, { file, grid, systems: this.#systems, dataFolder: this.#dataFolder, variables });
@@ -145,7 +147,10 @@ export class StudyProgressWriter {
 }
 
 /** `37 of 140 runs · 12 cached · 1 failed · 1.9 runs/s · about 54 s left` */
-export function studyProgressLine({ done, all, known, failed, wallSeconds }: StudyProgress, secondsLeft?: number): string {
+export function studyProgressLine(
+  { done, all, known, failed, wallSeconds }: StudyProgress,
+  secondsLeft?: number,
+): string {
   const made = done - known;
   const parts = [`${done} of ${all} runs`];
   if (known > 0) parts.push(`${known} cached`);

@@ -1,4 +1,7 @@
-/** Coloured lines on standard error. Text is made printable first, so that only Orrery's own control sequences reach a terminal. */
+/**
+ * Coloured lines on standard error. Text is made printable first, so that only Orrery's own control sequences reach a
+ * terminal.
+ */
 import { styleText } from 'node:util';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { printable } from '../kernel/plain-words.ts';
@@ -21,5 +24,8 @@ export function writeStyled({ screen, words }: Terminal, lines: readonly StyledL
 
 /** Green for a pass, yellow for a run that decided nothing, and red otherwise. */
 export function verdictStyle(verdict: VerdictClass): Style {
-  return ['bold', verdict === 'pass' ? 'green' : ['vacuous', 'bounded', 'interrupted'].includes(verdict) ? 'yellow' : 'red'];
+  return [
+    'bold',
+    verdict === 'pass' ? 'green' : ['vacuous', 'bounded', 'interrupted'].includes(verdict) ? 'yellow' : 'red',
+  ];
 }

@@ -1,6 +1,5 @@
 /** Declares the verb `ui` and its flags; verbs/ has the implementation, which is imported when it is needed. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import { parsePort } from '../terminal/port-option.ts';
 import type { Surroundings, UiFlags } from '../terminal/surroundings.ts';
@@ -16,14 +15,21 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
     .command('ui')
     .description('explore runs or a model in a browser, with time travel and branching')
     .argument('[run]', 'a run folder, "latest", or a model file (.ts)', 'latest')
-    .addOption(new Option('--set <name=value>', 'models: set a parameter; may be repeated').argParser(collect).default([], 'none'))
+    .addOption(
+      new Option('--set <name=value>', 'models: set a parameter; may be repeated')
+        .argParser(collect)
+        .default([], 'none'),
+    )
     .addOption(
       new Option('--port <n>', 'port on 127.0.0.1; 0 means any free port').argParser(parsePort).default(defaultPort),
     )
-    .addHelpText('after', examples(
-      ['explore the latest run', 'orrery ui'],
-      ['explore another run, on any free port', 'orrery ui runs/calm/1 --port 0'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['explore the latest run', 'orrery ui'],
+        ['explore another run, on any free port', 'orrery ui runs/calm/1 --port 0'],
+      ),
+    )
     .action(async (run: string, flags: UiFlags) => {
       if (/\.[cm]?[jt]s$/u.test(run)) {
         const { walkModel } = await import('./verbs/ui-model.ts');

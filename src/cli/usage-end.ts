@@ -7,17 +7,32 @@
  * here.
  */
 import { printableJson, shellWord } from '../kernel/plain-words.ts';
-import { systemVerbs } from './system-verbs.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { systemVerbs } from './system-verbs.ts';
 import { invalidVerdict, verdictLine } from './verdict-line.ts';
 
 /** Verbs that print no verdict. */
 const otherVerbs: ReadonlySet<string> = new Set([
-  'list', 'init', 'report', 'export', 'study', 'data', 'privacy', 'doctor', 'ui', 'deploy', 'node', 'status', 'completion',
-  'backup', 'restore',
+  'list',
+  'init',
+  'report',
+  'export',
+  'study',
+  'data',
+  'privacy',
+  'doctor',
+  'ui',
+  'deploy',
+  'node',
+  'status',
+  'completion',
+  'backup',
+  'restore',
 ]);
 
-/** The last line of a check that could not begin, as analysis/check/check-text writes it, which --help does not load. */
+/**
+ * The last line of a check that could not begin, as analysis/check/check-text writes it, which --help does not load.
+ */
 const invalidCheckLine = 'check=invalid model=- unique=0 states=0 depth=0 wall=0.000';
 
 /** The last line of a shrinking that could not begin, as verbs/shrink writes it. */
@@ -44,11 +59,15 @@ export function endUsage(argv: readonly string[], message: string, terminal: Ter
     return;
   }
   if (verb === 'check') {
-    terminal.result(argv.includes('--json') ? printableJson({ check: 'invalid', messages: [message] }) : invalidCheckLine);
+    terminal.result(
+      argv.includes('--json') ? printableJson({ check: 'invalid', messages: [message] }) : invalidCheckLine,
+    );
     return;
   }
   if (verb === 'shrink') {
-    terminal.result(argv.includes('--json') ? printableJson({ shrink: 'invalid', messages: [message] }) : invalidShrinkLine);
+    terminal.result(
+      argv.includes('--json') ? printableJson({ shrink: 'invalid', messages: [message] }) : invalidShrinkLine,
+    );
     return;
   }
   if (verb === 'why') {
@@ -56,7 +75,9 @@ export function endUsage(argv: readonly string[], message: string, terminal: Ter
     return;
   }
   if (verb === 'hunt') {
-    terminal.result(argv.includes('--json') ? printableJson({ hunt: 'invalid', messages: [message] }) : invalidHuntLine);
+    terminal.result(
+      argv.includes('--json') ? printableJson({ hunt: 'invalid', messages: [message] }) : invalidHuntLine,
+    );
     return;
   }
   if (verb === 'hunt-worker') return terminal.result(invalidWorkerLine);

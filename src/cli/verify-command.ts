@@ -5,15 +5,28 @@ import type { Surroundings } from '../terminal/surroundings.ts';
 import type { VerifyFlags } from './verbs/verify.ts';
 
 export function addVerify(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
-  program.command('verify').description('check a release of Orrery, or an installed copy, against its signed manifest')
+  program
+    .command('verify')
+    .description('check a release of Orrery, or an installed copy, against its signed manifest')
     .argument('<release>', 'the folder with manifest.json and manifest.json.sig')
     .requiredOption('--key <file>', "the publisher's OpenSSH public key, from a source that you trust")
-    .option('--installed [folder]', "check an installed package instead of the release's files (default: this copy of Orrery)")
+    .option(
+      '--installed [folder]',
+      "check an installed package instead of the release's files (default: this copy of Orrery)",
+    )
     .option('--locked', 'with --installed: fail also if a dependency has a version that the release does not list')
     .option('--json', 'print one line of JSON')
-    .addHelpText('after', examples(
-      ['check a downloaded release', 'orrery verify orrery-0.1.0 --key publisher.pub'],
-      ['check this copy and the versions of its dependencies', 'orrery verify orrery-0.1.0 --key publisher.pub --installed --locked'],
-    ))
-    .action(async (release: string, flags: VerifyFlags) => end((await import('./verbs/verify.ts')).verify(release, flags, terminal)));
+    .addHelpText(
+      'after',
+      examples(
+        ['check a downloaded release', 'orrery verify orrery-0.1.0 --key publisher.pub'],
+        [
+          'check this copy and the versions of its dependencies',
+          'orrery verify orrery-0.1.0 --key publisher.pub --installed --locked',
+        ],
+      ),
+    )
+    .action(async (release: string, flags: VerifyFlags) =>
+      end((await import('./verbs/verify.ts')).verify(release, flags, terminal)),
+    );
 }

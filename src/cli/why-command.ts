@@ -1,6 +1,5 @@
 /** Declares the verb `why` and its flags; verbs/why has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings, WhyFlags } from '../terminal/surroundings.ts';
 
@@ -32,11 +31,18 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
   program
     .command('why')
     .description('explain the causes of a failure, and when it became inevitable')
-    .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)')
-    .addOption(new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed))
+    .argument(
+      '[run]',
+      'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)',
+    )
+    .addOption(
+      new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),
+    )
     .addOption(setOption())
     .option('--property <name>', 'the violated property to explain (default: the most severe finding)')
-    .addOption(countOption('--depth <n>', 'stop after this many consecutive causes that are unrelated to the failure', 1_000, 4))
+    .addOption(
+      countOption('--depth <n>', 'stop after this many consecutive causes that are unrelated to the failure', 1_000, 4),
+    )
     .option('--svg <file>', 'write a space-time diagram of the causal slice')
     .option('--out <dir>', 'write why.json, why.svg and, with --inevitable, inevitable.svg into a folder')
     .option('--inevitable', 'reseed the run at several points to find when the failure became inevitable')
@@ -45,13 +51,16 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
     .addOption(countOption('--jobs <n>', 'number of worker processes (default: one per processor)', 256))
     .addOption(new Option('--json', 'print the graph of causes as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .addHelpText('after', examples(
-      ['explain the failure of the latest run or hunt', 'orrery why'],
-      ['also find the event that made a failure inevitable', 'orrery why runs/lease/17 --inevitable'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['explain the failure of the latest run or hunt', 'orrery why'],
+        ['also find the event that made a failure inevitable', 'orrery why runs/lease/17 --inevitable'],
+      ),
+    )
     .action(async (run: string | undefined, flags: WhyFlags) => {
       const { why } = await import('./verbs/why.ts');
       const { subjectOf } = await import('./latest-failure.ts');
-      end(await why(...await subjectOf('why', run, flags, surroundings.terminal), surroundings));
+      end(await why(...(await subjectOf('why', run, flags, surroundings.terminal)), surroundings));
     });
 }

@@ -1,11 +1,11 @@
 /**
- * Lets a task on a compute thread read a blob that was not sent with it. The thread blocks until the event loop's thread has answered.
+ * Lets a task on a compute thread read a blob that was not sent with it. The thread blocks until the event loop's
+ * thread has answered.
  *
- * A resident task names hundreds of megabytes of weights at every step and reads them once, so neither side has to track what the
- * other has, and no lasting copy lies between the blob and what the task makes of it.
+ * A resident task names hundreds of megabytes of weights at every step and reads them once, so neither side has to
+ * track what the other has, and no lasting copy lies between the blob and what the task makes of it.
  */
-import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
-import type { MessagePort } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import type { BlobRef } from '../kernel/blobs.ts';
 
 /** One end of the line between two threads. `answered[0]` is 1 once the answer is in the port. */

@@ -6,25 +6,30 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
-import { BlobStore, forEachBlobRef } from '../kernel/blobs.ts';
-import type { BlobRef } from '../kernel/blobs.ts';
+import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
 import { useDenseModule } from '../ml/training/kernel-memory.ts';
+import { startBackendOnNode } from '../platform/backend.ts';
+import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { loadSystems } from '../scenario/needed-systems.ts';
+import { createRegistry, type Registry } from '../scenario/registry.ts';
+import { importKnownFiles } from '../scenario/role-files.ts';
+import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import { BlobGarbage, computeThreadIntervals } from './blob-garbage.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
-import { buffersToMove, copyForThread, sharedBytesMinFor } from './thread-messages.ts';
-import type { FromThread, NamedBlob, ThreadData, ToThread } from './thread-messages.ts';
-import { startBackendOnNode } from '../platform/backend.ts';
-import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
-import { createRegistry } from '../scenario/registry.ts';
-import type { Registry } from '../scenario/registry.ts';
-import { importKnownFiles } from '../scenario/role-files.ts';
-import { sha256Node } from '../platform/sha256.ts';
-import { loadSystems } from '../scenario/needed-systems.ts';
-import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
+import {
+  buffersToMove,
+  copyForThread,
+  sharedBytesMinFor,
+  type FromThread,
+  type NamedBlob,
+  type ThreadData,
+  type ToThread,
+} from './thread-messages.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
 const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
@@ -60,17 +65,22 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   let hasDropped = false;
   const ownThread = { availableBytes: availableMemoryBytes, dropped: () => void (hasDropped = true) };
   const demand = (ref: BlobRef): Uint8Array | undefined =>
-    (namesBlob(input, ref) ? demandBlob(line, ref, () => tell({ kind: 'wants', number, blob: ref.blob })) : undefined);
-  const answer = runTask(task, input, {
-    sha256: sha256Node,
-    get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
-    put: (bytes) => {
-      const kept = copyForThread(bytes, sharedBytesMinFor(servesSimulations));
-      const ref = store.put(kept);
-      made.push([ref, kept]);
-      return ref;
+    namesBlob(input, ref) ? demandBlob(line, ref, () => tell({ kind: 'wants', number, blob: ref.blob })) : undefined;
+  const answer = runTask(
+    task,
+    input,
+    {
+      sha256: sha256Node,
+      get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
+      put: (bytes) => {
+        const kept = copyForThread(bytes, sharedBytesMinFor(servesSimulations));
+        const ref = store.put(kept);
+        made.push([ref, kept]);
+        return ref;
+      },
     },
-  }, servesOneNode ? ownThread : undefined);
+    servesOneNode ? ownThread : undefined,
+  );
   if (hasDropped) {
     collectGarbage();
     tell({ kind: 'dropped', number });

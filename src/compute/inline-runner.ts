@@ -8,15 +8,19 @@
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { TaskRefused } from '../kernel/tasks.ts';
-import type { OwnThread, TaskContext, TaskDefinition } from '../kernel/tasks.ts';
+import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/tasks.ts';
 
 type TaskBlobs = Pick<BlobStore, 'get' | 'put'> & Partial<Pick<BlobStore, 'sha256'>>;
 
 /** Computes one task over a blob store. A refusal is an answer; any other error is a bug and thrown. */
 export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ownThread?: OwnThread): TaskAnswer {
   try {
-    const context: TaskContext = { read: (ref) => blobs.get(ref), write: (bytes) => blobs.put(bytes), sha256: blobs.sha256, ownThread };
+    const context: TaskContext = {
+      read: (ref) => blobs.get(ref),
+      write: (bytes) => blobs.put(bytes),
+      sha256: blobs.sha256,
+      ownThread,
+    };
     return { result: task.run(input, context) };
   } catch (error) {
     if (error instanceof TaskRefused) return { refused: error.message };

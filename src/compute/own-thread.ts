@@ -1,16 +1,16 @@
 /**
  * Computes tasks on the thread of the event loop.
  *
- * It is for processes that host one node each: a thread of their own would load every module once more and
- * take another hundred megabytes, and with fifty such processes on a machine no processor is idle anyway. A
- * node receives nothing while it computes; a training step takes some hundredths of a second. Only large resident tasks get a thread.
+ * It is for processes that host one node each: a thread of their own would load every module once more and take another
+ * hundred megabytes, and with fifty such processes on a machine no processor is idle anyway. A node receives nothing
+ * while it computes; a training step takes some hundredths of a second. Only large resident tasks get a thread.
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
+import { startBackendOnNode } from '../platform/backend.ts';
 import { runTask } from './inline-runner.ts';
 import { inlineRunnerOfOneNode } from './task-runners.ts';
 import type { ThreadPool } from './threads.ts';
-import { startBackendOnNode } from '../platform/backend.ts';
 
 /**
  * Makes runners that put results into the blob store of their caller. The learning backend is checked with the

@@ -1,22 +1,18 @@
 /**
  * Runs the tasks that call a user's program, beside the runner of all other tasks.
  *
- * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An input
- * that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too. The task's own
- * arithmetic around the call is done on this thread.
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
+ * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * The task's own arithmetic around the call is done on this thread.
  */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
-import { forEachBlobRef } from '../kernel/blobs.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { encode, type Value } from '../kernel/codec.ts';
 import { counted } from '../kernel/plain-words.ts';
-import { withProgram } from '../kernel/programs.ts';
-import type { ProgramAnswer, ProgramCall, ProgramRequest } from '../kernel/programs.ts';
-import { TaskRefused } from '../kernel/tasks.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
+import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 import type { Answers } from '../platform/programs/kept-answers.ts';
 import { stopIdlePrograms } from '../platform/programs/program-pool.ts';
@@ -54,14 +50,20 @@ export class ProgramRunner {
     if (this.#program === undefined) return runnerFor;
     return (blobs) => {
       const others = runnerFor(blobs);
-      return { begin: (task, input) => (task.asksProgram?.(input) === true ? this.#begin(task, input, blobs) : others.begin(task, input)) };
+      return {
+        begin: (task, input) =>
+          task.asksProgram?.(input) === true ? this.#begin(task, input, blobs) : others.begin(task, input),
+      };
     };
   }
 
   /** The tasks that failed, a sentence each: a run may pass in spite of them. */
   get notes(): readonly string[] {
     const more = this.#faults - this.#named.length;
-    return [...this.#named.map((reason) => `A task failed: ${reason}`), ...(more > 0 ? [`${counted(more, 'more task')} failed.`] : [])];
+    return [
+      ...this.#named.map((reason) => `A task failed: ${reason}`),
+      ...(more > 0 ? [`${counted(more, 'more task')} failed.`] : []),
+    ];
   }
 
   /** Ends the calls that are under way. Idle processes stay for the next run. */
@@ -87,10 +89,11 @@ export class ProgramRunner {
     done.catch(() => {}); // Only a run that waits for the job fails: that of a dead node may have no kept answer.
     return {
       answer: () => (answer ??= computed && this.#deliver(computed, blobs)),
-      ready: () => done.catch((error: unknown) => {
-        if (!(error instanceof FolderRefused)) throw error;
-        throw new ThreadFailure('unavailable', error.message);
-      }),
+      ready: () =>
+        done.catch((error: unknown) => {
+          if (!(error instanceof FolderRefused)) throw error;
+          throw new ThreadFailure('unavailable', error.message);
+        }),
     };
   }
 
@@ -124,9 +127,16 @@ export class ProgramRunner {
     let answer = stored?.get(key);
     if (answer === undefined) {
       if (typeof pool === 'string') {
-        throw new FolderRefused(`this run needs an answer of the ${definition.key} that its folder does not have. ${pool}`, key);
+        throw new FolderRefused(
+          `this run needs an answer of the ${definition.key} that its folder does not have. ${pool}`,
+          key,
+        );
       }
-      answer = await pool.call(request, { timeoutMs: definition.timeoutMs, signal, log: (text) => this.#answers?.log?.(text) });
+      answer = await pool.call(request, {
+        timeoutMs: definition.timeoutMs,
+        signal,
+        log: (text) => this.#answers?.log?.(text),
+      });
     }
     if (!signal.aborted) this.#answers?.set(key, answer);
     return answer;
@@ -135,7 +145,10 @@ export class ProgramRunner {
 
 /** Runs a task with the answers so far: to its end, or to the request of its next call. */
 function attempt(
-  task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>, answers: readonly ProgramAnswer[],
+  task: TaskDefinition,
+  input: Value,
+  given: ReadonlyMap<string, Uint8Array>,
+  answers: readonly ProgramAnswer[],
 ): Computed | (() => ProgramRequest) {
   const [left, known] = [[...answers], new Map(given)];
   const made: [BlobRef, Uint8Array][] = [];
@@ -145,14 +158,16 @@ function attempt(
     wanted ??= request;
     throw new TaskRefused('the task waits for its program');
   };
-  const answer = withProgram(call, () => runTask(task, input, {
-    get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
-    put: (bytes) => {
-      const ref = { blob: toHex(sha256Node(bytes)), bytes: bytes.length };
-      known.set(ref.blob, bytes);
-      made.push([ref, bytes]);
-      return ref;
-    },
-  }));
+  const answer = withProgram(call, () =>
+    runTask(task, input, {
+      get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
+      put: (bytes) => {
+        const ref = { blob: toHex(sha256Node(bytes)), bytes: bytes.length };
+        known.set(ref.blob, bytes);
+        made.push([ref, bytes]);
+        return ref;
+      },
+    }),
+  );
   return wanted ?? { answer, made };
 }

@@ -1,3 +1,5 @@
+import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import { assert } from '../kernel/assert.ts';
 /**
  * Caches task answers by content, so that the same work is done once.
  *
@@ -5,14 +7,10 @@
  * blobs are named by their hashes. A cache hit does not change the trace. The size is bounded; the least
  * recently used answers go first.
  */
-import type { BlobStore } from '../kernel/blobs.ts';
-import { forEachBlobRef } from '../kernel/blobs.ts';
+import { forEachBlobRef, type BlobStore, type Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
-import type { Sha256 } from '../kernel/blobs.ts';
 import { encode } from '../kernel/codec.ts';
-import { assert } from '../kernel/assert.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { NamedBlob } from './thread-messages.ts';
 
 interface Remembered {
@@ -27,7 +25,9 @@ interface SharedJob {
   readonly result: () => Remembered | undefined;
 }
 
-/** Jobs under way that are found again. The job of a node that died is never answered, and leaves only by this limit. */
+/**
+ * Jobs under way that are found again. The job of a node that died is never answered, and leaves only by this limit.
+ */
 const underWayMax = 8;
 
 export interface TaskCacheOptions {
@@ -63,15 +63,17 @@ export class TaskCache {
   }
 
   /**
-   * A runner that passes a task to `runner` only where the cache has no answer, and the same task is not under way: the members
-   * of a committee ask for the same verification at nearly the same time.
+   * A runner that passes a task to `runner` only where the cache has no answer, and the same task is not under way: the
+   * members of a committee ask for the same verification at nearly the same time.
    */
   over(runner: TaskRunner, blobs: BlobStore): TaskRunner {
     const underWay = new Map<string, SharedJob>();
     return {
       begin: (task, input) => {
         if (task.isResident === true) return runner.begin(task, input);
-        const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])));
+        const key = toHex(
+          this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])),
+        );
         let shared = this.#finished(key) ?? underWay.get(key);
         if (shared === undefined) {
           this.misses += 1;

@@ -5,13 +5,13 @@
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import { numerics } from '../ml/backend.ts';
-import { InlineRunner } from './inline-runner.ts';
-import { TaskCache } from './task-cache.ts';
-import type { OwnRole } from '../scenario/role-files.ts';
-import { ThreadPool } from './threads.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import type { OwnRole } from '../scenario/role-files.ts';
+import { InlineRunner } from './inline-runner.ts';
+import { TaskCache } from './task-cache.ts';
+import { ThreadPool } from './threads.ts';
 
 /** Maximum size of the task cache of one process, in bytes. */
 const cacheBytesMax = 512 * 1024 * 1024;
@@ -45,7 +45,11 @@ let kept: { readonly key: string; readonly pool: ThreadPool } | undefined;
  * https://github.com/nodejs/node/issues/64500), so a process that runs hundreds of scenarios should end few
  * threads. `giveBack` must be called once.
  */
-export function borrowThreads(size: number, roleFiles: readonly OwnRole[], roleNames?: readonly string[]): BorrowedThreads {
+export function borrowThreads(
+  size: number,
+  roleFiles: readonly OwnRole[],
+  roleNames?: readonly string[],
+): BorrowedThreads {
   const key = JSON.stringify([size, roleFiles]);
   const found = kept?.key === key && kept.pool.isIdle ? kept.pool : undefined;
   if (found !== undefined) kept = undefined;
@@ -67,7 +71,10 @@ export function taskMemory(bytesMax: number = cacheBytesMax): TaskCache {
 }
 
 /** Makes runners that put results into the blob store of their caller. All of them share one cache of results. */
-export function cachedRunners(pool: ThreadPool, cache = taskMemory(singleRunBytesMax)): (blobs: BlobStore) => TaskRunner {
+export function cachedRunners(
+  pool: ThreadPool,
+  cache = taskMemory(singleRunBytesMax),
+): (blobs: BlobStore) => TaskRunner {
   return (blobs) => {
     const inline = new InlineRunner(blobs);
     const cached = cache.over(pool.runner(blobs), blobs);
@@ -75,15 +82,24 @@ export function cachedRunners(pool: ThreadPool, cache = taskMemory(singleRunByte
   };
 }
 
-/** For the small tasks of a process of one node, whose caches follow that node's limits. What they drop is not worth a collection. */
+/**
+ * For the small tasks of a process of one node, whose caches follow that node's limits. What they drop is not worth a
+ * collection.
+ */
 export const inlineRunnerOfOneNode = (blobs: BlobStore): TaskRunner =>
   new InlineRunner(blobs, { availableBytes: availableMemoryBytes, dropped: () => {} });
 
-/** Runners for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor cached. */
+/**
+ * Runners for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor
+ * cached.
+ */
 export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
   const cachedOver = cachedRunners(pool);
   return (blobs) => {
     const [inline, direct, cached] = [inlineRunnerOfOneNode(blobs), pool.runner(blobs), cachedOver(blobs)];
-    return { begin: (task, input) => (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input) };
+    return {
+      begin: (task, input) =>
+        (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input),
+    };
   };
 }

@@ -1,7 +1,7 @@
+import type { TaskAnswer } from '../host/task-runner.ts';
 /** Messages between the event loop's thread and a compute thread. */
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { TaskAnswer } from '../host/task-runner.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
 import type { BlobLine } from './blobs-on-demand.ts';
 
@@ -34,7 +34,12 @@ export interface ToThread {
 }
 
 export type FromThread =
-  | { readonly kind: 'answered'; readonly number: number; readonly answer: TaskAnswer; readonly blobs: readonly NamedBlob[] }
+  | {
+      readonly kind: 'answered';
+      readonly number: number;
+      readonly answer: TaskAnswer;
+      readonly blobs: readonly NamedBlob[];
+    }
   /** The task waits for a blob of its input (compute/blobs-on-demand). */
   | { readonly kind: 'wants'; readonly number: number; readonly blob: string }
   /** The task has dropped much memory, so its node has probably dropped the blobs that it was made of. */

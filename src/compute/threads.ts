@@ -1,24 +1,31 @@
 /**
  * A pool of worker threads that compute tasks while the event loop goes on.
  *
- * The results do not depend on which thread computes a task, or when: an answer is a pure function of the
- * task and its input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies,
- * every waiting job is rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
+ * The results do not depend on which thread computes a task, or when: an answer is a pure function of the task and its
+ * input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies, every waiting job is
+ * rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
-import { forEachBlobRef } from '../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { denseKernels } from '../ml/training/dense-kernels.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
 import { compileWide } from '../platform/wide-vectors.ts';
 import { BlobGarbage, eventLoopIntervals } from './blob-garbage.ts';
-import { openBlobLine, supplyBlob } from './blobs-on-demand.ts';
-import type { BlobLine } from './blobs-on-demand.ts';
-import { buffersToMove, copyForThread, sharedBytesMinFor, ThreadFailure } from './thread-messages.ts';
-import type { FromThread, NamedBlob, ThreadData, ThreadSetup, ToThread } from './thread-messages.ts';
+import { openBlobLine, supplyBlob, type BlobLine } from './blobs-on-demand.ts';
+import {
+  buffersToMove,
+  copyForThread,
+  sharedBytesMinFor,
+  ThreadFailure,
+  type FromThread,
+  type NamedBlob,
+  type ThreadData,
+  type ThreadSetup,
+  type ToThread,
+} from './thread-messages.ts';
 
 interface Waiting {
   readonly number: number;
@@ -93,12 +100,26 @@ export class ThreadPool {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     promise.catch(() => {}); // The caller gets the rejection when it waits; until then it must not count as unhandled.
     const waiting: Waiting = {
-      number: this.#number, task: task.name, input, blobs, inputBlobs, made: [], answer: undefined, stored: false,
-      done: resolve, failed: reject, promise,
+      number: this.#number,
+      task: task.name,
+      input,
+      blobs,
+      inputBlobs,
+      made: [],
+      answer: undefined,
+      stored: false,
+      done: resolve,
+      failed: reject,
+      promise,
     };
     if (this.#failure !== undefined) reject(this.#failure);
     else if (task.isResident !== true) this.#queue.push(waiting);
-    else this.#post(this.threads[0] ?? this.#start(), waiting, inputBlobs.filter(([{ bytes }]) => bytes <= sentAlongBytesMax));
+    else
+      this.#post(
+        this.threads[0] ?? this.#start(),
+        waiting,
+        inputBlobs.filter(([{ bytes }]) => bytes <= sentAlongBytesMax),
+      );
     this.#spread();
     return { answer: () => settle(waiting), ready: () => promise };
   }
@@ -150,9 +171,12 @@ export class ThreadPool {
     const thread = startOwnThread(this.#entry, { workerData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
     thread.on('message', (message: FromThread) => this.#answered(thread, near, message));
-    thread.on('error', (error) => this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)));
+    thread.on('error', (error) =>
+      this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)),
+    );
     thread.on('exit', (code) => {
-      if (!this.#closed) this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
+      if (!this.#closed)
+        this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
     });
     return thread;
   }
@@ -162,7 +186,8 @@ export class ThreadPool {
     const jobs = this.#threads.get(thread)!;
     const waiting = [...jobs].find((job) => job.number === message.number);
     if (waiting === undefined) return;
-    if (message.kind === 'wants') return supplyBlob(line, waiting.inputBlobs.find(([{ blob }]) => blob === message.blob)![1]);
+    if (message.kind === 'wants')
+      return supplyBlob(line, waiting.inputBlobs.find(([{ blob }]) => blob === message.blob)![1]);
     if (message.kind === 'dropped') return waiting.blobs.expectGarbage();
     // The job stays in the list of waiting jobs, so that it is rejected with them.
     if (message.kind === 'threw') return this.#fail(new ThreadFailure('crashed', message.words));

@@ -1,12 +1,11 @@
 /**
- * How acts are defined. An act is the only code that sees secrets: a function of its input, the vault's entries and the vault's
- * entropy. Its result goes to the actor, and must be public.
+ * How acts are defined. An act is the only code that sees secrets: a function of its input, the vault's entries and the
+ * vault's entropy. Its result goes to the actor, and must be public.
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
-import { privateHandle } from '../kernel/vault.ts';
-import type { Handle, PrivateRef, VaultCall } from '../kernel/vault.ts';
+import { privateHandle, type Handle, type PrivateRef, type VaultCall } from '../kernel/vault.ts';
 import type { Primitives } from './primitives.ts';
 
 /** An entry in `memory` ends with the incarnation; one on `disk` survives it. */
@@ -67,19 +66,36 @@ export type SessionEntry = { readonly cipher: string; readonly state: Value };
 /** How the host seals and opens the messages of a session. Both functions throw `ActRefused`. */
 export interface SessionCipher<State extends Value = never> {
   readonly name: string;
-  readonly seal: (state: State, plaintext: Uint8Array, vault: ActContext) => { readonly state: Value; readonly sealed: Uint8Array };
-  readonly open: (state: State, sealed: Uint8Array, vault: ActContext) => { readonly state: Value; readonly plaintext: Uint8Array };
+  readonly seal: (
+    state: State,
+    plaintext: Uint8Array,
+    vault: ActContext,
+  ) => { readonly state: Value; readonly sealed: Uint8Array };
+  readonly open: (
+    state: State,
+    sealed: Uint8Array,
+    vault: ActContext,
+  ) => { readonly state: Value; readonly plaintext: Uint8Array };
 }
 
 // The acts that every vault has.
 
-export const forgetEntries = defineAct('vault/forget', ({ handles }: { readonly handles: readonly Handle[] }, vault): null => {
-  for (const handle of handles) vault.forget(handle);
-  return null;
-});
+export const forgetEntries = defineAct(
+  'vault/forget',
+  ({ handles }: { readonly handles: readonly Handle[] }, vault): null => {
+    for (const handle of handles) vault.forget(handle);
+    return null;
+  },
+);
 
-/** For simulated workloads, which make up their content. The input is recorded, so real content must come through an operation. */
-export const keepPrivate = defineAct('vault/keep', (input: { readonly name: string; readonly bytes: Uint8Array }, vault): PrivateRef => {
-  vault.put(privateHandle(input.name), input.bytes, 'memory');
-  return { private: privateHandle(input.name) };
-});
+/**
+ * For simulated workloads, which make up their content. The input is recorded, so real content must come through an
+ * operation.
+ */
+export const keepPrivate = defineAct(
+  'vault/keep',
+  (input: { readonly name: string; readonly bytes: Uint8Array }, vault): PrivateRef => {
+    vault.put(privateHandle(input.name), input.bytes, 'memory');
+    return { private: privateHandle(input.name) };
+  },
+);

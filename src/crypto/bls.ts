@@ -1,13 +1,13 @@
 /**
- * BLS signatures on BLS12-381, in the ciphersuite with proofs of possession: keys of 48 bytes, signatures of 96, and one signature for
- * any number of signers of the same bytes. The caller must have seen a proof of possession for each key that it aggregates.
+ * BLS signatures on BLS12-381, in the ciphersuite with proofs of possession: keys of 48 bytes, signatures of 96, and
+ * one signature for any number of signers of the same bytes. The caller must have seen a proof of possession for each
+ * key that it aggregates.
  */
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { assert } from '../kernel/assert.ts';
 import { toHex } from '../kernel/bytes.ts';
-import { keyBytes } from './primitives.ts';
-import type { Primitives } from './primitives.ts';
+import { keyBytes, type Primitives } from './primitives.ts';
 import { standInPrimitives } from './stand-in-primitives.ts';
 
 export interface Bls {
@@ -31,7 +31,11 @@ function scalarOf(secret: Uint8Array): bigint {
   return ((bytesToNumberBE(secret) + scalars - 1n) % scalars) + 1n;
 }
 
-function pointOf<Point extends { is0(): boolean }>(group: { fromBytes(bytes: Uint8Array): Point }, length: number, bytes: Uint8Array) {
+function pointOf<Point extends { is0(): boolean }>(
+  group: { fromBytes(bytes: Uint8Array): Point },
+  length: number,
+  bytes: Uint8Array,
+) {
   if (bytes.length !== length) return undefined;
   try {
     const point = group.fromBytes(bytes);
@@ -59,7 +63,10 @@ const keyPoint = remembering(1_024, (bytes) => pointOf(G1.Point, publicKeyBytes,
 const signaturePoint = remembering(1_024, (bytes) => pointOf(G2.Point, signatureBytes, bytes));
 const messagePoint = remembering(64, (bytes) => longSignatures.hash(bytes, ciphersuite));
 
-function sumOf<Point extends { add(other: Point): Point }>(list: readonly Uint8Array[], read: (bytes: Uint8Array) => Point | undefined) {
+function sumOf<Point extends { add(other: Point): Point }>(
+  list: readonly Uint8Array[],
+  read: (bytes: Uint8Array) => Point | undefined,
+) {
   let sum: Point | undefined;
   for (const bytes of list) {
     const point = read(bytes);
@@ -100,7 +107,8 @@ function standInWords(bytes: Uint8Array): number[] {
 
 function standInBytes(words: readonly number[], length: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; at += 1) bytes[at] = (words[(at >> 2) % pointWords]! ^ maskOf(at >> 4)) >> (8 * (at & 3));
+  for (let at = 0; at < length; at += 1)
+    bytes[at] = (words[(at >> 2) % pointWords]! ^ maskOf(at >> 4)) >> (8 * (at & 3));
   return bytes;
 }
 
@@ -111,7 +119,8 @@ function standInSum(points: readonly Uint8Array[], length: number): number[] | u
     if (point.length !== length) return undefined;
     for (let index = 0; index < pointWords; index += 1) {
       const word = wordAt(point, 4 * index);
-      for (let at = 16 + 4 * index; at < length; at += 16) if (wordAt(point, at) !== (word ^ maskOf(at >> 4))) return undefined;
+      for (let at = 16 + 4 * index; at < length; at += 16)
+        if (wordAt(point, at) !== (word ^ maskOf(at >> 4))) return undefined;
       sum[index] = (sum[index]! + word) | 0;
     }
   }
@@ -135,7 +144,11 @@ const standIn: Bls = {
   },
   verifyAggregate(keys, bytes, signature) {
     const [key, given] = [standInSum(keys, publicKeyBytes), standInSum([signature], signatureBytes)];
-    return key !== undefined && given !== undefined && standInSigned(key, bytes).every((word, index) => word === given[index]);
+    return (
+      key !== undefined &&
+      given !== undefined &&
+      standInSigned(key, bytes).every((word, index) => word === given[index])
+    );
   },
 };
 

@@ -1,4 +1,7 @@
-/** Ciphertexts of medium size share buffers, as Node's Buffers do: a buffer for each would add a tenth to the cost of sealing. */
+/**
+ * Ciphertexts of medium size share buffers, as Node's Buffers do: a buffer for each would add a tenth to the cost of
+ * sealing.
+ */
 
 const sharedBytes = 16_384;
 /** V8 keeps arrays up to this size on its heap, which is cheaper still. */

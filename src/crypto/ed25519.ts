@@ -8,8 +8,14 @@
  */
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { assert } from '../kernel/assert.ts';
-import { publicKeyBytes, secretBytes, signatureBytes } from './identity.ts';
-import type { SignatureScheme, Signer, VerifySignature } from './identity.ts';
+import {
+  publicKeyBytes,
+  secretBytes,
+  signatureBytes,
+  type SignatureScheme,
+  type Signer,
+  type VerifySignature,
+} from './identity.ts';
 
 const { Point } = ed25519;
 
@@ -24,7 +30,9 @@ function isInPrimeSubgroup(bytes: Uint8Array): boolean {
 
 /** Whether bytes are a public key that a signature may be checked against at all; costs most of a verification. */
 export function isStrictPublicKey(publicKey: Uint8Array): boolean {
-  return publicKey.length === publicKeyBytes && isInPrimeSubgroup(publicKey) && !Point.fromBytes(publicKey, false).is0();
+  return (
+    publicKey.length === publicKeyBytes && isInPrimeSubgroup(publicKey) && !Point.fromBytes(publicKey, false).is0()
+  );
 }
 
 const verify: VerifySignature = (signature, bytes, publicKey) => {

@@ -1,9 +1,9 @@
 /**
  * A systematic Reed–Solomon erasure code (I. Reed and G. Solomon, "Polynomial Codes over Certain Finite Fields", 1960).
  *
- * Share i is the value at the point i of the polynomial whose first values are the parts of the data. The field is GF(256) modulo
- * x^8 + x^4 + x^3 + x^2 + 1, so the shares are those of Backblaze's JavaReedSolomon.
- * Unlike crypto/shamir it keeps no secret, so it may use tables.
+ * Share i is the value at the point i of the polynomial whose first values are the parts of the data. The field is
+ * GF(256) modulo x^8 + x^4 + x^3 + x^2 + 1, so the shares are those of Backblaze's JavaReedSolomon. Unlike
+ * crypto/shamir it keeps no secret, so it may use tables.
  */
 import { assert } from '../kernel/assert.ts';
 
@@ -52,16 +52,25 @@ function shareAt(known: ReadonlyMap<number, Int32Array>, at: number, length: num
 
 export const shareBytesOf = (dataBytes: number, needed: number): number => Math.ceil(dataBytes / needed);
 
-/** `count` shares, of which any `needed` give the data. The first `needed` are the data itself, filled up with zeros. */
+/**
+ * `count` shares, of which any `needed` give the data. The first `needed` are the data itself, filled up with zeros.
+ */
 export function encodeShares(data: Uint8Array, count: number, needed: number): Uint8Array[] {
-  assert(needed >= 1 && needed <= count && count <= erasureSharesMax, `${needed} of ${count} shares are outside 1 to ${erasureSharesMax}`);
+  assert(
+    needed >= 1 && needed <= count && count <= erasureSharesMax,
+    `${needed} of ${count} shares are outside 1 to ${erasureSharesMax}`,
+  );
   const length = shareBytesOf(data.length, needed);
   const parts = new Map<number, Int32Array>();
-  for (let part = 0; part < needed; part += 1) parts.set(part, wordsOf(data.subarray(part * length, (part + 1) * length), length));
+  for (let part = 0; part < needed; part += 1)
+    parts.set(part, wordsOf(data.subarray(part * length, (part + 1) * length), length));
   return Array.from({ length: count }, (_, index) => shareAt(parts, index, length));
 }
 
-/** The data from exactly as many shares as are needed, by their index. A wrong share gives wrong data, so check digests first. */
+/**
+ * The data from exactly as many shares as are needed, by their index. A wrong share gives wrong data, so check digests
+ * first.
+ */
 export function decodeShares(shares: ReadonlyMap<number, Uint8Array>, dataBytes: number): Uint8Array {
   const length = shareBytesOf(dataBytes, shares.size);
   const known = new Map<number, Int32Array>();

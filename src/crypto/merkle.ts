@@ -1,12 +1,16 @@
 /**
- * The Merkle tree of Certificate Transparency (RFC 9162 §2.1). Leaves and inner nodes are hashed under different prefixes, so a node
- * cannot pass for a leaf. An odd node moves up unchanged, so repeating the last leaf changes the root.
+ * The Merkle tree of Certificate Transparency (RFC 9162 §2.1). Leaves and inner nodes are hashed under different
+ * prefixes, so a node cannot pass for a leaf. An odd node moves up unchanged, so repeating the last leaf changes the
+ * root.
  */
 import { assertInteger } from '../kernel/assert.ts';
 import type { Sha256 } from '../kernel/blobs.ts';
 import { concatBytes, equalBytes } from '../kernel/bytes.ts';
 
-/** `siblings` lead from the leaf up. The root does not bind `count`, so a verifier must have it from the source of the root. */
+/**
+ * `siblings` lead from the leaf up. The root does not bind `count`, so a verifier must have it from the source of the
+ * root.
+ */
 export type MerkleProof = { readonly index: number; readonly count: number; readonly siblings: readonly Uint8Array[] };
 
 export interface MerkleTree {
@@ -16,23 +20,28 @@ export interface MerkleTree {
 
 const digestBytes = 32;
 const leafHash = (sha256: Sha256, leaf: Uint8Array): Uint8Array => sha256(concatBytes(Uint8Array.of(0), leaf));
-const nodeHash = (sha256: Sha256, left: Uint8Array, right: Uint8Array): Uint8Array => sha256(concatBytes(Uint8Array.of(1), left, right));
+const nodeHash = (sha256: Sha256, left: Uint8Array, right: Uint8Array): Uint8Array =>
+  sha256(concatBytes(Uint8Array.of(1), left, right));
 
 export function merkleTree(sha256: Sha256, leaves: readonly Uint8Array[]): MerkleTree {
   const levels = [leaves.map((leaf) => leafHash(sha256, leaf))];
   while (levels.at(-1)!.length > 1) {
     const below = levels.at(-1)!;
-    levels.push(Array.from({ length: Math.ceil(below.length / 2) }, (_, index) => {
-      const [left, right] = [below[2 * index]!, below[2 * index + 1]];
-      return right === undefined ? left : nodeHash(sha256, left, right);
-    }));
+    levels.push(
+      Array.from({ length: Math.ceil(below.length / 2) }, (_, index) => {
+        const [left, right] = [below[2 * index]!, below[2 * index + 1]];
+        return right === undefined ? left : nodeHash(sha256, left, right);
+      }),
+    );
   }
   const count = leaves.length;
   return {
     root: levels.at(-1)![0] ?? sha256(new Uint8Array(0)),
     proofOf(index) {
       assertInteger(index, 'index of a leaf', 0, count - 1);
-      const siblings = levels.map((level, height) => level[(index >>> height) ^ 1]).filter((sibling) => sibling !== undefined);
+      const siblings = levels
+        .map((level, height) => level[(index >>> height) ^ 1])
+        .filter((sibling) => sibling !== undefined);
       return { index, count, siblings };
     },
   };

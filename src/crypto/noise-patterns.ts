@@ -1,15 +1,21 @@
-/** The handshake patterns of the Noise Protocol Framework (Perrin, revision 34, §7.4 and §7.5), with their payload security (§7.7). */
+/**
+ * The handshake patterns of the Noise Protocol Framework (Perrin, revision 34, §7.4 and §7.5), with their payload
+ * security (§7.7).
+ */
 
 export const patternNames = ['XX', 'XK', 'IK', 'X'] as const;
 export type PatternName = (typeof patternNames)[number];
 export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss';
 
 export type PayloadSecurity = {
-  /** 0: no authentication. 1: can be forged with the recipient's static key. 2: resists that key-compromise impersonation. */
+  /**
+   * 0: no authentication. 1: can be forged with the recipient's static key. 2: resists that key-compromise
+   * impersonation.
+   */
   readonly source: number;
   /**
-   * 0: in the clear. 1: encrypted to an unknown recipient. 2: to a known one, but replayable and without forward secrecy.
-   * 3: weak forward secrecy. 4: weak only if the sender's static key has leaked. 5: strong forward secrecy.
+   * 0: in the clear. 1: encrypted to an unknown recipient. 2: to a known one, but replayable and without forward
+   * secrecy. 3: weak forward secrecy. 4: weak only if the sender's static key has leaked. 5: strong forward secrecy.
    */
   readonly destination: number;
 };

@@ -1,17 +1,24 @@
 /**
  * Noise transport messages over links that may lose, repeat and reorder (revision 34, §11.3 and §11.4).
  *
- * A sealed message is its first nonce in 8 bytes, big-endian, and then Noise messages of at most 65,535 bytes. If there are several,
- * each is bound to that nonce and to their number, so that none can be cut off or pass as a message of its own.
+ * A sealed message is its first nonce in 8 bytes, big-endian, and then Noise messages of at most 65,535 bytes. If there
+ * are several, each is bound to that nonce and to their number, so that none can be cut off or pass as a message of its
+ * own.
  */
 import { concatBytes } from '../kernel/bytes.ts';
 import { ActRefused } from './acts.ts';
 import { joinCiphertext } from './ciphertext.ts';
-import { decrypt, encrypt, noBytes, noiseMessageBytesMax, rekey, writeCounter } from './noise-cipher.ts';
-import type { CipherKey } from './noise-cipher.ts';
+import {
+  decrypt,
+  encrypt,
+  noBytes,
+  noiseMessageBytesMax,
+  rekey,
+  writeCounter,
+  type CipherKey,
+} from './noise-cipher.ts';
 import type { TransportKeys } from './noise.ts';
-import { tagBytes } from './primitives.ts';
-import type { Primitives } from './primitives.ts';
+import { tagBytes, type Primitives } from './primitives.ts';
 
 /** Each direction is rekeyed after this many nonces. */
 export const noncesPerKey = 65_536;
@@ -40,7 +47,8 @@ export function sessionOf({ send, receive, exporter }: TransportKeys): NoiseSess
 }
 
 const epochOf = (nonce: number): number => Math.floor(nonce / noncesPerKey);
-const counterOf = (count: number): Uint8Array => writeCounter(new Uint8Array(counterBytes), counterBytes - 1, -1, count);
+const counterOf = (count: number): Uint8Array =>
+  writeCounter(new Uint8Array(counterBytes), counterBytes - 1, -1, count);
 
 function keyAt(primitives: Primitives, direction: Direction, nonce: number): CipherKey {
   let { key } = direction;
@@ -53,7 +61,14 @@ function advanced(primitives: Primitives, direction: Direction, oldest: number, 
 }
 
 /** Encrypts or decrypts `bytes` in pieces of `size`, under consecutive nonces. */
-function inPieces(primitives: Primitives, use: typeof encrypt, key: CipherKey, first: number, bytes: Uint8Array, size: number): Uint8Array {
+function inPieces(
+  primitives: Primitives,
+  use: typeof encrypt,
+  key: CipherKey,
+  first: number,
+  bytes: Uint8Array,
+  size: number,
+): Uint8Array {
   if (bytes.length <= size) return use(primitives, key, first, noBytes, bytes);
   const length = Math.ceil(bytes.length / size);
   const bound = concatBytes(counterOf(first), counterOf(length));
@@ -64,16 +79,23 @@ function inPieces(primitives: Primitives, use: typeof encrypt, key: CipherKey, f
 const noncesFor = (plaintext: Uint8Array): number => Math.max(1, Math.ceil(plaintext.length / pieceBytes));
 
 export function sealInSession(
-  primitives: Primitives, { send, receive, missing, exporter }: NoiseSession, plaintext: Uint8Array,
+  primitives: Primitives,
+  { send, receive, missing, exporter }: NoiseSession,
+  plaintext: Uint8Array,
 ): { readonly state: NoiseSession; readonly sealed: Uint8Array } {
   if (send === null) throw new ActRefused('oneWay');
-  const sealed = joinCiphertext(counterOf(send.next), inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes));
+  const sealed = joinCiphertext(
+    counterOf(send.next),
+    inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes),
+  );
   const next = send.next + noncesFor(plaintext);
   return { state: { send: advanced(primitives, send, next, next), receive, missing, exporter }, sealed };
 }
 
 export function openInSession(
-  primitives: Primitives, session: NoiseSession, sealed: Uint8Array,
+  primitives: Primitives,
+  session: NoiseSession,
+  sealed: Uint8Array,
 ): { readonly state: NoiseSession; readonly plaintext: Uint8Array } {
   const { send, receive, exporter } = session;
   if (receive === null) throw new ActRefused('oneWay');
@@ -87,5 +109,8 @@ export function openInSession(
   const next = Math.max(receive.next, end);
   const missing = session.missing.filter((nonce) => nonce >= next - replayWindow && (nonce < first || nonce >= end));
   for (let nonce = Math.max(receive.next, next - replayWindow); nonce < first; nonce += 1) missing.push(nonce);
-  return { state: { send, receive: advanced(primitives, receive, missing[0] ?? next, next), missing, exporter }, plaintext };
+  return {
+    state: { send, receive: advanced(primitives, receive, missing[0] ?? next, next), missing, exporter },
+    plaintext,
+  };
 }

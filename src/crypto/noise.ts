@@ -1,22 +1,26 @@
 /**
- * Noise handshakes (Perrin, revision 34, §5) over X25519, as pure functions of plain state. They throw `ActRefused` for bad input,
- * and never change the state that they are given. `s`, `e`, `rs`, `re`, `ck`, `h`, `k` and `n` are the specification's variables.
+ * Noise handshakes (Perrin, revision 34, §5) over X25519, as pure functions of plain state. They throw `ActRefused` for
+ * bad input, and never change the state that they are given. `s`, `e`, `rs`, `re`, `ck`, `h`, `k` and `n` are the
+ * specification's variables.
  */
 import { assert } from '../kernel/assert.ts';
 import { concatBytes, equalBytes } from '../kernel/bytes.ts';
 import { ActRefused } from './acts.ts';
-import { decrypt, encrypt, noBytes, noiseMessageBytesMax } from './noise-cipher.ts';
-import type { CipherKey, NoiseCipher } from './noise-cipher.ts';
-import { patterns } from './noise-patterns.ts';
-import type { MessagePattern, PatternName, Token } from './noise-patterns.ts';
-import { keyBytes } from './primitives.ts';
-import type { HashName, Primitives } from './primitives.ts';
+import { decrypt, encrypt, noBytes, noiseMessageBytesMax, type CipherKey, type NoiseCipher } from './noise-cipher.ts';
+import { patterns, type MessagePattern, type PatternName, type Token } from './noise-patterns.ts';
+import { keyBytes, type HashName, type Primitives } from './primitives.ts';
 
 export type KeyPair = { readonly secret: Uint8Array; readonly publicKey: Uint8Array };
 export type Suite = { readonly pattern: PatternName; readonly cipher: NoiseCipher; readonly hash: HashName };
 
-/** Concatenated in this order, the fields are the message of the specification. An empty payload in the clear is absent. */
-export type NoiseMessage = { readonly ephemeral?: Uint8Array; readonly sealedKey?: Uint8Array; readonly payload?: Uint8Array };
+/**
+ * Concatenated in this order, the fields are the message of the specification. An empty payload in the clear is absent.
+ */
+export type NoiseMessage = {
+  readonly ephemeral?: Uint8Array;
+  readonly sealedKey?: Uint8Array;
+  readonly payload?: Uint8Array;
+};
 
 type Draft = {
   suite: Suite;
@@ -43,7 +47,11 @@ export interface Party {
 }
 
 /** A one-way pattern has no key for the way back. `exporter` is a third, independent key, for uses outside of Noise. */
-export type TransportKeys = { readonly send: CipherKey | null; readonly receive: CipherKey | null; readonly exporter: Uint8Array };
+export type TransportKeys = {
+  readonly send: CipherKey | null;
+  readonly receive: CipherKey | null;
+  readonly exporter: Uint8Array;
+};
 
 export const protocolName = ({ pattern, cipher, hash }: Suite): string => `Noise_${pattern}_25519_${cipher}_${hash}`;
 
@@ -84,13 +92,21 @@ function decryptAndHash(primitives: Primitives, state: Draft, sealed: Uint8Array
   return plaintext;
 }
 
-export function startHandshake(primitives: Primitives, suite: Suite, { initiator, prologue, own, peerKey }: Party): Handshake {
+export function startHandshake(
+  primitives: Primitives,
+  suite: Suite,
+  { initiator, prologue, own, peerKey }: Party,
+): Handshake {
   const name = encoder.encode(protocolName(suite));
-  const h = name.length > keyBytes ? primitives.hash(suite.hash, name) : concatBytes(name, new Uint8Array(keyBytes - name.length));
+  const h =
+    name.length > keyBytes
+      ? primitives.hash(suite.hash, name)
+      : concatBytes(name, new Uint8Array(keyBytes - name.length));
   const rs = peerKey === undefined ? null : checkedKey(peerKey);
   const state: Draft = { suite, initiator, step: 0, s: own, e: null, rs, re: null, ck: h, h, k: null, n: 0 };
   mixHash(primitives, state, prologue);
-  if (patterns[suite.pattern].knowsResponder) mixHash(primitives, state, initiator ? checkedKey(peerKey) : own.publicKey);
+  if (patterns[suite.pattern].knowsResponder)
+    mixHash(primitives, state, initiator ? checkedKey(peerKey) : own.publicKey);
   return state;
 }
 
@@ -107,7 +123,10 @@ function checkSize({ ephemeral = noBytes, sealedKey = noBytes, payload = noBytes
 }
 
 export function writeMessage(
-  primitives: Primitives, before: Handshake, payload: Uint8Array, random: (bytes: number) => Uint8Array,
+  primitives: Primitives,
+  before: Handshake,
+  payload: Uint8Array,
+  random: (bytes: number) => Uint8Array,
 ): { readonly state: Handshake; readonly message: NoiseMessage } {
   const state = { ...before, step: before.step + 1 };
   const message: Partial<Record<keyof NoiseMessage, Uint8Array>> = {};
@@ -130,7 +149,9 @@ export function writeMessage(
 }
 
 export function readMessage(
-  primitives: Primitives, before: Handshake, message: NoiseMessage,
+  primitives: Primitives,
+  before: Handshake,
+  message: NoiseMessage,
 ): { readonly state: Handshake; readonly payload: Uint8Array } {
   const { tokens } = nextPattern(before, 'read');
   const { ephemeral, sealedKey } = message;
@@ -158,7 +179,11 @@ export function readMessage(
 export function split(primitives: Primitives, state: Handshake): TransportKeys {
   assert(isFinished(state), 'a Noise handshake is split before its last message');
   const { pattern, cipher, hash } = state.suite;
-  const [first, second, exporter] = primitives.deriveKeys(hash, state.ck, noBytes, noBytes, 3) as [Uint8Array, Uint8Array, Uint8Array];
+  const [first, second, exporter] = primitives.deriveKeys(hash, state.ck, noBytes, noBytes, 3) as [
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+  ];
   const forth = { cipher, key: first };
   const back = patterns[pattern].transport.responder === null ? null : { cipher, key: second };
   return state.initiator ? { send: forth, receive: back, exporter } : { send: back, receive: forth, exporter };

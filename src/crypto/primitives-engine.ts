@@ -1,16 +1,14 @@
 /**
- * Builds real primitives from what a library offers. Checks of lengths and the constructions that OpenSSL lacks are here, once, so
- * that all implementations give the same bytes and verdicts.
+ * Builds real primitives from what a library offers. Checks of lengths and the constructions that OpenSSL lacks are
+ * here, once, so that all implementations give the same bytes and verdicts.
  */
 import { hchacha } from '@noble/ciphers/chacha.js';
 import { equalBytes as equalInConstantTime, u32, u8 } from '@noble/ciphers/utils.js';
 import { assert } from '../kernel/assert.ts';
 import { concatBytes } from '../kernel/bytes.ts';
 import type { SignatureScheme } from './identity.ts';
-import { keyBytes, nonceBytes, tagBytes } from './primitives.ts';
-import type { CipherName, Primitives } from './primitives.ts';
-import { rsaOf } from './rsa.ts';
-import type { RsaEngine } from './rsa.ts';
+import { keyBytes, nonceBytes, tagBytes, type CipherName, type Primitives } from './primitives.ts';
+import { rsaOf, type RsaEngine } from './rsa.ts';
 import { obfuscate, passwordKey } from './sigil.ts';
 
 type Transform = (key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, bytes: Uint8Array) => Uint8Array;
@@ -52,8 +50,10 @@ function ciphersOf(engine: Engine): Readonly<Record<CipherName, Aead>> {
     AESGCM: engine.aesGcm,
     XChaChaPoly: { seal, open },
     SMSG: {
-      seal: (key, nonce, bound, plaintext) => seal(passwordKey(sha256, key), nonce, bound, obfuscate(sha256, nonce, plaintext)),
-      open: (key, nonce, bound, sealed) => obfuscate(sha256, nonce, open(passwordKey(sha256, key), nonce, bound, sealed)),
+      seal: (key, nonce, bound, plaintext) =>
+        seal(passwordKey(sha256, key), nonce, bound, obfuscate(sha256, nonce, plaintext)),
+      open: (key, nonce, bound, sealed) =>
+        obfuscate(sha256, nonce, open(passwordKey(sha256, key), nonce, bound, sealed)),
     },
   };
 }
@@ -78,7 +78,10 @@ export function primitivesOf(engine: Engine): Primitives {
       return keys;
     },
     seal(cipher, key, nonce, bound, plaintext) {
-      assert(key.length === keyBytes && nonce.length === nonceBytes[cipher], 'the key or nonce has the wrong length for its cipher');
+      assert(
+        key.length === keyBytes && nonce.length === nonceBytes[cipher],
+        'the key or nonce has the wrong length for its cipher',
+      );
       return ciphers[cipher].seal(key, nonce, bound, plaintext);
     },
     open(cipher, key, nonce, bound, sealed) {
@@ -94,7 +97,10 @@ export function primitivesOf(engine: Engine): Primitives {
       return engine.keystream(key, length);
     },
     counterStream(key, counter, length) {
-      assert(key.length === keyBytes && counter.length === 16, 'a stream in counter mode has a key of 32 bytes and a counter of 16');
+      assert(
+        key.length === keyBytes && counter.length === 16,
+        'a stream in counter mode has a key of 32 bytes and a counter of 16',
+      );
       return engine.counterStream(key, counter, length);
     },
     publicKey(secret) {

@@ -1,4 +1,6 @@
-/** Real primitives in JavaScript alone, by noble. platform/primitives is faster, and gives the same bytes and verdicts. */
+/**
+ * Real primitives in JavaScript alone, by noble. platform/primitives is faster, and gives the same bytes and verdicts.
+ */
 import { ctr, gcm } from '@noble/ciphers/aes.js';
 import { chacha20, chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
@@ -6,15 +8,16 @@ import { blake2s } from '@noble/hashes/blake2.js';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { ed25519Pure } from './ed25519.ts';
-import { primitivesOf } from './primitives-engine.ts';
-import type { Aead } from './primitives-engine.ts';
+import { primitivesOf, type Aead } from './primitives-engine.ts';
 import type { Primitives } from './primitives.ts';
 import { rsaPure } from './rsa.ts';
 
 const hashes = { SHA256: sha256, BLAKE2s: blake2s };
 
 /** Writes into `output`, if one is given. */
-type PureAead = Readonly<Record<keyof Aead, (...input: [...Parameters<Aead['seal']>, output?: Uint8Array]) => Uint8Array>>;
+type PureAead = Readonly<
+  Record<keyof Aead, (...input: [...Parameters<Aead['seal']>, output?: Uint8Array]) => Uint8Array>
+>;
 
 export const chaChaPolyPure: PureAead = {
   seal: (key, nonce, bound, plaintext, output) => chacha20poly1305(key, nonce, bound).encrypt(plaintext, output),

@@ -1,11 +1,10 @@
 /**
- * Recipes: how an intruder computes a value from what it has heard, such as `mac(SHA256, shared, hello.challenge)`. The checker
- * writes them, and the fault `intrude` evaluates them with real cryptography.
+ * Recipes: how an intruder computes a value from what it has heard, such as `mac(SHA256, shared, hello.challenge)`. The
+ * checker writes them, and the fault `intrude` evaluates them with real cryptography.
  */
 import { concatBytes, fromHex, toHex } from '../kernel/bytes.ts';
 import type { Value } from '../kernel/codec.ts';
-import { tagBytes } from './primitives.ts';
-import type { CipherName, HashName, Primitives } from './primitives.ts';
+import { tagBytes, type CipherName, type HashName, type Primitives } from './primitives.ts';
 
 /** A word is a name, a field of a heard message (`hello.key`), a constant (`0x01ff`) or a parameter. */
 export type Recipe = string | { readonly call: string; readonly inputs: readonly Recipe[] };
@@ -26,13 +25,22 @@ export interface RecipeScope {
 
 type Parameter = 'bytes' | 'text' | 'hash' | 'cipher' | 'count' | 'name' | 'node';
 type Bytes = Uint8Array;
-type RecipeFunction = readonly [parameters: readonly Parameter[], apply: (scope: RecipeScope, ...inputs: never[]) => Value | undefined];
+type RecipeFunction = readonly [
+  parameters: readonly Parameter[],
+  apply: (scope: RecipeScope, ...inputs: never[]) => Value | undefined,
+];
 
 const nothing = new Uint8Array(0);
 const [lettersMax, depthMax, bytesMax] = [16_384, 32, 65_536];
 
 function ownBytes({ primitives }: RecipeScope, name: string, length: number): Bytes {
-  const blocks = primitives.deriveKeys('SHA256', nothing, new TextEncoder().encode(`intruder ${name}`), nothing, Math.ceil(length / 32));
+  const blocks = primitives.deriveKeys(
+    'SHA256',
+    nothing,
+    new TextEncoder().encode(`intruder ${name}`),
+    nothing,
+    Math.ceil(length / 32),
+  );
   return concatBytes(...blocks).slice(0, length);
 }
 
@@ -40,36 +48,44 @@ function ownBytes({ primitives }: RecipeScope, name: string, length: number): By
 const decrypt = ({ primitives }: RecipeScope, cipher: CipherName, key: Bytes, nonce: Bytes, sealed: Bytes): Bytes =>
   primitives.seal(cipher, key, nonce, nothing, sealed.subarray(0, -tagBytes)).slice(0, -tagBytes);
 
-const functions = new Map(Object.entries<RecipeFunction>({
-  own: [['name', 'count'], ownBytes],
-  publicKeyOf: [['node'], (scope, node: string) => scope.publicKeyOf(node)],
-  secretKeyOf: [['node'], (scope, node: string) => scope.secretKeyOf(node)],
-  // Any number of inputs.
-  concat: [[], (_, ...parts: Bytes[]) => concatBytes(...parts)],
-  slice: [['bytes', 'count', 'count'], (_, bytes: Bytes, from: number, to: number) => bytes.slice(from, to)],
-  toHex: [['bytes'], (_, bytes: Bytes) => toHex(bytes)],
-  fromHex: [['text'], (_, text: string) => fromHex(text)],
-  hash: [['hash', 'bytes'], ({ primitives }, ...inputs: [HashName, Bytes]) => primitives.hash(...inputs)],
-  mac: [['hash', 'bytes', 'bytes'], ({ primitives }, ...inputs: [HashName, Bytes, Bytes]) => primitives.mac(...inputs)],
-  deriveKey: [
-    ['hash', 'bytes', 'bytes', 'bytes', 'count'],
-    ({ primitives }, ...[hash, salt, material, info, index]: [HashName, Bytes, Bytes, Bytes, number]) =>
-      primitives.deriveKeys(hash, salt, material, info, index + 1)[index],
-  ],
-  seal: [
-    ['cipher', 'bytes', 'bytes', 'bytes', 'bytes'],
-    ({ primitives }, ...inputs: [CipherName, Bytes, Bytes, Bytes, Bytes]) => primitives.seal(...inputs),
-  ],
-  decrypt: [['cipher', 'bytes', 'bytes', 'bytes'], decrypt],
-  publicKey: [['bytes'], ({ primitives }, secret: Bytes) => primitives.publicKey(secret)],
-  agree: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.agree(...inputs)],
-  verifyingKey: [['bytes'], ({ primitives }, secret: Bytes) => primitives.verifyingKey(secret)],
-  sign: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.sign(...inputs)],
-  rsaSecret: [['bytes'], ({ primitives }, entropy: Bytes) => primitives.rsaKeys(entropy).secret],
-  rsaPublic: [['bytes'], ({ primitives }, entropy: Bytes) => primitives.rsaKeys(entropy).publicKey],
-  rsaWrap: [['bytes', 'bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes, Bytes]) => primitives.rsaWrap(...inputs)],
-  rsaUnwrap: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.rsaUnwrap(...inputs)],
-}));
+const functions = new Map(
+  Object.entries<RecipeFunction>({
+    own: [['name', 'count'], ownBytes],
+    publicKeyOf: [['node'], (scope, node: string) => scope.publicKeyOf(node)],
+    secretKeyOf: [['node'], (scope, node: string) => scope.secretKeyOf(node)],
+    // Any number of inputs.
+    concat: [[], (_, ...parts: Bytes[]) => concatBytes(...parts)],
+    slice: [['bytes', 'count', 'count'], (_, bytes: Bytes, from: number, to: number) => bytes.slice(from, to)],
+    toHex: [['bytes'], (_, bytes: Bytes) => toHex(bytes)],
+    fromHex: [['text'], (_, text: string) => fromHex(text)],
+    hash: [['hash', 'bytes'], ({ primitives }, ...inputs: [HashName, Bytes]) => primitives.hash(...inputs)],
+    mac: [
+      ['hash', 'bytes', 'bytes'],
+      ({ primitives }, ...inputs: [HashName, Bytes, Bytes]) => primitives.mac(...inputs),
+    ],
+    deriveKey: [
+      ['hash', 'bytes', 'bytes', 'bytes', 'count'],
+      ({ primitives }, ...[hash, salt, material, info, index]: [HashName, Bytes, Bytes, Bytes, number]) =>
+        primitives.deriveKeys(hash, salt, material, info, index + 1)[index],
+    ],
+    seal: [
+      ['cipher', 'bytes', 'bytes', 'bytes', 'bytes'],
+      ({ primitives }, ...inputs: [CipherName, Bytes, Bytes, Bytes, Bytes]) => primitives.seal(...inputs),
+    ],
+    decrypt: [['cipher', 'bytes', 'bytes', 'bytes'], decrypt],
+    publicKey: [['bytes'], ({ primitives }, secret: Bytes) => primitives.publicKey(secret)],
+    agree: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.agree(...inputs)],
+    verifyingKey: [['bytes'], ({ primitives }, secret: Bytes) => primitives.verifyingKey(secret)],
+    sign: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.sign(...inputs)],
+    rsaSecret: [['bytes'], ({ primitives }, entropy: Bytes) => primitives.rsaKeys(entropy).secret],
+    rsaPublic: [['bytes'], ({ primitives }, entropy: Bytes) => primitives.rsaKeys(entropy).publicKey],
+    rsaWrap: [
+      ['bytes', 'bytes', 'bytes'],
+      ({ primitives }, ...inputs: [Bytes, Bytes, Bytes]) => primitives.rsaWrap(...inputs),
+    ],
+    rsaUnwrap: [['bytes', 'bytes'], ({ primitives }, ...inputs: [Bytes, Bytes]) => primitives.rsaUnwrap(...inputs)],
+  }),
+);
 
 /** The parameters that are written as one word. */
 const wordRules: Partial<Record<Parameter, readonly [RegExp, string]>> = {
@@ -105,19 +121,26 @@ export function parseRecipe(text: string): Recipe {
 }
 
 /** Checks functions, parameters and names without evaluating. Throws `RecipeFailed`. */
-export function checkRecipe(recipe: Recipe, names: ReadonlySet<string>, onNode: (node: string, call: string) => void): void {
+export function checkRecipe(
+  recipe: Recipe,
+  names: ReadonlySet<string>,
+  onNode: (node: string, call: string) => void,
+): void {
   if (typeof recipe === 'string') {
     if (/^0x(?:[0-9a-f]{2})*$/u.test(recipe) || names.has(recipe.split('.')[0]!)) return;
     throw new RecipeFailed(`"${recipe}" is neither a constant such as 0x01ff, nor named by an earlier "hear" or "let"`);
   }
   const { call, inputs } = recipe;
   const [parameters] = functions.get(call) ?? [];
-  if (parameters === undefined) throw new RecipeFailed(`there is no function "${call}": use ${[...functions.keys()].join(', ')}`);
-  if (parameters.length > 0 && parameters.length !== inputs.length) throw new RecipeFailed(`write ${call}(${parameters.join(', ')})`);
+  if (parameters === undefined)
+    throw new RecipeFailed(`there is no function "${call}": use ${[...functions.keys()].join(', ')}`);
+  if (parameters.length > 0 && parameters.length !== inputs.length)
+    throw new RecipeFailed(`write ${call}(${parameters.join(', ')})`);
   for (const [index, input] of inputs.entries()) {
     const [pattern, wanted] = wordRules[parameters[index] ?? 'bytes'] ?? [];
     if (pattern === undefined) checkRecipe(input, names, onNode);
-    else if (typeof input !== 'string' || !pattern.test(input)) throw new RecipeFailed(`input ${index + 1} of ${call} must be ${wanted}`);
+    else if (typeof input !== 'string' || !pattern.test(input))
+      throw new RecipeFailed(`input ${index + 1} of ${call} must be ${wanted}`);
     else if (parameters[index] === 'node') onNode(input, call);
   }
 }
@@ -131,8 +154,11 @@ export function evaluateRecipe(recipe: Recipe, scope: RecipeScope): Value {
     const parameter = parameters[index] ?? 'bytes';
     if (parameter in wordRules) return parameter === 'count' ? Number(input) : input;
     const value = evaluateRecipe(input, scope);
-    if (parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax) return value;
-    throw new RecipeFailed(`input ${index + 1} of ${call} must be ${parameter === 'text' ? 'text' : `at most ${bytesMax} bytes`}`);
+    if (parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax)
+      return value;
+    throw new RecipeFailed(
+      `input ${index + 1} of ${call} must be ${parameter === 'text' ? 'text' : `at most ${bytesMax} bytes`}`,
+    );
   });
   let value: Value | undefined;
   try {
@@ -147,7 +173,8 @@ export function evaluateRecipe(recipe: Recipe, scope: RecipeScope): Value {
 function lookUp(word: string, scope: RecipeScope): Value {
   const [name, ...path] = word.split('.');
   let value = scope.named(name!);
-  for (const key of path) value = Object.entries<Value>((value ?? {}) as Record<string, Value>).find(([field]) => field === key)?.[1];
+  for (const key of path)
+    value = Object.entries<Value>((value ?? {}) as Record<string, Value>).find(([field]) => field === key)?.[1];
   if (value === undefined) throw new RecipeFailed(`${name} has no field ${path.join('.')}`);
   return value;
 }

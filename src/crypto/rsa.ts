@@ -1,6 +1,6 @@
 /**
- * RSA keys of 2048 bits from a seed, and OAEP with SHA-256 (RFC 8017 §7.1). Libraries draw their own randomness for both, so a
- * simulation could not repeat them. A secret key is its two primes, 128 bytes each.
+ * RSA keys of 2048 bits from a seed, and OAEP with SHA-256 (RFC 8017 §7.1). Libraries draw their own randomness for
+ * both, so a simulation could not repeat them. A secret key is its two primes, 128 bytes each.
  *
  * `rsaPure` computes with BigInt, which is not constant-time. Live nodes test primes, encrypt and decrypt with OpenSSL.
  */
@@ -9,8 +9,7 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { assert } from '../kernel/assert.ts';
 import { concatBytes, equalBytes } from '../kernel/bytes.ts';
-import { keyBytes } from './primitives.ts';
-import type { Primitives } from './primitives.ts';
+import { keyBytes, type Primitives } from './primitives.ts';
 
 export interface RsaEngine {
   isPrime(candidate: bigint): boolean;
@@ -26,7 +25,9 @@ const e = 65_537n;
 
 /** MGF1 (§B.2.1). */
 function mask(seed: Uint8Array, length: number): Uint8Array {
-  const blocks = Array.from({ length: Math.ceil(length / 32) }, (_, index) => sha256(concatBytes(seed, numberToBytesBE(index, 4))));
+  const blocks = Array.from({ length: Math.ceil(length / 32) }, (_, index) =>
+    sha256(concatBytes(seed, numberToBytesBE(index, 4))),
+  );
   return concatBytes(...blocks).subarray(0, length);
 }
 
@@ -56,7 +57,8 @@ function hasSmallFactor(odd: bigint): boolean {
 /** Candidates are independent. Their two highest bits are set, so that the product of two has 2048 bits. */
 function primeOf(seed: Uint8Array, engine: RsaEngine): bigint {
   for (let attempt = 0; ; attempt += 1) {
-    const candidate = bytesToNumberBE(mask(concatBytes(seed, numberToBytesBE(attempt, 4)), primeBytes)) | (3n << 1_022n) | 1n;
+    const candidate =
+      bytesToNumberBE(mask(concatBytes(seed, numberToBytesBE(attempt, 4)), primeBytes)) | (3n << 1_022n) | 1n;
     if (candidate % e !== 1n && !hasSmallFactor(candidate) && engine.isPrime(candidate)) return candidate;
   }
 }
@@ -75,7 +77,9 @@ function isStrongProbablePrime(candidate: bigint, base: bigint): boolean {
 }
 
 /** The numbers of a secret key, under their names in a JSON Web Key. */
-export function rsaNumbers(secret: Uint8Array): Readonly<Record<'n' | 'e' | 'd' | 'p' | 'q' | 'dp' | 'dq' | 'qi', bigint>> {
+export function rsaNumbers(
+  secret: Uint8Array,
+): Readonly<Record<'n' | 'e' | 'd' | 'p' | 'q' | 'dp' | 'dq' | 'qi', bigint>> {
   const p = bytesToNumberBE(secret.subarray(0, primeBytes));
   const q = bytesToNumberBE(secret.subarray(primeBytes));
   const d = invert(e, (p - 1n) * (q - 1n));
@@ -93,7 +97,8 @@ export const rsaPure: RsaEngine = {
   },
 };
 
-const isModulus = (bytes: Uint8Array): boolean => bytes.length === modulusBytes && (bytes[0] ?? 0) >= 128 && (bytes.at(-1) ?? 0) % 2 === 1;
+const isModulus = (bytes: Uint8Array): boolean =>
+  bytes.length === modulusBytes && (bytes[0] ?? 0) >= 128 && (bytes.at(-1) ?? 0) % 2 === 1;
 
 export function rsaOf(engine: RsaEngine): Pick<Primitives, 'rsaKeys' | 'rsaWrap' | 'rsaUnwrap'> {
   return {
@@ -105,7 +110,10 @@ export function rsaOf(engine: RsaEngine): Pick<Primitives, 'rsaKeys' | 'rsaWrap'
       return { secret, publicKey: numberToBytesBE(p * q, modulusBytes) };
     },
     rsaWrap(publicKey, key, entropy) {
-      assert(key.length === keyBytes && entropy.length === keyBytes, 'RSA wraps a key of 32 bytes with 32 random bytes');
+      assert(
+        key.length === keyBytes && entropy.length === keyBytes,
+        'RSA wraps a key of 32 bytes with 32 random bytes',
+      );
       return isModulus(publicKey) ? engine.encrypt(publicKey, pad(key, entropy)) : undefined;
     },
     rsaUnwrap(secret, wrapped) {

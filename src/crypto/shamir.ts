@@ -36,8 +36,16 @@ function evaluate(rows: Int32Array, words: number, point: number): Int32Array {
 export const sharesMax = 255;
 
 /** Share i is the value at the point i + 1. Any `needed` shares give the secret, and fewer say nothing about it. */
-export function splitSecret(secret: Uint8Array, count: number, needed: number, random: (bytes: number) => Uint8Array): Uint8Array[] {
-  assert(needed >= 1 && needed <= count && count <= sharesMax, `${needed} of ${count} shares are outside 1 to ${sharesMax}`);
+export function splitSecret(
+  secret: Uint8Array,
+  count: number,
+  needed: number,
+  random: (bytes: number) => Uint8Array,
+): Uint8Array[] {
+  assert(
+    needed >= 1 && needed <= count && count <= sharesMax,
+    `${needed} of ${count} shares are outside 1 to ${sharesMax}`,
+  );
   const coefficients = random((needed - 1) * secret.length);
   const words = Math.ceil(secret.length / 4);
   // The coefficients from the highest degree down to the secret, each padded to whole words.
@@ -47,7 +55,10 @@ export function splitSecret(secret: Uint8Array, count: number, needed: number, r
   }
   rows.set(secret, 4 * words * (needed - 1));
   const packed = new Int32Array(rows.buffer);
-  return Array.from({ length: count }, (_, index) => new Uint8Array(evaluate(packed, words, index + 1).buffer, 0, secret.length));
+  return Array.from(
+    { length: count },
+    (_, index) => new Uint8Array(evaluate(packed, words, index + 1).buffer, 0, secret.length),
+  );
 }
 
 /** Interpolates at 0. `shares` are by their index; wrong or too few ones give a wrong secret. */

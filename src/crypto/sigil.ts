@@ -1,6 +1,7 @@
 /**
- * The two steps that Borg's containers, and so the go-p2p network, take before XChaCha20-Poly1305. Neither adds security. They
- * compute with the bytes of keys and plaintexts, so they are part of the cipher `SMSG`, below the interface of primitives.
+ * The two steps that Borg's containers, and so the go-p2p network, take before XChaCha20-Poly1305. Neither adds
+ * security. They compute with the bytes of keys and plaintexts, so they are part of the cipher `SMSG`, below the
+ * interface of primitives.
  */
 import type { Sha256 } from '../kernel/blobs.ts';
 import { concatBytes } from '../kernel/bytes.ts';

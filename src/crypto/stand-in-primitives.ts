@@ -1,20 +1,30 @@
 /**
  * INSECURE stand-ins for cryptography, for simulated runs in which no attacker reads the bytes.
  *
- * Outputs have the lengths of the real ones, and a wrong key, a changed bit or a point of low order is refused as it really is. But
- * all of it is one non-cryptographic hash, and a shared secret or a signature follows from public keys alone.
+ * Outputs have the lengths of the real ones, and a wrong key, a changed bit or a point of low order is refused as it
+ * really is. But all of it is one non-cryptographic hash, and a shared secret or a signature follows from public keys
+ * alone.
  */
 import { assert } from '../kernel/assert.ts';
 import { compareBytes, equalBytes, fromHex } from '../kernel/bytes.ts';
 import { publicBytes } from './ciphertext.ts';
-import { keyBytes, nonceBytes, tagBytes } from './primitives.ts';
-import type { CipherName, Primitives } from './primitives.ts';
+import { keyBytes, nonceBytes, tagBytes, type CipherName, type Primitives } from './primitives.ts';
 
 /** The state of the hash: 128 bits. */
 const lanes = new Int32Array(4);
 const [prime1, prime2] = [0x9e37_79b1 | 0, 0x85eb_ca77 | 0];
 
-const domains = { SHA256: 1, BLAKE2s: 2, ChaChaPoly: 3, AESGCM: 4, XChaChaPoly: 5, SMSG: 6, X25519: 7, Ed25519: 8, RSA: 9 } as const;
+const domains = {
+  SHA256: 1,
+  BLAKE2s: 2,
+  ChaChaPoly: 3,
+  AESGCM: 4,
+  XChaChaPoly: 5,
+  SMSG: 6,
+  X25519: 7,
+  Ed25519: 8,
+  RSA: 9,
+} as const;
 
 function begin(domain: keyof typeof domains, use: number): void {
   lanes[0] = domains[domain];
@@ -74,7 +84,13 @@ function squeeze(target: Uint8Array, from = 0, to = target.length, source = targ
   return target;
 }
 
-function digest(length: number, domain: keyof typeof domains, use: number, first: Uint8Array, second?: Uint8Array): Uint8Array {
+function digest(
+  length: number,
+  domain: keyof typeof domains,
+  use: number,
+  first: Uint8Array,
+  second?: Uint8Array,
+): Uint8Array {
   begin(domain, use);
   absorb(first);
   if (second !== undefined) absorb(second);
@@ -82,13 +98,19 @@ function digest(length: number, domain: keyof typeof domains, use: number, first
 }
 
 function beginCipher(cipher: CipherName, key: Uint8Array, nonce: Uint8Array): void {
-  assert(key.length === keyBytes && nonce.length === nonceBytes[cipher], 'a cipher got a key or nonce of the wrong length');
+  assert(
+    key.length === keyBytes && nonce.length === nonceBytes[cipher],
+    'a cipher got a key or nonce of the wrong length',
+  );
   begin(cipher, 0);
   absorb(key);
   absorb(nonce);
 }
 
-/** xoshiro128** (Blackman and Vigna, 2021): streams become masks and noise, so they must be fast and pass statistical tests. */
+/**
+ * xoshiro128** (Blackman and Vigna, 2021): streams become masks and noise, so they must be fast and pass statistical
+ * tests.
+ */
 function keystream(key: Uint8Array, length: number): Uint8Array {
   assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
   const state = new Int32Array(digest(16, 'ChaChaPoly', 1, key).buffer);
@@ -113,8 +135,11 @@ function keystream(key: Uint8Array, length: number): Uint8Array {
 
 /** The encodings of the points of low order on Curve25519, without the top bit, which X25519 ignores. */
 const lowOrder = [
-  '00'.repeat(32), `01${'00'.repeat(31)}`, ...['ec', 'ed', 'ee'].map((first) => `${first}${'ff'.repeat(30)}7f`),
-  'e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800', '5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157',
+  '00'.repeat(32),
+  `01${'00'.repeat(31)}`,
+  ...['ec', 'ed', 'ee'].map((first) => `${first}${'ff'.repeat(30)}7f`),
+  'e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800',
+  '5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157',
 ].map(fromHex);
 
 function withoutTopBit(point: Uint8Array): Uint8Array {
@@ -192,11 +217,14 @@ export const standInPrimitives: Primitives = {
     const own = publicOf('X25519', secret);
     const other = withoutTopBit(new Uint8Array(publicKey));
     if (lowOrder.some((point) => equalBytes(point, other))) return undefined;
-    return compareBytes(own, other) < 0 ? digest(keyBytes, 'X25519', 1, own, other) : digest(keyBytes, 'X25519', 1, other, own);
+    return compareBytes(own, other) < 0
+      ? digest(keyBytes, 'X25519', 1, own, other)
+      : digest(keyBytes, 'X25519', 1, other, own);
   },
   verifyingKey: (secret) => publicOf('Ed25519', secret),
   sign: (secret, bytes) => digest(64, 'Ed25519', 1, publicOf('Ed25519', secret), bytes),
-  verify: (key, bytes, signature) => key.length === keyBytes && equalBytes(digest(64, 'Ed25519', 1, key, bytes), signature),
+  verify: (key, bytes, signature) =>
+    key.length === keyBytes && equalBytes(digest(64, 'Ed25519', 1, key, bytes), signature),
   rsaKeys: (entropy) => ({ secret: entropy, publicKey: modulusOf(entropy) }),
   rsaWrap(modulus, key, entropy) {
     const isValid = modulus.length === modulusBytes && modulus[0]! >= 0x80 && modulus[modulusBytes - 1]! % 2 === 1;

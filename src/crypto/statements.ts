@@ -1,16 +1,13 @@
 /**
- * Signed statements. Unlike a signed frame, a statement names no receiver, so it can be passed on and is valid everywhere.
- * Two different values that one key signed for one domain and slot prove that its owner equivocated.
+ * Signed statements. Unlike a signed frame, a statement names no receiver, so it can be passed on and is valid
+ * everywhere. Two different values that one key signed for one domain and slot prove that its owner equivocated.
  */
 import { assert } from '../kernel/assert.ts';
 import { equalBytes, toHex } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
-import { compareUnsigned, isUnsigned } from '../kernel/integers.ts';
-import type { Unsigned } from '../kernel/integers.ts';
+import { encode, type Value } from '../kernel/codec.ts';
+import { compareUnsigned, isUnsigned, type Unsigned } from '../kernel/integers.ts';
 import type { Handle } from '../kernel/vault.ts';
-import { ActRefused } from './acts.ts';
-import type { ActContext } from './acts.ts';
+import { ActRefused, type ActContext } from './acts.ts';
 import type { Primitives } from './primitives.ts';
 
 /** `domain` says what the statement is for, such as `chat/prekey`. `slot` is a height, a view or a serial number. */
@@ -19,11 +16,12 @@ export type Statement = { readonly domain: string; readonly slot: Unsigned; read
 type LastSigned = { readonly slot: Unsigned; readonly digest: Uint8Array };
 
 /** What is signed. */
-export const statementBytes = ({ domain, slot, value }: Statement): Uint8Array => encode(['orrery/statement/1', domain, slot, value]);
+export const statementBytes = ({ domain, slot, value }: Statement): Uint8Array =>
+  encode(['orrery/statement/1', domain, slot, value]);
 
 /**
- * Signs, within an act, with the Ed25519 secret under `key`. A key signs one value for a slot, for ever: the slot is on disk before
- * the signature leaves the vault. Only the last slot of a domain is kept, so earlier ones are refused.
+ * Signs, within an act, with the Ed25519 secret under `key`. A key signs one value for a slot, for ever: the slot is on
+ * disk before the signature leaves the vault. Only the last slot of a domain is kept, so earlier ones are refused.
  */
 export function signStatement(vault: ActContext, key: Handle, statement: Statement): Uint8Array {
   const { domain, slot } = statement;
@@ -40,6 +38,11 @@ export function signStatement(vault: ActContext, key: Handle, statement: Stateme
   return vault.primitives.sign(secret, bytes);
 }
 
-export function verifyStatement(primitives: Primitives, verifyingKey: Uint8Array, statement: Statement, signature: Uint8Array): boolean {
+export function verifyStatement(
+  primitives: Primitives,
+  verifyingKey: Uint8Array,
+  statement: Statement,
+  signature: Uint8Array,
+): boolean {
   return isUnsigned(statement.slot) && primitives.verify(verifyingKey, statementBytes(statement), signature);
 }

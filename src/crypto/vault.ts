@@ -1,19 +1,26 @@
 /**
- * One node's vault: its entries, and transactions of acts over them. All worlds use this class. They differ in its ports: which
- * primitives compute, where entropy comes from, and what a write to the disk is.
+ * One node's vault: its entries, and transactions of acts over them. All worlds use this class. They differ in its
+ * ports: which primitives compute, where entropy comes from, and what a write to the disk is.
  */
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import { equalBytes } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { compareText } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
 import { asyncMistake, isPromise } from '../kernel/user-calls.ts';
-import { sessionPrefix } from '../kernel/vault.ts';
-import type { Handle, VaultCommand, VaultEvent } from '../kernel/vault.ts';
-import { ActRefused, forgetEntries, keepPrivate } from './acts.ts';
-import type { ActContext, AnyAct, Keep, NodeSignatures, SessionCipher, SessionEntry } from './acts.ts';
+import { sessionPrefix, type Handle, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
+import {
+  ActRefused,
+  forgetEntries,
+  keepPrivate,
+  type ActContext,
+  type AnyAct,
+  type Keep,
+  type NodeSignatures,
+  type SessionCipher,
+  type SessionEntry,
+} from './acts.ts';
 import type { Primitives } from './primitives.ts';
 
 export type VaultEntry = { readonly handle: Handle; readonly value: Value; readonly keep: Keep };
@@ -37,8 +44,9 @@ export interface VaultPorts {
   random(bytes: number): Uint8Array;
   markSecret?(name: string, bytes: Uint8Array): void;
   /**
-   * Called once for a command that changed entries on disk, which the vault already shows. Returns the reason if the write fails,
-   * and the command is then undone. The world lets nothing that follows the command leave the node until the write is durable.
+   * Called once for a command that changed entries on disk, which the vault already shows. Returns the reason if the
+   * write fails, and the command is then undone. The world lets nothing that follows the command leave the node until
+   * the write is durable.
    */
   write?(vault: Vault, undo: readonly Undo[]): string | undefined;
   /** Runs every command twice with the same entropy, and compares. */
@@ -68,7 +76,12 @@ function bytesIn(value: Value): number {
   return sum;
 }
 
-const stored = (handle: Handle, value: Value, keep: Keep): Stored => ({ handle, value, keep, bytes: handle.length + bytesIn(value) });
+const stored = (handle: Handle, value: Value, keep: Keep): Stored => ({
+  handle,
+  value,
+  keep,
+  bytes: handle.length + bytesIn(value),
+});
 
 const actTables = new WeakMap<VaultCode, ReadonlyMap<string, AnyAct>>();
 
@@ -115,7 +128,10 @@ export class Vault {
   /** Runs all acts of a command, or none. */
   run(command: VaultCommand): VaultEvent {
     const { callsPerCommandMax } = limits;
-    assert(command.calls.length <= callsPerCommandMax, () => `one vault command has more than ${callsPerCommandMax} calls`);
+    assert(
+      command.calls.length <= callsPerCommandMax,
+      () => `one vault command has more than ${callsPerCommandMax} calls`,
+    );
     try {
       const event = this.#ports.pure === true ? this.#callTwice(command) : this.#call(command, this.#context);
       if (event.type === 'vaultRefused') return event;
@@ -132,7 +148,8 @@ export class Vault {
     const results: Value[] = [];
     for (const { act: name, input } of calls) {
       const act = this.#acts.get(name);
-      if (act === undefined) throw new InvariantViolation(`role ${this.#code.name} called the act ${name}: add it to the role's \`acts\``);
+      if (act === undefined)
+        throw new InvariantViolation(`role ${this.#code.name} called the act ${name}: add it to the role's \`acts\``);
       try {
         const result = act.run(input as never, context) ?? null;
         if (isPromise(result)) throw asyncMistake(`the act ${name}`);
@@ -151,20 +168,26 @@ export class Vault {
       encode([event, this.#undo.map(({ handle }) => [handle, this.get(handle) ?? null])]);
     const drawn: Uint8Array[] = [];
     const read = new Map<Value, Uint8Array>();
-    const first = outcomeOf(this.#call(command, {
-      ...this.#context,
-      markSecret: () => {},
-      random: (bytes) => drawn[drawn.push(this.#ports.random(bytes)) - 1]!.slice(),
-      get: (handle) => {
-        const value = this.get(handle);
-        if (value !== undefined && !read.has(value)) read.set(value, encode(value));
-        return value;
-      },
-    }));
-    for (const [value, bytes] of read) assert(equalBytes(encode(value), bytes), `${names} changed an entry in place: put a new value`);
+    const first = outcomeOf(
+      this.#call(command, {
+        ...this.#context,
+        markSecret: () => {},
+        random: (bytes) => drawn[drawn.push(this.#ports.random(bytes)) - 1]!.slice(),
+        get: (handle) => {
+          const value = this.get(handle);
+          if (value !== undefined && !read.has(value)) read.set(value, encode(value));
+          return value;
+        },
+      }),
+    );
+    for (const [value, bytes] of read)
+      assert(equalBytes(encode(value), bytes), `${names} changed an entry in place: put a new value`);
     this.#rollBack();
     const event = this.#call(command, { ...this.#context, random: (bytes) => drawn.shift() ?? new Uint8Array(bytes) });
-    assert(equalBytes(first, outcomeOf(event)), `${names} gave two results for one input: an act may read only its input and its vault`);
+    assert(
+      equalBytes(first, outcomeOf(event)),
+      `${names} gave two results for one input: an act may read only its input and its vault`,
+    );
     return event;
   }
 
@@ -190,11 +213,17 @@ export class Vault {
     return this.#advance(handle, (cipher, state) => cipher.open(state, sealed, this.#context)).plaintext;
   }
 
-  #advance<Result extends { readonly state: Value }>(handle: Handle, use: (cipher: SessionCipher, state: never) => Result): Result {
+  #advance<Result extends { readonly state: Value }>(
+    handle: Handle,
+    use: (cipher: SessionCipher, state: never) => Result,
+  ): Result {
     const session = this.get(handle) as SessionEntry | undefined;
     if (session === undefined) throw new ActRefused('unknownSession');
     const cipher = this.#code.ciphers?.find(({ name }) => name === session.cipher);
-    assert(cipher !== undefined, () => `the entry ${handle} names a cipher that is not among the \`ciphers\` of role ${this.#code.name}`);
+    assert(
+      cipher !== undefined,
+      () => `the entry ${handle} names a cipher that is not among the \`ciphers\` of role ${this.#code.name}`,
+    );
     return this.transact(() => {
       const result = use(cipher, session.state as never);
       this.#put(handle, { cipher: session.cipher, state: result.state }, 'memory');
@@ -205,13 +234,18 @@ export class Vault {
   #put(handle: Handle, value: Value, keep: Keep): void {
     if (keep !== 'memory') {
       assert(keep === 'disk', () => `put("${handle}", …) needs 'memory' or 'disk' as its third argument`);
-      assert(!handle.startsWith(sessionPrefix), () => `${handle} must be kept in memory: after a restart it would reuse nonces`);
+      assert(
+        !handle.startsWith(sessionPrefix),
+        () => `${handle} must be kept in memory: after a restart it would reuse nonces`,
+      );
     }
     const entry = stored(handle, value, keep);
-    if (handle.length > limits.handleLengthMax || entry.bytes > limits.vaultEntryBytesMax) throw new ActRefused('entryTooLarge');
+    if (handle.length > limits.handleLengthMax || entry.bytes > limits.vaultEntryBytesMax)
+      throw new ActRefused('entryTooLarge');
     const before = this.#entries.get(handle);
     const hasPlace = before !== undefined || this.#entries.size < limits.vaultEntriesMax;
-    if (!hasPlace || this.#bytes + entry.bytes - (before?.bytes ?? 0) > limits.vaultBytesMax) throw new ActRefused('vaultFull');
+    if (!hasPlace || this.#bytes + entry.bytes - (before?.bytes ?? 0) > limits.vaultBytesMax)
+      throw new ActRefused('vaultFull');
     this.#change(handle, entry, before ?? null);
   }
 
@@ -228,7 +262,8 @@ export class Vault {
   }
 
   #rollBack(): void {
-    for (let change = this.#undo.pop(); change !== undefined; change = this.#undo.pop()) this.#set(change.handle, change.before);
+    for (let change = this.#undo.pop(); change !== undefined; change = this.#undo.pop())
+      this.#set(change.handle, change.before);
     this.#changesDisk = false;
   }
 
@@ -245,7 +280,9 @@ export class Vault {
   /** All entries, or those kept in one place, sorted by handle. */
   entries(only?: Keep): readonly VaultEntry[] {
     const chosen = [...this.#entries.values()].filter(({ keep }) => only === undefined || keep === only);
-    return chosen.map(({ handle, value, keep }) => ({ handle, value, keep })).sort((a, b) => compareText(a.handle, b.handle));
+    return chosen
+      .map(({ handle, value, keep }) => ({ handle, value, keep }))
+      .sort((a, b) => compareText(a.handle, b.handle));
   }
 
   /** Replaces all entries. */
@@ -255,9 +292,13 @@ export class Vault {
     for (const { handle, value, keep } of entries) this.#set(handle, stored(handle, value, keep));
   }
 
-  /** Ends an incarnation: undoes the changes that never reached the disk, given oldest first, and drops the entries in memory. */
+  /**
+   * Ends an incarnation: undoes the changes that never reached the disk, given oldest first, and drops the entries in
+   * memory.
+   */
   crash(lost: readonly Undo[] = []): void {
-    for (const { handle, before } of lost.toReversed()) this.#set(handle, before && stored(handle, before.value, before.keep));
+    for (const { handle, before } of lost.toReversed())
+      this.#set(handle, before && stored(handle, before.value, before.keep));
     this.load(this.entries('disk'));
   }
 }

@@ -1,21 +1,26 @@
 /**
  * A live network as one Compose file: a service, a volume and a secret for each node.
  *
- * Services find each other by their names, which are those of the nodes. Only the control servers of clients and of nodes with
- * operations can be reached from outside the network, each at its own port on the loopback of the machine. Settings that
- * all services share are written once, under `x-node`. Fields as in the Compose Specification.
+ * Services find each other by their names, which are those of the nodes. Only the control servers of clients and of
+ * nodes with operations can be reached from outside the network, each at its own port on the loopback of the machine.
+ * Settings that all services share are written once, under `x-node`. Fields as in the Compose Specification.
  */
-import { Document } from 'yaml';
-import type { YAMLMap } from 'yaml';
+import { Document, type YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import {
-  configurationFolder, controlPort, mayDownload, mountedFiles, nodesOf, nodesWith, stopSeconds,
+  configurationFolder,
+  controlPort,
+  mayDownload,
+  mountedFiles,
+  nodesOf,
+  nodesWith,
+  stopSeconds,
+  type NetworkPlan,
 } from './network-plan.ts';
-import type { NetworkPlan } from './network-plan.ts';
 import { portableText } from './portable-yaml.ts';
 
 export interface ComposePlan extends NetworkPlan {
@@ -31,7 +36,12 @@ const cacheVolume = 'models';
 
 /** Compose takes a variable without a value from its own environment, so no secret is in the file. */
 const hubVariables = {
-  HF_TOKEN: null, HF_ENDPOINT: null, HF_HUB_OFFLINE: null, HTTPS_PROXY: null, HTTP_PROXY: null, NO_PROXY: null,
+  HF_TOKEN: null,
+  HF_ENDPOINT: null,
+  HF_HUB_OFFLINE: null,
+  HTTPS_PROXY: null,
+  HTTP_PROXY: null,
+  NO_PROXY: null,
 };
 
 /** Compose would read `$NAME` as a variable. */
@@ -69,7 +79,9 @@ export function composeText(plan: ComposePlan): string {
   const services = document.get('services') as YAMLMap<unknown, YAMLMap>;
   for (const { key, value } of services.items) {
     // The library writes a merge key only for a symbol; a text `<<` would be quoted.
-    value!.items.unshift(document.createPair(Symbol('<<'), document.createAlias(document.get('x-node') as YAMLMap, 'node')));
+    value!.items.unshift(
+      document.createPair(Symbol('<<'), document.createAlias(document.get('x-node') as YAMLMap, 'node')),
+    );
     if (!isLaterThanBootstraps || bootstraps.includes(String(key))) continue;
     value!.set('depends_on', document.createAlias(document.get('x-after-bootstraps') as YAMLMap, 'after-bootstraps'));
   }
@@ -97,7 +109,8 @@ function common(plan: ComposePlan) {
       interval: '20s',
       timeout: '10s',
       retries: 3,
-      // No `start_interval`: engines before Docker 25 refuse it, and later ones check every 5 s in this period by themselves.
+      // No `start_interval`: engines before Docker 25 refuse it, and later ones check every 5 s in this period by
+      // themselves.
       start_period: '2m',
     },
     configs: mountedFiles(plan).map((file) => ({ source: file, target: `${configurationFolder}/${file}` })),
@@ -111,7 +124,8 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
   const key = { source: id, target: `${dataFolder}/identity.pem` };
   const downloads = mayDownload(plan, id);
   const ofHub = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
-  const data = (plan.mounts ?? []).filter(({ nodes }) => nodes.includes(id))
+  const data = (plan.mounts ?? [])
+    .filter(({ nodes }) => nodes.includes(id))
     .map(({ source, target }) => ({ type: 'bind', source: literal(source), target: literal(target), read_only: true }));
   const own = {
     environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },

@@ -2,8 +2,7 @@
 import { parseNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
-import { composeText, publishedPorts } from './compose-network.ts';
-import type { ComposePlan } from './compose-network.ts';
+import { composeText, publishedPorts, type ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import { countWords, dataParagraph, filesOfContainers, keyWords, nodesWith } from './network-plan.ts';
@@ -32,7 +31,9 @@ function readme(plan: ComposePlan): string {
     ...imageWords(plan, false),
     ...dataParagraph(plan),
     '',
-    nodesWith('entrance', plan).length === 0 ? 'Start it:' : 'Start it; the others wait until the bootstraps are healthy:',
+    nodesWith('entrance', plan).length === 0
+      ? 'Start it:'
+      : 'Start it; the others wait until the bootstraps are healthy:',
     `  export COMPOSE_FILE=${shellWord(folder)}/compose.yaml`,
     '  docker compose up --detach',
     '',

@@ -25,20 +25,24 @@ export type Decision =
 
 export const digestOf = (content: Content): string => hash('sha256', content, 'hex').slice(0, 32);
 export const textOf = (content: Content): string =>
-  (typeof content === 'string' ? content : new TextDecoder().decode(content));
+  typeof content === 'string' ? content : new TextDecoder().decode(content);
 const digestOfPart = (value: unknown): string | undefined =>
-  (value === undefined ? undefined : digestOf(JSON.stringify(value)));
+  value === undefined ? undefined : digestOf(JSON.stringify(value));
 
-const Roster = Schema.fromJsonString(Schema.Struct({
-  nodes: Schema.Array(Schema.Struct({
-    id: Schema.String,
-    publicKey: Schema.String.check(Schema.isPattern(/^[\da-f]{64}$/u)),
-    addresses: Schema.optionalKey(Schema.Array(Schema.String)),
-  })),
-}));
+const Roster = Schema.fromJsonString(
+  Schema.Struct({
+    nodes: Schema.Array(
+      Schema.Struct({
+        id: Schema.String,
+        publicKey: Schema.String.check(Schema.isPattern(/^[\da-f]{64}$/u)),
+        addresses: Schema.optionalKey(Schema.Array(Schema.String)),
+      }),
+    ),
+  }),
+);
 
 /** The entries of a roster of any scenario; undefined for an invalid one. */
-export const rosterEntries = (content: Content): typeof Roster.Type['nodes'] | undefined =>
+export const rosterEntries = (content: Content): (typeof Roster.Type)['nodes'] | undefined =>
   Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(textOf(content)))?.nodes;
 
 const isRoster = (name: string): boolean => /(?:^|\/)roster\.json$/u.test(name);
@@ -62,7 +66,7 @@ function partsOf(name: string, content: Content): Parts | undefined {
 }
 
 export function versionOf(name: string, content: Content): Version {
-  const parts = [...partsOf(name, content) ?? []].map(([key, value]) => [key, digestOf(JSON.stringify(value))]);
+  const parts = [...(partsOf(name, content) ?? [])].map(([key, value]) => [key, digestOf(JSON.stringify(value))]);
   return { digest: digestOf(content), parts: Object.fromEntries(parts) };
 }
 
@@ -81,13 +85,16 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
   }
   const foundParts = partsOf(name, found);
   if (foundParts === undefined) return { kind: 'conflict', why: 'was edited, and is invalid' };
-  const differing = [...new Set([...foundParts.keys(), ...wantedParts.keys()])]
-    .filter((key) => digestOfPart(foundParts.get(key)) !== digestOfPart(wantedParts.get(key)));
-  const edited = differing
-    .filter((key) => versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))));
+  const differing = [...new Set([...foundParts.keys(), ...wantedParts.keys()])].filter(
+    (key) => digestOfPart(foundParts.get(key)) !== digestOfPart(wantedParts.get(key)),
+  );
+  const edited = differing.filter((key) =>
+    versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))),
+  );
   if (isRoster(name)) return mergedRoster(found, wanted, edited);
-  const contested = edited
-    .find((key) => versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))));
+  const contested = edited.find((key) =>
+    versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))),
+  );
   if (contested !== undefined) {
     return { kind: 'conflict', why: `has your own "${contested}", which this deployment changes too` };
   }
@@ -108,7 +115,11 @@ function withSettings(found: Content, wanted: Parts, keys: readonly string[]): C
 
 /** Keeps edited addresses. `wanted` has the edited keys already (site-keys.ts). */
 function mergedRoster(found: Content, wanted: Content, edited: readonly string[]): Decision {
-  const own = new Map(rosterEntries(found)?.filter(({ id }) => edited.includes(id)).map((entry) => [entry.id, entry]));
+  const own = new Map(
+    rosterEntries(found)
+      ?.filter(({ id }) => edited.includes(id))
+      .map((entry) => [entry.id, entry]),
+  );
   const peers = (rosterEntries(wanted) ?? []).map((entry) => {
     const { addresses = [] } = own.get(entry.id) ?? entry;
     return { id: entry.id, publicKey: fromHex(entry.publicKey), addresses };

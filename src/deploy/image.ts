@@ -27,7 +27,7 @@ export interface ImageFiles {
  * a project that has it as a dependency.
  */
 export const entryOf = (isCheckout: boolean): string =>
-  (isCheckout ? 'bin/orrery.mjs' : 'node_modules/orrery/bin/orrery.mjs');
+  isCheckout ? 'bin/orrery.mjs' : 'node_modules/orrery/bin/orrery.mjs';
 
 /** A data folder of the image. Compose mounts each node's data files into it. */
 export const imageDataFolder = '/srv/data';
@@ -59,19 +59,48 @@ export interface ImageContents {
 }
 
 const onlyOrrery: ImageContents = {
-  packages: [], files: [], brought: [], deployment: undefined, dataFolders: [], debianPackages: [], hasNpmrc: false,
+  packages: [],
+  files: [],
+  brought: [],
+  deployment: undefined,
+  dataFolders: [],
+  debianPackages: [],
+  hasNpmrc: false,
 };
 
 /** What Orrery's own repository needs to install, and to run. */
 const checkoutPackages = ['build.mjs', 'test/node26/package.json'];
 const checkoutFiles = [
-  'bin/', 'src/', 'models/tiny/', 'assets/operator/', 'reports/charts/', 'schemas/', 'sdk/python/orrery_trainer/',
+  'bin/',
+  'src/',
+  'models/tiny/',
+  'assets/operator/',
+  'reports/charts/',
+  'schemas/',
+  'sdk/python/orrery_trainer/',
 ];
 
 /** These stay out even of a folder that is listed. */
 const secrets = [
-  '.git', 'node_modules', '.env', '.env.*', '.npmrc', '*.pem', '*.pem.*', '*.key', '*.token', '*.token.*', '*.wallet',
-  '*.wallet.*', 'vault', 'vault.new', 'records.sqlite*', '*.journal', 'prepared.cbor*', 'control.json', '*-[0-9]*.cbor',
+  '.git',
+  'node_modules',
+  '.env',
+  '.env.*',
+  '.npmrc',
+  '*.pem',
+  '*.pem.*',
+  '*.key',
+  '*.token',
+  '*.token.*',
+  '*.wallet',
+  '*.wallet.*',
+  'vault',
+  'vault.new',
+  'records.sqlite*',
+  '*.journal',
+  'prepared.cbor*',
+  'control.json',
+  '*-[0-9]*.cbor',
   'vault.with-*',
 ];
 

@@ -1,4 +1,7 @@
-/** A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it replaces. */
+/**
+ * A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it
+ * replaces.
+ */
 import { isMap, parseDocument, stringify } from 'yaml';
 import { counted, printable } from '../kernel/plain-words.ts';
 import { yamlText } from '../scenario/yaml-text.ts';
@@ -6,12 +9,18 @@ import type { DeploymentFiles } from './kubernetes-target.ts';
 
 function settingsIn(text: string): Record<string, unknown> | undefined {
   const document = parseDocument(text);
-  return document.errors.length === 0 && isMap(document.contents) ? document.toJS() as Record<string, unknown> : undefined;
+  return document.errors.length === 0 && isMap(document.contents)
+    ? (document.toJS() as Record<string, unknown>)
+    : undefined;
 }
 
-/** `files` with the added settings of their namesakes in `folder`, and lines that say what happens to the old settings. */
+/**
+ * `files` with the added settings of their namesakes in `folder`, and lines that say what happens to the old settings.
+ */
 export function withKeptSettings(
-  files: DeploymentFiles, folder: string, textOf: (file: string) => string | undefined,
+  files: DeploymentFiles,
+  folder: string,
+  textOf: (file: string) => string | undefined,
 ): { files: DeploymentFiles; words: string[] } {
   const [merged, notes] = [new Map(files), [] as { what: string; file: string }[]];
   for (const [name, text] of files) {
@@ -20,15 +29,23 @@ export function withKeptSettings(
     if (old === undefined) continue;
     const [before, written] = [settingsIn(old), settingsIn(text)!];
     if (before === undefined) notes.push({ what: 'Replaced invalid YAML', file });
-    const differing = Object.entries(before ?? {}).filter(([key, value]) => stringify(value) !== stringify(written[key]));
+    const differing = Object.entries(before ?? {}).filter(
+      ([key, value]) => stringify(value) !== stringify(written[key]),
+    );
     // `set` must be the same for all nodes, so it follows the flags even if they are empty.
     const kept = differing.filter(([key]) => key !== 'set' && !Object.hasOwn(written, key));
     if (kept.length > 0) merged.set(name, text + yamlText(Object.fromEntries(kept)));
-    for (const [verb, entries] of [['Kept', kept], ['Replaced', differing.filter((entry) => !kept.includes(entry))]] as const) {
-      if (entries.length > 0) notes.push({ what: `${verb} ${printable(entries.map(([key]) => key).join(', '))}`, file });
+    for (const [verb, entries] of [
+      ['Kept', kept],
+      ['Replaced', differing.filter((entry) => !kept.includes(entry))],
+    ] as const) {
+      if (entries.length > 0)
+        notes.push({ what: `${verb} ${printable(entries.map(([key]) => key).join(', '))}`, file });
     }
   }
-  const words = [...Map.groupBy(notes, ({ what }) => what)].map(([what, all]) =>
-    `${what} in ${all[0]!.file}${all.length === 1 ? '' : ` and ${counted(all.length - 1, 'other file')}`}.`);
+  const words = [...Map.groupBy(notes, ({ what }) => what)].map(
+    ([what, all]) =>
+      `${what} in ${all[0]!.file}${all.length === 1 ? '' : ` and ${counted(all.length - 1, 'other file')}`}.`,
+  );
   return { files: merged, words };
 }

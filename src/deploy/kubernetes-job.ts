@@ -122,8 +122,17 @@ function queueAddress({ queueSecret }: KubernetesHunt): Value {
   return { name: 'ORRERY_QUEUE', valueFrom: { secretKeyRef: { name, key } } };
 }
 
-function job(hunt: KubernetesHunt, part: string, spec: Readonly<Record<string, Value>>, template: Value): Readonly<Record<string, Value>> {
-  const labels = { 'app.kubernetes.io/name': 'orrery', 'app.kubernetes.io/instance': hunt.name, 'app.kubernetes.io/component': part };
+function job(
+  hunt: KubernetesHunt,
+  part: string,
+  spec: Readonly<Record<string, Value>>,
+  template: Value,
+): Readonly<Record<string, Value>> {
+  const labels = {
+    'app.kubernetes.io/name': 'orrery',
+    'app.kubernetes.io/instance': hunt.name,
+    'app.kubernetes.io/component': part,
+  };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -132,14 +141,23 @@ function job(hunt: KubernetesHunt, part: string, spec: Readonly<Record<string, V
   };
 }
 
-function pod({ name, image, memory }: KubernetesHunt, words: readonly string[], environment: readonly Value[], processors: number): Value {
+function pod(
+  { name, image, memory }: KubernetesHunt,
+  words: readonly string[],
+  environment: readonly Value[],
+  processors: number,
+): Value {
   return {
     restartPolicy: 'Never', // Required by a failure policy.
     automountServiceAccountToken: false,
     // A pod that is told to end first returns its batches to the queue.
     terminationGracePeriodSeconds: 30,
     securityContext: {
-      runAsNonRoot: true, runAsUser: 1_000, runAsGroup: 1_000, fsGroup: 1_000, seccompProfile: { type: 'RuntimeDefault' },
+      runAsNonRoot: true,
+      runAsUser: 1_000,
+      runAsGroup: 1_000,
+      fsGroup: 1_000,
+      seccompProfile: { type: 'RuntimeDefault' },
     },
     containers: [
       {
@@ -152,7 +170,11 @@ function pod({ name, image, memory }: KubernetesHunt, words: readonly string[], 
           requests: { cpu: String(processors), memory },
           limits: { memory, 'ephemeral-storage': '2Gi' },
         },
-        securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+        securityContext: {
+          allowPrivilegeEscalation: false,
+          readOnlyRootFilesystem: true,
+          capabilities: { drop: ['ALL'] },
+        },
         volumeMounts: [{ name: 'scratch', mountPath: scratch }],
       },
     ],

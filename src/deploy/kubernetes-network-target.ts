@@ -18,10 +18,18 @@ import {
   kubernetesNetwork,
   podOf,
   sharedName,
+  type KubernetesPlan,
 } from './kubernetes-network.ts';
-import type { KubernetesPlan } from './kubernetes-network.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { controlPort, countWords, dataParagraph, filesOfContainers, keyWords, mountedFiles, sharedFiles } from './network-plan.ts';
+import {
+  controlPort,
+  countWords,
+  dataParagraph,
+  filesOfContainers,
+  keyWords,
+  mountedFiles,
+  sharedFiles,
+} from './network-plan.ts';
 import { portableYaml } from './portable-yaml.ts';
 
 /** All files of the target. */
@@ -35,7 +43,16 @@ export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
   return new Map([
     ...filesOfContainers(plan, (node) => hostOf(plan.name, node), settings),
     ...objects.map(({ file, object }): [string, string] => [file, heading + portableYaml(object)]),
-    ['kustomization.yaml', heading + portableYaml(kustomization(plan, objects.map(({ file }) => file)))],
+    [
+      'kustomization.yaml',
+      heading +
+        portableYaml(
+          kustomization(
+            plan,
+            objects.map(({ file }) => file),
+          ),
+        ),
+    ],
     ['README.txt', readme(plan)],
   ]);
 }
@@ -60,10 +77,14 @@ function kustomization(plan: KubernetesPlan, resources: readonly string[]): Read
   const { name, nodes } = plan;
   // The name of a Secret stays the same, so that adding nodes does not restart the running ones.
   const options = { disableNameSuffixHash: true };
-  const keys = Object.entries(nodes).filter(([, indices]) => indices.length > 0).map(([role, indices]) => {
-    const files = indices.map((index) => makeNodeId(role, index)).map((id) => `${podOf(name, id)}.pem=keys/${keyFileOf(id)}`);
-    return { name: keysName(name, role), files, options };
-  });
+  const keys = Object.entries(nodes)
+    .filter(([, indices]) => indices.length > 0)
+    .map(([role, indices]) => {
+      const files = indices
+        .map((index) => makeNodeId(role, index))
+        .map((id) => `${podOf(name, id)}.pem=keys/${keyFileOf(id)}`);
+      return { name: keysName(name, role), files, options };
+    });
   return {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',

@@ -7,16 +7,20 @@
  * container ever sees the key of another node. Fields as in the API reference of Kubernetes 1.33.
  */
 import type { Value } from '../kernel/codec.ts';
-import { parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { cacheFolder, dataFolder } from './image.ts';
-import { hubSettings } from './kubernetes-job.ts';
-import type { KubernetesFile } from './kubernetes-job.ts';
+import { hubSettings, type KubernetesFile } from './kubernetes-job.ts';
 import {
-  configurationFolder, controlPort, mayDownload, nodePort, nodesOf, sharedFiles, stopSeconds,
+  configurationFolder,
+  controlPort,
+  mayDownload,
+  nodePort,
+  nodesOf,
+  sharedFiles,
+  stopSeconds,
+  type NetworkPlan,
 } from './network-plan.ts';
-import type { NetworkPlan } from './network-plan.ts';
 
 export interface KubernetesPlan extends NetworkPlan {
   /** The volume of one node, as a quantity such as `2Gi`. */
@@ -53,8 +57,13 @@ export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile
     { file: `${role}-service.yaml`, object: headlessService(plan, role) },
     { file: `${otherFiles.has(`${role}.yaml`) ? `${role}.set` : role}.yaml`, object: statefulSet(plan, role) },
   ]);
-  const committee = plan.duties.map((duty) => duty.committee).filter((role) => roles.includes(role))
-    .map((role, index) => ({ file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`, object: disruptionBudget(plan, role) }));
+  const committee = plan.duties
+    .map((duty) => duty.committee)
+    .filter((role) => roles.includes(role))
+    .map((role, index) => ({
+      file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`,
+      object: disruptionBudget(plan, role),
+    }));
   return [{ file: 'network-policy.yaml', object: networkPolicy(plan) }, ...hubPolicies(plan), ...files, ...committee];
 }
 
@@ -111,7 +120,7 @@ function statefulSet(plan: KubernetesPlan, role: string): Fields {
  * reachable; of other roles a tenth may be away. Before Kubernetes 1.35 pods are always replaced one by one.
  */
 const replacedAtOnce = (role: string, { duties }: KubernetesPlan): Value =>
-  (duties.some(({ committee, entrance }) => role === committee || role === entrance) ? 1 : '10%');
+  duties.some(({ committee, entrance }) => role === committee || role === entrance) ? 1 : '10%';
 
 const downloads = (plan: KubernetesPlan, role: string): boolean =>
   nodesOf([role], plan.nodes).some((node) => mayDownload(plan, node));
@@ -124,7 +133,11 @@ function pod(plan: KubernetesPlan, role: string): Fields {
     automountServiceAccountToken: false,
     terminationGracePeriodSeconds: stopSeconds,
     securityContext: {
-      runAsNonRoot: true, runAsUser: 1_000, runAsGroup: 1_000, fsGroup: 1_000, seccompProfile: { type: 'RuntimeDefault' },
+      runAsNonRoot: true,
+      runAsUser: 1_000,
+      runAsGroup: 1_000,
+      fsGroup: 1_000,
+      seccompProfile: { type: 'RuntimeDefault' },
       // By default each mount opens all files to the group, and a node refuses such a vault.
       fsGroupChangePolicy: 'OnRootMismatch',
     },
@@ -143,7 +156,11 @@ function pod(plan: KubernetesPlan, role: string): Fields {
 /** Files of a Secret belong to root, and the pod reads them by its group. */
 const ownerAndGroup = 0o440;
 
-const restricted: Value = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
+const restricted: Value = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+};
 
 /**
  * Copies the node's key into its folder, and makes the files there private again: some storage drivers apply fsGroup
@@ -178,12 +195,18 @@ function nodeContainer(plan: KubernetesPlan, role: string): Fields {
     args: ['node', '--config', `${configurationFolder}/node.yaml`, '--role', role, '--index', 'hostname'],
     env: Object.entries(variables).map(([variable, value]) => ({ name: variable, value })),
     envFrom: [{ secretRef: { name: `${name}-vault`, optional: true } }, ...(hasCache ? [hubSettings(name)] : [])],
-    ports: [{ name: 'node', containerPort: nodePort }, { name: 'control', containerPort: controlPort }],
+    ports: [
+      { name: 'node', containerPort: nodePort },
+      { name: 'control', containerPort: controlPort },
+    ],
     // A node answers only when it has its model, whose size is not known here.
     startupProbe: { ...(asked('/healthz') as Fields), periodSeconds: 2, failureThreshold: hasCache ? 1_800 : 90 },
     livenessProbe: { ...(asked('/healthz') as Fields), periodSeconds: 20, failureThreshold: 6 },
     readinessProbe: { ...(asked('/readyz') as Fields), periodSeconds: 5 },
-    resources: { requests: { cpu: '250m', memory }, limits: { memory, ...(hasCache ? {} : { 'ephemeral-storage': '2Gi' }) } },
+    resources: {
+      requests: { cpu: '250m', memory },
+      limits: { memory, ...(hasCache ? {} : { 'ephemeral-storage': '2Gi' }) },
+    },
     securityContext: restricted,
     volumeMounts: [
       { name: 'network', mountPath: configurationFolder, readOnly: true },
@@ -199,7 +222,10 @@ function nodeContainer(plan: KubernetesPlan, role: string): Fields {
 function networkPolicy({ name }: KubernetesPlan): Fields {
   const others = [{ podSelector: { matchLabels: labelsOf(name) } }];
   const ports = [{ protocol: 'TCP', port: nodePort }];
-  const names = [{ protocol: 'UDP', port: 53 }, { protocol: 'TCP', port: 53 }];
+  const names = [
+    { protocol: 'UDP', port: 53 },
+    { protocol: 'TCP', port: 53 },
+  ];
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -224,7 +250,9 @@ function hubPolicies({ name, fetchingNodes = [] }: KubernetesPlan): KubernetesFi
     egress: [{ ports: [{ protocol: 'TCP', port: 443 }] }],
   };
   const metadata = { name: `${name}-hub`, labels: labelsOf(name) };
-  return [{ file: 'hub.policy.yaml', object: { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec } }];
+  return [
+    { file: 'hub.policy.yaml', object: { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec } },
+  ];
 }
 
 /**
@@ -243,5 +271,7 @@ function disruptionBudget({ name }: KubernetesPlan, role: string): Fields {
 
 /** The first role whose nodes a StatefulSet cannot number, because a number in between is missing. */
 export function roleWithGaps(nodes: KubernetesPlan['nodes']): string | undefined {
-  return Object.keys(nodes).find((role) => nodes[role]!.some((index, position) => index !== nodes[role]![0]! + position));
+  return Object.keys(nodes).find((role) =>
+    nodes[role]!.some((index, position) => index !== nodes[role]![0]! + position),
+  );
 }

@@ -5,10 +5,8 @@
  * README.txt with the commands to type. It writes no file, and none of the texts contains a secret.
  */
 import { shellWord } from '../kernel/plain-words.ts';
-import { imageFiles, imageWords } from './image.ts';
-import type { ImageUse } from './image.ts';
-import { kubernetesJobs } from './kubernetes-job.ts';
-import type { KubernetesHunt } from './kubernetes-job.ts';
+import { imageFiles, imageWords, type ImageUse } from './image.ts';
+import { kubernetesJobs, type KubernetesHunt } from './kubernetes-job.ts';
 import { portableYaml } from './portable-yaml.ts';
 
 /** File names with their texts. */
@@ -24,7 +22,11 @@ const nameLettersMax = 40;
 
 /** Turns a scenario's name into a DNS label (RFC 1123). */
 export function objectName(text: string, lettersMax = nameLettersMax): string {
-  const label = text.toLowerCase().replaceAll(/[^a-z0-9]+/gu, '-').slice(0, lettersMax).replaceAll(/^-+|-+$/gu, '');
+  const label = text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/gu, '-')
+    .slice(0, lettersMax)
+    .replaceAll(/^-+|-+$/gu, '');
   return label === '' ? 'hunt' : label;
 }
 
@@ -38,7 +40,13 @@ export function kubernetesFiles(target: KubernetesTarget): DeploymentFiles {
     ['Dockerfile', dockerfile],
     // The name under which BuildKit looks for the list of excluded files.
     ['Dockerfile.dockerignore', ignored],
-    ['README.txt', readme(target, jobs.map(({ file }) => file))],
+    [
+      'README.txt',
+      readme(
+        target,
+        jobs.map(({ file }) => file),
+      ),
+    ],
   ]);
 }
 
@@ -58,7 +66,11 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-function queueWords(name: string, secret: NonNullable<KubernetesHunt['queueSecret']>, apply: readonly string[]): string[] {
+function queueWords(
+  name: string,
+  secret: NonNullable<KubernetesHunt['queueSecret']>,
+  apply: readonly string[],
+): string[] {
   return [
     "The queue's address comes from a Secret. Write it (postgres://USER:PASSWORD@HOST:5432/DATABASE) into a",
     'file outside of the project, and run:',

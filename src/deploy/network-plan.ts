@@ -7,15 +7,13 @@
  */
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { addressAt, addressOfPeer } from '../live/node/node-address.ts';
-import type { NodePlace } from '../live/node/node-address.ts';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import { summaryFile } from '../live/service/data-summary.ts';
 import type { WrittenNodeWords } from '../live/service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { dataFolder, imageFiles } from './image.ts';
-import type { ImageUse } from './image.ts';
+import { yamlText } from '../scenario/yaml-text.ts';
+import { dataFolder, imageFiles, type ImageUse } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 
 export interface NetworkPlan extends ImageUse {
@@ -53,7 +51,7 @@ export const configurationFolder = '/etc/orrery';
 export const sharedFiles = ['node.yaml', 'scenario.yaml', 'roster.json'] as const;
 
 export const mountedFiles = ({ mountsSummary = false }: NetworkPlan): readonly string[] =>
-  (mountsSummary ? [...sharedFiles, summaryFile] : sharedFiles);
+  mountsSummary ? [...sharedFiles, summaryFile] : sharedFiles;
 
 /** Whether a node's container gets a writable cache, and the settings of the hub. */
 export const mayDownload = ({ fetchingNodes = [], hasProgram = false }: NetworkPlan, node: NodeId): boolean =>
@@ -63,8 +61,14 @@ export const mayDownload = ({ fetchingNodes = [], hasProgram = false }: NetworkP
 export const stopSeconds = 30;
 
 /** The nodes of the roles with a duty. */
-export function nodesWith(duty: keyof RoleDuties, { nodes, duties }: Pick<NetworkPlan, 'nodes' | 'duties'>): readonly NodeId[] {
-  return nodesOf(duties.flatMap((roles) => roles[duty] ?? []), nodes);
+export function nodesWith(
+  duty: keyof RoleDuties,
+  { nodes, duties }: Pick<NetworkPlan, 'nodes' | 'duties'>,
+): readonly NodeId[] {
+  return nodesOf(
+    duties.flatMap((roles) => roles[duty] ?? []),
+    nodes,
+  );
 }
 
 export const nodesOf = (roles: readonly string[], nodes: NetworkPlan['nodes']): readonly NodeId[] =>
@@ -82,18 +86,25 @@ export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePl
 
 /** The roster with the address of every node. */
 export function rosterOf({ nodes, publicKeys }: NetworkPlan, placeOf: (node: NodeId) => NodePlace): string {
-  return rosterText(nodeIdsOf(nodes).map((id) => ({ id, publicKey: publicKeys.get(id)!, addresses: [addressAt(placeOf(id))] })));
+  return rosterText(
+    nodeIdsOf(nodes).map((id) => ({ id, publicKey: publicKeys.get(id)!, addresses: [addressAt(placeOf(id))] })),
+  );
 }
 
 /** The files for every container, and those for building the image. */
-export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => string, settings: WrittenNodeWords): DeploymentFiles {
+export function filesOfContainers(
+  plan: NetworkPlan,
+  hostOf: (node: NodeId) => string,
+  settings: WrittenNodeWords,
+): DeploymentFiles {
   const placeOf = (node: NodeId): NodePlace => ({ host: hostOf(node), port: nodePort });
   const words: WrittenNodeWords = {
     scenario: 'scenario.yaml',
     roster: 'roster.json',
     data: dataFolder,
     listen: [`/ip4/0.0.0.0/tcp/${nodePort}`],
-    // Keep running when finished: a container that exits is restarted, so a client would request its training result endlessly.
+    // Keep running when finished: a container that exits is restarted, so a client would request its training result
+    // endlessly.
     start: 'stay',
     ...commonWords(plan, placeOf),
     ...settings,
@@ -112,11 +123,15 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
 
 /** `3 bootstrap, 5 aggregator, 40 worker`, for README.txt. */
 export function countWords(nodes: NetworkPlan['nodes']): string {
-  return Object.entries(nodes).filter(([, indices]) => indices.length > 0).map(([role, { length }]) => `${length} ${role}`).join(', ');
+  return Object.entries(nodes)
+    .filter(([, indices]) => indices.length > 0)
+    .map(([role, { length }]) => `${length} ${role}`)
+    .join(', ');
 }
 
 /** The paragraph on data files, for README.txt. */
-export const dataParagraph = ({ dataWords = [] }: NetworkPlan): string[] => (dataWords.length === 0 ? [] : ['', ...dataWords]);
+export const dataParagraph = ({ dataWords = [] }: NetworkPlan): string[] =>
+  dataWords.length === 0 ? [] : ['', ...dataWords];
 
 /** Notes on the folder with the keys, for README.txt. */
 export function keyWords(folder: string): string[] {

@@ -26,7 +26,9 @@ export type SiteKeys =
 
 /** `held` are the keys whose secrets are in the folder `keys`. An edit of one machine's roster suffices. */
 export function siteKeysIn(
-  rosters: readonly FoundRoster[], history: KeyHistory, held: ReadonlyMap<NodeId, string>,
+  rosters: readonly FoundRoster[],
+  history: KeyHistory,
+  held: ReadonlyMap<NodeId, string>,
 ): SiteKeys {
   const written = new Set(history.written);
   const ofSites = new Map(Object.entries(history.ofSites));

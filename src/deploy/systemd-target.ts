@@ -9,17 +9,24 @@ import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { NodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import type { NodePlace } from '../live/node/node-address.ts';
-import { addressAt } from '../live/node/node-address.ts';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { tokenFile } from '../live/service/key-files.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import type { NodeWords } from '../live/service/node-words.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
-import { objectName } from './kubernetes-target.ts';
-import type { DeploymentFiles } from './kubernetes-target.ts';
-import { commonWords, countWords, dataParagraph, keyWords, nodePort, nodesOf, rosterOf, stopSeconds } from './network-plan.ts';
-import type { NetworkPlan } from './network-plan.ts';
+import { yamlText } from '../scenario/yaml-text.ts';
+import { objectName, type DeploymentFiles } from './kubernetes-target.ts';
+import {
+  commonWords,
+  countWords,
+  dataParagraph,
+  keyWords,
+  nodePort,
+  nodesOf,
+  rosterOf,
+  stopSeconds,
+  type NetworkPlan,
+} from './network-plan.ts';
 
 export interface SystemdPlan extends NetworkPlan {
   /** Names or addresses of the machines; 127.0.0.1 alone means this one. */
@@ -85,11 +92,21 @@ function ownWords(id: NodeId, place: NodePlace): NodeWords {
 /** Escapes what systemd reads as a specifier (systemd.unit(5)). */
 const withoutSpecifiers = (text: string): string => text.replaceAll('%', '%%');
 
-/** Text for a word in double quotes of a command line, where `\` begins an escape and `$` a variable (systemd.service(5)). */
-const inQuotes = (text: string): string => withoutSpecifiers(text).replaceAll(/["\\]/gu, '\\$&').replaceAll('$', () => '$$');
+/**
+ * Text for a word in double quotes of a command line, where `\` begins an escape and `$` a variable
+ * (systemd.service(5)).
+ */
+const inQuotes = (text: string): string =>
+  withoutSpecifiers(text)
+    .replaceAll(/["\\]/gu, '\\$&')
+    .replaceAll('$', () => '$$');
 
-/** systemd refuses quotes and backslashes in the path of a program, and does not read `$$` there, so a shell starts such a program. */
-const programWords = (path: string): string => `${/['"\\$]/u.test(path) ? `/bin/sh -c 'exec "$$@"' sh ` : ''}"${inQuotes(path)}"`;
+/**
+ * systemd refuses quotes and backslashes in the path of a program, and does not read `$$` there, so a shell starts such
+ * a program.
+ */
+const programWords = (path: string): string =>
+  `${/['"\\$]/u.test(path) ? `/bin/sh -c 'exec "$$@"' sh ` : ''}"${inQuotes(path)}"`;
 
 /** This setting takes no quotes; a slash keeps a last space, and keeps a last backslash from continuing the line. */
 const folderWords = (path: string): string => withoutSpecifiers(path).replace(/[ \\]$/u, '$&/');
@@ -106,7 +123,9 @@ Description=Orrery node %i
 
 [Service]
 WorkingDirectory=${folderWords(projectFolder)}
-Environment=${Object.entries(nodeEnvironment).map(([name, value]) => `${name}=${value}`).join(' ')}
+Environment=${Object.entries(nodeEnvironment)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(' ')}
 EnvironmentFile=-%E/orrery/${unitName({ wholeFolder })}.env
 ExecStart=${programWords(node)} ${entry} node --config "${inQuotes(wholeFolder)}/${host}/%i/node.yaml"
 Restart=on-failure
@@ -130,7 +149,9 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     '',
     `Every machine has the project in ${projectFolder}, with its packages installed. Bring each one its folder, which has the`,
     'keys of its own nodes and no others:',
-    ...others.map((host) => `  rsync --archive --mkpath --protect-args ${wholeFolder}/${host}/ ${host}:${wholeFolder}/${host}/`),
+    ...others.map(
+      (host) => `  rsync --archive --mkpath --protect-args ${wholeFolder}/${host}/ ${host}:${wholeFolder}/${host}/`,
+    ),
   ];
   const lines = [
     `A live network of ${scenario} on ${hosts.join(', ')}: ${countWords(nodes)}.`,

@@ -1,9 +1,7 @@
 /** Fills the columns of event data for the diagram from a run's file of events. */
-import { eventsPerBlock } from '../run/folder/event-format.ts';
-import type { EventBlock } from '../run/folder/event-format.ts';
+import { eventsPerBlock, type EventBlock } from '../run/folder/event-format.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
-import { densityFor, eventColumnsFor, noCause } from './event-columns.ts';
-import type { EventColumns } from './event-columns.ts';
+import { densityFor, eventColumnsFor, noCause, type EventColumns } from './event-columns.ts';
 import type { ShownRun } from './shown-run.ts';
 
 /** A part of a run, both ends included; a missing end has no bound. */
@@ -58,7 +56,11 @@ function copyRows(block: EventBlock, from: number, rows: number, columns: EventC
 }
 
 /** Looks up the time and node of each cause. */
-function addCauses(events: EventReader, nodePlaces: Uint32Array, { count, cause, causeAtUs, causeNode }: EventColumns): void {
+function addCauses(
+  events: EventReader,
+  nodePlaces: Uint32Array,
+  { count, cause, causeAtUs, causeNode }: EventColumns,
+): void {
   // Backwards, because most causes lie just before their events, often in the block that is already loaded.
   for (let index = count - 1; index >= 0; index -= 1) {
     const place = cause[index] === noCause ? undefined : events.placeOf(cause[index]!);
@@ -77,7 +79,10 @@ const blocksPerTurn = 200;
 
 /** The number of events of each node in each of `buckets` equal intervals of time. */
 export async function densityBytes(
-  { events, nodes, nodePlaces }: ShownRun, fromUs: number, toUs: number, buckets: number,
+  { events, nodes, nodePlaces }: ShownRun,
+  fromUs: number,
+  toUs: number,
+  buckets: number,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const { bytes, density } = densityFor({ fromUs, toUs, nodes: nodes.length, buckets });
   const [first, end] = placesOf(events, { fromUs, toUs });

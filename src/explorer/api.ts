@@ -53,7 +53,17 @@ const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Micros = Count;
 const Sequence = Count;
 const NodeName = Schema.String;
-const verdicts = ['pass', 'invalid', 'fail', 'crash', 'stalled', 'vacuous', 'nondeterministic', 'bounded', 'interrupted'] as const;
+const verdicts = [
+  'pass',
+  'invalid',
+  'fail',
+  'crash',
+  'stalled',
+  'vacuous',
+  'nondeterministic',
+  'bounded',
+  'interrupted',
+] as const;
 const Verdict = Schema.Literals(verdicts);
 const World = Schema.Literals(['sim', 'memory', 'tcp']);
 export type World = typeof World.Type;
@@ -77,8 +87,12 @@ export type Session = typeof Session.Type;
 /** The data of a run that are known without opening it. */
 export const RunEntry = Schema.Struct({
   run: RunName,
-  scenario: Schema.String, seed: Count, world: World,
-  verdict: Schema.NullOr(Verdict).annotate(about('Null while the run is in progress; later requests return more events.')),
+  scenario: Schema.String,
+  seed: Count,
+  world: World,
+  verdict: Schema.NullOr(Verdict).annotate(
+    about('Null while the run is in progress; later requests return more events.'),
+  ),
   isPartial: Schema.Boolean.annotate(about('Whether it was cut short.')),
   events: Count,
   endUs: Micros,
@@ -136,11 +150,14 @@ export const RunSummary = Schema.Struct({
   about: Schema.String,
   messages: Schema.NullOr(Count).annotate(about('Null while the run is in progress.')),
   nodes: Schema.Array(RunNode).annotate(about('`node` of the columns is an index into this list.')),
-  kinds: Schema.Array(Schema.String)
-    .annotate(about('Message kinds, timers and host events. `kind` of the columns is an index into this list.')),
+  kinds: Schema.Array(Schema.String).annotate(
+    about('Message kinds, timers and host events. `kind` of the columns is an index into this list.'),
+  ),
   faults: Schema.Array(FaultBand).annotate(about('In the order in which they began.')),
   findings: Schema.Array(RunFinding).annotate(about('The most severe first.')),
-  edits: Schema.Array(Schema.String).annotate(about('What makes it differ from the run that it branched off, in words; else empty.')),
+  edits: Schema.Array(Schema.String).annotate(
+    about('What makes it differ from the run that it branched off, in words; else empty.'),
+  ),
   notes: Schema.Array(Schema.String).annotate(about('What cannot be shown of it and why, a sentence each.')),
   replay: Schema.String.annotate(about('The command that repeats it.')),
   views: optional(Schema.Array(OfferedView)).annotate(about('The views that its systems add, if there are any.')),
@@ -148,14 +165,20 @@ export const RunSummary = Schema.Struct({
 export type RunSummary = typeof RunSummary.Type;
 
 export const RunMeasures = Schema.Struct({
-  measures: Schema.Record(Schema.String, Schema.NullOr(Schema.Finite)).annotate(about('The last value of each; null if it is not finite.')),
+  measures: Schema.Record(Schema.String, Schema.NullOr(Schema.Finite)).annotate(
+    about('The last value of each; null if it is not finite.'),
+  ),
 });
 export type RunMeasures = typeof RunMeasures.Type;
 
 /** A node's state between two events. */
 export const NodeState = Schema.Struct({
-  active: Schema.Array(Schema.String).annotate(about('Ids of the states of its chart that are active, outermost first (see `Chart`).')),
-  snapshot: Schema.Json.annotate(about('The full state. Bytes are `{"$bytes": hex}`, and NaN is `{"$number": "NaN"}`.')),
+  active: Schema.Array(Schema.String).annotate(
+    about('Ids of the states of its chart that are active, outermost first (see `Chart`).'),
+  ),
+  snapshot: Schema.Json.annotate(
+    about('The full state. Bytes are `{"$bytes": hex}`, and NaN is `{"$number": "NaN"}`.'),
+  ),
 });
 export type NodeState = typeof NodeState.Type;
 
@@ -172,8 +195,11 @@ export const EventDetail = Schema.Struct({
   wallUs: Schema.NullOr(Schema.Finite).annotate(about('The local clock of the node; null for a lost message.')),
   input: Schema.Json.annotate(about('What the node was given, or the message that was lost; values as in a snapshot.')),
   commands: Schema.Array(Schema.Json).annotate(about('The commands of this step, in order; the type is in `type`.')),
-  arrivals: Schema.Array(Schema.NullOr(Sequence))
-    .annotate(about('For each command: the arrival or loss of its message; null for other commands, or if none was found nearby.')),
+  arrivals: Schema.Array(Schema.NullOr(Sequence)).annotate(
+    about(
+      'For each command: the arrival or loss of its message; null for other commands, or if none was found nearby.',
+    ),
+  ),
   before: Schema.NullOr(NodeState).annotate(about('Null before a start.')),
   after: Schema.NullOr(NodeState),
   stateRefusal: Schema.NullOr(Schema.String).annotate(about('Why `before` and `after` are both null.')),
@@ -195,12 +221,18 @@ export const NextEvent = Schema.Struct({
 export type NextEvent = typeof NextEvent.Type;
 
 export const Found = Schema.Struct({
-  events: Schema.Array(Schema.Struct({
-    event: Sequence, atUs: Micros, node: NodeName, kind: Schema.String,
-    excerpt: Schema.String.annotate(about('The text around the match; empty without a search text.')),
-  })),
-  after: Schema.NullOr(Sequence)
-    .annotate(about('Pass this `after` to continue, even if nothing was found yet; null when all was searched.')),
+  events: Schema.Array(
+    Schema.Struct({
+      event: Sequence,
+      atUs: Micros,
+      node: NodeName,
+      kind: Schema.String,
+      excerpt: Schema.String.annotate(about('The text around the match; empty without a search text.')),
+    }),
+  ),
+  after: Schema.NullOr(Sequence).annotate(
+    about('Pass this `after` to continue, even if nothing was found yet; null when all was searched.'),
+  ),
 });
 export type Found = typeof Found.Type;
 
@@ -218,7 +250,9 @@ export const ChartState = Schema.Struct({
 
 export const ChartTransition = Schema.Struct({
   from: Schema.String,
-  event: Schema.String.annotate(about('A type, `always` for what is taken as soon as its guard holds, or `after …` for a timer.')),
+  event: Schema.String.annotate(
+    about('A type, `always` for what is taken as soon as its guard holds, or `after …` for a timer.'),
+  ),
   targets: Schema.Array(Schema.String).annotate(about('Empty where the states stay as they are.')),
   guard: Schema.NullOr(Schema.String),
 });
@@ -235,26 +269,38 @@ export type Chart = typeof Chart.Type;
 export const Difference = Schema.Struct({
   event: Schema.NullOr(Sequence).annotate(about('The last event that both runs share; null where they share none.')),
   atUs: Schema.NullOr(Micros).annotate(about('When they diverge; null where they are the same to the end.')),
-  words: Schema.Array(Schema.String).annotate(about('What differs: a line for both, one for this run, one for the other.')),
+  words: Schema.Array(Schema.String).annotate(
+    about('What differs: a line for both, one for this run, one for the other.'),
+  ),
 });
 export type Difference = typeof Difference.Type;
 
 /** A change that a branch makes. Random draws that it does not affect stay the same. */
 export const Edit = Schema.Union([
-  Schema.Struct({ kind: Schema.Literal('drop'), event: Sequence })
-    .annotate(about('Drops the message of this event.')),
-  Schema.Struct({ kind: Schema.Literal('delay'), event: Sequence, delayUs: Micros })
-    .annotate(about('Delays the message of this event.')),
-  Schema.Struct({ kind: Schema.Literal('kill'), node: NodeName, restartAfterUs: optional(Micros) })
-    .annotate(about('Permanent, unless it is restarted.')),
-  Schema.Struct({ kind: Schema.Literal('power off'), node: NodeName, restartAfterUs: optional(Micros) })
-    .annotate(about('As `kill`, but other nodes get no notice.')),
+  Schema.Struct({ kind: Schema.Literal('drop'), event: Sequence }).annotate(about('Drops the message of this event.')),
+  Schema.Struct({ kind: Schema.Literal('delay'), event: Sequence, delayUs: Micros }).annotate(
+    about('Delays the message of this event.'),
+  ),
+  Schema.Struct({ kind: Schema.Literal('kill'), node: NodeName, restartAfterUs: optional(Micros) }).annotate(
+    about('Permanent, unless it is restarted.'),
+  ),
+  Schema.Struct({ kind: Schema.Literal('power off'), node: NodeName, restartAfterUs: optional(Micros) }).annotate(
+    about('As `kill`, but other nodes get no notice.'),
+  ),
   Schema.Struct({ kind: Schema.Literal('pause'), node: NodeName, forUs: Micros }),
-  Schema.Struct({ kind: Schema.Literal('delay link'), from: NodeName, to: NodeName, delayUs: Micros, forUs: optional(Micros) })
-    .annotate(about('Frames one way take longer by this, to the end of the run unless a time is given.')),
-  Schema.Struct({ kind: Schema.Literal('cut'), nodes: Schema.Array(NodeName), forUs: optional(Micros) })
-    .annotate(about('A partition between these nodes and all others.')),
-  Schema.Struct({ kind: Schema.Literal('reseed'), salt: Schema.Int }).annotate(about('Random draws change from this event on.')),
+  Schema.Struct({
+    kind: Schema.Literal('delay link'),
+    from: NodeName,
+    to: NodeName,
+    delayUs: Micros,
+    forUs: optional(Micros),
+  }).annotate(about('Frames one way take longer by this, to the end of the run unless a time is given.')),
+  Schema.Struct({ kind: Schema.Literal('cut'), nodes: Schema.Array(NodeName), forUs: optional(Micros) }).annotate(
+    about('A partition between these nodes and all others.'),
+  ),
+  Schema.Struct({ kind: Schema.Literal('reseed'), salt: Schema.Int }).annotate(
+    about('Random draws change from this event on.'),
+  ),
 ]);
 export type Edit = typeof Edit.Type;
 
@@ -296,14 +342,21 @@ export type StartRequest = typeof StartRequest.Type;
 /** A run that the server makes: a started scenario, or a branch. */
 export const Job = Schema.Struct({
   job: Schema.String,
-  scenario: Schema.String, seed: Count, world: World,
+  scenario: Schema.String,
+  seed: Count,
+  world: World,
   branchOf: Schema.NullOr(RunName),
-  state: Schema.Literals(['waiting', 'running', 'ended', 'refused'] as const)
-    .annotate(about('`refused` never ran or broke down, and `message` says why. A cancelled run has ended, interrupted.')),
+  state: Schema.Literals(['waiting', 'running', 'ended', 'refused'] as const).annotate(
+    about('`refused` never ran or broke down, and `message` says why. A cancelled run has ended, interrupted.'),
+  ),
   message: Schema.String.annotate(about('A message for the user; may be empty.')),
-  events: Count, atUs: Micros,
-  round: Schema.NullOr(Count), rounds: Schema.NullOr(Count),
-  measures: Schema.Record(Schema.String, Schema.Finite).annotate(about('The latest value of each, such as `accuracy`.')),
+  events: Count,
+  atUs: Micros,
+  round: Schema.NullOr(Count),
+  rounds: Schema.NullOr(Count),
+  measures: Schema.Record(Schema.String, Schema.Finite).annotate(
+    about('The latest value of each, such as `accuracy`.'),
+  ),
   run: Schema.NullOr(RunName).annotate(about('What to open: the run as it grows, and then as it has ended.')),
   verdict: Schema.NullOr(Verdict),
 });
@@ -335,7 +388,12 @@ export const HuntList = Schema.Struct({ hunts: Schema.Array(Hunt).annotate(about
 export type HuntList = typeof HuntList.Type;
 
 /** An observation by a node, or by the world about one, in a run in progress. */
-export const LiveObservation = Schema.Struct({ atUs: Micros, node: NodeName, kind: Schema.String, words: Schema.String });
+export const LiveObservation = Schema.Struct({
+  atUs: Micros,
+  node: NodeName,
+  kind: Schema.String,
+  words: Schema.String,
+});
 
 /**
  * Messages of the websocket: the state of each job, first all of them and then each change, and observations
@@ -343,6 +401,10 @@ export const LiveObservation = Schema.Struct({ atUs: Micros, node: NodeName, kin
  */
 export const LiveMessage = Schema.Union([
   Schema.Struct({ type: Schema.Literal('job'), job: Job }),
-  Schema.Struct({ type: Schema.Literal('observations'), job: Schema.String, observations: Schema.Array(LiveObservation) }),
+  Schema.Struct({
+    type: Schema.Literal('observations'),
+    job: Schema.String,
+    observations: Schema.Array(LiveObservation),
+  }),
 ]);
 export type LiveMessage = typeof LiveMessage.Type;

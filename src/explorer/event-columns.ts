@@ -52,7 +52,10 @@ const headBytes = 16;
 const eventBytes = 4 * 8 + 2 * 4 + 2 + 1;
 
 /** Allocates room for `count` events in one buffer; the caller fills the columns. */
-export function eventColumnsFor(count: number, total: number): { readonly bytes: Uint8Array<ArrayBuffer>; readonly columns: EventColumns } {
+export function eventColumnsFor(
+  count: number,
+  total: number,
+): { readonly bytes: Uint8Array<ArrayBuffer>; readonly columns: EventColumns } {
   const buffer = new ArrayBuffer(headBytes + count * eventBytes);
   new Float64Array(buffer, 0, 2).set([count, total]);
   return { bytes: new Uint8Array(buffer), columns: decodeEvents(buffer) };
@@ -87,9 +90,10 @@ const densityHeadBytes = 32;
 export const densityCountsMax = 4_000_000;
 
 /** Allocates room for a density; the caller fills in the counts. */
-export function densityFor(
-  { fromUs, toUs, nodes, buckets }: Omit<Density, 'counts'>,
-): { readonly bytes: Uint8Array<ArrayBuffer>; readonly density: Density } {
+export function densityFor({ fromUs, toUs, nodes, buckets }: Omit<Density, 'counts'>): {
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly density: Density;
+} {
   const buffer = new ArrayBuffer(densityHeadBytes + nodes * buckets * 4);
   new Float64Array(buffer, 0, 4).set([fromUs, toUs, nodes, buckets]);
   return { bytes: new Uint8Array(buffer), density: decodeDensity(buffer) };

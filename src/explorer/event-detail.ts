@@ -1,16 +1,15 @@
+import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
+import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event.ts';
+import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
 /** One event in full: its input, the commands of its step, and the node's state before and after. */
 import type { ActorState } from '../host/actor.ts';
+import { readFrameIdentity } from '../host/frames.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import { jsonOf } from '../platform/json-value.ts';
-import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
 import { FolderRefused } from '../platform/refused.ts';
-import { readFrameIdentity } from '../host/frames.ts';
-import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
-import type { SentMessage } from '../analysis/time-travel/frame-of-event.ts';
-import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
-import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
+import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
 import type { EventDetail, NodeState } from './api.ts';
 import type { ShownRun } from './shown-run.ts';
 
@@ -22,7 +21,10 @@ export async function detailOf(opened: ShownRun, event: StoredEvent): Promise<Ev
   const { sequence, at, node, kind, origin, cause } = event;
   const place = cause === null ? undefined : opened.events.placeOf(cause);
   const common = {
-    event: sequence, atUs: at, node, kind,
+    event: sequence,
+    atUs: at,
+    node,
+    kind,
     role: parseNodeId(node)?.role ?? '',
     source: origin,
     cause: place === undefined ? null : cause,
@@ -63,7 +65,8 @@ function withoutRoles({ records, events }: ShownRun, event: StoredEvent, given: 
     words: inputWords(given, new Set()),
     commands: commands.map(toJson),
     arrivals: arrivalsOf(events, event, commands),
-    before: null, after: null,
+    before: null,
+    after: null,
   };
 }
 
@@ -83,7 +86,11 @@ function stateOf(state: ActorState | undefined): NodeState | null {
 const arrivalsWithin = 100_000;
 
 /** For each command the event at which its message arrived or was lost; equal messages are matched in order. */
-function arrivalsOf(events: EventReader, { place, sequence }: StoredEvent, commands: readonly Value[]): (number | null)[] {
+function arrivalsOf(
+  events: EventReader,
+  { place, sequence }: StoredEvent,
+  commands: readonly Value[],
+): (number | null)[] {
   const arrivals: (number | null)[] = commands.map(() => null);
   const open = new Map<string, number[]>();
   for (const [index, command] of commands.entries()) {
@@ -111,11 +118,16 @@ function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Event
   const sent = place === undefined ? [] : sentBy(opened.records, opened.events.at(place));
   const message = sent.find((one) => isNamed(one, identity))?.message;
   return {
-    ...common, fate,
+    ...common,
+    fate,
     words: `${event.kind} that never arrived: ${fate}`,
     wallUs: null,
     input: message === undefined ? null : toJson(message),
-    commands: [], arrivals: [], before: null, after: null, stateRefusal: null,
+    commands: [],
+    arrivals: [],
+    before: null,
+    after: null,
+    stateRefusal: null,
   };
 }
 
@@ -123,6 +135,11 @@ function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Event
 function isNamed({ to, message }: SentMessage, identity: string): boolean {
   const named = readFrameIdentity(identity);
   if (named === undefined || named.to !== to || named.kind !== message['kind']) return false;
-  const pairs = named.keys.trim().split(' ').filter((pair) => pair !== '');
-  return pairs.every((pair) => `${pair.slice(0, pair.indexOf('='))}=${String(message[pair.slice(0, pair.indexOf('='))])}` === pair);
+  const pairs = named.keys
+    .trim()
+    .split(' ')
+    .filter((pair) => pair !== '');
+  return pairs.every(
+    (pair) => `${pair.slice(0, pair.indexOf('='))}=${String(message[pair.slice(0, pair.indexOf('='))])}` === pair,
+  );
 }

@@ -8,16 +8,21 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TraceRefused } from '../judge/trace-format.ts';
-import { GatedServer, bearerOf, callerByToken, challengeFor } from '../platform/http/gated-server.ts';
-import type { Caller, GatingOptions } from '../platform/http/gated-server.ts';
-import { FolderRefused } from '../platform/refused.ts';
 import { isAskedByLoopbackName } from '../live/node/control/loopback.ts';
-import { ended, listening, send } from './loopback.ts';
-import type { Content } from './loopback.ts';
-import type { PageFile } from './page-files.ts';
+import {
+  GatedServer,
+  bearerOf,
+  callerByToken,
+  challengeFor,
+  type Caller,
+  type GatingOptions,
+} from '../platform/http/gated-server.ts';
+import { FolderRefused } from '../platform/refused.ts';
 import type { Refusal } from './api.ts';
 import type { Explorer } from './explorer.ts';
 import { serveLive } from './live-socket.ts';
+import { ended, listening, send, type Content } from './loopback.ts';
+import type { PageFile } from './page-files.ts';
 import { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 
@@ -39,25 +44,37 @@ export interface ExplorerServerOptions {
 const bodyBytesMax = 1_048_576;
 
 /** Starts the server. Throws `PortRefused`. */
-export async function serveExplorer({ explorer, pageFiles, port, gating }: ExplorerServerOptions): Promise<ExplorerServer> {
+export async function serveExplorer({
+  explorer,
+  pageFiles,
+  port,
+  gating,
+}: ExplorerServerOptions): Promise<ExplorerServer> {
   const token = randomBytes(24).toString('base64url');
   const callerOf = (request: IncomingMessage): Caller =>
-    (askedOf(request)?.pathname.startsWith('/api/') === true ? callerByToken(tokenIn(request), token) : 'guest');
+    askedOf(request)?.pathname.startsWith('/api/') === true ? callerByToken(tokenIn(request), token) : 'guest';
   const files = pageFiles();
   files.catch(() => {}); // Requests for the page report the error.
-  const gated = new GatedServer({
-    limits: { bodyBytes: bodyBytesMax }, callerOf,
-    answer: (request, response) => void answer(request, response, (path, query) => {
-      if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
-      if (callerOf(request) !== 'owner') throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
-      return apiAnswer(explorer, request, path, query);
-    }),
-  }, gating);
+  const gated = new GatedServer(
+    {
+      limits: { bodyBytes: bodyBytesMax },
+      callerOf,
+      answer: (request, response) =>
+        void answer(request, response, (path, query) => {
+          if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
+          if (callerOf(request) !== 'owner')
+            throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
+          return apiAnswer(explorer, request, path, query);
+        }),
+    },
+    gating,
+  );
   const { server } = gated;
   const taken = await listening(server, port);
   const closeLive = serveLive(server, explorer, (request) => {
     const asked = askedOf(request);
-    const shown = asked?.pathname === '/api/live' && isAskedByLoopbackName(request) ? asked.searchParams.get('token') : null;
+    const shown =
+      asked?.pathname === '/api/live' && isAskedByLoopbackName(request) ? asked.searchParams.get('token') : null;
     return gated.admitsUpgrade(request, shown ?? '', token);
   });
   return {
@@ -80,7 +97,8 @@ async function answer(
   make: (path: string, query: URLSearchParams) => Promise<Content>,
 ): Promise<void> {
   try {
-    if (!isAskedByLoopbackName(request)) throw new RequestRefused(421, 'this server answers only at 127.0.0.1 and localhost');
+    if (!isAskedByLoopbackName(request))
+      throw new RequestRefused(421, 'this server answers only at 127.0.0.1 and localhost');
     const asked = askedOf(request);
     if (asked === null) throw new RequestRefused(400, 'the URL is not valid');
     send(response, 200, await make(asked.pathname, asked.searchParams), policy);
@@ -91,7 +109,9 @@ async function answer(
     const refusal: Refusal = { message };
     // Errors of page requests are plain text; those of the API are JSON.
     const isForProgram = request.url?.startsWith('/api/') === true;
-    const [type, bytes] = isForProgram ? ['application/json', JSON.stringify(refusal)] : ['text/plain; charset=utf-8', message];
+    const [type, bytes] = isForProgram
+      ? ['application/json', JSON.stringify(refusal)]
+      : ['text/plain; charset=utf-8', message];
     send(response, status, { type, bytes }, policy);
   }
 }
@@ -105,11 +125,23 @@ function refusalOf(error: unknown): [number, string] {
 
 /** The page may load its own files only. */
 const policy = [
-  "default-src 'none'", "script-src 'self' 'wasm-unsafe-eval'", "style-src 'self' 'unsafe-inline'", "img-src 'self' data: blob:",
-  "font-src 'self'", "connect-src 'self'", "worker-src 'self' blob:", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'",
+  "default-src 'none'",
+  "script-src 'self' 'wasm-unsafe-eval'",
+  "style-src 'self' 'unsafe-inline'",
+  "img-src 'self' data: blob:",
+  "font-src 'self'",
+  "connect-src 'self'",
+  "worker-src 'self' blob:",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
 ].join('; ');
 
-async function filesAnswer(files: Promise<ReadonlyMap<string, PageFile>>, path: string, method = 'GET'): Promise<Content> {
+async function filesAnswer(
+  files: Promise<ReadonlyMap<string, PageFile>>,
+  path: string,
+  method = 'GET',
+): Promise<Content> {
   if (method !== 'GET' && method !== 'HEAD') throw new RequestRefused(405, 'only GET and HEAD are allowed here');
   const all = await files.catch((error: Error) => error);
   if (all instanceof Error) throw new RequestRefused(503, `the files of this page are missing: ${all.message}`);
@@ -118,7 +150,12 @@ async function filesAnswer(files: Promise<ReadonlyMap<string, PageFile>>, path: 
   return found;
 }
 
-async function apiAnswer(explorer: Explorer, request: IncomingMessage, path: string, query: URLSearchParams): Promise<Content> {
+async function apiAnswer(
+  explorer: Explorer,
+  request: IncomingMessage,
+  path: string,
+  query: URLSearchParams,
+): Promise<Content> {
   const words = path.slice('/api/'.length).split('/').map(decoded);
   const { method = 'GET' } = request;
   const body = method === 'POST' ? await bodyOf(request) : undefined;

@@ -1,16 +1,13 @@
 /** Answers the requests of the page (api.ts), independently of their transport. */
 import * as Schema from 'effect/Schema';
-import { BranchRequest, HuntRequest, StartRequest } from './api.ts';
-import type { RunEntry, Session } from './api.ts';
+import { BranchRequest, HuntRequest, StartRequest, type RunEntry, type Session } from './api.ts';
 import { Hunts } from './hunts.ts';
 import { JobBoard } from './job-board.ts';
-import { answerAboutRuns } from './named-runs.ts';
-import type { NamedRuns } from './named-runs.ts';
+import { answerAboutRuns, type NamedRuns } from './named-runs.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
-import { RunMaker } from './run-maker.ts';
-import type { RunEngine } from './run-maker.ts';
 import { RunCatalogue } from './run-catalogue.ts';
+import { RunMaker, type RunEngine } from './run-maker.ts';
 import { summaryOf } from './run-summary.ts';
 import { scenariosIn } from './scenario-list.ts';
 
@@ -36,7 +33,10 @@ export class Explorer {
     this.#root = root;
     const catalogue = new RunCatalogue(root, engine);
     this.#catalogue = catalogue;
-    this.#runs = { open: (name) => catalogue.open(name), branchOf: (name) => catalogue.branchOf(catalogue.folderOf(name)) };
+    this.#runs = {
+      open: (name) => catalogue.open(name),
+      branchOf: (name) => catalogue.branchOf(catalogue.folderOf(name)),
+    };
     this.#maker = new RunMaker(engine, catalogue, root);
     this.#hunts = new Hunts(root, engine);
     this.#session = { version, run: null, refusal: 'No run was named.' };
@@ -83,10 +83,13 @@ export class Explorer {
       case 'GET session':
         return this.#session;
       case 'GET runs':
-        return name === undefined ? this.#catalogue.list(query.number('limit', listedRuns)) : this.#answerRun(name, rest, query);
+        return name === undefined
+          ? this.#catalogue.list(query.number('limit', listedRuns))
+          : this.#answerRun(name, rest, query);
       case 'POST runs':
         if (name === undefined) break;
-        if (rest.join('/') === 'branches') return this.#start(await this.#maker.branch(name, decode(BranchRequest, body)));
+        if (rest.join('/') === 'branches')
+          return this.#start(await this.#maker.branch(name, decode(BranchRequest, body)));
         break;
       case 'GET scenarios':
         return { scenarios: await scenariosIn(this.#root) };
@@ -134,6 +137,9 @@ function decode<Type>(schema: Schema.Decoder<Type>, body: unknown): Type {
   try {
     return Schema.decodeUnknownSync(schema, { onExcessProperty: 'error' })(body);
   } catch (error) {
-    throw new RequestRefused(400, `the request is not understood: ${(error as Error).message.replaceAll(/\s+/gu, ' ')}`);
+    throw new RequestRefused(
+      400,
+      `the request is not understood: ${(error as Error).message.replaceAll(/\s+/gu, ' ')}`,
+    );
   }
 }

@@ -2,13 +2,12 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { microsPerSecond } from '../kernel/time.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import { openUnfinished } from '../run/folder/open-unfinished.ts';
 import { runFiles } from '../run/folder/place.ts';
-import { sha256Node } from '../platform/sha256.ts';
 import type { StoredScenario } from '../run/stored-scenario.ts';
 import type { OpenedRun } from './opened-run.ts';
-import { ShownRun } from './shown-run.ts';
-import type { RunCast, RunStatus } from './shown-run.ts';
+import { ShownRun, type RunCast, type RunStatus } from './shown-run.ts';
 
 /** A run in progress, simulated or live. */
 export interface GrowingRun {
@@ -38,8 +37,13 @@ export class GrowingFiles implements GrowingRun {
     const { progress, scenario, close, ...opened } = openUnfinished(this.#folder, sha256Node);
     const { header } = opened.trace.reader;
     const standing: RunStatus = {
-      ...unended, world: 'sim', scenario: nameIn(header.scenario), seed: header.seed,
-      events: progress.inputs, virtualSeconds: progress.at / microsPerSecond, findings: progress.findings,
+      ...unended,
+      world: 'sim',
+      scenario: nameIn(header.scenario),
+      seed: header.seed,
+      events: progress.inputs,
+      virtualSeconds: progress.at / microsPerSecond,
+      findings: progress.findings,
     };
     this.#shown?.run.close();
     const run = new ShownRun({ standing, scenarioText: scenario, ...opened }, this.#cast, close);

@@ -16,12 +16,9 @@ import type { StoredScenario } from '../run/stored-scenario.ts';
 import { openScenario } from '../scenario/resolve.ts';
 import { plainValue } from '../scenario/source.ts';
 import type { RunEntry } from './api.ts';
-import { GrowingFiles, unended } from './growing-files.ts';
-import type { GrowingRun } from './growing-files.ts';
-import { castIn } from './opened-run.ts';
-import type { OpenedRun, RunDependencies } from './opened-run.ts';
-import { ShownRun } from './shown-run.ts';
-import type { RunStatus } from './shown-run.ts';
+import { GrowingFiles, unended, type GrowingRun } from './growing-files.ts';
+import { castIn, type OpenedRun, type RunDependencies } from './opened-run.ts';
+import { ShownRun, type RunStatus } from './shown-run.ts';
 
 interface Followed {
   readonly run: Promise<GrowingRun>;
@@ -73,7 +70,9 @@ export class GrowingRuns {
     const place = folder.replace(/\.tmp$/u, '');
     const latest = this.#latest.get(folder);
     if (latest === undefined || latest === inodeOf(place)) return place;
-    const beside = existsSync(dirname(place)) ? readdirSync(dirname(place)).map((name) => join(dirname(place), name)) : [];
+    const beside = existsSync(dirname(place))
+      ? readdirSync(dirname(place)).map((name) => join(dirname(place), name))
+      : [];
     return beside.find((path) => inodeOf(path) === latest);
   }
 
@@ -81,7 +80,10 @@ export class GrowingRuns {
     const followed = this.#followed.get(name);
     this.#followed.delete(name);
     clearTimeout(followed?.idle);
-    followed?.run.then((run) => run.close(), () => {});
+    followed?.run.then(
+      (run) => run.close(),
+      () => {},
+    );
   }
 
   async #begin(folder: string): Promise<GrowingRun> {
@@ -183,21 +185,39 @@ export class GrowingJournals implements GrowingRun {
     await followed.look();
     // The result of one reading is shown with the next request.
     if (isFirst) await followed.look();
-    const { scenario: { name, seed, world } } = this.#stored;
+    const {
+      scenario: { name, seed, world },
+    } = this.#stored;
     const { memory, counters, now, cast } = followed;
     const standing: RunStatus = {
-      ...unended, world, scenario: name, seed,
-      events: counters.inputs, messages: counters.messages, virtualSeconds: now / microsPerSecond, findings: followed.findings(),
+      ...unended,
+      world,
+      scenario: name,
+      seed,
+      events: counters.inputs,
+      messages: counters.messages,
+      virtualSeconds: now / microsPerSecond,
+      findings: followed.findings(),
       notes: followed.isFull ? [lateNote, fullNote] : [lateNote],
     };
     const contents = {
-      standing, scenarioText: readFileSync(join(this.#folder, runFiles.scenario), 'utf8'),
-      trace: memory.chain('trace'), observations: memory.chain('observations'), events: memory.events(),
+      standing,
+      scenarioText: readFileSync(join(this.#folder, runFiles.scenario), 'utf8'),
+      trace: memory.chain('trace'),
+      observations: memory.chain('observations'),
+      events: memory.events(),
     };
-    return new ShownRun(contents, { systems: this.#stored.registry.systems, scenario: async () => this.#stored, cast: async () => cast });
+    return new ShownRun(contents, {
+      systems: this.#stored.registry.systems,
+      scenario: async () => this.#stored,
+      cast: async () => cast,
+    });
   }
 
   close(): void {
-    void this.#followed?.then((followed) => followed.close(), () => {});
+    void this.#followed?.then(
+      (followed) => followed.close(),
+      () => {},
+    );
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Runs one hunt at a time for the page, and lists the earlier hunts of the folder.
  *
- * A hunt uses worker processes and the ledger of `orrery hunt`. It is not queued with the jobs, so that a failure can be opened
- * while the hunt continues.
+ * A hunt uses worker processes and the ledger of `orrery hunt`. It is not queued with the jobs, so that a failure can
+ * be opened while the hunt continues.
  */
 import { availableParallelism } from 'node:os';
 import { join, relative, resolve, sep } from 'node:path';
@@ -49,7 +49,9 @@ export class Hunts {
 
   /** The newest first; of repeated hunts only the latest. */
   list(): Hunt[] {
-    const stored = readHunts(this.#root, storedResultsIn(this.#root).huntFiles).map((summary) => this.#describe(summary));
+    const stored = readHunts(this.#root, storedResultsIn(this.#root).huntFiles).map((summary) =>
+      this.#describe(summary),
+    );
     const hunts = this.#current === undefined ? stored : [this.#progressOf(this.#current), ...stored];
     return [...Map.groupBy(hunts, ({ hunt }) => hunt).values()].map(([latest]) => latest!);
   }
@@ -65,17 +67,31 @@ export class Hunts {
   async start({ file, seeds: range = '1..1000', set = [] }: HuntRequest): Promise<Hunt> {
     const seeds = huntSeeds(range);
     if (typeof seeds === 'string') throw new RequestRefused(422, `seeds ${range}: ${seeds}`);
-    if (seeds.length > seedsMax) throw new RequestRefused(422, `the page hunts at most ${seedsMax} seeds; use orrery hunt for more`);
+    if (seeds.length > seedsMax)
+      throw new RequestRefused(422, `the page hunts at most ${seedsMax} seeds; use orrery hunt for more`);
     const { systems, dataFolder } = this.#dependencies;
     // As for a single run, overrides that arrive over HTTP may not change the command of a program.
-    const planned = await planHunt({ files: [join(this.#root, file)], overrides: set, seeds, systems, dataFolder, isForeign: true });
+    const planned = await planHunt({
+      files: [join(this.#root, file)],
+      overrides: set,
+      seeds,
+      systems,
+      dataFolder,
+      isForeign: true,
+    });
     if (planned.kind === 'refused') throw new RequestRefused(422, planned.messages.join('\n'));
     if (this.#isClosed) throw new RequestRefused(503, 'the server is shutting down');
     if (this.#current !== undefined && this.#current.state !== 'refused') {
       throw new RequestRefused(409, 'a hunt is already running; stop it, or wait until it ends');
     }
     const { plan } = planned;
-    const hunt: StartedHunt = { plan, cancellation: new AbortController(), tallier: new HuntTallier([]), state: 'running', message: '' };
+    const hunt: StartedHunt = {
+      plan,
+      cancellation: new AbortController(),
+      tallier: new HuntTallier([]),
+      state: 'running',
+      message: '',
+    };
     this.#current = hunt;
     this.#run(hunt).catch((error: unknown) => {
       hunt.state = 'refused';
@@ -104,8 +120,14 @@ export class Hunts {
       // One processor is left for the server and the browser.
       const jobs = Math.max(1, availableParallelism() - 1);
       const { eachEntry } = await conductHunt(hunt.plan, {
-        ledger, jobs, dataFolder: this.#dependencies.dataFolder, again: false, signal: hunt.cancellation.signal,
-        memoryMebibytes: memoryOfOneJob(jobs), timeMsMax: runMsMax, timeMsBudget: Infinity,
+        ledger,
+        jobs,
+        dataFolder: this.#dependencies.dataFolder,
+        again: false,
+        signal: hunt.cancellation.signal,
+        memoryMebibytes: memoryOfOneJob(jobs),
+        timeMsMax: runMsMax,
+        timeMsBudget: Infinity,
         onProgress: () => {},
         onEntry: (entry) => hunt.tallier.add(entry),
       });
@@ -121,7 +143,12 @@ export class Hunts {
   }
 
   #progressOf(hunt: StartedHunt): Hunt {
-    return { ...this.#describe(summaryOf(hunt)), state: hunt.state, message: hunt.message, planned: hunt.plan.seeds.length };
+    return {
+      ...this.#describe(summaryOf(hunt)),
+      state: hunt.state,
+      message: hunt.message,
+      planned: hunt.plan.seeds.length,
+    };
   }
 
   #describe(summary: HuntSummary): Hunt {

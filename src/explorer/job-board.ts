@@ -53,10 +53,20 @@ export class JobBoard {
 
   start(title: JobTitle, work: Work): Job {
     const waiting = this.list().filter(({ state }) => state === 'waiting').length;
-    if (waiting >= waitingMax) throw new RequestRefused(429, `${waiting} runs are already waiting; cancel some of them first`);
+    if (waiting >= waitingMax)
+      throw new RequestRefused(429, `${waiting} runs are already waiting; cancel some of them first`);
     const job: Job = {
-      job: String((this.#count += 1)), ...title,
-      state: 'waiting', message: '', events: 0, atUs: 0, round: null, rounds: null, measures: {}, run: null, verdict: null,
+      job: String((this.#count += 1)),
+      ...title,
+      state: 'waiting',
+      message: '',
+      events: 0,
+      atUs: 0,
+      round: null,
+      rounds: null,
+      measures: {},
+      run: null,
+      verdict: null,
     };
     this.#entries.set(job.job, { job, work, cancellation: new AbortController(), reportedMs: 0 });
     const oldest = [...this.#entries.values()].find(({ job: { state } }) => state === 'ended' || state === 'refused');
@@ -71,14 +81,16 @@ export class JobBoard {
     const entry = this.#entries.get(id);
     if (entry === undefined) throw new RequestRefused(404, `there is no job ${id}`);
     entry.cancellation.abort();
-    if (entry.job.state === 'waiting') this.#change(entry, { state: 'refused', message: 'It was cancelled before it began.' });
+    if (entry.job.state === 'waiting')
+      this.#change(entry, { state: 'refused', message: 'It was cancelled before it began.' });
     return entry.job;
   }
 
   /** Ends all jobs without waiting. A queued job never begins, because its run would replace an earlier one. */
   close(): void {
     this.#listeners.clear();
-    for (const { job } of this.#entries.values()) if (job.state === 'waiting' || job.state === 'running') this.cancel(job.job);
+    for (const { job } of this.#entries.values())
+      if (job.state === 'waiting' || job.state === 'running') this.cancel(job.job);
   }
 
   async #workOn(): Promise<void> {
@@ -102,7 +114,11 @@ export class JobBoard {
       });
       this.#change(entry, { ...end, state: 'ended' });
     } catch (error) {
-      this.#change(entry, { state: 'refused', run: null, message: error instanceof Error ? error.message : String(error) });
+      this.#change(entry, {
+        state: 'refused',
+        run: null,
+        message: error instanceof Error ? error.message : String(error),
+      });
     }
   }
 

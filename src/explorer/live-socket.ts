@@ -7,7 +7,11 @@ import type { Explorer } from './explorer.ts';
 const waitingBytesMax = 16 * 1_048_576;
 
 /** Accepts websockets that pass `admits`, which answers all others; returns the function that ends them all. */
-export function serveLive(server: Server, { jobs }: Explorer, admits: (request: IncomingMessage) => boolean): () => void {
+export function serveLive(
+  server: Server,
+  { jobs }: Explorer,
+  admits: (request: IncomingMessage) => boolean,
+): () => void {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024, perMessageDeflate: false });
   server.on('upgrade', (request, stream, head) => {
     stream.on('error', () => {}); // An error of a closed connection needs no action.

@@ -6,16 +6,14 @@
  * requests; every page is made by following its path again.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pathNumbers } from '../checker/path.ts';
-import { firstStatesPage, modelPage, refusalPage } from '../report/model-page.ts';
-import type { ServedPage } from '../report/model-page.ts';
 import type { CheckedFile } from '../analysis/check/check-summary.ts';
 import { messageOf } from '../analysis/check/conduct.ts';
 import type { LoadedModel } from '../analysis/check/load-model.ts';
 import { firstStatesOf, viewModel } from '../analysis/check/model-view.ts';
+import { pathNumbers } from '../checker/path.ts';
 import { isAskedByLoopbackName } from '../live/node/control/loopback.ts';
-import { GatedServer } from '../platform/http/gated-server.ts';
-import type { GatingOptions } from '../platform/http/gated-server.ts';
+import { GatedServer, type GatingOptions } from '../platform/http/gated-server.ts';
+import { firstStatesPage, modelPage, refusalPage, type ServedPage } from '../report/model-page.ts';
 import { ended, listening, send } from './loopback.ts';
 
 /** The longest path that a page may have. */
@@ -30,10 +28,19 @@ export interface ModelServer {
 }
 
 /** Serves the model on a port of 127.0.0.1; 0 takes any free one. Throws `PortRefused`. */
-export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: number, gating?: GatingOptions): Promise<ModelServer> {
-  const { server } = new GatedServer({
-    callerOf: () => 'guest', answer: (request, response) => answer(request, response, loaded, of),
-  }, gating);
+export async function serveModel(
+  loaded: LoadedModel,
+  of: CheckedFile,
+  port: number,
+  gating?: GatingOptions,
+): Promise<ModelServer> {
+  const { server } = new GatedServer(
+    {
+      callerOf: () => 'guest',
+      answer: (request, response) => answer(request, response, loaded, of),
+    },
+    gating,
+  );
   const taken = await listening(server, port);
   return { address: `http://127.0.0.1:${taken}/`, close: () => ended(server) };
 }

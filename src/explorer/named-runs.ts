@@ -1,15 +1,13 @@
+import { partingOf } from '../analysis/time-travel/parting.ts';
 /** Answers requests about runs by name, both for a server with runs in folders and for a page with runs in memory. */
 import { sideText } from '../judge/first-difference.ts';
 import { counted } from '../kernel/plain-words.ts';
-import { partingOf } from '../analysis/time-travel/parting.ts';
 import type { Difference, ScenarioText } from './api.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { answerAboutRun } from './run-answers.ts';
-import { summaryOf } from './run-summary.ts';
-import type { BranchWords } from './run-summary.ts';
-import { eventUpTo } from './shown-run.ts';
-import type { ShownRun } from './shown-run.ts';
+import { summaryOf, type BranchWords } from './run-summary.ts';
+import { eventUpTo, type ShownRun } from './shown-run.ts';
 
 /** A source of runs. */
 export interface NamedRuns {
@@ -19,7 +17,12 @@ export interface NamedRuns {
 }
 
 /** The answer to `GET /runs/:run/…` (api.ts). */
-export async function answerAboutRuns(runs: NamedRuns, name: string, rest: readonly string[], query: Query): Promise<unknown> {
+export async function answerAboutRuns(
+  runs: NamedRuns,
+  name: string,
+  rest: readonly string[],
+  query: Query,
+): Promise<unknown> {
   const run = await runs.open(name);
   switch (rest.join('/')) {
     case '':
@@ -39,14 +42,23 @@ function scenarioOf({ scenarioText: text, standing: { trace } }: ShownRun, { edi
 
 async function differenceOf(runs: NamedRuns, name: string, other: string): Promise<Difference> {
   const [left, right] = [await runs.open(name), await runs.open(other)];
-  if (left.nodes.join(' ') !== right.nodes.join(' ')) throw new RequestRefused(422, 'only runs of the same nodes can be compared');
+  if (left.nodes.join(' ') !== right.nodes.join(' '))
+    throw new RequestRefused(422, 'only runs of the same nodes can be compared');
   const parting = partingOf(left, right);
   if (parting === undefined) {
-    return { event: null, atUs: null, words: [`Both runs are the same, ${counted(left.records.length, 'record')} long.`] };
+    return {
+      event: null,
+      atUs: null,
+      words: [`Both runs are the same, ${counted(left.records.length, 'record')} long.`],
+    };
   }
   const { sequence } = parting;
   const times = [parting.left, parting.right].flatMap((side) => ('record' in side ? [side.record.at] : []));
   const shared = sequence === 0 ? null : eventUpTo(left.events, sequence - 1);
   const sides = [`${name}: ${sideText(parting.left)}`, `${other}: ${sideText(parting.right)}`];
-  return { event: shared, atUs: Math.min(...times), words: [`Up to record ${sequence} both runs are the same.`, ...sides] };
+  return {
+    event: shared,
+    atUs: Math.min(...times),
+    words: [`Up to record ${sequence} both runs are the same.`, ...sides],
+  };
 }

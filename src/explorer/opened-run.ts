@@ -2,17 +2,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import { EventReader } from '../run/folder/event-reader.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import { runFiles } from '../run/folder/place.ts';
-import { FolderRefused } from '../platform/refused.ts';
 import { FileSource } from '../run/folder/trace-files.ts';
-import { sha256Node } from '../platform/sha256.ts';
 import { storedCast } from '../run/stored-cast.ts';
-import { loadAgain } from '../run/stored-scenario.ts';
-import type { StoredScenario } from '../run/stored-scenario.ts';
-import { ShownRun } from './shown-run.ts';
-import type { RunCast } from './shown-run.ts';
+import { loadAgain, type StoredScenario } from '../run/stored-scenario.ts';
+import { ShownRun, type RunCast } from './shown-run.ts';
 
 /** What is needed besides a run's own folder to continue the run. */
 export interface RunDependencies {
@@ -38,7 +36,9 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
     const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
     if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
     const events = new EventReader(new FileSource(eventsPath(path)));
-    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, dependencies), () => stored.close());
+    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, dependencies), () =>
+      stored.close(),
+    );
   } catch (error) {
     stored.close();
     throw error;

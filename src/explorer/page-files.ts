@@ -37,18 +37,28 @@ async function makePageFiles(page: string): Promise<ReadonlyMap<string, PageFile
   const builder = join(root, 'page', 'build.ts');
   const built = join(root, 'dist', page === '' ? 'page' : 'pages', page);
   const files = existsSync(builder) ? await buildHere(builder, page) : await readFolder(built);
-  return new Map([...files].map(([path, bytes]) => [`/${path}`, { type: types[extname(path)] ?? 'application/octet-stream', bytes }]));
+  return new Map(
+    [...files].map(([path, bytes]) => [
+      `/${path}`,
+      { type: types[extname(path)] ?? 'application/octet-stream', bytes },
+    ]),
+  );
 }
 
 /** The path is in a variable, because vite exists only in a checkout. */
 async function buildHere(builder: string, page: string): Promise<Map<string, Uint8Array>> {
-  const { buildPage } = (await import(pathToFileURL(builder).href)) as { buildPage: (page: string) => Promise<Map<string, Uint8Array>> };
+  const { buildPage } = (await import(pathToFileURL(builder).href)) as {
+    buildPage: (page: string) => Promise<Map<string, Uint8Array>>;
+  };
   return buildPage(page);
 }
 
 async function readFolder(folder: string): Promise<Map<string, Uint8Array>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
-  const read = async (path: string): Promise<[string, Uint8Array]> => [relative(folder, path).replaceAll('\\', '/'), await readFile(path)];
+  const read = async (path: string): Promise<[string, Uint8Array]> => [
+    relative(folder, path).replaceAll('\\', '/'),
+    await readFile(path),
+  ];
   return new Map(await Promise.all(paths.map(read)));
 }

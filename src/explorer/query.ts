@@ -41,5 +41,8 @@ export class Query {
 export function wholeNumber(name: string, text: string, max = Number.MAX_SAFE_INTEGER): number {
   const value = Number(text);
   if (/^\d+$/u.test(text) && value <= max) return value;
-  throw new RequestRefused(400, `${name} is a whole number from 0 to ${max}, and not ${JSON.stringify(text.slice(0, 40))}`);
+  throw new RequestRefused(
+    400,
+    `${name} is a whole number from 0 to ${max}, and not ${JSON.stringify(text.slice(0, 40))}`,
+  );
 }

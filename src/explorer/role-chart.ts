@@ -5,6 +5,11 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { Chart } from './api.ts';
 
 export function chartOf({ name, about, machine }: RoleDefinition): Chart {
-  const transitions = placesOf(machine).transitions.map(({ source, event, targets, guard }) => ({ from: source, event, targets, guard }));
+  const transitions = placesOf(machine).transitions.map(({ source, event, targets, guard }) => ({
+    from: source,
+    event,
+    targets,
+    guard,
+  }));
   return { role: name, about, states: shapeOf(machine), transitions };
 }

@@ -1,20 +1,18 @@
-/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
-import { parseNodeId } from '../kernel/ids.ts';
-import type { StoredEvent } from '../run/folder/event-reader.ts';
 import { futureOf, pastOf } from '../analysis/time-travel/causality.ts';
 import { nextEvent } from '../analysis/time-travel/next-event.ts';
 import { searchRun } from '../analysis/time-travel/search.ts';
+/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
+import { parseNodeId } from '../kernel/ids.ts';
+import type { StoredEvent } from '../run/folder/event-reader.ts';
 import { densityBytes, eventBytes } from './answer-columns.ts';
 import type { Causality, Chart, Found, NextEvent } from './api.ts';
 import { densityCountsMax } from './event-columns.ts';
 import { detailOf } from './event-detail.ts';
-import { wholeNumber } from './query.ts';
-import type { Query } from './query.ts';
+import { wholeNumber, type Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { chartOf } from './role-chart.ts';
 import { measuresOf } from './run-measures.ts';
-import { eventUpTo } from './shown-run.ts';
-import type { ShownRun } from './shown-run.ts';
+import { eventUpTo, type ShownRun } from './shown-run.ts';
 import { answerView } from './system-views.ts';
 
 /** Maximum number of events in one answer, unless the page requests fewer: 9 MB. */
@@ -51,14 +49,19 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
 }
 
 const rangeOf = (query: Query) => {
-  const entries = (['fromUs', 'toUs', 'from', 'to'] as const).map((name) => [name, query.optionalNumber(name)] as const);
+  const entries = (['fromUs', 'toUs', 'from', 'to'] as const).map(
+    (name) => [name, query.optionalNumber(name)] as const,
+  );
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as Parameters<typeof eventBytes>[1];
 };
 
 function eventNamed({ events }: ShownRun, text: string): StoredEvent {
   const place = events.placeOf(wholeNumber('an event', text));
   if (place !== undefined) return events.at(place);
-  throw new RequestRefused(404, `record ${text} of the trace is not an event; the one before it is ${eventUpTo(events, Number(text))}`);
+  throw new RequestRefused(
+    404,
+    `record ${text} of the trace is not an event; the one before it is ${eventUpTo(events, Number(text))}`,
+  );
 }
 
 function answerDensity(run: ShownRun, query: Query): Promise<Uint8Array<ArrayBuffer>> {
@@ -80,7 +83,8 @@ function answerNext(run: ShownRun, query: Query): NextEvent {
   const from = query.number('from');
   const direction = query.choice('direction', ['forward', 'back']);
   const node = query.text('node');
-  if (query.text('to') !== 'finding') return { event: nextEvent(run.events, from, direction, node) ?? null, finding: null };
+  if (query.text('to') !== 'finding')
+    return { event: nextEvent(run.events, from, direction, node) ?? null, finding: null };
   const found = run.standing.findings
     .map((finding, place) => ({ place, event: eventUpTo(run.events, finding.event), node: finding.node }))
     .filter((one) => (direction === 'forward' ? one.event > from : one.event < from) && (node ?? one.node) === one.node)

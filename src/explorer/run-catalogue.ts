@@ -10,15 +10,12 @@ import { livingOwner } from '../live/node/storage/lock.ts';
 import { readBranchFile } from '../run/folder/branch-file.ts';
 import { runFiles } from '../run/folder/place.ts';
 import { livePaths } from '../run/folder/succession.ts';
-import { parseVerdictFile } from '../run/folder/verdict-file.ts';
-import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import { parseVerdictFile, type VerdictFile } from '../run/folder/verdict-file.ts';
 import type { RunEntry, RunList } from './api.ts';
 import { GrowingRuns, growingEntry } from './growing-runs.ts';
-import { openStoredRun } from './opened-run.ts';
-import type { OpenedRun, RunDependencies } from './opened-run.ts';
+import { openStoredRun, type OpenedRun, type RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
-import { entryOf } from './run-summary.ts';
-import type { BranchWords } from './run-summary.ts';
+import { entryOf, type BranchWords } from './run-summary.ts';
 import { storedResultsIn } from './stored-results.ts';
 
 /** Maximum number of open runs. */
@@ -72,7 +69,7 @@ export class RunCatalogue {
     // A live run has a folder of its own, to which the path of its scenario and seed links as soon as it has
     // ended.
     const written = [folder, livePaths(folder).newest ?? folder].map((path) => `${path}.tmp`);
-    const path = folder.endsWith('.tmp') || existsSync(folder) ? folder : written.find(existsSync) ?? folder;
+    const path = folder.endsWith('.tmp') || existsSync(folder) ? folder : (written.find(existsSync) ?? folder);
     return path.endsWith('.tmp') && existsSync(path) ? growingEntry(this.nameOf(path), path) : undefined;
   }
 
@@ -118,7 +115,9 @@ export class RunCatalogue {
 
   /** Runs that are being written now. */
   growing(): RunEntry[] {
-    return this.#folders().flatMap(([name, folder]) => (folder.endsWith('.tmp') ? growingEntry(name, folder) ?? [] : []));
+    return this.#folders().flatMap(([name, folder]) =>
+      folder.endsWith('.tmp') ? (growingEntry(name, folder) ?? []) : [],
+    );
   }
 
   /** Unfinished runs, and then the newest finished ones, as far as they can be read. */
@@ -129,11 +128,17 @@ export class RunCatalogue {
     const finished = this.#folders()
       .map(([name, folder]) => ({ name, folder, writtenMs: writtenAt(folder) }))
       .filter(({ folder, writtenMs }) => writtenMs > 0 && !folder.endsWith('.tmp'));
-    const entries = finished.sort((a, b) => b.writtenMs - a.writtenMs).slice(0, limit).flatMap(({ name, folder }) => {
-      const verdict = verdictIn(folder);
-      return verdict === undefined ? [] : [entryOf(name, verdict, this.branchOf(folder).of)];
-    });
-    return { runs: [...this.growing(), ...entries], ...(finished.length > limit ? { omitted: finished.length - limit } : {}) };
+    const entries = finished
+      .sort((a, b) => b.writtenMs - a.writtenMs)
+      .slice(0, limit)
+      .flatMap(({ name, folder }) => {
+        const verdict = verdictIn(folder);
+        return verdict === undefined ? [] : [entryOf(name, verdict, this.branchOf(folder).of)];
+      });
+    return {
+      runs: [...this.growing(), ...entries],
+      ...(finished.length > limit ? { omitted: finished.length - limit } : {}),
+    };
   }
 
   /** The original of a branch, as long as no other run has replaced it, and the changes. */
@@ -184,7 +189,9 @@ function existingPath(path: string): string {
 function* runFoldersIn(root: string): Generator<string> {
   const foldersIn = (path: string): string[] => {
     try {
-      return readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+      return readdirSync(path, { withFileTypes: true })
+        .filter((entry) => entry.isDirectory())
+        .map(({ name }) => name);
     } catch {
       return []; // The folder is gone, or never existed.
     }

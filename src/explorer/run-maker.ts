@@ -4,20 +4,20 @@
  */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import type { TaskCache } from '../compute/task-cache.ts';
+import { taskMemory } from '../compute/task-runners.ts';
 import { SectionRefused } from '../protocols/define.ts';
-import { roleFilesOf } from '../scenario/role-files.ts';
-import { readDataFiles } from '../scenario/data/data-files.ts';
 import { writeBranchFile } from '../run/folder/branch-file.ts';
 import { defaultPlace, runFiles } from '../run/folder/place.ts';
-import { loadScenario } from '../scenario/load.ts';
-import type { Loaded } from '../scenario/load.ts';
+import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';
+import type { StoredScenario } from '../run/stored-scenario.ts';
+import { readDataFiles } from '../scenario/data/data-files.ts';
+import { foreignCommand } from '../scenario/foreign-command.ts';
+import { loadScenario, type Loaded } from '../scenario/load.ts';
+import { problemText } from '../scenario/problems.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';
-import { problemText } from '../scenario/problems.ts';
-import { taskMemory } from '../compute/task-runners.ts';
-import type { StoredScenario } from '../run/stored-scenario.ts';
-import type { TaskCache } from '../compute/task-cache.ts';
+import { roleFilesOf } from '../scenario/role-files.ts';
 import type { BranchRequest, Job, StartRequest } from './api.ts';
 import { changedText } from './changed-text.ts';
 import type { Report, Work } from './job-board.ts';
@@ -25,7 +25,6 @@ import { observationFeed } from './observation-feed.ts';
 import type { OpenedRun, RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
 import type { RunCatalogue } from './run-catalogue.ts';
-import { foreignCommand } from '../scenario/foreign-command.ts';
 
 /** Executes runs, in any world. */
 export interface RunEngine extends RunDependencies {
@@ -68,26 +67,38 @@ export class RunMaker {
   async scenario({ file, seed, set = [], world }: StartRequest): Promise<Planned> {
     const { systems, dataFolder, runLine } = this.#engine;
     const path = join(this.#root, file);
-    const loaded = orRefuse(await loadScenario({
-      file: path, overrides: set, systems, ...(seed === undefined ? {} : { seed }), ...(world === undefined ? {} : { world }),
-    }));
+    const loaded = orRefuse(
+      await loadScenario({
+        file: path,
+        overrides: set,
+        systems,
+        ...(seed === undefined ? {} : { seed }),
+        ...(world === undefined ? {} : { world }),
+      }),
+    );
     const { scenario, registry } = loaded;
     const foreign = await foreignCommand(loaded, { file: path, systems });
     if (foreign !== undefined) throw new RequestRefused(422, foreign);
     const data = await readDataFiles(scenario, registry, loaded.place, dataFolder);
     if (data.kind === 'refused') throw new RequestRefused(422, data.problems.map(problemText).join('\n'));
-    const work: Work = (signal, report) => this.#execute({ file: path, scenario, registry, files: data.files }, signal, report, {
-      ...defaultPlace(this.#root, scenario), replayLine: runLine(file, scenario, set),
-    });
+    const work: Work = (signal, report) =>
+      this.#execute({ file: path, scenario, registry, files: data.files }, signal, report, {
+        ...defaultPlace(this.#root, scenario),
+        replayLine: runLine(file, scenario, set),
+      });
     return { title: { scenario: scenario.name, seed: scenario.seed, world: scenario.world, branchOf: null }, work };
   }
 
   /** A run's scenario with changes. Throws `RequestRefused` where they are not possible. */
   async #changed(name: string, run: OpenedRun, request: BranchRequest): Promise<ChangedRun> {
-    if (run.standing.verdict === null) throw new RequestRefused(409, `${name} is still running, and can be branched when it has ended`);
+    if (run.standing.verdict === null)
+      throw new RequestRefused(409, `${name} is still running, and can be branched when it has ended`);
     if (run.standing.world !== 'sim') {
       const words = `${name} ran live, and a live run cannot be repeated: re-create it in the simulator and branch from that`;
-      throw new RequestRefused(409, `${words} (orrery run FILE --from-journal ${relative('.', this.#catalogue.folderOf(name))})`);
+      throw new RequestRefused(
+        409,
+        `${words} (orrery run FILE --from-journal ${relative('.', this.#catalogue.folderOf(name))})`,
+      );
     }
     const stored = await run.scenario();
     const { text, edits } = changedText(run, stored, request);
@@ -136,7 +147,12 @@ export class RunMaker {
     let growing: string | null = null;
     try {
       const { verdict, folder } = await executeScenario(scenario, registry, {
-        ...place, scenarioFile: file, files, signal, twice: false, taskMemory: this.#memoryOf(scenario, file),
+        ...place,
+        scenarioFile: file,
+        files,
+        signal,
+        twice: false,
+        taskMemory: this.#memoryOf(scenario, file),
         onProgress: ({ virtualUs, events, round, rounds, measures }) => {
           growing ??= place.folder === undefined ? null : this.#catalogue.nameOf(`${place.folder}.tmp`);
           report.job({ atUs: virtualUs, events, round, rounds, measures, run: growing });

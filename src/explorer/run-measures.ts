@@ -1,4 +1,7 @@
-/** The final measures of a run. They are read from its observations, because a run in a page's memory has no measures.csv. */
+/**
+ * The final measures of a run. They are read from its observations, because a run in a page's memory has no
+ * measures.csv.
+ */
 import { isMap, numberIn } from '../report/run-tables/reading.ts';
 import type { RunMeasures } from './api.ts';
 import { RequestRefused } from './request-refused.ts';
@@ -17,7 +20,8 @@ export async function measuresOf(run: ShownRun): Promise<RunMeasures> {
   let count = 0;
   for (const { node, value } of run.observations.reader.records()) {
     count += 1;
-    if (count > observationsMax) throw new RequestRefused(413, `a run has over ${observationsMax} observations; see its measures.csv`);
+    if (count > observationsMax)
+      throw new RequestRefused(413, `a run has over ${observationsMax} observations; see its measures.csv`);
     const [kind, data] = Array.isArray(value) ? value : [];
     if (typeof kind !== 'string' || !isMap(data) || byzantine.has(node)) continue;
     for (const { name, field } of byKind.get(kind) ?? []) {

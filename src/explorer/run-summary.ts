@@ -1,21 +1,16 @@
+import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
 /**
  * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
  * heads and tails of files.
  */
-import { FaultTimes } from '../report/run-tables/fault-times.ts';
-import type { FaultTime } from '../report/run-tables/fault-times.ts';
+import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
-import { storedScenarioOf } from '../report/run-tables/stored-scenario.ts';
-import type { StoredScenario } from '../report/run-tables/stored-scenario.ts';
-import { inIdOrder, parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
+import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
-import { eventUpTo } from './shown-run.ts';
-import type { RunStatus, ShownRun } from './shown-run.ts';
+import { eventUpTo, type RunStatus, type ShownRun } from './shown-run.ts';
 import { offeredViews } from './system-views.ts';
 
 /** The difference between a branch and its original. */
@@ -33,10 +28,15 @@ export function entryOf(run: string, standing: RunStatus, branchOf: string | nul
 }
 
 export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWords): RunSummary {
-  const { standing, events, trace: { reader } } = opened;
+  const {
+    standing,
+    events,
+    trace: { reader },
+  } = opened;
   const entry = entryOf(run, standing, of);
   const scenario = storedScenarioOf(reader.header.scenario);
-  const notes = scenario === undefined ? ['The scenario in its trace is of another version, so faults are not shown.'] : [];
+  const notes =
+    scenario === undefined ? ['The scenario in its trace is of another version, so faults are not shown.'] : [];
   if (standing.partial === true) notes.push('The run was cut short, so its trace is incomplete.');
   const views = offeredViews(opened, scenario);
   return {
@@ -48,17 +48,26 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     faults: scenario === undefined ? [] : faultsOf(opened, scenario, entry.endUs),
     findings: standing.findings.map((finding) => findingOf(events, finding)),
     edits,
-    notes: [...notes, ...standing.notes ?? []],
+    notes: [...notes, ...(standing.notes ?? [])],
     replay: standing.replay,
     ...(views.length === 0 ? {} : { views }),
   };
 }
 
-function findingOf(events: EventReader, { at, event, facts = [], ...finding }: VerdictFile['findings'][number]): RunFinding {
+function findingOf(
+  events: EventReader,
+  { at, event, facts = [], ...finding }: VerdictFile['findings'][number],
+): RunFinding {
   return {
-    ...finding, atUs: at,
+    ...finding,
+    atUs: at,
     event: eventUpTo(events, event),
-    facts: facts.map(({ sequence, at: atUs, node, words }) => ({ event: eventUpTo(events, sequence), atUs, node, words })),
+    facts: facts.map(({ sequence, at: atUs, node, words }) => ({
+      event: eventUpTo(events, sequence),
+      atUs,
+      node,
+      words,
+    })),
   };
 }
 
@@ -70,11 +79,18 @@ function nodesOf({ nodes, events }: ShownRun, scenario: StoredScenario | undefin
     id,
     role: parseNodeId(id)?.role ?? '',
     lie: behaviours.get(id) ?? null,
-    lives: livesOf((starts.get(id) ?? []).map(({ at }) => at), ends.get(id) ?? [], endUs),
+    lives: livesOf(
+      (starts.get(id) ?? []).map(({ at }) => at),
+      ends.get(id) ?? [],
+      endUs,
+    ),
   }));
 }
 
-const endWords: Readonly<Record<string, RunNode['lives'][number]['end']>> = { leave: 'finished', powerOff: 'power lost' };
+const endWords: Readonly<Record<string, RunNode['lives'][number]['end']>> = {
+  leave: 'finished',
+  powerOff: 'power lost',
+};
 
 /** Matches each start with the first end after it. */
 function livesOf(starts: readonly Micros[], ends: EventReader['tail']['ends'], endUs: Micros): RunNode['lives'] {
@@ -116,7 +132,9 @@ function bandOf({ id, words, beginUs, endUs, hits, nodes, fault }: FaultTime): F
 
 /** The nodes that an effect names: of a partition all but its largest side, which counts as the rest of the network. */
 function namedNodes(effect: NonNullable<FaultTime['fault']>['effect']): readonly NodeId[] {
-  const { who, from, to, sides } = effect as { readonly [key in 'who' | 'from' | 'to']?: Named } & { readonly sides?: readonly Named[] };
+  const { who, from, to, sides } = effect as { readonly [key in 'who' | 'from' | 'to']?: Named } & {
+    readonly sides?: readonly Named[];
+  };
   const bySize = (sides ?? []).map(({ nodes = [] }) => nodes).sort((a, b) => b.length - a.length);
   return [...(who?.nodes ?? []), ...(from?.nodes ?? []), ...(to?.nodes ?? []), ...bySize.slice(1).flat()];
 }

@@ -5,13 +5,18 @@ import { findScenarios, usualFolders } from '../scenario/find-scenarios.ts';
 import type { ScenarioEntry } from './api.ts';
 import { storedResultsIn } from './stored-results.ts';
 
-/** Every scenario below `root` by its relative path, including the shrunk ones beside runs. Those in `scenarios` come first. */
+/**
+ * Every scenario below `root` by its relative path, including the shrunk ones beside runs. Those in `scenarios` come
+ * first.
+ */
 export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
   const listed = (path: string): string => relative(root, path).split(sep).join('/');
   const { shrunkFiles } = storedResultsIn(root);
   const shrunk = new Set(shrunkFiles.map(listed));
   // The usual folders are searched even if they are symbolic links.
-  const links = usualFolders.map((name) => join(root, name)).filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
+  const links = usualFolders
+    .map((name) => join(root, name))
+    .filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
   const entries = new Map<string, ScenarioEntry>();
   for (const folder of new Set([root, ...links, ...shrunkFiles.map(dirname)])) {
     for (const found of await findScenarios(folder)) {
@@ -22,4 +27,5 @@ export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
   return [...entries.values()].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-const rankOf = ({ file, isShrunk }: ScenarioEntry): number => (file.startsWith('scenarios/') ? 0 : isShrunk === true ? 1 : 2);
+const rankOf = ({ file, isShrunk }: ScenarioEntry): number =>
+  file.startsWith('scenarios/') ? 0 : isShrunk === true ? 1 : 2;

@@ -7,18 +7,26 @@
  * still be shown.
  */
 import type { SystemDefinition } from '../actors/system.ts';
+import { NodeStates } from '../analysis/time-travel/node-states.ts';
+import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 import type { NodeSpecification } from '../host/node.ts';
-import { inIdOrder } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { StoredTrace } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { NodeStates } from '../analysis/time-travel/node-states.ts';
-import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 
-type AlwaysKnown = 'scenario' | 'seed' | 'world' | 'events' | 'virtualSeconds' | 'partial' | 'findings' | 'replay' | 'trace';
+type AlwaysKnown =
+  | 'scenario'
+  | 'seed'
+  | 'world'
+  | 'events'
+  | 'virtualSeconds'
+  | 'partial'
+  | 'findings'
+  | 'replay'
+  | 'trace';
 
 /** The verdict of a run, or its progress so far. */
 export interface RunStatus extends Pick<VerdictFile, AlwaysKnown> {
@@ -95,7 +103,8 @@ export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> im
 
   /** The states of nodes between events. Rejects with `FolderRefused`. */
   states(): Promise<NodeStates> {
-    this.#states ??= this.#cast.cast()
+    this.#states ??= this.#cast
+      .cast()
       .then((cast) => new NodeStates(this.events, this.records, cast, this.standing.world === 'sim'));
     return this.#states;
   }

@@ -1,6 +1,5 @@
 /** Finds results anywhere in the working folder, since `--out` can name any path. Symbolic links are not followed. */
-import { readdirSync } from 'node:fs';
-import type { Dirent } from 'node:fs';
+import { readdirSync, type Dirent } from 'node:fs';
 import { join } from 'node:path';
 import { runFiles } from '../run/folder/place.ts';
 

@@ -1,12 +1,21 @@
-/** Answers requests for a system's own view of a run. The observations are read once; an answer holds a bounded part of one page. */
-import type { ViewCell, ViewDefinition, ViewGraph, ViewPage, ViewReader, ViewReplay, ViewTable } from '../actors/system-view.ts';
+/**
+ * Answers requests for a system's own view of a run. The observations are read once; an answer holds a bounded part of
+ * one page.
+ */
+import type {
+  ViewCell,
+  ViewDefinition,
+  ViewGraph,
+  ViewPage,
+  ViewReader,
+  ViewReplay,
+  ViewTable,
+} from '../actors/system-view.ts';
 import { isMap } from '../report/run-tables/reading.ts';
-import { storedScenarioOf } from '../report/run-tables/stored-scenario.ts';
-import type { StoredScenario } from '../report/run-tables/stored-scenario.ts';
+import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
-import { eventUpTo } from './shown-run.ts';
-import type { ShownRun } from './shown-run.ts';
+import { eventUpTo, type ShownRun } from './shown-run.ts';
 import type { OfferedView, ShownCell, ShownGraph, ShownPage, ShownReplay, ShownTable } from './view-api.ts';
 
 const observationsMax = 2_000_000;
@@ -21,7 +30,8 @@ const boxesPerColumnMax = 8;
 export function offeredViews({ systems }: ShownRun, scenario: StoredScenario | undefined): OfferedView[] {
   const roles = new Set(Object.keys(scenario?.nodes ?? {}).filter((role) => !scenario!.roles.includes(role)));
   return systems.flatMap(({ name: system, roles: own, view }) =>
-    (view !== undefined && own.some(({ name }) => roles.has(name)) ? { system, title: view.title, menu: view.menu } : []));
+    view !== undefined && own.some(({ name }) => roles.has(name)) ? { system, title: view.title, menu: view.menu } : [],
+  );
 }
 
 interface Reading {
@@ -34,7 +44,9 @@ interface Reading {
 const readings = new WeakMap<ShownRun, Map<ViewDefinition, Promise<Reading>>>();
 
 async function read(run: ShownRun, view: ViewDefinition): Promise<Reading> {
-  const reader = view.read(new Set(storedScenarioOf(run.trace.reader.header.scenario)?.wrap.flatMap(({ nodes }) => nodes)));
+  const reader = view.read(
+    new Set(storedScenarioOf(run.trace.reader.header.scenario)?.wrap.flatMap(({ nodes }) => nodes)),
+  );
   let count = 0;
   for (const { at, node, sequence, value } of run.observations?.reader.records(true) ?? []) {
     count += 1;
@@ -59,31 +71,47 @@ export async function answerView(run: ShownRun, system: string, query: Query): P
   const path = query.text('page') ?? view.menu[0]!.page;
   const reading = await readingOf(run, view);
   if (reading.latest?.path !== path) reading.latest = { path, page: reading.reader.page(path) };
-  const { latest: { page }, readUntilUs } = reading;
-  if (page === undefined) throw new RequestRefused(404, `this run has no page ${JSON.stringify(path.slice(0, 200))} in ${view.title}`);
-  const words = (query.text('filter') ?? '').toLowerCase().split(/\s+/u, 16).filter((word) => word !== '');
+  const {
+    latest: { page },
+    readUntilUs,
+  } = reading;
+  if (page === undefined)
+    throw new RequestRefused(404, `this run has no page ${JSON.stringify(path.slice(0, 200))} in ${view.title}`);
+  const words = (query.text('filter') ?? '')
+    .toLowerCase()
+    .split(/\s+/u, 16)
+    .filter((word) => word !== '');
   return {
-    page: path, title: page.title, lead: page.lead, readUntilUs,
+    page: path,
+    title: page.title,
+    lead: page.lead,
+    readUntilUs,
     facts: page.facts.map(([name, cell]) => [name, shownCell(run, cell)]),
     graph: page.graph === undefined || page.graph.columns.length === 0 ? null : shownGraph(page.graph, query),
     ...(page.replay === undefined ? {} : { replay: shownReplay(run, page.replay, words, query) }),
-    tables: page.tables.filter(({ rows }) => rows.length > 0)
+    tables: page.tables
+      .filter(({ rows }) => rows.length > 0)
       .map((table, index) => shownTable(run, table, words, query.number(`from${index}`, { otherwise: 0 }))),
   };
 }
 
 const shownCell = ({ events }: ShownRun, cell: ViewCell): ShownCell =>
-  (typeof cell === 'object' && 'sequence' in cell ? { atUs: cell.at, event: eventUpTo(events, cell.sequence) } : cell);
+  typeof cell === 'object' && 'sequence' in cell ? { atUs: cell.at, event: eventUpTo(events, cell.sequence) } : cell;
 
 const textOf = (cell: ViewCell): string =>
-  (typeof cell !== 'object' ? String(cell) : 'text' in cell ? `${cell.text} ${cell.full ?? ''}` : '');
+  typeof cell !== 'object' ? String(cell) : 'text' in cell ? `${cell.text} ${cell.full ?? ''}` : '';
 
 function hasAll(words: readonly string[], text: string): boolean {
   const lower = text.toLowerCase();
   return words.every((word) => lower.includes(word));
 }
 
-function shownTable(run: ShownRun, { title, columns, rows }: ViewTable, words: readonly string[], asked: number): ShownTable {
+function shownTable(
+  run: ShownRun,
+  { title, columns, rows }: ViewTable,
+  words: readonly string[],
+  asked: number,
+): ShownTable {
   const kept = words.length === 0 ? rows : rows.filter((row) => hasAll(words, row.map(textOf).join(' ')));
   const from = asked < kept.length ? asked : 0;
   const shown = kept.slice(from, from + rowsPerAnswer).map((row) => row.map((cell) => shownCell(run, cell)));
@@ -93,21 +121,38 @@ function shownTable(run: ShownRun, { title, columns, rows }: ViewTable, words: r
 function shownGraph({ title, columns, focus }: ViewGraph, query: Query): ShownGraph {
   const step = Math.max(1, query.number('columns', columnsPerAnswer));
   const from = Math.max(0, Math.min(query.optionalNumber('column') ?? focus - (step >> 1), columns.length - step));
-  const shown = columns.slice(from, from + step).map(({ label, boxes }) => ({ label, boxes: boxes.slice(0, boxesPerColumnMax) }));
+  const shown = columns
+    .slice(from, from + step)
+    .map(({ label, boxes }) => ({ label, boxes: boxes.slice(0, boxesPerColumnMax) }));
   return { title, columns: shown, from, step, total: columns.length };
 }
 
 /** A run in progress shows its latest texts first. */
-function shownReplay({ events, standing }: ShownRun, { texts, map }: ViewReplay, words: readonly string[], query: Query): ShownReplay {
-  const kept = texts.items.filter(({ title, given, pieces }) =>
-    words.length === 0 || hasAll(words, `${title} ${given}${pieces.map(({ text }) => text).join('')}`));
+function shownReplay(
+  { events, standing }: ShownRun,
+  { texts, map }: ViewReplay,
+  words: readonly string[],
+  query: Query,
+): ShownReplay {
+  const kept = texts.items.filter(
+    ({ title, given, pieces }) =>
+      words.length === 0 || hasAll(words, `${title} ${given}${pieces.map(({ text }) => text).join('')}`),
+  );
   const last = Math.max(0, kept.length - textsPerAnswer);
   const from = Math.min(last, query.number('text', { otherwise: standing.verdict === null ? last : 0 }));
-  const items = kept.slice(from, from + textsPerAnswer).map((text) =>
-    ({ ...text, pieces: text.pieces.map(({ sequence, ...piece }) => ({ ...piece, event: eventUpTo(events, sequence) })) }));
+  const items = kept.slice(from, from + textsPerAnswer).map((text) => ({
+    ...text,
+    pieces: text.pieces.map(({ sequence, ...piece }) => ({ ...piece, event: eventUpTo(events, sequence) })),
+  }));
   const row = Math.min(Math.max(0, map.rows.length - rowsPerAnswer), query.number('row', { otherwise: 0 }));
   return {
     texts: { title: texts.title, items, from, step: textsPerAnswer, total: kept.length },
-    map: { ...map, rows: map.rows.slice(row, row + rowsPerAnswer), from: row, step: rowsPerAnswer, total: map.rows.length },
+    map: {
+      ...map,
+      rows: map.rows.slice(row, row + rowsPerAnswer),
+      from: row,
+      step: rowsPerAnswer,
+      total: map.rows.length,
+    },
   };
 }

@@ -6,14 +6,21 @@ const optional = Schema.optionalKey;
 const Tone = Schema.Literals(viewTones);
 
 export const OfferedView = Schema.Struct({
-  system: Schema.String, title: Schema.String, menu: Schema.Array(Schema.Struct({ page: Schema.String, title: Schema.String })),
+  system: Schema.String,
+  title: Schema.String,
+  menu: Schema.Array(Schema.Struct({ page: Schema.String, title: Schema.String })),
 });
 export type OfferedView = typeof OfferedView.Type;
 
 export const ShownCell = Schema.Union([
   Schema.String,
   Schema.Finite,
-  Schema.Struct({ text: Schema.String, full: optional(Schema.String), tone: optional(Tone), page: optional(Schema.String) }),
+  Schema.Struct({
+    text: Schema.String,
+    full: optional(Schema.String),
+    tone: optional(Tone),
+    page: optional(Schema.String),
+  }),
   Schema.Struct({ atUs: Schema.Int, event: Schema.Int }),
 ]);
 export type ShownCell = typeof ShownCell.Type;
@@ -21,42 +28,65 @@ export type ShownCell = typeof ShownCell.Type;
 /** The part of a list that an answer holds: up to `step` of `total` items, from the index `from`. */
 const part = { title: Schema.String, from: Schema.Int, step: Schema.Int, total: Schema.Int };
 
-export const ShownTable = Schema.Struct({ ...part, columns: Schema.Array(Schema.String), rows: Schema.Array(Schema.Array(ShownCell)) });
+export const ShownTable = Schema.Struct({
+  ...part,
+  columns: Schema.Array(Schema.String),
+  rows: Schema.Array(Schema.Array(ShownCell)),
+});
 export type ShownTable = typeof ShownTable.Type;
 
 const ShownBox = Schema.Struct({
-  row: Schema.Int, lines: Schema.Array(Schema.String), tone: Tone, page: Schema.String,
+  row: Schema.Int,
+  lines: Schema.Array(Schema.String),
+  tone: Tone,
+  page: Schema.String,
   parent: optional(Schema.Tuple([Schema.Int, Schema.Int])),
 });
 
 export const ShownGraph = Schema.Struct({
-  ...part, columns: Schema.Array(Schema.Struct({ label: Schema.String, boxes: Schema.Array(ShownBox) })),
+  ...part,
+  columns: Schema.Array(Schema.Struct({ label: Schema.String, boxes: Schema.Array(ShownBox) })),
 });
 export type ShownGraph = typeof ShownGraph.Type;
 
-const Changes = Schema.Array(Schema.Struct({ at: Schema.Int, text: Schema.String, tone: optional(Tone), share: optional(Schema.Finite) }));
+const Changes = Schema.Array(
+  Schema.Struct({ at: Schema.Int, text: Schema.String, tone: optional(Tone), share: optional(Schema.Finite) }),
+);
 
 const ShownText = Schema.Struct({
-  title: Schema.String, given: Schema.String, states: Changes,
-  pieces: Schema.Array(Schema.Struct({ at: Schema.Int, event: Schema.Int, text: Schema.String, note: optional(Schema.String) })),
+  title: Schema.String,
+  given: Schema.String,
+  states: Changes,
+  pieces: Schema.Array(
+    Schema.Struct({ at: Schema.Int, event: Schema.Int, text: Schema.String, note: optional(Schema.String) }),
+  ),
 });
 
 const Bar = Schema.Struct({
-  from: Schema.Int, to: Schema.Int, at: Schema.Int, untilUs: Schema.NullOr(Schema.Int), text: Schema.String, tone: Tone,
+  from: Schema.Int,
+  to: Schema.Int,
+  at: Schema.Int,
+  untilUs: Schema.NullOr(Schema.Int),
+  text: Schema.String,
+  tone: Tone,
   isSolid: Schema.Boolean,
 });
 
 export const ShownReplay = Schema.Struct({
   texts: Schema.Struct({ ...part, items: Schema.Array(ShownText) }),
   map: Schema.Struct({
-    ...part, places: Schema.Array(Schema.String), columns: Schema.Array(Schema.String),
+    ...part,
+    places: Schema.Array(Schema.String),
+    columns: Schema.Array(Schema.String),
     rows: Schema.Array(Schema.Struct({ name: Schema.String, bars: Schema.Array(Bar), values: Schema.Array(Changes) })),
   }),
 });
 export type ShownReplay = typeof ShownReplay.Type;
 
 export const ShownPage = Schema.Struct({
-  page: Schema.String, title: Schema.String, lead: Schema.String,
+  page: Schema.String,
+  title: Schema.String,
+  lead: Schema.String,
   facts: Schema.Array(Schema.Tuple([Schema.String, ShownCell])),
   graph: Schema.NullOr(ShownGraph),
   replay: optional(ShownReplay),

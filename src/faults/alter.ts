@@ -1,6 +1,5 @@
 /** Changes a frame on its way: one bit of its message flips. */
-import type { Frame } from '../host/frames.ts';
-import { decodeMessage } from '../host/frames.ts';
+import { decodeMessage, type Frame } from '../host/frames.ts';
 import type { Message } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 

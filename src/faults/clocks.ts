@@ -1,3 +1,8 @@
+import { assert } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { Stamp } from '../kernel/contract.ts';
+import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
+import { scaleByPpm, unboxed, unscaleByPpm, type Micros } from '../kernel/time.ts';
 /**
  * A node's two clocks.
  *
@@ -5,13 +10,6 @@
  * A change of rate starts a new stretch, so both stay continuous.
  */
 import type { ClockEnvironment } from './environment.ts';
-import { assert } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { Stamp } from '../kernel/contract.ts';
-import { drawUniform, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import { scaleByPpm, unboxed, unscaleByPpm } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
 
 interface Stretch {
   readonly since: Micros;

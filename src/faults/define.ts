@@ -1,6 +1,6 @@
 /**
- * What a kind of fault is. One file in kinds/ defines each kind, registry.ts lists them, and everything that handles faults asks
- * the definition: the scenario reader, the fault engine, reports, the shrinker, chaos and live runs.
+ * What a kind of fault is. One file in kinds/ defines each kind, registry.ts lists them, and everything that handles
+ * faults asks the definition: the scenario reader, the fault engine, reports, the shrinker, chaos and live runs.
  */
 import type * as Schema from 'effect/Schema';
 import type { NodeId } from '../kernel/ids.ts';
@@ -39,8 +39,8 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   /** Nodes that it names in another way, and without which it means nothing. */
   names?(effect: Effect): readonly NodeId[];
   /**
-   * How long it lasts: `none`, it is over once it has struck; `restart`, it stops nodes, and `restart: 2s` beside it starts them
-   * again; `for`, as long as `for` says; `open`, as long as `for` says, or until the end of the run.
+   * How long it lasts: `none`, it is over once it has struck; `restart`, it stops nodes, and `restart: 2s` beside it
+   * starts them again; `for`, as long as `for` says; `open`, as long as `for` says, or until the end of the run.
    */
   readonly lasts: 'none' | 'restart' | 'for' | 'open';
   /** Whether this effect is over once it has struck, although its kind may last. */
@@ -91,7 +91,8 @@ export function defineFault<Effect extends BasicEffect, Words>(
 
 type SelectionField<Effect> = {
   [Field in keyof Effect]-?: Effect[Field] extends Selection | readonly Selection[] ? Field : never;
-}[keyof Effect] & string;
+}[keyof Effect] &
+  string;
 
 /** Schemas of selectors for the roles that there are. */
 export interface SelectorSchemas {
@@ -105,8 +106,8 @@ type Keys = readonly (string | number)[];
 /** Scenario lookups available while a fault is parsed. Key paths are relative to the fault's value. */
 export interface FaultReader {
   /**
-   * The nodes that a selector means. Where a fault has several, each has a `name` by which its nodes are drawn, and draws none
-   * that are `taken`.
+   * The nodes that a selector means. Where a fault has several, each has a `name` by which its nodes are drawn, and
+   * draws none that are `taken`.
    */
   select(words: SelectorWords, keys?: Keys, name?: string, taken?: ReadonlySet<NodeId>): Selection;
   /** The transport of the named messages, or of all messages if none are named. */
@@ -118,7 +119,10 @@ export interface FaultReader {
 
 type Transport = ProtocolDefinition['transport'];
 
-/** What faults do to nodes. The simulator and the fault injector of live nodes carry it out; each call returns whether it struck. */
+/**
+ * What faults do to nodes. The simulator and the fault injector of live nodes carry it out; each call returns whether
+ * it struck.
+ */
 export interface NodeFaults {
   killNode(node: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean;
   restartNode(node: NodeId): boolean;
@@ -189,5 +193,7 @@ export interface NodeLoad {
 export function partsOf<Settings extends object>(settings: Settings): Settings[] {
   const names = Object.keys(settings);
   if (names.length < 2) return [];
-  return names.map((left) => Object.fromEntries(Object.entries(settings).filter(([name]) => name !== left)) as Settings);
+  return names.map(
+    (left) => Object.fromEntries(Object.entries(settings).filter(([name]) => name !== left)) as Settings,
+  );
 }

@@ -8,13 +8,16 @@ import type { Selection } from './faults.ts';
 /** One word under `chaos.kinds`. */
 export interface DrawnKind<Effect> {
   readonly name: string;
-  /** Its number among all drawn kinds. Seeds choose by it, so that a new kind takes the next number and no other ever changes. */
+  /**
+   * Its number among all drawn kinds. Seeds choose by it, so that a new kind takes the next number and no other ever
+   * changes.
+   */
   readonly number: number;
   /** Drawn only where a scenario names it. */
   readonly byNameOnly?: true;
   /**
-   * When it begins: at a drawn time, or at an observation too, or with chaos itself, for as long as that lasts. What would multiply
-   * when its moment is unknown begins by time alone.
+   * When it begins: at a drawn time, or at an observation too, or with chaos itself, for as long as that lasts. What
+   * would multiply when its moment is unknown begins by time alone.
    */
   readonly begins: 'by time' | 'by observation too' | 'with chaos';
   /** It strikes links and no single node, so that it leaves the numbers of nodes struck at one time as they are. */
@@ -74,7 +77,9 @@ export interface Strength {
   readonly jump: Micros;
 }
 
-/** The nodes from which a strike separates its victims. Version 3 draws them: all, the struck roles, or any one role. */
+/**
+ * The nodes from which a strike separates its victims. Version 3 draws them: all, the struck roles, or any one role.
+ */
 export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
   const { draws, all, struck, nodesByRole = [], version = 1 } = field;
   if (version < 3) return othersThan(who, field);

@@ -1,8 +1,7 @@
 /** Builds effects of any kind and finds their target nodes. */
 import type { BasicEffect } from './define.ts';
 import type { Selection } from './faults.ts';
-import { faultKindOf } from './registry.ts';
-import type { AnyFaultKind, FaultEffect } from './registry.ts';
+import { faultKindOf, type AnyFaultKind, type FaultEffect } from './registry.ts';
 
 type Fields = Readonly<Record<string, Selection | readonly Selection[]>>;
 
@@ -19,8 +18,8 @@ export function selectionsOf(effect: FaultEffect): readonly Selection[] {
 }
 
 /**
- * The effect with other selections in the places of its own. Undefined where that leaves nothing of it: a selection without nodes,
- * or fewer than two sides with nodes.
+ * The effect with other selections in the places of its own. Undefined where that leaves nothing of it: a selection
+ * without nodes, or fewer than two sides with nodes.
  */
 export function withSelections(effect: FaultEffect, selections: readonly Selection[]): FaultEffect | undefined {
   const left = [...selections];
@@ -46,7 +45,11 @@ export function victimsOf(effect: FaultEffect): readonly Selection[] {
 }
 
 /** An effect from the fields that are its own, and how long it lasts. */
-export function effectOf({ name }: AnyFaultKind, fields: object, lasting: Pick<BasicEffect, 'forUs' | 'restartAfterUs'>): FaultEffect {
+export function effectOf(
+  { name }: AnyFaultKind,
+  fields: object,
+  lasting: Pick<BasicEffect, 'forUs' | 'restartAfterUs'>,
+): FaultEffect {
   return { kind: name, ...fields, ...lasting } as FaultEffect;
 }
 

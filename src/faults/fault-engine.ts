@@ -1,3 +1,8 @@
+import { assert } from '../kernel/assert.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
 /**
  * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
  *
@@ -9,16 +14,8 @@ import { isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
 import type { Fault, Selection } from './faults.ts';
 import { faultKindOf } from './registry.ts';
 import type { FrameRule, NamedFrame, NamedFrames } from './rules.ts';
-import { assert } from '../kernel/assert.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
-import { childKey, drawWord, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { Micros } from '../kernel/time.ts';
-import { StruckNodes } from './struck-nodes.ts';
-import type { StruckNode } from './struck-nodes.ts';
-import { TriggerMatches } from './trigger-matches.ts';
-import type { MatchCounts } from './trigger-matches.ts';
+import { StruckNodes, type StruckNode } from './struck-nodes.ts';
+import { TriggerMatches, type MatchCounts } from './trigger-matches.ts';
 
 /** What the engine asks of a world: the simulator's loop, or the fault injector of live nodes. */
 export interface FaultWorld extends NodeFaults {
@@ -82,7 +79,8 @@ export class FaultEngine {
     for (const { id, effect, trigger } of this.#faults.values()) {
       if (faultKindOf(effect).fromStart === true) {
         if (isWithin(0)) this.begin(id);
-      } else if (trigger.kind === 'time' && isWithin(trigger.atUs)) this.#world.schedule(trigger.atUs, id, 'faultBegin');
+      } else if (trigger.kind === 'time' && isWithin(trigger.atUs))
+        this.#world.schedule(trigger.atUs, id, 'faultBegin');
     }
   }
 
@@ -111,14 +109,19 @@ export class FaultEngine {
     if (!this.#isWithinLimit(fault)) return;
     this.#apply(fault);
     const { effect } = fault;
-    if ('forUs' in effect && effect.forUs !== undefined) this.#world.schedule(this.#world.now + effect.forUs, id, 'faultEnd');
+    if ('forUs' in effect && effect.forUs !== undefined)
+      this.#world.schedule(this.#world.now + effect.forUs, id, 'faultEnd');
   }
 
   /** Whether a fault strikes no more nodes than may be struck at one time; they count from now on. */
   #isWithinLimit({ trigger, effect }: Fault): boolean {
     const atOnce = trigger.kind === 'record' ? trigger.atOnce : undefined;
     if (atOnce === undefined) return true;
-    return this.#struck.take(victimsOf(effect).flatMap((who) => this.#select(who)), atOnce, this.#world.now);
+    return this.#struck.take(
+      victimsOf(effect).flatMap((who) => this.#select(who)),
+      atOnce,
+      this.#world.now,
+    );
   }
 
   #apply(fault: Fault): void {
@@ -126,9 +129,15 @@ export class FaultEngine {
     const frames = faultKindOf(effect).frames?.(effect);
     switch (frames?.on) {
       case undefined:
-        return this.#strikeNodes(fault, selectionsOf(effect).flatMap((who) => this.#select(who)));
+        return this.#strikeNodes(
+          fault,
+          selectionsOf(effect).flatMap((who) => this.#select(who)),
+        );
       case 'cut':
-        return this.#beginPartition(id, frames.sides.map((side) => this.#select(side)));
+        return this.#beginPartition(
+          id,
+          frames.sides.map((side) => this.#select(side)),
+        );
       case 'link':
         return this.#beginRule(id, frames, this.#select(frames.from), this.#select(frames.to));
       case 'frame':
@@ -158,7 +167,14 @@ export class FaultEngine {
 
   #ruleOf(id: string, { link, messages }: LinkRule, from: readonly NodeId[], to: readonly NodeId[]): FrameRule {
     const word = drawWord(childKey(this.#standingRoot, `fault ${id}`), purposes.rule);
-    return { fault: id, word, from: new Set(from), to: new Set(to), link, ...(messages === undefined ? {} : { messages }) };
+    return {
+      fault: id,
+      word,
+      from: new Set(from),
+      to: new Set(to),
+      link,
+      ...(messages === undefined ? {} : { messages }),
+    };
   }
 
   end(id: string): void {
@@ -206,7 +222,10 @@ export class FaultEngine {
       active: [...this.#active].map(([id, { nodes, others }]) => ({ id, nodes, others })),
       rules: this.#rules.map((rule) => rule.fault),
       named: [...this.#named].map(([frame, { fault }]) => ({ frame, fault })),
-      partitions: [...this.#partitions].map(([id, sides]) => ({ id, sides: [...sides].map(([node, side]) => ({ node, side })) })),
+      partitions: [...this.#partitions].map(([id, sides]) => ({
+        id,
+        sides: [...sides].map(([node, side]) => ({ node, side })),
+      })),
       struck: this.#struck.save(),
       matches: this.#matches.save(),
     };
@@ -236,6 +255,7 @@ export class FaultEngine {
     this.#struck.load(state.struck);
     this.#matches = new TriggerMatches(state.matches);
     this.#partitions.clear();
-    for (const { id, sides } of state.partitions) this.#partitions.set(id, new Map(sides.map(({ node, side }) => [node, side])));
+    for (const { id, sides } of state.partitions)
+      this.#partitions.set(id, new Map(sides.map(({ node, side }) => [node, side])));
   }
 }

@@ -30,8 +30,8 @@ export type Trigger =
     };
 
 /**
- * The fault is skipped if it and other faults with this limit would affect more than `nodes` of a role at once. Each node counts
- * for `forUs` from the start of its fault.
+ * The fault is skipped if it and other faults with this limit would affect more than `nodes` of a role at once. Each
+ * node counts for `forUs` from the start of its fault.
  */
 export interface AtOnce {
   readonly nodes: number;

@@ -5,8 +5,7 @@
  */
 import { assert } from '../kernel/assert.ts';
 import { copyOf } from '../kernel/plain-values.ts';
-import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls } from '../kernel/user-calls.ts';
-import type { Expected } from '../kernel/user-calls.ts';
+import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls, type Expected } from '../kernel/user-calls.ts';
 import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';
@@ -27,7 +26,23 @@ import { steal } from './kinds/steal.ts';
 import { surroundings } from './kinds/surroundings.ts';
 
 const builtinKinds = [
-  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings, restore, flood,
+  kill,
+  powerOff,
+  restart,
+  pause,
+  slow,
+  compute,
+  clock,
+  disk,
+  partition,
+  gate,
+  link,
+  frame,
+  intrude,
+  steal,
+  surroundings,
+  restore,
+  flood,
 ] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;
@@ -54,23 +69,44 @@ function unknownKind(effect: BasicEffect): AnyFaultKind {
     assert(false, `there is no kind of fault "${effect.kind}"`);
   };
   const concerns = ['who', 'from', 'to', 'sides'].filter((field) => field in effect);
-  return { name: effect.kind as FaultEffect['kind'], schema: refuse, read: refuse, write: refuse, concerns, lasts: 'open' };
+  return {
+    name: effect.kind as FaultEffect['kind'],
+    schema: refuse,
+    read: refuse,
+    write: refuse,
+    concerns,
+    lasts: 'open',
+  };
 }
 
-/** Adds a kind, which scenarios may use from then on; a role file may do so. One that was added under the same name is replaced. */
+/**
+ * Adds a kind, which scenarios may use from then on; a role file may do so. One that was added under the same name is
+ * replaced.
+ */
 export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<Effect, Words>): void {
   assert(!builtinKinds.some(({ name }) => name === kind.name), () => `the kind of fault "${kind.name}" is built in`);
   const aHit: Expected = {
     words: aBoolean.words,
     accepts(answer) {
       // The world may report the hit later, so such a kind can be right.
-      if (!aBoolean.accepts(answer)) warnOnce(`\`strike\` of the fault kind ${kind.name} counts no hit: return true or false`);
+      if (!aBoolean.accepts(answer))
+        warnOnce(`\`strike\` of the fault kind ${kind.name} counts no hit: return true or false`);
       return true;
     },
   };
   const answers = {
-    schema: aValue, read: anObject, write: aValue, strike: aHit, relieve: undefined, frames: anObject,
-    tell: undefined, nameFor: undefined, names: undefined, isOver: undefined, load: undefined, liveRefusal: undefined,
+    schema: aValue,
+    read: anObject,
+    write: aValue,
+    strike: aHit,
+    relieve: undefined,
+    frames: anObject,
+    tell: undefined,
+    nameFor: undefined,
+    names: undefined,
+    isOver: undefined,
+    load: undefined,
+    liveRefusal: undefined,
   };
   // The first argument is the effect, which every strike and every run of a hunt share.
   const ownEffect = (given: unknown, position: number): unknown => (position === 0 ? copyOf(given) : given);

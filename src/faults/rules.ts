@@ -1,3 +1,4 @@
+import { frameIdentityText, type Frame } from '../host/frames.ts';
 /**
  * Rules on frames: which active fault says what about one frame.
  *
@@ -10,8 +11,6 @@ import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameVerdict, LinkFault } from './faults.ts';
-import { frameIdentityText } from '../host/frames.ts';
-import type { Frame } from '../host/frames.ts';
 
 export interface FrameRule {
   readonly fault: string;
@@ -87,7 +86,8 @@ export function judgeFrame(rules: readonly FrameRule[], named: NamedFrames, fram
     const found = named.get(frameIdentityText(frame));
     if (found !== undefined) return judgementOfName(found);
   }
-  for (let index = 0; index < rules.length; index += 1) if (concerns(rules[index]!, frame)) return judgementOfRules(rules, frame);
+  for (let index = 0; index < rules.length; index += 1)
+    if (concerns(rules[index]!, frame)) return judgementOfRules(rules, frame);
   return unhindered;
 }
 
@@ -131,7 +131,11 @@ export function lossOf(rules: readonly FrameRule[], frame: Frame, base: number):
 }
 
 /** The narrowest bandwidth among base and rules, in bits per second. */
-export function bandwidthOf(rules: readonly FrameRule[], frame: Frame, base: number): { bitsPerSecond: number; fault: string } {
+export function bandwidthOf(
+  rules: readonly FrameRule[],
+  frame: Frame,
+  base: number,
+): { bitsPerSecond: number; fault: string } {
   let bitsPerSecond = base;
   let fault = '';
   for (let index = 0; index < rules.length; index += 1) {

@@ -1,7 +1,9 @@
-/** Carries out the steps of the fault `intrude`. It reads a vault only for a leaked key, and to judge whether it has learned a secret. */
+/**
+ * Carries out the steps of the fault `intrude`. It reads a vault only for a leaked key, and to judge whether it has
+ * learned a secret.
+ */
 import { keyBytes } from '../crypto/primitives.ts';
-import { RecipeFailed, evaluateRecipe, parseRecipe } from '../crypto/recipes.ts';
-import type { RecipeScope } from '../crypto/recipes.ts';
+import { RecipeFailed, evaluateRecipe, parseRecipe, type RecipeScope } from '../crypto/recipes.ts';
 import { equalBytes, fromHex, toHex } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
@@ -12,7 +14,10 @@ import type { Attacker, AttackerWorld } from './attacker.ts';
 type Route = { readonly from: NodeId; readonly to: NodeId };
 type Hearing = Route & { readonly hear: string; readonly as: string };
 /** A key of `with` may be a path, such as `identity.key`. */
-type Sending = Route & { readonly send: string; readonly with: Readonly<Record<string, string | { readonly value: Value }>> };
+type Sending = Route & {
+  readonly send: string;
+  readonly with: Readonly<Record<string, string | { readonly value: Value }>>;
+};
 
 export type IntruderStep =
   | Hearing
@@ -35,7 +40,11 @@ type Progress = {
 const pauseUs: Micros = 100_000;
 
 const bytesIn = (value: Value): readonly Uint8Array[] =>
-  (value instanceof Uint8Array ? [value] : typeof value === 'object' && value !== null ? Object.values(value).flatMap(bytesIn) : []);
+  value instanceof Uint8Array
+    ? [value]
+    : typeof value === 'object' && value !== null
+      ? Object.values(value).flatMap(bytesIn)
+      : [];
 
 function withField(map: ValueMap, [key, ...rest]: readonly string[], value: Value): ValueMap {
   return { ...map, [key!]: rest.length === 0 ? value : withField((map[key!] ?? {}) as ValueMap, rest, value) };
@@ -54,9 +63,16 @@ export class ScriptedIntruder implements Attacker {
     this.#scope = {
       primitives,
       named: (name) => this.#progress.named[name],
-      publicKeyOf: (node) => (node in this.#progress.publicKeys ? fromHex(this.#progress.publicKeys[node]!) : undefined),
-      secretKeyOf: (node) => bytesIn(world.entriesOf(node)).find((secret) => secret.length === keyBytes
-        && [primitives.publicKey(secret), primitives.verifyingKey(secret)].some((key) => toHex(key) === this.#progress.publicKeys[node])),
+      publicKeyOf: (node) =>
+        node in this.#progress.publicKeys ? fromHex(this.#progress.publicKeys[node]!) : undefined,
+      secretKeyOf: (node) =>
+        bytesIn(world.entriesOf(node)).find(
+          (secret) =>
+            secret.length === keyBytes &&
+            [primitives.publicKey(secret), primitives.verifyingKey(secret)].some(
+              (key) => toHex(key) === this.#progress.publicKeys[node],
+            ),
+        ),
     };
   }
 
@@ -77,8 +93,14 @@ export class ScriptedIntruder implements Attacker {
   /** Keeps only the frames that the script asks for. */
   heard({ from, to, message }: Route & { readonly message: Message }): boolean {
     const progress = this.#progress;
-    const hearing = this.#steps.find((step): step is Hearing =>
-      'hear' in step && step.hear === message.kind && step.from === from && step.to === to && !Object.hasOwn(progress.named, step.as));
+    const hearing = this.#steps.find(
+      (step): step is Hearing =>
+        'hear' in step &&
+        step.hear === message.kind &&
+        step.from === from &&
+        step.to === to &&
+        !Object.hasOwn(progress.named, step.as),
+    );
     if (hearing === undefined) return true;
     progress.named[hearing.as] = message;
     if (progress.isWaiting) this.#world.wakeAfter(pauseUs);
@@ -122,8 +144,11 @@ export class ScriptedIntruder implements Attacker {
   }
 
   #compose(step: Sending): Message {
-    const fields = Object.entries(step.with).reduce<ValueMap>((map, [path, field]) =>
-      withField(map, path.split('.'), typeof field === 'string' ? this.#evaluate(field) : field.value), {});
+    const fields = Object.entries(step.with).reduce<ValueMap>(
+      (map, [path, field]) =>
+        withField(map, path.split('.'), typeof field === 'string' ? this.#evaluate(field) : field.value),
+      {},
+    );
     return { ...fields, kind: step.send };
   }
 
@@ -134,7 +159,9 @@ export class ScriptedIntruder implements Attacker {
 
   #learn(value: Value): void {
     for (const node of this.#world.nodes) {
-      const matching = this.#world.markedBy(node).filter(({ bytes }) => value instanceof Uint8Array && equalBytes(bytes, value));
+      const matching = this.#world
+        .markedBy(node)
+        .filter(({ bytes }) => value instanceof Uint8Array && equalBytes(bytes, value));
       for (const { name } of matching) this.#world.observe(node, 'world-intruder-learned', { node, secret: name });
     }
   }

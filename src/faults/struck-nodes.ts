@@ -1,3 +1,5 @@
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
 /**
  * Which nodes count as struck, for faults that begin only where not too many nodes of a role would
  * be struck (faults/faults, AtOnce).
@@ -6,9 +8,6 @@
  * its victims are known before the run.
  */
 import type { AtOnce } from './faults.ts';
-import { parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { Micros } from '../kernel/time.ts';
 
 export type StruckNode = { readonly node: NodeId; readonly untilUs: Micros };
 

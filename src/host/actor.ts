@@ -9,8 +9,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { AdversaryActor } from './adversary.ts';
-import type { AdversaryState } from './adversary.ts';
+import { AdversaryActor, type AdversaryState } from './adversary.ts';
 import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 

@@ -5,16 +5,13 @@
  * of an adversary folds offline like any other. The second copy has timers, tasks and records of
  * its own under a prefix, and its own dice; both have one identity on the wire, and one vault.
  */
-import type { Given, Turn, Wrapping } from '../actors/adversaries/define.ts';
-import { ownPrefix } from '../actors/adversaries/define.ts';
+import { ownPrefix, type Given, type Turn, type Wrapping } from '../actors/adversaries/define.ts';
 import type { IssuedCommand, RoleDefinition } from '../actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';
-import { expand } from '../kernel/draws.ts';
-import type { Dice } from '../kernel/draws.ts';
-import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step } from './step.ts';
-import type { StepResult } from './step.ts';
+import { expand, type Dice } from '../kernel/draws.ts';
+import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step, type StepResult } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 
 export interface AdversaryState {
@@ -87,7 +84,13 @@ export class AdversaryActor {
   }
 
   /** Appends what the adversary makes of a copy's commands; gives its memory after them. */
-  #pass(memory: Value, wanted: readonly StepCommand[], copy: number, stamp: StartInput | Input, said: StepCommand[]): Value {
+  #pass(
+    memory: Value,
+    wanted: readonly StepCommand[],
+    copy: number,
+    stamp: StartInput | Input,
+    said: StepCommand[],
+  ): Value {
     const { speak } = this.#wrapping.definition;
     let after = memory;
     for (const command of wanted) {
@@ -168,7 +171,8 @@ const answers: ReadonlySet<string> = new Set(['computed', 'computeFailed', 'save
 /** Which copies an event is for, in the form that each of them knows. */
 function routed(event: InputEvent, copies: 1 | 2): readonly Given[] {
   if (copies === 1) return [{ copy: 0, event }];
-  if (event.type.startsWith(twinPrefix)) return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];
+  if (event.type.startsWith(twinPrefix))
+    return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];
   if (event.type.startsWith('xstate.after')) return [{ copy: 0, event }];
   if (event.type === 'operation') return [{ copy: 0, event }];
   if (isOfVault(event)) {

@@ -25,10 +25,31 @@ export const placeAdvice = 'it follows the locale or time zone of a machine, and
 const mathAdvice = 'its last bits differ between engines, and kernel/arithmetic has exp, log, pow, sin and cos';
 
 /** The functions of Math that IEEE 754 or ECMAScript define to the last bit. */
-const exactMath = new Set(['abs', 'min', 'max', 'floor', 'ceil', 'trunc', 'round', 'sign', 'sqrt', 'fround', 'imul', 'clz32']);
+const exactMath = new Set([
+  'abs',
+  'min',
+  'max',
+  'floor',
+  'ceil',
+  'trunc',
+  'round',
+  'sign',
+  'sqrt',
+  'fround',
+  'imul',
+  'clz32',
+]);
 
 /** What a process says of itself and its machine. */
-const processMeters = ['cpuUsage', 'threadCpuUsage', 'resourceUsage', 'memoryUsage', 'availableMemory', 'constrainedMemory', 'cwd'];
+const processMeters = [
+  'cpuUsage',
+  'threadCpuUsage',
+  'resourceUsage',
+  'memoryUsage',
+  'availableMemory',
+  'constrainedMemory',
+  'cwd',
+];
 
 /** The names of `owner`'s own functions and getters. */
 function ownCalls(owner: object): string[] {
@@ -52,7 +73,8 @@ function wiresOn(owner: unknown, title: string, names: readonly string[], advice
 /** A global, or a part of one, by its path; undefined where the engine has none. */
 function globalAt(...path: readonly string[]): unknown {
   let found: unknown = globalThis;
-  for (const name of path) found = found === undefined || found === null ? undefined : Reflect.get(found as object, name);
+  for (const name of path)
+    found = found === undefined || found === null ? undefined : Reflect.get(found as object, name);
   return found;
 }
 
@@ -77,7 +99,12 @@ function localeWires(): Wire[] {
   const local = ['toLocaleString', 'toLocaleLowerCase', 'toLocaleUpperCase', 'localeCompare'];
   return ['String', 'Number', 'BigInt', 'Array'].flatMap((type) => {
     const owner = globalAt(type, 'prototype') as object;
-    return wiresOn(owner, type, local.filter((name) => Object.hasOwn(owner, name)), placeAdvice);
+    return wiresOn(
+      owner,
+      type,
+      local.filter((name) => Object.hasOwn(owner, name)),
+      placeAdvice,
+    );
   });
 }
 

@@ -1,17 +1,20 @@
-/** Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both versions of draws. */
+/**
+ * Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both
+ * versions of draws.
+ */
 import type { Value } from '../kernel/codec.ts';
-import { childKey, numberedKey } from '../kernel/draws.ts';
-import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
-import { parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { childKey, numberedKey, type DrawKey, type DrawsVersion } from '../kernel/draws.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
 import { rememberedByText } from '../protocols/remembered.ts';
 import type { DeclaredKey } from './frames.ts';
-import { KeyCounts } from './occurrences.ts';
-import type { SavedCounts } from './occurrences.ts';
+import { KeyCounts, type SavedCounts } from './occurrences.ts';
 
-/** The frames of one kind to one receiver. Counts and key are one object, since a large network has few of them in cache. */
+/**
+ * The frames of one kind to one receiver. Counts and key are one object, since a large network has few of them in
+ * cache.
+ */
 export class Destination extends KeyCounts {
   readonly to: NodeId;
   readonly kind: string;
@@ -35,7 +38,10 @@ export class Destination extends KeyCounts {
 
 const hashOfKind = rememberedByText(1_024, hashOfText);
 
-/** A transport that accepts strangers gives each connection a new name. Their counts are dropped after this many new receivers. */
+/**
+ * A transport that accepts strangers gives each connection a new name. Their counts are dropped after this many new
+ * receivers.
+ */
 export const linksMax = 1_024;
 
 export class Destinations {
@@ -104,12 +110,13 @@ export class Destinations {
 
   save(): Value {
     const saved = (one: Destination | undefined): Value[] =>
-      (one === undefined ? [] : [{ to: one.to, kind: one.kind, counts: one.save() }, ...saved(one.other)]);
+      one === undefined ? [] : [{ to: one.to, kind: one.kind, counts: one.save() }, ...saved(one.other)];
     return this.#byReceiver.values().flatMap(saved);
   }
 
   load(incarnation: number, saved: Value): void {
     this.begin(incarnation);
-    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[]) this.of(to, kind).load(counts);
+    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[])
+      this.of(to, kind).load(counts);
   }
 }

@@ -6,12 +6,10 @@
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { assert } from '../kernel/assert.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { actorOf } from './actor.ts';
-import type { Actor, ActorState, ActorStep } from './actor.ts';
+import { actorOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 
 /** One incarnation of one node, as a journal holds it. */

@@ -8,16 +8,14 @@
 import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { namesBlobs } from '../kernel/blobs.ts';
-import { decode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { decode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { addLate, makerOf } from '../kernel/late-fields.ts';
 import { limits } from '../kernel/limits.ts';
 import { ShortHash } from '../kernel/short-hash.ts';
-import { declaredKey } from '../protocols/define.ts';
-import type { MessageDefinition, ProtocolDefinition } from '../protocols/define.ts';
+import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../protocols/define.ts';
 import type { FrameStatement, SignedFrame } from '../protocols/signed-frames.ts';
 import type { Plain } from './sealing.ts';
 
@@ -45,14 +43,22 @@ export interface Frame {
   readonly urgent: boolean;
   /** Sequence number of the input whose step sent it, for causes. */
   readonly cause: number;
-  /** In a simulator: the indexes of `from` and `to`, by which nodes, wires and connections are found; −1 for no node. */
+  /**
+   * In a simulator: the indexes of `from` and `to`, by which nodes, wires and connections are found; −1 for no node.
+   */
   readonly sender?: number;
   readonly receiver?: number;
   /** In a simulator: the sequence number of the record that sent it. */
   number?: number;
-  /** In a simulator: whether it has passed its receiver's checks when it was sent. A copy with another message says false. */
+  /**
+   * In a simulator: whether it has passed its receiver's checks when it was sent. A copy with another message says
+   * false.
+   */
   readonly isChecked?: boolean;
-  /** Of a sealed frame, whose `message` is a `Sealed`: what the actor sent, for traces and journals. `kind` and `key` are of this. */
+  /**
+   * Of a sealed frame, whose `message` is a `Sealed`: what the actor sent, for traces and journals. `kind` and `key`
+   * are of this.
+   */
   plain?: Plain;
 }
 
@@ -70,7 +76,9 @@ export function frameIdentityText(
 const identityPattern = /^(\S+)#\d+>(\S+) (\S+)((?: [^\s=]+=\S+)*) \/\d+$/u;
 
 /** Parses a frame identity; undefined if the text is not one. */
-export function readFrameIdentity(identity: string): { from: NodeId; to: NodeId; kind: string; keys: string } | undefined {
+export function readFrameIdentity(
+  identity: string,
+): { from: NodeId; to: NodeId; kind: string; keys: string } | undefined {
   const match = identityPattern.exec(identity);
   return match === null ? undefined : { from: match[1]!, to: match[2]!, kind: match[3]!, keys: match[4]! };
 }
@@ -165,7 +173,8 @@ export class Vocabulary {
   /** The definition of a message that this role sends; a role that sends an undeclared kind is a bug. */
   spoken(message: Message): Word {
     const word = this.#words.get(message.kind);
-    if (word === undefined) throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);
+    if (word === undefined)
+      throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);
     return word;
   }
 
@@ -187,13 +196,21 @@ export class Vocabulary {
     return this.#words.get(kind)?.definition.sealed === true;
   }
 
-  /** Whether a message passes those before it that wait for their blobs. It may come from outside, so it is checked first. */
+  /**
+   * Whether a message passes those before it that wait for their blobs. It may come from outside, so it is checked
+   * first.
+   */
   isUrgent(message: Message): boolean {
     const definition = this.#words.get(message.kind)?.definition;
-    return definition !== undefined && definition.accepts(message) && !namesBlobs(message) && definition.isUrgent(message);
+    return (
+      definition !== undefined && definition.accepts(message) && !namesBlobs(message) && definition.isUrgent(message)
+    );
   }
 
-  /** How many blobs a message of a kind may name to a node of this configuration, and how many bytes each of them may have. */
+  /**
+   * How many blobs a message of a kind may name to a node of this configuration, and how many bytes each of them may
+   * have.
+   */
   blobsOf(kind: string, config: ValueMap): BlobBounds {
     const { blobsMax = Infinity, largestBlob } = this.#words.get(kind)?.definition ?? {};
     return { blobsMax, bytesMax: largestBlob?.(config) ?? limits.blobBytesMax };
@@ -228,14 +245,21 @@ export function readAgain(frame: Frame): Frame {
 }
 
 /** What the actor sees of a frame; with a signature it can show the frame to others. */
-export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, signed = 'signature' in frame ? proofOf(frame) : undefined): InputEvent {
+export function messageEvent(
+  frame: Omit<ReceivedFrame, 'bytes'>,
+  signed = 'signature' in frame ? proofOf(frame) : undefined,
+): InputEvent {
   const { from, message } = frame;
   return signed === undefined ? { type: message.kind, from, message } : { type: message.kind, from, message, signed };
 }
 
 /** What the actor sees of a sealed frame. */
-export const openedEvent = (from: NodeId, { message, session }: Omit<Plain, 'bytes'>): InputEvent =>
-  ({ type: message.kind, from, message, session });
+export const openedEvent = (from: NodeId, { message, session }: Omit<Plain, 'bytes'>): InputEvent => ({
+  type: message.kind,
+  from,
+  message,
+  session,
+});
 
 // The size limit on inline values in messages and task inputs.
 //
@@ -251,7 +275,8 @@ export function assertInline(value: Value, what: () => string): void {
   if (typeof value === 'string') assertBytes(textBytesAtMost(value), what);
   else if (typeof value !== 'object' || value === null) return;
   else if (value instanceof Uint8Array) assertBytes(value.length, what);
-  else if (Array.isArray(value)) for (let index = 0; index < value.length; index += 1) assertInline(value[index] as Value, what);
+  else if (Array.isArray(value))
+    for (let index = 0; index < value.length; index += 1) assertInline(value[index] as Value, what);
   else for (const key in value) assertInline((value as ValueMap)[key]!, what);
 }
 
@@ -284,7 +309,10 @@ export type SignStatement = (statement: FrameStatement) => string;
 const late = ['signature'] as const;
 
 /** Adds a signature to an object that no other code holds yet. */
-export function signedLate<Statement extends FrameStatement>(statement: Statement, sign: SignStatement): Statement & SignedFrame {
+export function signedLate<Statement extends FrameStatement>(
+  statement: Statement,
+  sign: SignStatement,
+): Statement & SignedFrame {
   return addLate(statement, late, sign);
 }
 

@@ -1,22 +1,20 @@
 /**
  * The abuse controls of a node with a roster. Live transports and the simulator run this same code.
  *
- * A key answers only for what arrives on a connection that has proved it, so forged or replayed bytes cannot count against it. An address
- * answers for failed handshakes. It may be shared, so its greylisting closes no connection, and only moves its handshakes to a
- * smaller budget. A handshake that proves a key of the roster uses up no budget.
+ * A key answers only for what arrives on a connection that has proved it, so forged or replayed bytes cannot count
+ * against it. An address answers for failed handshakes. It may be shared, so its greylisting closes no connection, and
+ * only moves its handshakes to a smaller budget. A handshake that proves a key of the roster uses up no budget.
  */
-import { Gate, addressPrefixOf } from '../kernel/admission.ts';
-import type { GateRequest, GateState } from '../kernel/admission.ts';
+import { Gate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/admission.ts';
 import { mostCrowded, networkOf } from '../kernel/crowding.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { TokenBucket } from '../kernel/token-bucket.ts';
-import type { BucketState, Clock, Rate } from '../kernel/token-bucket.ts';
-import { PeerAllowance } from './peer-allowance.ts';
-import type { AllowanceLimits, AllowanceState } from './peer-allowance.ts';
+import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/token-bucket.ts';
+import { PeerAllowance, type AllowanceLimits, type AllowanceState } from './peer-allowance.ts';
 
 /**
- * In order of precedence. An address is `known` if it is the latest one of a peer, and `suspect` if it is greylisted nevertheless.
- * Other addresses are `unknown`, or `greylisted` if they are on the list or their network has had its share of handshakes.
+ * In order of precedence. An address is `known` if it is the latest one of a peer, and `suspect` if it is greylisted
+ * nevertheless. Other addresses are `unknown`, or `greylisted` if they are on the list or their network has had its
+ * share of handshakes.
  */
 const standings = ['known', 'suspect', 'unknown', 'greylisted'] as const;
 type Standing = (typeof standings)[number];
@@ -31,7 +29,10 @@ export interface GuardLimits extends AllowanceLimits {
   readonly handshakesOfAddressMax: number;
   readonly connectionsOfAddress: Rate;
   readonly connectionsOfPeer: Rate;
-  /** Failed and pending handshakes of all addresses of one standing. This bounds the processor time that strangers can take. */
+  /**
+   * Failed and pending handshakes of all addresses of one standing. This bounds the processor time that strangers can
+   * take.
+   */
   readonly handshakeBudgets: Readonly<Record<Budgeted, Rate>>;
   /** The share of a /24 or /48 in the budget of unknown addresses. */
   readonly handshakesOfNetwork: Rate;
@@ -49,7 +50,9 @@ export const guardLimits: GuardLimits = {
   connectionsOfPeer: { perSecond: 5, burst: 50 },
   handshakeBudgets: {
     // As much as one known address may use, since a starved or paused node fails the handshakes of honest peers too.
-    suspect: { perSecond: 50, burst: 500 }, unknown: { perSecond: 50, burst: 200 }, greylisted: { perSecond: 10, burst: 100 },
+    suspect: { perSecond: 50, burst: 500 },
+    unknown: { perSecond: 50, burst: 200 },
+    greylisted: { perSecond: 10, burst: 100 },
   },
   handshakesOfNetwork: { perSecond: 0.05, burst: 2 },
   offencesOfAddress: { perSecond: 0.5, burst: 10 },
@@ -72,7 +75,12 @@ export interface Begun {
   readonly evicted?: number;
 }
 
-type Handshake = { readonly ticket: number; readonly address: string; readonly network: string; readonly standing: Standing };
+type Handshake = {
+  readonly ticket: number;
+  readonly address: string;
+  readonly network: string;
+  readonly standing: Standing;
+};
 
 export type GuardState = {
   readonly gates: readonly GateState[];
@@ -100,10 +108,22 @@ export class Guard {
 
   /** `peers` is the size of the roster. */
   constructor(limits: GuardLimits, peers: number, now: Clock) {
-    const { greylistMs, handshakeBudgets: { suspect, unknown, greylisted } } = limits;
-    const gate = (rate: Rate | null, offences: Rate | null, callersMax: number): Gate => new Gate({
-      perAddress: rate, perIdentity: rate, offences, callersMax, greylistMs, banMs: greylistMs, waitMs: 0, jobs: null, underPressure: null,
-    });
+    const {
+      greylistMs,
+      handshakeBudgets: { suspect, unknown, greylisted },
+    } = limits;
+    const gate = (rate: Rate | null, offences: Rate | null, callersMax: number): Gate =>
+      new Gate({
+        perAddress: rate,
+        perIdentity: rate,
+        offences,
+        callersMax,
+        greylistMs,
+        banMs: greylistMs,
+        waitMs: 0,
+        jobs: null,
+        underPressure: null,
+      });
     this.#limits = limits;
     this.#now = now;
     this.#gates = {
@@ -133,16 +153,23 @@ export class Guard {
     return evicted === undefined ? { ticket } : { ticket, evicted: evicted.ticket };
   }
 
-  /** Undefined if the address exceeds its rate. Known addresses have a table of their own, which strangers cannot fill. */
+  /**
+   * Undefined if the address exceeds its rate. Known addresses have a table of their own, which strangers cannot fill.
+   */
   #standingOf(address: string, network: string): Standing | undefined {
     const isKnown = this.#residents.has(address);
-    const verdict = this.#gates.addresses.admit(isKnown ? trusted(address) : { address, isForgiven: true }, this.#now());
+    const verdict = this.#gates.addresses.admit(
+      isKnown ? trusted(address) : { address, isForgiven: true },
+      this.#now(),
+    );
     if (verdict.kind === 'refused') {
       if (verdict.reason !== 'greylisted' && verdict.reason !== 'banned') return undefined;
       return isKnown ? 'suspect' : 'greylisted';
     }
     if (isKnown) return 'known';
-    return this.#gates.networks.admit({ address: network, isForgiven: true }, this.#now()).kind === 'refused' ? 'greylisted' : 'unknown';
+    return this.#gates.networks.admit({ address: network, isForgiven: true }, this.#now()).kind === 'refused'
+      ? 'greylisted'
+      : 'unknown';
   }
 
   /** The handshake that must make room, if any; `none` if all have a better standing. */
@@ -151,7 +178,10 @@ export class Guard {
     if (own.length >= this.#limits.handshakesOfAddressMax) return own[0];
     if (this.#handshakes.length < this.#limits.handshakesMax) return undefined;
     for (const worst of standings.slice(standings.indexOf(standing)).toReversed()) {
-      const evicted = mostCrowded(this.#handshakes.filter((one) => one.standing === worst), ({ network }) => network);
+      const evicted = mostCrowded(
+        this.#handshakes.filter((one) => one.standing === worst),
+        ({ network }) => network,
+      );
       if (evicted !== undefined) return evicted;
     }
     return 'none';
@@ -174,7 +204,7 @@ export class Guard {
   /** Decides about a connection that has proved the key of a peer. One without an IP address has no ticket. */
   prove(peer: NodeId, ticket: number | undefined): GuardRefusal | undefined {
     const isTooOften = (): boolean => this.#gates.peerRates.admit(trusted(peer), this.#now()).kind === 'refused';
-    const refusal = this.isGreylisted(peer) ? 'greylisted' : (isTooOften() ? 'flood' : undefined);
+    const refusal = this.isGreylisted(peer) ? 'greylisted' : isTooOften() ? 'flood' : undefined;
     if (ticket === undefined) return refusal;
     if (refusal !== undefined) this.fail(ticket);
     const handshake = this.#end(ticket);
@@ -201,7 +231,10 @@ export class Guard {
     this.#residents.set(address, (this.#residents.get(address) ?? 0) + 1);
   }
 
-  /** Counts something that no honest peer sends. Returns true if this puts the peer on the greylist: close its connections then. */
+  /**
+   * Counts something that no honest peer sends. Returns true if this puts the peer on the greylist: close its
+   * connections then.
+   */
   offend(peer: NodeId): boolean {
     if (this.isGreylisted(peer) || this.#gates.peers.offend(trusted(peer), this.#now()) === undefined) return false;
     this.#settle(peer, undefined);
@@ -223,7 +256,9 @@ export class Guard {
     return {
       gates: Object.values(this.#gates).map((gate) => gate.save()),
       budgets: budgeted.map((standing) => this.#budgets[standing].save()),
-      handshakes: [...this.#handshakes], tickets: this.#tickets, homes: [...this.#homes],
+      handshakes: [...this.#handshakes],
+      tickets: this.#tickets,
+      homes: [...this.#homes],
       allowances: Array.from(this.#allowances, ([peer, allowance]) => [peer, allowance.save()]),
     };
   }

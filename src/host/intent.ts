@@ -1,3 +1,4 @@
+import type { ChartPlaces } from '../actors/chart/places.ts';
 /**
  * Coverage of intent: which states, transitions and guards of each role's chart a run took, by name.
  *
@@ -6,9 +7,7 @@
  * a watched role are (actors/chart/watched.ts). How often a step took something within one run is not
  * counted, only in how many runs.
  */
-import { watchedRole } from '../actors/chart/watched.ts';
-import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
-import type { ChartPlaces } from '../actors/chart/places.ts';
+import { watchedRole, type ChartMarks, type WatchedRole } from '../actors/chart/watched.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';
 
@@ -42,10 +41,15 @@ export class IntentWatch {
   };
 
   save(): SavedMarks {
-    return new Map(Array.from(this.#watched.values(), ({ watch }) => {
-      const { taken, answers, starts, points, saves } = watch;
-      return [watch, { taken: taken.slice(), answers: answers.slice(), starts, points: new Map(points), saves: new Set(saves) }];
-    }));
+    return new Map(
+      Array.from(this.#watched.values(), ({ watch }) => {
+        const { taken, answers, starts, points, saves } = watch;
+        return [
+          watch,
+          { taken: taken.slice(), answers: answers.slice(), starts, points: new Map(points), saves: new Set(saves) },
+        ];
+      }),
+    );
   }
 
   /** Begins a run with the marks that this watch saved in another. */
@@ -72,7 +76,12 @@ export class IntentWatch {
 }
 
 function seenOf({ taken, answers, points, saves }: ChartMarks): RoleSeen {
-  return { taken: packed(taken, 1), answers: packed(answers, 2), points: Object.fromEntries(points), saves: [...saves].sort() };
+  return {
+    taken: packed(taken, 1),
+    answers: packed(answers, 2),
+    points: Object.fromEntries(points),
+    saves: [...saves].sort(),
+  };
 }
 
 /** Small numbers side by side, the first in the lowest bits of the first byte. */
@@ -108,7 +117,10 @@ export interface RoleTally {
   readonly runs: number;
   readonly states: readonly { readonly name: string; readonly runs: number }[];
   readonly transitions: readonly TransitionTally[];
-  /** Declared points, and all others that were passed: in how many runs each was enabled and passed, and how often it fired. */
+  /**
+   * Declared points, and all others that were passed: in how many runs each was enabled and passed, and how often it
+   * fired.
+   */
   readonly points: readonly { readonly name: string; readonly runs: number; readonly fired: number }[];
   readonly saves: readonly string[];
 }
@@ -163,9 +175,12 @@ class RoleCounts {
         name,
         timer,
         runs: this.#taken[index]!,
-        guard: guard === null ? null : { name: guard, seenTrue: this.#seenTrue[index]!, seenFalse: this.#seenFalse[index]! },
+        guard:
+          guard === null ? null : { name: guard, seenTrue: this.#seenTrue[index]!, seenFalse: this.#seenFalse[index]! },
       })),
-      points: [...this.#points].map(([name, counts]) => ({ name, ...counts })).sort((a, b) => (a.name < b.name ? -1 : 1)),
+      points: [...this.#points]
+        .map(([name, counts]) => ({ name, ...counts }))
+        .sort((a, b) => (a.name < b.name ? -1 : 1)),
       saves: [...this.#saves].sort(),
     };
   }

@@ -27,7 +27,10 @@ export interface Content {
   readonly bytes: Uint8Array;
   readonly blobBytes: number;
   readonly urgent: boolean;
-  /** Whether its schema accepts it and its blobs are there; false where receivers are not of this process, and check it themselves. */
+  /**
+   * Whether its schema accepts it and its blobs are there; false where receivers are not of this process, and check it
+   * themselves.
+   */
   readonly isSound: boolean;
 }
 

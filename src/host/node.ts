@@ -7,11 +7,11 @@
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
-import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
 import { tagBytes } from '../crypto/primitives.ts';
 import { usesVault } from '../crypto/vault.ts';
+import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
 import { blobBytesIn, forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
@@ -21,23 +21,37 @@ import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { copyOfUnfrozen, withOwnData } from '../kernel/plain-values.ts';
-import { sealedKind, sessionHandle, vaultRecord } from '../kernel/vault.ts';
-import type { SealedMessage, VaultCommand, VaultEvent } from '../kernel/vault.ts';
+import {
+  sealedKind,
+  sessionHandle,
+  vaultRecord,
+  type SealedMessage,
+  type VaultCommand,
+  type VaultEvent,
+} from '../kernel/vault.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
-import { actorOf, chartsOf, isFinished, valuesOf } from './actor.ts';
-import type { Actor, ActorState, ActorStep } from './actor.ts';
-import { Destinations } from './destinations.ts';
-import type { Destination } from './destinations.ts';
-import { assertInline, envelopeBytes, isAsSigned, openedEvent, signedLate, Vocabulary } from './frames.ts';
-import type { BlobBounds, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
+import { actorOf, chartsOf, isFinished, valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
+import { Destinations, type Destination } from './destinations.ts';
+import {
+  assertInline,
+  envelopeBytes,
+  isAsSigned,
+  openedEvent,
+  signedLate,
+  Vocabulary,
+  type BlobBounds,
+  type Frame,
+  type ReceivedFrame,
+  type SignStatement,
+  type Word,
+} from './frames.ts';
 import type { Content, NodeSpecification, Opened } from './node-types.ts';
 import { endOperation } from './operations.ts';
 import { mistakeInCommands, ownCommands } from './own-commands.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
 import { forgetReceived, isSealedMessage, openMessage, sealMessage } from './sealing.ts';
-import { RoleSteps, stampedEvent } from './step.ts';
-import type { ChartPosition } from './step.ts';
+import { RoleSteps, stampedEvent, type ChartPosition } from './step.ts';
 import type { Snapshot, StampedEvent, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
@@ -47,7 +61,10 @@ const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
 
 /** Signed frames keep this function, also in a saved start, so it holds nothing of the node's world. */
-const signingAs = (node: NodeId, signer: SignerPort): SignStatement => (statement) => toHex(signer.sign(node, bytesToSign(statement)));
+const signingAs =
+  (node: NodeId, signer: SignerPort): SignStatement =>
+  (statement) =>
+    toHex(signer.sign(node, bytesToSign(statement)));
 
 export class HostedNode implements ChartPosition {
   /** Set in place of `#held` while `step` takes the steps. */
@@ -156,7 +173,9 @@ export class HostedNode implements ChartPosition {
     const event: InputEvent = { type: 'start', incarnation: this.#incarnation };
     const sequence = this.#ports.observer.input(this.id, { at, mono, dice, event }, undefined);
     const input = { self: this.id, incarnation: this.#incarnation, config: this.config, at, mono, dice };
-    const result = this.#pure ? this.#takeTwice(event.type, undefined, () => this.#actor.start(input)) : this.#actor.start(input);
+    const result = this.#pure
+      ? this.#takeTwice(event.type, undefined, () => this.#actor.start(input))
+      : this.#actor.start(input);
     this.#state = result.state;
     this.#carry(result.commands, mono, sequence);
     this.#awaitsRestored = this.#answers !== undefined;
@@ -196,7 +215,11 @@ export class HostedNode implements ChartPosition {
     const { compiled } = steps;
     if (compiled !== undefined && this.configuration === undefined) {
       const snapshot = this.#held as Snapshot;
-      [this.configuration, this.context, this.#held] = [compiled.configurationOf(snapshot), snapshot.context as object, undefined];
+      [this.configuration, this.context, this.#held] = [
+        compiled.configurationOf(snapshot),
+        snapshot.context as object,
+        undefined,
+      ];
     }
     const isCompiled = compiled !== undefined && this.configuration!.isActive;
     if (isCompiled) return this.#carry(steps.advance(this.id, this, event, type), mono, sequence);
@@ -228,21 +251,35 @@ export class HostedNode implements ChartPosition {
     return this.#ports.vault?.get(sessionHandle(peer, session)) !== undefined;
   }
 
-  /** Opens a frame that has passed `refusalOf`. Call it just before the step, because the input before may install its session. */
+  /**
+   * Opens a frame that has passed `refusalOf`. Call it just before the step, because the input before may install its
+   * session.
+   */
   open(from: NodeId, sealed: SealedMessage, sent?: Frame['plain']): Opened {
     try {
-      const plain = openMessage(this.#ports.vault!, from, sealed, (message, blobs) => {
-        const { kind } = message;
-        const refusal = this.vocabulary.refusalOf(kind, message) ?? (this.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
-        if (refusal !== undefined || blobs.length === 0) return refusal;
-        const { blobsMax, bytesMax } = this.blobsOf(kind);
-        if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
-        return this.#blobsIn(sealed).areThere ? undefined : 'missingBlob';
-      }, this.vocabulary, sent);
+      const plain = openMessage(
+        this.#ports.vault!,
+        from,
+        sealed,
+        (message, blobs) => {
+          const { kind } = message;
+          const refusal =
+            this.vocabulary.refusalOf(kind, message) ?? (this.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
+          if (refusal !== undefined || blobs.length === 0) return refusal;
+          const { blobsMax, bytesMax } = this.blobsOf(kind);
+          if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
+          return this.#blobsIn(sealed).areThere ? undefined : 'missingBlob';
+        },
+        this.vocabulary,
+        sent,
+      );
       return { event: openedEvent(from, plain), bytes: plain.bytes };
     } catch (error) {
       if (!(error instanceof ActRefused)) throw error;
-      return { event: { type: 'openFailed', peer: from, session: sealed.session, reason: error.message }, refusal: error.message };
+      return {
+        event: { type: 'openFailed', peer: from, session: sealed.session, reason: error.message },
+        refusal: error.message,
+      };
     }
   }
 
@@ -278,12 +315,19 @@ export class HostedNode implements ChartPosition {
     return this.vocabulary.isUrgent(message);
   }
 
-  /** The blob limits for an incoming message of this kind. Simulated links carry and charge for the referenced blobs. */
+  /**
+   * The blob limits for an incoming message of this kind. Simulated links carry and charge for the referenced blobs.
+   */
   blobsOf(kind: string): BlobBounds {
     if (kind !== sealedKind || this.role.ciphers === undefined) return this.vocabulary.blobsOf(kind, this.config);
     // The kind inside is not known yet; `open` applies its own limits.
-    const all = this.role.protocols.flatMap(({ messages }) => messages.map((one) => this.vocabulary.blobsOf(one.kind, this.config)));
-    return { blobsMax: Math.max(...all.map((one) => one.blobsMax)), bytesMax: Math.max(...all.map((one) => one.bytesMax)) + tagBytes };
+    const all = this.role.protocols.flatMap(({ messages }) =>
+      messages.map((one) => this.vocabulary.blobsOf(one.kind, this.config)),
+    );
+    return {
+      blobsMax: Math.max(...all.map((one) => one.blobsMax)),
+      bytesMax: Math.max(...all.map((one) => one.bytesMax)) + tagBytes,
+    };
   }
 
   #blobsIn(message: Message): typeof noBlobs {
@@ -340,7 +384,10 @@ export class HostedNode implements ChartPosition {
         compute.compute(this.id, command);
         return true;
       case 'save':
-        assert(command.key !== vaultRecord || !usesVault(this), 'the record "$vault" belongs to the vault: save under another key');
+        assert(
+          command.key !== vaultRecord || !usesVault(this),
+          'the record "$vault" belongs to the vault: save under another key',
+        );
         observer.command(this.id, command, 0, undefined);
         store.save(this.id, command);
         return true;
@@ -372,9 +419,11 @@ export class HostedNode implements ChartPosition {
   #askVault(command: VaultCommand): void {
     const { vault } = this.#ports;
     if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
-    else assert(
-      usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\`, or see its \`needsVault\``,
-    );
+    else
+      assert(
+        usesVault(this),
+        `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\`, or see its \`needsVault\``,
+      );
   }
 
   #contentOf(message: Message): Content {
@@ -384,14 +433,28 @@ export class HostedNode implements ChartPosition {
     if (bytes.length > limits.inlineValueBytesMax) this.#checkMessage(message);
     const { blobBytes, areThere } = messageWriter.mayNameBlobs ? this.#blobsIn(message) : noBlobs;
     const isSound = areThere && this.#ports.transport.peerOf !== undefined && word.definition.accepts(message);
-    return { message, word, key, bytes, blobBytes, urgent: blobBytes === 0 && word.definition.isUrgent(message), isSound };
+    return {
+      message,
+      word,
+      key,
+      bytes,
+      blobBytes,
+      urgent: blobBytes === 0 && word.definition.isUrgent(message),
+      isSound,
+    };
   }
 
   #send(command: SendCommand, content: Content, cause: number): void {
     const { observer, transport } = this.#ports;
     const { kind, signed, sealed } = content.word.definition;
-    if (sealed === true && this.honest) throw new InvariantViolation(`${this.id} sent a ${kind} in the clear: name a session in \`send\``);
-    const frame = this.#frameOf(command.to, sealed === true ? { ...content, isSound: false } : content, content.word.protocol, cause);
+    if (sealed === true && this.honest)
+      throw new InvariantViolation(`${this.id} sent a ${kind} in the clear: name a session in \`send\``);
+    const frame = this.#frameOf(
+      command.to,
+      sealed === true ? { ...content, isSound: false } : content,
+      content.word.protocol,
+      cause,
+    );
     if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
     observer.command(this.id, command, 0, frame);
     if (frame.bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
@@ -401,19 +464,34 @@ export class HostedNode implements ChartPosition {
   #sendSealed(command: SendCommand, session: string, content: Content, cause: number): void {
     const { observer, transport, vault } = this.#ports;
     const { word, key } = content;
-    assert(this.role.ciphers !== undefined, () => `role ${this.role.name} sent under a session: give the role \`ciphers\``);
-    assert(!word.definition.signed, () => `${this.id} sent the signed kind ${word.definition.kind} under a session: send it without`);
+    assert(
+      this.role.ciphers !== undefined,
+      () => `role ${this.role.name} sent under a session: give the role \`ciphers\``,
+    );
+    assert(
+      !word.definition.signed,
+      () => `${this.id} sent the signed kind ${word.definition.kind} under a session: send it without`,
+    );
     const plain = { session, message: content.message, bytes: content.bytes };
     let message: Message = { kind: sealedKind };
     let refusal = content.blobBytes > 0 && !this.#blobsIn(plain.message).areThere ? 'missingBlob' : undefined;
     try {
-      if (vault !== undefined && refusal === undefined) message = sealMessage(vault, command.to, plain, word.definition.private);
+      if (vault !== undefined && refusal === undefined)
+        message = sealMessage(vault, command.to, plain, word.definition.private);
     } catch (error) {
       if (!(error instanceof ActRefused)) throw error;
       refusal = error.message;
     }
     const bytes = messageWriter.begin().value(message).take();
-    const sealed = { message, word, key, bytes, blobBytes: blobBytesIn(message['blobs'] ?? null), urgent: false, isSound: false };
+    const sealed = {
+      message,
+      word,
+      key,
+      bytes,
+      blobBytes: blobBytesIn(message['blobs'] ?? null),
+      urgent: false,
+      isSound: false,
+    };
     const frame = this.#frameOf(command.to, sealed, this.role.protocols[0]!, cause);
     frame.plain = plain;
     observer.command(this.id, command, 0, frame);
@@ -478,13 +556,19 @@ export class HostedNode implements ChartPosition {
       actor: this.#state === undefined ? null : this.#unshared(this.#actor.persist(this.#state)),
       timers: this.timers.save(),
       occurrences: this.#destinations.save(),
-      ...(this.#answers === undefined ? {} : { answers: [...this.#answers], inARow: this.#answersInARow, early: this.#awaitsRestored }),
+      ...(this.#answers === undefined
+        ? {}
+        : { answers: [...this.#answers], inARow: this.#answersInARow, early: this.#awaitsRestored }),
     };
   }
 
   load(saved: Value): void {
     const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value };
-    const { answers, inARow = 0, early = false } = saved as { answers?: VaultEvent[]; inARow?: number; early?: boolean };
+    const {
+      answers,
+      inARow = 0,
+      early = false,
+    } = saved as { answers?: VaultEvent[]; inARow?: number; early?: boolean };
     this.#answers = answers?.slice();
     this.#answersInARow = inARow;
     this.#awaitsRestored = early;

@@ -32,9 +32,9 @@ const [zero, nine] = [0x30, 0x39]; // "0" and "9" in ASCII
 /**
  * The counts of one group.
  *
- * Most keys are one number that grows with each use, as `round=5` does. Of those only the stretches are kept in which none is
- * missing, and a use within them counts as one more. All other keys are in two generations: when the young one is full it
- * becomes the old one, and the old one is forgotten. Uses without a key are merely counted.
+ * Most keys are one number that grows with each use, as `round=5` does. Of those only the stretches are kept in which
+ * none is missing, and a use within them counts as one more. All other keys are in two generations: when the young one
+ * is full it becomes the old one, and the old one is forgotten. Uses without a key are merely counted.
  */
 export class KeyCounts {
   #withoutKey = 0;
@@ -67,7 +67,8 @@ export class KeyCounts {
     if (key < 0) return this.#nextOfHash(key);
     const number = (key | 0) === key ? key | 0 : key; // Hashes make the engine box every key.
     const end = this.#end;
-    if (number < end) return this.#nextOf(number) + (number >= this.#from || isWithin(this.#stretches ?? [], number) ? 1 : 0);
+    if (number < end)
+      return this.#nextOf(number) + (number >= this.#from || isWithin(this.#stretches ?? [], number) ? 1 : 0);
     if (number > end) this.#beginStretch(number);
     this.#end = number + 1;
     return 0;
@@ -127,14 +128,19 @@ export class KeyCounts {
   }
 
   save(): SavedCounts {
-    const table = (counts: ReadonlyMap<Key, number> | undefined) => [...(counts ?? [])].map(([key, count]) => ({ key, count }));
+    const table = (counts: ReadonlyMap<Key, number> | undefined) =>
+      [...(counts ?? [])].map(([key, count]) => ({ key, count }));
     const [young, old] = [table(this.#young), table(this.#old)];
-    const [stretches, hashes] = [this.#end === 0 ? [] : [...(this.#stretches ?? []), this.#from, this.#end], this.#hashes?.slice() ?? []];
+    const [stretches, hashes] = [
+      this.#end === 0 ? [] : [...(this.#stretches ?? []), this.#from, this.#end],
+      this.#hashes?.slice() ?? [],
+    ];
     return { withoutKey: this.#withoutKey, young, old, field: this.#field, stretches, hashes };
   }
 
   load({ withoutKey, young, old, field, stretches, hashes }: SavedCounts): void {
-    const map = (table: SavedTable) => (table.length === 0 ? undefined : new Map(table.map(({ key, count }) => [key, count])));
+    const map = (table: SavedTable) =>
+      table.length === 0 ? undefined : new Map(table.map(({ key, count }) => [key, count]));
     this.#withoutKey = withoutKey;
     this.#young = map(young);
     this.#old = map(old);
@@ -148,7 +154,8 @@ export class KeyCounts {
 
 /** Mostly the number is a late one, so the last stretch is looked at first. */
 function isWithin(stretches: readonly number[], number: number): boolean {
-  for (let index = stretches.length - 2; index >= 0; index -= 2) if (number >= stretches[index]!) return number < stretches[index + 1]!;
+  for (let index = stretches.length - 2; index >= 0; index -= 2)
+    if (number >= stretches[index]!) return number < stretches[index + 1]!;
   return false;
 }
 

@@ -28,18 +28,27 @@ export function beginOperation(vault: Vault | undefined, { id, name, input, priv
     for (const field of fields) {
       const content = input[field];
       if (typeof content !== 'string' && !(content instanceof Uint8Array)) throw new ActRefused('badPrivateField');
-      context.put(prefixOf(id) + field, typeof content === 'string' ? utf8.encode(content) : new Uint8Array(content), 'memory');
+      context.put(
+        prefixOf(id) + field,
+        typeof content === 'string' ? utf8.encode(content) : new Uint8Array(content),
+        'memory',
+      );
       shown[field] = { private: prefixOf(id) + field };
     }
   });
   return { type: 'operation', id, name, input: shown };
 }
 
-/** Resolves the references in an answer, and forgets the private fields of its operation unless an act has moved them to the disk. */
+/**
+ * Resolves the references in an answer, and forgets the private fields of its operation unless an act has moved them to
+ * the disk.
+ */
 export function endOperation(vault: Vault | undefined, command: AnswerCommand | DeclineCommand): OperationOutcome {
-  const outcome = command.type === 'decline' ? { declined: command.reason } : { result: revealed(vault, command.result) };
+  const outcome =
+    command.type === 'decline' ? { declined: command.reason } : { result: revealed(vault, command.result) };
   vault?.transact((context) => {
-    for (const handle of context.list(prefixOf(command.id))) if (vault.keepOf(handle) === 'memory') context.forget(handle);
+    for (const handle of context.list(prefixOf(command.id)))
+      if (vault.keepOf(handle) === 'memory') context.forget(handle);
   });
   return outcome;
 }

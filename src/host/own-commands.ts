@@ -47,7 +47,10 @@ function warnOfUndeclared(role: RoleDefinition, what: keyof Schemas, kind: strin
   if (path === undefined) return;
   const subject = `the ${what} ${kind} of the role ${role.name}`;
   const field = path.join('.');
-  warnOnce(`${subject} has the undeclared field "${field}": add it to the schema, or leave it out`, subject + path.at(-1));
+  warnOnce(
+    `${subject} has the undeclared field "${field}": add it to the schema, or leave it out`,
+    subject + path.at(-1),
+  );
 }
 
 /** The path to the first field of a value that its schema does not declare. */
@@ -60,7 +63,8 @@ function undeclaredIn(schema: SchemaAST.AST, value: unknown): string[] | undefin
   }
   if (schema._tag !== 'Objects' && schema._tag !== 'Arrays') return undefined;
   for (const key in value) {
-    const part = schema._tag === 'Objects' ? fieldOf(schema, key) : elementOf(schema, Number(key), Number(value['length']));
+    const part =
+      schema._tag === 'Objects' ? fieldOf(schema, key) : elementOf(schema, Number(key), Number(value['length']));
     const below = part === undefined ? [] : undeclaredIn(part, value[key]);
     if (below !== undefined) return [key, ...below];
   }

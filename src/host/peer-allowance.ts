@@ -1,6 +1,5 @@
 /** What one authenticated peer may ask of a node. A peer that asks for more is served more slowly. */
-import { TokenBucket } from '../kernel/token-bucket.ts';
-import type { BucketState, Clock, Rate } from '../kernel/token-bucket.ts';
+import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/token-bucket.ts';
 
 export interface AllowanceLimits {
   readonly framesOfPeer: Rate;
@@ -25,7 +24,10 @@ const forgeries: ReadonlySet<string> = new Set(['badSignature', 'malformed']);
 
 type Requests = { readonly count: number; readonly sinceMs: number };
 
-export type AllowanceState = { readonly buckets: readonly BucketState[]; readonly requests: readonly (readonly [string, Requests])[] };
+export type AllowanceState = {
+  readonly buckets: readonly BucketState[];
+  readonly requests: readonly (readonly [string, Requests])[];
+};
 
 export class PeerAllowance {
   readonly frames: TokenBucket;

@@ -8,8 +8,7 @@
 import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { equalBytes } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { encode, type Value } from '../kernel/codec.ts';
 import type { Actor, ActorState, ActorStep } from './actor.ts';
 
 function fingerprint(actor: Actor, { state, commands }: ActorStep): Uint8Array {
@@ -34,13 +33,19 @@ export function stepTwice(
   const first = take();
   const firstPrint = fingerprint(actor, first);
   const fail = (api: string, what: string): never => {
-    throw new InvariantViolation(`${what} (node ${node}, role ${role.name}, event ${event})`, { node, role: role.name, event, api });
+    throw new InvariantViolation(`${what} (node ${node}, role ${role.name}, event ${event})`, {
+      node,
+      role: role.name,
+      event,
+      api,
+    });
   };
   if (untouched !== undefined && !equalBytes(untouched, encode(actor.persist(before!)))) {
     fail('context changed in place', 'a step changed the snapshot that it was given instead of making a new one');
   }
   if (!equalBytes(firstPrint, fingerprint(actor, take()))) {
-    const what = 'one input gave two answers: the role keeps state outside its snapshot, such as a module-level variable';
+    const what =
+      'one input gave two answers: the role keeps state outside its snapshot, such as a module-level variable';
     fail('state outside the snapshot', what);
   }
   return first;

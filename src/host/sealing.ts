@@ -1,22 +1,27 @@
 /**
  * Sealed messages: how the host turns a message into the `Sealed` that travels, and back.
  *
- * The session's cipher encrypts the message's canonical bytes. If the message names blobs, it encrypts `[key, message]` instead,
- * and each blob travels encrypted under that fresh key. So a session spends one nonce on a message of any size.
+ * The session's cipher encrypts the message's canonical bytes. If the message names blobs, it encrypts `[key, message]`
+ * instead, and each blob travels encrypted under that fresh key. So a session spends one nonce on a message of any
+ * size.
  */
 import { ActRefused } from '../crypto/acts.ts';
 import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { Vault } from '../crypto/vault.ts';
-import { forEachBlobRef, isBlobRef, namesBlobs } from '../kernel/blobs.ts';
-import type { BlobRef } from '../kernel/blobs.ts';
+import { forEachBlobRef, isBlobRef, namesBlobs, type BlobRef } from '../kernel/blobs.ts';
 import { equalBytes } from '../kernel/bytes.ts';
-import { decode, encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { isPrivateRef, privateHandle, sealedKind, sessionHandle } from '../kernel/vault.ts';
-import type { Handle, SealedMessage } from '../kernel/vault.ts';
+import {
+  isPrivateRef,
+  privateHandle,
+  sealedKind,
+  sessionHandle,
+  type Handle,
+  type SealedMessage,
+} from '../kernel/vault.ts';
 
 /** A message as the actors at both ends see it. */
 export interface Plain {
@@ -26,7 +31,10 @@ export interface Plain {
   readonly bytes: Uint8Array;
 }
 
-/** Room in a frame for the session's name, a blob key and what the cipher adds; and for the reference to each encrypted blob. */
+/**
+ * Room in a frame for the session's name, a blob key and what the cipher adds; and for the reference to each encrypted
+ * blob.
+ */
 const [reservedBytes, blobRefBytes] = [512, 84];
 const receivedHandle = privateHandle('received');
 const nothing = new Uint8Array(0);
@@ -90,30 +98,40 @@ export function sealMessage(vault: Vault, to: NodeId, plain: Plain, privateField
   const key = vault.transact((context) => context.random(keyBytes));
   const body = vault.seal(handle, encode([key, message]));
   const encrypted = vault.transact(({ primitives, blobs }) =>
-    refs.map((ref, index) => blobs.write(primitives.seal('ChaChaPoly', key, nonceOf(index), nothing, blobs.read(ref)))));
+    refs.map((ref, index) => blobs.write(primitives.seal('ChaChaPoly', key, nonceOf(index), nothing, blobs.read(ref)))),
+  );
   return { kind: sealedKind, session, body, blobs: encrypted };
 }
 
 /** A message as its receiver's actor sees it, with that node's own reference in the private field. */
 export function asReceived<Sent extends ValueMap>(message: Sent, field: string | undefined): Sent {
-  return field === undefined || message[field] === undefined ? message : { ...message, [field]: { private: receivedHandle } };
+  return field === undefined || message[field] === undefined
+    ? message
+    : { ...message, [field]: { private: receivedHandle } };
 }
 
 /** Why a decrypted message with these blobs is refused; undefined if it is valid. */
 export type CheckOpened = (message: Message, blobs: readonly BlobRef[]) => string | undefined;
 
 /**
- * Decrypts a message and checks it. Only then do its blobs go into the store, and its private content into the vault, under
- * `receivedHandle`. A simulator knows what was `sent`, which saves decoding it. Throws `ActRefused`.
+ * Decrypts a message and checks it. Only then do its blobs go into the store, and its private content into the vault,
+ * under `receivedHandle`. A simulator knows what was `sent`, which saves decoding it. Throws `ActRefused`.
  */
 export function openMessage(
-  vault: Vault, from: NodeId, sealed: SealedMessage, check: CheckOpened, kinds?: { privateFieldOf(kind: string): string | undefined },
+  vault: Vault,
+  from: NodeId,
+  sealed: SealedMessage,
+  check: CheckOpened,
+  kinds?: { privateFieldOf(kind: string): string | undefined },
   sent?: Plain,
 ): Plain {
   const { session, body, blobs: encrypted = [] } = sealed;
   const plaintext = vault.open(handleOf(from, session), body);
   const value = sent !== undefined && equalBytes(sent.bytes, plaintext) ? sent.message : decode(plaintext);
-  const [key, decoded] = (Array.isArray(value) && value.length === 2 ? value : [undefined, value]) as [Value?, Message?];
+  const [key, decoded] = (Array.isArray(value) && value.length === 2 ? value : [undefined, value]) as [
+    Value?,
+    Message?,
+  ];
   if (typeof decoded?.kind !== 'string') throw new ActRefused('malformed');
   const field = kinds?.privateFieldOf(decoded.kind);
   const content = field === undefined ? undefined : decoded[field];

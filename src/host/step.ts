@@ -6,13 +6,13 @@
  * context have agreed on.
  */
 import type { AnyStateMachine } from 'xstate';
+import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
+import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
+import { listenToBuggify } from '../kernel/buggify.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import { limits } from '../kernel/limits.ts';
-import { listenToBuggify } from '../kernel/buggify.ts';
-import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
-import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
 import { copyOf } from '../kernel/plain-values.ts';
 import { asyncMistake, isChangeOfFrozen, isObject, isPromise } from '../kernel/user-calls.ts';
 import { CompiledStepper } from './stepper/compiled.ts';
@@ -22,10 +22,8 @@ import type { Progress } from './stepper/progress.ts';
 import { scopeOf } from './stepper/reference.ts';
 import type { Snapshot, StampedEvent, StepCommand, Stepper, StepperName } from './stepper/stepper.ts';
 import { Steppers } from './stepper/steppers.ts';
-import { placeOfThrown, wordsOfThrown } from './thrown-words.ts';
-import type { FrameChoice } from './thrown-words.ts';
-import { armTripwires, disarmTripwires, guarded } from './tripwires.ts';
-import type { StepSubject } from './tripwires.ts';
+import { placeOfThrown, wordsOfThrown, type FrameChoice } from './thrown-words.ts';
+import { armTripwires, disarmTripwires, guarded, type StepSubject } from './tripwires.ts';
 
 export interface StepResult {
   readonly snapshot: Snapshot;
@@ -80,7 +78,9 @@ function named(error: unknown): unknown {
   const words = violation ? error.message : `${advice}${wordsOfThrown(error)}`;
   const place = violation ? '' : placeOfThrown(error, linesOfRole);
   const context = { node, role, event };
-  return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, { cause: error });
+  return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, {
+    cause: error,
+  });
 }
 
 function checkAgreements(agreements: readonly ChartAgreement[], states: unknown, context: unknown): void {
@@ -115,15 +115,20 @@ export function stopAtNextStep(): void {
 }
 
 /** Its parameters are what the user sees in the debugger; they are returned so that the engine keeps them. */
-function stopBefore(role: RoleDefinition, node: string, snapshot: Snapshot | undefined, event: StampedEvent | StartInput): unknown {
+function stopBefore(
+  role: RoleDefinition,
+  node: string,
+  snapshot: Snapshot | undefined,
+  event: StampedEvent | StartInput,
+): unknown {
   stopping = false;
   debugger; // `replay --break-at` stops here: step out, and then into the role's chart.
   return [role, node, snapshot, event];
 }
 
 /**
- * Where a compiled chart is, which `RoleSteps.advance` changes in place. It stands for a snapshot, whose fifteen fields each step would
- * otherwise allocate. The ring takes 0.94 of the time.
+ * Where a compiled chart is, which `RoleSteps.advance` changes in place. It stands for a snapshot, whose fifteen fields
+ * each step would otherwise allocate. The ring takes 0.94 of the time.
  */
 export interface ChartPosition {
   configuration: Configuration | undefined;
@@ -149,7 +154,10 @@ export class RoleSteps {
     this.#machine = role.machine;
     this.#watch = (role as Partial<WatchedRole>).watch;
     this.#agreements = role.agreements;
-    const { config, implementations: { guards, delays, actions } } = role.machine;
+    const {
+      config,
+      implementations: { guards, delays, actions },
+    } = role.machine;
     this.#asyncPart = asyncPartOf({ ...config, guards, delays, actions }, new Set())?.join('.');
   }
 
@@ -175,7 +183,9 @@ export class RoleSteps {
   step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
     this.#begin(node, event.type);
     if (stopping) stopBefore(this.#role, node, snapshot, event);
-    return snapshot.status === 'active' ? this.#take((stepper) => stepper.step(snapshot, event)) : { snapshot, commands: [] };
+    return snapshot.status === 'active'
+      ? this.#take((stepper) => stepper.step(snapshot, event))
+      : { snapshot, commands: [] };
   }
 
   /** The compiled stepper, if that is the one in use and no debugger waits. */
@@ -197,7 +207,10 @@ export class RoleSteps {
     } catch (error) {
       throw named(error);
     }
-    const { configuration, given: { context } } = progress;
+    const {
+      configuration,
+      given: { context },
+    } = progress;
     if (this.#agreements !== undefined) checkAgreements(this.#agreements, configuration.states.value, context);
     position.configuration = configuration;
     position.context = context;
@@ -244,12 +257,14 @@ export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
   if (message === undefined) {
     // Adding fields after a spread takes the engine's slow path.
     const stamped: Record<string, Value> = { type, at, mono, dice };
-    for (const key in event) if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
+    for (const key in event)
+      if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
     return stamped as StampedEvent;
   }
   const { from, signed, session } = event;
   if (session !== undefined) return { type, from: from!, message, session, at, mono, dice };
-  const stamped = signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
+  const stamped =
+    signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
   return stamped as StampedEvent;
 }
 
@@ -261,7 +276,10 @@ export function stepStamped(role: RoleDefinition, node: string, snapshot: Snapsh
 /** A snapshot as a plain value, without fields that are undefined. */
 export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value {
   // xstate would search the context for child actors, byte by byte. Roles have none.
-  const persisted = role.machine.getPersistedSnapshot({ ...snapshot, context: {} }) as unknown as Record<string, Value | undefined>;
+  const persisted = role.machine.getPersistedSnapshot({ ...snapshot, context: {} }) as unknown as Record<
+    string,
+    Value | undefined
+  >;
   persisted['context'] = snapshot.context as Value;
   const plain: Record<string, Value> = {};
   for (const [key, value] of Object.entries(persisted)) {

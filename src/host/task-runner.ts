@@ -27,6 +27,10 @@ export interface TaskRunner {
 export const taskNameOf = (role: string, name: string): string => `${role} ${name}`;
 
 /** The task that a node means by a name: that of its role, where roles mean different ones by it. */
-export function taskAskedFor(tasks: ReadonlyMap<string, TaskDefinition>, node: NodeId, name: string): TaskDefinition | undefined {
+export function taskAskedFor(
+  tasks: ReadonlyMap<string, TaskDefinition>,
+  node: NodeId,
+  name: string,
+): TaskDefinition | undefined {
   return tasks.get(taskNameOf(node.slice(0, node.lastIndexOf('-')), name)) ?? tasks.get(name);
 }

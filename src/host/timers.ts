@@ -92,7 +92,10 @@ export class TimerTable {
   }
 
   load(saved: Value): void {
-    const { armed, generations } = saved as unknown as { armed: Timer[]; generations: { id: string; generation: number }[] };
+    const { armed, generations } = saved as unknown as {
+      armed: Timer[];
+      generations: { id: string; generation: number }[];
+    };
     this.#entries = new NameTable();
     this.#armedCount = 0;
     for (const { id, generation } of generations) this.#entries.add(id, { generation, timer: undefined, place: 0 });

@@ -7,8 +7,7 @@
  * `2 ** 0.5` and `await` pass, which tidy and `--pure` look for.
  */
 import { InvariantViolation } from '../kernel/assert.ts';
-import { ambientWires, placeAdvice, timeAdvice } from './ambient.ts';
-import type { Wire } from './ambient.ts';
+import { ambientWires, placeAdvice, timeAdvice, type Wire } from './ambient.ts';
 
 /** The node being stepped. */
 export interface StepSubject {
@@ -26,10 +25,12 @@ const wired = new WeakSet<object>();
 function trip(api: string, advice: string): void {
   if (subject === undefined) return;
   const { node, role, event } = subject;
-  tripped ??= new InvariantViolation(
-    `${api} was used by ${node} (role ${role}) while it handled ${event}; ${advice}`,
-    { node, role, event, api },
-  );
+  tripped ??= new InvariantViolation(`${api} was used by ${node} (role ${role}) while it handled ${event}; ${advice}`, {
+    node,
+    role,
+    event,
+    api,
+  });
   throw tripped;
 }
 
@@ -107,8 +108,8 @@ function wireDate(): void {
 }
 
 /**
- * Installs tripwires on the globals, once per process, and on module functions that the caller passes. Functions that are already
- * wrapped are skipped.
+ * Installs tripwires on the globals, once per process, and on module functions that the caller passes. Functions that
+ * are already wrapped are skipped.
  */
 export function installTripwires(further: readonly Wire[] = []): void {
   if (!installed) {
@@ -119,7 +120,9 @@ export function installTripwires(further: readonly Wire[] = []): void {
   for (const wire of further) lay(wire);
 }
 
-/** Returns the node whose step the watchdog terminated, and disarms the tripwires: termination skips `finally` blocks. */
+/**
+ * Returns the node whose step the watchdog terminated, and disarms the tripwires: termination skips `finally` blocks.
+ */
 export function takeSubject(): StepSubject | undefined {
   const last = subject === undefined ? undefined : { ...subject };
   subject = undefined;

@@ -1,8 +1,7 @@
 /** The parts from which worlds build the ports of a vault. */
 import { ActRefused } from '../crypto/acts.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
-import { drawWord } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { drawWord, type DrawKey } from '../kernel/draws.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
 
 export function blobsForActs(blobs: BlobStore): TaskContext {

@@ -37,10 +37,12 @@ export const numericsWords = (numerics: string): string =>
 /** Lines for the summary of a run; none for a bit-exact one. */
 export function accelerationLines({ numerics, devices = {} }: Acceleration): string[] {
   if (numerics === undefined) return [];
-  const lines = Object.keys(devices).sort().map((user) => {
-    const { device, trainings, fallbacks, failure } = devices[user]!;
-    const fellBack = fallbacks === 0 ? '' : `, and ${counted(fallbacks, 'time')} on WebAssembly because ${failure}`;
-    return printable(`${user} trained ${counted(trainings, 'time')} on ${device ?? 'a device'}${fellBack}`);
-  });
+  const lines = Object.keys(devices)
+    .sort()
+    .map((user) => {
+      const { device, trainings, fallbacks, failure } = devices[user]!;
+      const fellBack = fallbacks === 0 ? '' : `, and ${counted(fallbacks, 'time')} on WebAssembly because ${failure}`;
+      return printable(`${user} trained ${counted(trainings, 'time')} on ${device ?? 'a device'}${fellBack}`);
+    });
   return [numericsWords(numerics), ...(lines.length === 0 ? ['no node trained through WebGPU'] : lines)];
 }

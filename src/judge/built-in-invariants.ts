@@ -7,8 +7,15 @@
  */
 import type { ValueMap } from '../kernel/codec.ts';
 import { compareText } from '../kernel/ids.ts';
-import type { Observation, Outcome, Property } from '../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, violated } from '../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../kernel/properties.ts';
 
 /** What a node's disk has acknowledged, by record key. */
 type Promised = {

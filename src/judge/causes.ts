@@ -28,7 +28,8 @@ type Chunk = (number | string)[];
 const [chunkInputs, fields] = [256, 5];
 const emptyChunk: Readonly<Chunk> = Array.from({ length: chunkInputs * fields }, () => '');
 
-const withOwnLast = (chunks: readonly Chunk[]): Chunk[] => chunks.map((chunk) => (chunk === chunks.at(-1) ? chunk.slice() : chunk));
+const withOwnLast = (chunks: readonly Chunk[]): Chunk[] =>
+  chunks.map((chunk) => (chunk === chunks.at(-1) ? chunk.slice() : chunk));
 
 export class CauseRing {
   readonly #capacity: number;
@@ -49,8 +50,10 @@ export class CauseRing {
    * sent the message, armed the timer or asked for the result; null when no step did.
    */
   note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void {
-    if (sequence <= this.#latest) throw new InvariantViolation(`input ${sequence} was noted after input ${this.#latest}`);
-    if (cause !== null && cause >= sequence) throw new InvariantViolation(`input ${sequence} cannot be caused by the later step ${cause}`);
+    if (sequence <= this.#latest)
+      throw new InvariantViolation(`input ${sequence} was noted after input ${this.#latest}`);
+    if (cause !== null && cause >= sequence)
+      throw new InvariantViolation(`input ${sequence} cannot be caused by the later step ${cause}`);
     const place = (this.#noted % chunkInputs) * fields;
     if (place === 0) this.#openChunk();
     const chunk = this.#open;

@@ -1,3 +1,18 @@
+import { assert, present } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import {
+  PropertyFailed,
+  checkKind,
+  factOf,
+  outcomeOf,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../kernel/properties.ts';
+import { checkedAnswer, UserMistake } from '../kernel/user-calls.ts';
+import { isWorldKind } from '../kernel/world-kinds.ts';
 /**
  * Folds a run's observations into findings.
  *
@@ -8,15 +23,7 @@
  */
 import { runEndedKind } from './measures.ts';
 import type { DeclaredFault, PropertyTally, RunEnd, Standing } from './tally.ts';
-import { concludedWords } from './verdict.ts';
-import type { Finding, VerdictClass } from './verdict.ts';
-import { assert, present } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { PropertyFailed, checkKind, factOf, outcomeOf } from '../kernel/properties.ts';
-import type { Fact, Observation, Outcome, Property } from '../kernel/properties.ts';
-import { checkedAnswer, UserMistake } from '../kernel/user-calls.ts';
-import { isWorldKind } from '../kernel/world-kinds.ts';
+import { concludedWords, type Finding, type VerdictClass } from './verdict.ts';
 
 /** A property that a scenario states; `breaks` says that this run must violate it. */
 export interface Expectation {
@@ -106,7 +113,8 @@ export class Evaluation {
     }
     const watchers = this.#watchers.get(kind);
     if (watchers === undefined) return;
-    for (const slot of watchers) if (isBelieved || slot.property.hearsAdversaries === true) this.#fold(slot, observation);
+    for (const slot of watchers)
+      if (isBelieved || slot.property.hearsAdversaries === true) this.#fold(slot, observation);
   }
 
   #fold(slot: Slot, observation: Observation): void {
@@ -135,30 +143,48 @@ export class Evaluation {
   }
 
   #newSlot(property: Property, stated: boolean, breaks: boolean): Slot {
-    const slot = { property, stated, breaks, state: null, applied: 0, held: 0, expired: false, finding: null, standing: null };
+    const slot = {
+      property,
+      stated,
+      breaks,
+      state: null,
+      applied: 0,
+      held: 0,
+      expired: false,
+      finding: null,
+      standing: null,
+    };
     try {
       checkKind(property.name, property.kind);
       return { ...slot, state: checkedAnswer('its `start`', property.start()) };
     } catch (error) {
-      const cause = error instanceof UserMistake
-        ? new PropertyFailed(error.message)
-        : new PropertyFailed('its `start` threw', { cause: error });
+      const cause =
+        error instanceof UserMistake
+          ? new PropertyFailed(error.message)
+          : new PropertyFailed('its `start` threw', { cause: error });
       return { ...slot, finding: this.#mistakeIn(property, { at: 0, node: '', sequence: 0 }, cause) };
     }
   }
 
-  #mistakeIn({ name }: Property, { at, node, sequence }: Pick<Observation, 'at' | 'node' | 'sequence'>, error: unknown): Finding {
+  #mistakeIn(
+    { name }: Property,
+    { at, node, sequence }: Pick<Observation, 'at' | 'node' | 'sequence'>,
+    error: unknown,
+  ): Finding {
     if (!(error instanceof PropertyFailed)) throw error;
     const file = this.#files.get(name);
     const { cause } = error;
-    const thrown = cause === undefined ? '' : `: ${cause instanceof UserMistake ? cause.message : this.#thrownWords(cause)}`;
+    const thrown =
+      cause === undefined ? '' : `: ${cause instanceof UserMistake ? cause.message : this.#thrownWords(cause)}`;
     const message = `${file === undefined ? '' : `${file}: `}the property "${name}" is wrong: ${error.message}${thrown}`;
     return { class: 'crash', property: name, at, node, event: sequence, message, facts: [] };
   }
 
   /** Findings of properties that are already violated while the run goes on. */
   broken(): Finding[] {
-    return this.#slots.flatMap(({ finding, breaks }) => (finding === null || (breaks && finding.class === 'fail') ? [] : [finding]));
+    return this.#slots.flatMap(({ finding, breaks }) =>
+      finding === null || (breaks && finding.class === 'fail') ? [] : [finding],
+    );
   }
 
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
@@ -182,10 +208,15 @@ export class Evaluation {
 
   /** The whole state as a value that shares no memory with the running evaluation. */
   save(): Value {
-    const properties = this.#slots.map(
-      ({ property: { name }, state, applied, held, expired, finding, standing }) =>
-        ({ name, state, applied, held, expired, finding, standing }),
-    );
+    const properties = this.#slots.map(({ property: { name }, state, applied, held, expired, finding, standing }) => ({
+      name,
+      state,
+      applied,
+      held,
+      expired,
+      finding,
+      standing,
+    }));
     const faultHits = [...this.#faultHits];
     return structuredClone({ faultHits, properties }) as unknown as Value;
   }
@@ -196,7 +227,10 @@ export class Evaluation {
       faultHits: readonly (readonly [string, number])[];
       properties: readonly (SlotState & { name: string })[];
     };
-    assert(properties.length === this.#slots.length, 'a checkpoint continues only with the properties it was taken with');
+    assert(
+      properties.length === this.#slots.length,
+      'a checkpoint continues only with the properties it was taken with',
+    );
     this.#faultHits.clear();
     for (const [fault, hits] of faultHits) this.#faultHits.set(fault, hits);
     for (let index = 0; index < this.#slots.length; index += 1) {
@@ -232,7 +266,8 @@ function wordlessFact(observation: Observation, node: NodeId): Fact {
 // - `expect: breaks X` turns a violation of X into a pass and its absence into `fail`.
 // - A property whose own code failed is `crash`, also under `expect: breaks`.
 //
-// Findings about missing observations name the reason why the nodes stopped early. An interrupted run gets no such findings.
+// Findings about missing observations name the reason why the nodes stopped early. An interrupted run gets no such
+// findings.
 
 /** All findings of a run, in the order of its properties and then of its faults. */
 export function findingsAtEnd(
@@ -286,7 +321,13 @@ function breakFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
 }
 
 /** Adds the reason for an early stop to a finding about a missing observation, unless it has it already. */
-function absence(verdict: VerdictClass, property: string, message: string, end: RunEnd, facts: readonly Fact[] = []): Finding {
+function absence(
+  verdict: VerdictClass,
+  property: string,
+  message: string,
+  end: RunEnd,
+  facts: readonly Fact[] = [],
+): Finding {
   const { stopped } = end;
   const finding = { class: verdict, property, at: end.at, node: '', event: end.sequence, message, facts };
   if (stopped === undefined || message.includes(stopped.words)) return finding;

@@ -1,3 +1,4 @@
+import { abridged, counted, printable } from '../kernel/plain-words.ts';
 /**
  * Formats a failure for one screen: at most 40 lines of at most 100 columns.
  *
@@ -6,13 +7,10 @@
  * caller passes in, because only those exist.
  */
 import type { Fact } from '../kernel/properties.ts';
-import { toSecondsText } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
+import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import type { Cause } from './causes.ts';
-import { abridged, counted, printable } from '../kernel/plain-words.ts';
-import { findingTitle, headingOf } from './verdict.ts';
-import type { Finding, VerdictClass } from './verdict.ts';
+import { findingTitle, headingOf, type Finding, type VerdictClass } from './verdict.ts';
 
 /** A fault that was active at the time of the failure, or before it. */
 export interface ActiveFault {
@@ -85,7 +83,10 @@ function findingLines(finding: Finding): string[] {
   return [
     ...(property === '' ? [] : wrapped(`property: ${property}`, '  ', 2)),
     ...wrapped(`${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('), '  ', 3),
-    ...last.filter((line) => !placeInCode.test(line)).slice(-lastLinesMax).map(shortened),
+    ...last
+      .filter((line) => !placeInCode.test(line))
+      .slice(-lastLinesMax)
+      .map(shortened),
     ...listed('facts', finding.facts, factsMax, factText),
   ];
 }

@@ -6,10 +6,9 @@
  * the named nodes are equal. This module does not decide whether a run failed.
  */
 import { compareText, parseNodeId } from '../kernel/ids.ts';
-import type { Cause } from './causes.ts';
 import { printable, truncated } from '../kernel/plain-words.ts';
-import { isCausedByItsEvent } from './verdict.ts';
-import type { Finding, VerdictClass } from './verdict.ts';
+import type { Cause } from './causes.ts';
+import { isCausedByItsEvent, type Finding, type VerdictClass } from './verdict.ts';
 
 /** The part of a failure that stays the same when it happens at another node, time or round. */
 export interface FailureShape {
@@ -80,7 +79,9 @@ function sameNodes(nodes: readonly string[]): string {
   const again = [...new Set(nodes.filter((node, place) => nodes.indexOf(node) < place))];
   if (again.length === 0) return '';
   const inOrder = [...new Set(nodes)].filter((node) => again.includes(node));
-  const signs = nodes.map((node) => (again.includes(node) ? String.fromCharCode(65 + (inOrder.indexOf(node) % 26)) : '…'));
+  const signs = nodes.map((node) =>
+    again.includes(node) ? String.fromCharCode(65 + (inOrder.indexOf(node) % 26)) : '…',
+  );
   return signs.filter((sign, place) => sign !== '…' || signs[place - 1] !== '…').join(', ');
 }
 

@@ -6,10 +6,10 @@
  * This module does not decide which of the two traces is right.
  */
 import { equalBytes } from '../kernel/bytes.ts';
-import { compareText } from '../kernel/ids.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { toSecondsText } from '../kernel/time.ts';
+import { compareText } from '../kernel/ids.ts';
 import { truncated } from '../kernel/plain-words.ts';
+import { toSecondsText } from '../kernel/time.ts';
 import { TraceRefused } from './trace-format.ts';
 import type { RawSegment, TraceReader, TraceRecord } from './trace-reader.ts';
 
@@ -18,8 +18,13 @@ export type Side = { readonly record: TraceRecord } | { readonly missing: string
 
 /** The first difference between two traces. `path` leads to the first differing part of the values. */
 export type TraceDifference =
-  | { readonly part: 'header'; readonly path: string } & Sides<Value | undefined>
-  | { readonly part: 'record'; readonly sequence: number; readonly event: number; readonly path: string } & Sides<Side>;
+  | ({ readonly part: 'header'; readonly path: string } & Sides<Value | undefined>)
+  | ({
+      readonly part: 'record';
+      readonly sequence: number;
+      readonly event: number;
+      readonly path: string;
+    } & Sides<Side>);
 
 type Sides<Of> = { readonly left: Of; readonly right: Of };
 
@@ -78,7 +83,14 @@ export function compareSegments(
     const position = a.firstPosition + index;
     const sequence = left.chain === 'trace' ? position : sequenceOf(leftSide, rightSide, position);
     const event = left.chain === 'trace' ? inputUpTo(left, a, index) : sequence;
-    return { part: 'record', sequence, event, path: differingField(leftSide, rightSide), left: leftSide, right: rightSide };
+    return {
+      part: 'record',
+      sequence,
+      event,
+      path: differingField(leftSide, rightSide),
+      left: leftSide,
+      right: rightSide,
+    };
   }
   return undefined;
 }

@@ -8,11 +8,21 @@
 import { unreachable } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
-import type { Fact, Observation, Outcome, Property, PropertyKind, Scorer } from '../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+  type PropertyKind,
+  type Scorer,
+} from '../kernel/properties.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
-import type { Micros } from '../kernel/time.ts';
-import { toSecondsText } from '../kernel/time.ts';
+import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
 
 export type MeasureComparison = '>=' | '>' | '<=' | '<' | '==' | '!=';

@@ -6,9 +6,9 @@
  * writer of the trace.
  */
 import { toHex } from '../kernel/bytes.ts';
-import type { TraceSegment } from './trace.ts';
 import { TraceOfOtherFormat, TraceRefused } from './trace-format.ts';
 import type { SegmentEntry, TraceIndex } from './trace-reader.ts';
+import type { TraceSegment } from './trace.ts';
 
 /** Traces of formats 2 and 3 have the same table. */
 const tableFormat = 2;

@@ -8,12 +8,11 @@
  *
  * A record: u32 length of what follows | u8 kind | u64 at (µs) | u64 sequence | u32 node | value.
  *
- * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in place of their own
- * sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
+ * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in place of
+ * their own sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
  */
 import { equalBytes } from '../kernel/bytes.ts';
-import { decode, encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
 /** A run with draws of version 1 is written in format 2, so that it keeps its hash; any other in format 3. */
@@ -91,8 +90,9 @@ export function recordKindName(kind: number, format: TraceFormat): RecordKindNam
 }
 
 /**
- * A value of format 3 as format 2 has it, which is the form that readers are given; undefined where it names no node of the header.
- * Format 3 has a peer by its index, `['cancel', id]`, and no event in an `arm` whose id is that event. The value is changed in place.
+ * A value of format 3 as format 2 has it, which is the form that readers are given; undefined where it names no node of
+ * the header. Format 3 has a peer by its index, `['cancel', id]`, and no event in an `arm` whose id is that event. The
+ * value is changed in place.
  */
 export function expanded(kind: RecordKindName, value: Value, nodes: readonly NodeId[]): Value | undefined {
   if (!Array.isArray(value)) return value;

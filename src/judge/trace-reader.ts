@@ -7,11 +7,9 @@
  */
 import type { Sha256 } from '../kernel/blobs.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
-import { decode, decodeToShow } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { decode, decodeToShow, type Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { ChainName, RecordKindName, TraceFormat, TraceHeader } from './trace-format.ts';
 import {
   TraceRefused,
   decodeHeader,
@@ -23,6 +21,10 @@ import {
   recordOffsets,
   recordsPerSegment,
   worldNodeIndex,
+  type ChainName,
+  type RecordKindName,
+  type TraceFormat,
+  type TraceHeader,
 } from './trace-format.ts';
 
 /** Random access to bytes, so that a trace need not fit into memory. */
@@ -85,8 +87,15 @@ export interface TraceIndex {
 
 const windowBytes = 1_048_576;
 
-// Reading these from the frozen object made V8 discard the optimized `parseRecord` again and again: 689 times in 240,000 events.
-const { kind: kindOffset, at: atOffset, sequence: sequenceOffset, node: nodeOffset, value: valueOffset } = recordOffsets;
+// Reading these from the frozen object made V8 discard the optimized `parseRecord` again and again: 689 times in
+// 240,000 events.
+const {
+  kind: kindOffset,
+  at: atOffset,
+  sequence: sequenceOffset,
+  node: nodeOffset,
+  value: valueOffset,
+} = recordOffsets;
 
 export class TraceReader {
   readonly header: TraceHeader;
@@ -172,7 +181,8 @@ export class TraceReader {
   }
 
   #viewOf(bytes: Uint8Array): DataView {
-    if (this.#current?.bytes !== bytes) this.#current = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    if (this.#current?.bytes !== bytes)
+      this.#current = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
     return this.#current.view;
   }
 
@@ -231,7 +241,9 @@ function frameRecords(bytes: Uint8Array, firstPosition: number, isRest: boolean)
     const end = start + kindOffset + length;
     if (wrong || !whole || end > bytes.length) {
       if (!wrong && !isRest) return undefined;
-      const what = wrong ? `record ${position} announces ${length} bytes` : `it ends in the middle of record ${position}`;
+      const what = wrong
+        ? `record ${position} announces ${length} bytes`
+        : `it ends in the middle of record ${position}`;
       return { bytes: bytes.subarray(0, start), bounds, firstPosition, damage: new TraceRefused(what, position) };
     }
     bounds.push(end);

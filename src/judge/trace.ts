@@ -13,8 +13,17 @@ import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Micros } from '../kernel/time.ts';
-import { encodeHeader, fileHead, recordKinds, recordOffsets, recordsPerSegment } from './trace-format.ts';
-import type { ChainName, RecordKind, TraceFormat, TraceHeader } from './trace-format.ts';
+import {
+  encodeHeader,
+  fileHead,
+  recordKinds,
+  recordOffsets,
+  recordsPerSegment,
+  type ChainName,
+  type RecordKind,
+  type TraceFormat,
+  type TraceHeader,
+} from './trace-format.ts';
 
 /** A finished segment. `bytes` is a view of the writer's buffer and valid during the call only. */
 export interface TraceSegment {
@@ -34,7 +43,10 @@ export interface TraceWriterOptions {
   /** 2 by default. */
   readonly format?: TraceFormat | undefined;
   readonly sha256: Sha256;
-  /** With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is never stored. */
+  /**
+   * With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is
+   * never stored.
+   */
   readonly digest?: 'sha256' | 'fingerprint' | undefined;
   readonly onSegment?: (segment: TraceSegment) => void;
 }
@@ -147,17 +159,23 @@ class SegmentChain {
   finish(): void {
     if (this.#end > 0) this.#closeSegment();
     if (this.#records === noWriter) return;
-    if (spareWriters.length < spareWritersMax && this.#records.numbers.byteLength <= spareBytesMax) spareWriters.unshift(this.#records);
+    if (spareWriters.length < spareWritersMax && this.#records.numbers.byteLength <= spareBytesMax)
+      spareWriters.unshift(this.#records);
     this.#records = noWriter;
   }
 
   save(): Value {
-    return { count: this.#count, segments: [...this.#segments], unfinished: this.#records.cutTo(this.#end).view().slice() };
+    return {
+      count: this.#count,
+      segments: [...this.#segments],
+      unfinished: this.#records.cutTo(this.#end).view().slice(),
+    };
   }
 
   load(saved: Value): void {
     const { count, segments, unfinished } = saved as { count: number; segments: Uint8Array[]; unfinished: Uint8Array };
-    const chainFrom = (first: Uint8Array): Uint8Array => segments.reduce((chain, hash) => this.#digest(concatBytes(chain, hash)), first);
+    const chainFrom = (first: Uint8Array): Uint8Array =>
+      segments.reduce((chain, hash) => this.#digest(concatBytes(chain, hash)), first);
     this.#count = count;
     this.#segments = [...segments];
     this.#hash = chainFrom(this.#headerHash);
@@ -210,7 +228,12 @@ export class TraceWriter {
     if (this.#finished) throw new InvariantViolation('a finished trace takes no more records');
     const sequence = frame !== undefined && this.format === 3 ? frame : this.#trace.count;
     const isObservation = (this.#isObservation = kind === observationKind);
-    return (isObservation ? this.#observations : this.#trace).open(kind, at, isObservation ? Math.max(sequence - 1, 0) : sequence, node);
+    return (isObservation ? this.#observations : this.#trace).open(
+      kind,
+      at,
+      isObservation ? Math.max(sequence - 1, 0) : sequence,
+      node,
+    );
   }
 
   /** Ends the record that `open` began. */
@@ -254,7 +277,10 @@ export class TraceWriter {
     return { trace, observations };
   }
 
-  /** Continues where `save` was called, under this writer's header and with the same digest. It does not repeat earlier segments. */
+  /**
+   * Continues where `save` was called, under this writer's header and with the same digest. It does not repeat earlier
+   * segments.
+   */
   load(saved: Value): void {
     const { trace, observations } = saved as { trace: Value; observations: Value };
     this.#trace.load(trace);

@@ -3,8 +3,7 @@
  *
  * A run has exactly one class: the first of `precedence` that any finding has.
  */
-import { compareText } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { compareText, type NodeId } from '../kernel/ids.ts';
 import type { Fact } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 
@@ -72,7 +71,9 @@ export const concludedWords = 'every node that it waits for had finished';
 
 /** The heading of a verdict. A run that finished without an expected `eventually` did not stall, and is `UNMET`. */
 export function headingOf(verdict: VerdictClass, findings: readonly Pick<Finding, 'class' | 'message'>[]): string {
-  const hasFinished = findings.some((finding) => finding.class === 'stalled' && finding.message.includes(concludedWords));
+  const hasFinished = findings.some(
+    (finding) => finding.class === 'stalled' && finding.message.includes(concludedWords),
+  );
   return verdict === 'stalled' && hasFinished ? 'UNMET' : verdict.toUpperCase();
 }
 
@@ -81,6 +82,10 @@ export const isCausedByItsEvent = (finding: Pick<Finding, 'class' | 'node'>): bo
   finding.node !== '' && finding.class !== 'stalled' && finding.class !== 'vacuous';
 
 /** A finding on one line: its property, or the first line of its message. */
-export function findingTitle({ class: found, property, message }: Pick<Finding, 'class' | 'property' | 'message'>): string {
+export function findingTitle({
+  class: found,
+  property,
+  message,
+}: Pick<Finding, 'class' | 'property' | 'message'>): string {
   return `${found}: ${property || message.split('\n')[0]!}`;
 }

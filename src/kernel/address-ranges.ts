@@ -28,8 +28,9 @@ export function rangeOf(address: string): AddressRange {
 
 /** The URL standard gives one spelling to `0x7f.1`, `2130706433` and `127.0.0.1`. */
 function canonicalHost(address: string): string {
-  const url = URL.parse(`ws://[${address.replace(/%.*/u, '')}]`)
-    ?? URL.parse(/^ws:(?!\d+$)/iu.test(address) ? address : `ws://${address}`);
+  const url =
+    URL.parse(`ws://[${address.replace(/%.*/u, '')}]`) ??
+    URL.parse(/^ws:(?!\d+$)/iu.test(address) ? address : `ws://${address}`);
   return url?.hostname.replace(/\.$/u, '') ?? '';
 }
 
@@ -43,14 +44,22 @@ function rangeOfIpv4([first = 0, second = 0]: readonly number[]): AddressRange {
 }
 
 function groupsOf(address: string): number[] {
-  const [head = [], tail = []] = address.split('::')
-    .map((half) => half.split(':').filter((group) => group !== '').map((group) => Number.parseInt(group, 16)));
+  const [head = [], tail = []] = address.split('::').map((half) =>
+    half
+      .split(':')
+      .filter((group) => group !== '')
+      .map((group) => Number.parseInt(group, 16)),
+  );
   return [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => 0), ...tail];
 }
 
 /** The groups before an embedded IPv4 address: compatible (with `::` and `::1`), mapped, translated, NAT64 and 6to4. */
 const embeddings = [
-  [0, 0, 0, 0, 0, 0], [0, 0, 0, 0, 0, 0xffff], [0, 0, 0, 0, 0xffff, 0], [0x64, 0xff9b, 0, 0, 0, 0], [0x2002],
+  [0, 0, 0, 0, 0, 0],
+  [0, 0, 0, 0, 0, 0xffff],
+  [0, 0, 0, 0, 0xffff, 0],
+  [0x64, 0xff9b, 0, 0, 0, 0],
+  [0x2002],
 ];
 
 function rangeOfIpv6(groups: readonly number[]): AddressRange {

@@ -1,10 +1,11 @@
 /**
- * Decides whether a caller's request is served now, later or not at all: rates, jobs at once, greylist, ban and back-pressure.
+ * Decides whether a caller's request is served now, later or not at all: rates, jobs at once, greylist, ban and
+ * back-pressure.
  *
- * A gate has no clock and draws nothing. Its decisions follow from its limits and from the requests and times that it was given.
+ * A gate has no clock and draws nothing. Its decisions follow from its limits and from the requests and times that it
+ * was given.
  */
-import { TokenBucket } from './token-bucket.ts';
-import type { BucketState, Rate } from './token-bucket.ts';
+import { TokenBucket, type BucketState, type Rate } from './token-bucket.ts';
 
 export interface GateLimits {
   /** Null means no limit, here and below. */
@@ -18,16 +19,29 @@ export interface GateLimits {
   readonly offences: Rate | null;
   readonly greylistMs: number;
   readonly banMs: number;
-  /** Under pressure, the rate that is left to each untrusted caller. `none` refuses them all, and the jobs of trusted callers too. */
+  /**
+   * Under pressure, the rate that is left to each untrusted caller. `none` refuses them all, and the jobs of trusted
+   * callers too.
+   */
   readonly underPressure: Rate | 'none' | null;
   /** The size of each of the three tables: addresses, identities and trusted identities. */
   readonly callersMax: number;
 }
 
-/** The limits that the Pandacea protocol publishes for its agents. It publishes no rate of offences and no size of tables. */
+/**
+ * The limits that the Pandacea protocol publishes for its agents. It publishes no rate of offences and no size of
+ * tables.
+ */
 export const publishedLimits: GateLimits = {
-  perAddress: { perSecond: 5, burst: 10 }, perIdentity: { perSecond: 2, burst: 10 }, waitMs: 0, jobs: 2,
-  offences: { perSecond: 1, burst: 50 }, greylistMs: 600_000, banMs: 1_800_000, underPressure: 'none', callersMax: 4_096,
+  perAddress: { perSecond: 5, burst: 10 },
+  perIdentity: { perSecond: 2, burst: 10 },
+  waitMs: 0,
+  jobs: 2,
+  offences: { perSecond: 1, burst: 50 },
+  greylistMs: 600_000,
+  banMs: 1_800_000,
+  underPressure: 'none',
+  callersMax: 4_096,
 };
 
 /** The published codes, with their HTTP statuses. */
@@ -35,8 +49,13 @@ export const refusalStatuses = { RATE_LIMITED: 429, QUOTA_EXCEEDED: 409, BACKPRE
 export type RefusalCode = keyof typeof refusalStatuses;
 
 const codes = {
-  addressRate: 'RATE_LIMITED', identityRate: 'RATE_LIMITED', greylisted: 'RATE_LIMITED', banned: 'RATE_LIMITED',
-  jobs: 'QUOTA_EXCEEDED', processor: 'BACKPRESSURE', memory: 'BACKPRESSURE',
+  addressRate: 'RATE_LIMITED',
+  identityRate: 'RATE_LIMITED',
+  greylisted: 'RATE_LIMITED',
+  banned: 'RATE_LIMITED',
+  jobs: 'QUOTA_EXCEEDED',
+  processor: 'BACKPRESSURE',
+  memory: 'BACKPRESSURE',
 } as const satisfies Record<string, RefusalCode>;
 
 export type GateReason = keyof typeof codes;
@@ -81,7 +100,12 @@ const rememberedMs = 600_000;
 /** How many entries a new caller examines for a place in a full table. */
 const examinedMax = 8;
 
-const refused = (reason: GateReason, retryAfterMs: number): Refused => ({ kind: 'refused', reason, code: codes[reason], retryAfterMs });
+const refused = (reason: GateReason, retryAfterMs: number): Refused => ({
+  kind: 'refused',
+  reason,
+  code: codes[reason],
+  retryAfterMs,
+});
 
 interface Caller {
   readonly requests: TokenBucket | undefined;
@@ -93,7 +117,9 @@ interface Caller {
   seenMs: number;
 }
 
-/** Callers by name. A full table forgets no caller that is regular, listed or at work: new callers then share one entry. */
+/**
+ * Callers by name. A full table forgets no caller that is regular, listed or at work: new callers then share one entry.
+ */
 class Callers {
   readonly known = new Map<string, Caller>();
   readonly overflow: Caller;
@@ -102,7 +128,12 @@ class Callers {
 
   constructor(sizeMax: number, rate: Rate | null, now: () => number) {
     this.#sizeMax = sizeMax;
-    this.#create = () => ({ requests: rate === null ? undefined : new TokenBucket(rate, now), jobs: 0, visits: 0, seenMs: now() });
+    this.#create = () => ({
+      requests: rate === null ? undefined : new TokenBucket(rate, now),
+      jobs: 0,
+      visits: 0,
+      seenMs: now(),
+    });
     this.overflow = this.#create();
   }
 
@@ -133,7 +164,7 @@ class Callers {
 }
 
 const listingOf = ({ listed }: Caller, nowMs: number): Refused | undefined =>
-  (listed !== undefined && nowMs < listed.untilMs ? refused(listed.as, listed.untilMs - nowMs) : undefined);
+  listed !== undefined && nowMs < listed.untilMs ? refused(listed.as, listed.untilMs - nowMs) : undefined;
 
 type CallerState = Pick<Caller, 'visits' | 'seenMs'> & {
   readonly requests: BucketState | null;
@@ -142,10 +173,18 @@ type CallerState = Pick<Caller, 'visits' | 'seenMs'> & {
 };
 
 /** Rates and listings as a plain value, for the simulator's checkpoints. Jobs and pressure are left out. */
-export type GateState = readonly { readonly overflow: CallerState; readonly known: readonly (readonly [string, CallerState])[] }[];
+export type GateState = readonly {
+  readonly overflow: CallerState;
+  readonly known: readonly (readonly [string, CallerState])[];
+}[];
 
-const stateOf = ({ requests, offences, listed, visits, seenMs }: Caller): CallerState =>
-  ({ requests: requests?.save() ?? null, offences: offences?.save() ?? null, listed: listed ?? null, visits, seenMs });
+const stateOf = ({ requests, offences, listed, visits, seenMs }: Caller): CallerState => ({
+  requests: requests?.save() ?? null,
+  offences: offences?.save() ?? null,
+  listed: listed ?? null,
+  visits,
+  seenMs,
+});
 
 export class Gate {
   readonly #limits: GateLimits;
@@ -173,7 +212,10 @@ export class Gate {
     const { jobs, waitMs: waitMsMax } = this.#limits;
     const listing = listingOf(own, this.#nowMs) ?? (address && listingOf(address, this.#nowMs));
     const ownRate = request.identity === undefined ? 'addressRate' : 'identityRate';
-    const rates = [[ownRate, own.requests], ['addressRate', address?.requests]] as const;
+    const rates = [
+      [ownRate, own.requests],
+      ['addressRate', address?.requests],
+    ] as const;
     const exceeded = rates.find(([, bucket]) => bucket !== undefined && bucket.waitMs > waitMsMax);
     const tooMany = listing ?? (exceeded && refused(exceeded[0], exceeded[1]!.waitMs - waitMsMax));
     if (tooMany !== undefined) {
@@ -193,7 +235,10 @@ export class Gate {
     return { kind: 'admitted', waitMs: Math.max(waitMs, pressed?.borrow() ?? 0), release };
   }
 
-  /** Counts an offence that the gate cannot see, such as a wrong token or a bad signature. Returns the caller's listing, if it has one. */
+  /**
+   * Counts an offence that the gate cannot see, such as a wrong token or a bad signature. Returns the caller's listing,
+   * if it has one.
+   */
   offend(request: GateRequest, nowMs: number): Refused | undefined {
     const { own } = this.#visit(request, nowMs);
     this.#offend(own);
@@ -201,8 +246,10 @@ export class Gate {
   }
 
   save(): GateState {
-    return [this.#addresses, this.#identities, this.#trusted].map(({ overflow, known }) =>
-      ({ overflow: stateOf(overflow), known: Array.from(known, ([name, caller]) => [name, stateOf(caller)]) }));
+    return [this.#addresses, this.#identities, this.#trusted].map(({ overflow, known }) => ({
+      overflow: stateOf(overflow),
+      known: Array.from(known, ([name, caller]) => [name, stateOf(caller)]),
+    }));
   }
 
   /** Call it on a new gate with the same limits. */
@@ -219,7 +266,10 @@ export class Gate {
   }
 
   /** `own` is the identity, or else the address. `address` is there if it counts besides. */
-  #visit({ address, identity, isTrusted }: GateRequest, nowMs: number): { readonly own: Caller; readonly address?: Caller } {
+  #visit(
+    { address, identity, isTrusted }: GateRequest,
+    nowMs: number,
+  ): { readonly own: Caller; readonly address?: Caller } {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     if (identity === undefined) return { own: this.#addresses.visit(address, this.#nowMs) };
     if (isTrusted === true) return { own: this.#trusted.visit(identity, this.#nowMs) };
@@ -237,11 +287,12 @@ export class Gate {
   #offend(caller: Caller): void {
     const { offences, greylistMs, banMs } = this.#limits;
     const listedAs = listingOf(caller, this.#nowMs)?.reason;
-    const isShared = caller === this.#addresses.overflow || caller === this.#identities.overflow || caller === this.#trusted.overflow;
+    const isShared =
+      caller === this.#addresses.overflow || caller === this.#identities.overflow || caller === this.#trusted.overflow;
     if (offences === null || listedAs === 'banned' || isShared) return;
     if ((caller.offences ??= new TokenBucket(offences, this.#now)).take()) return;
     caller.offences = new TokenBucket(offences, this.#now);
-    const [as, forMs] = listedAs === undefined ? ['greylisted', greylistMs] as const : ['banned', banMs] as const;
+    const [as, forMs] = listedAs === undefined ? (['greylisted', greylistMs] as const) : (['banned', banMs] as const);
     caller.listed = { as, untilMs: this.#nowMs + forMs };
   }
 }
@@ -254,10 +305,14 @@ const hysteresis = 0.1;
 
 /** The pressure after a new measurement, given the shares at which it begins. Memory comes first. */
 export function nextPressure(before: Pressure | undefined, load: Load, begins: Load): Pressure | undefined {
-  return (['memory', 'processor'] as const).find((kind) => load[kind] > begins[kind] - (before === kind ? hysteresis : 0));
+  return (['memory', 'processor'] as const).find(
+    (kind) => load[kind] > begins[kind] - (before === kind ? hysteresis : 0),
+  );
 }
 
-/** The unit that limits apply to: an IPv4 address, or the /56 of an IPv6 address, since one subscriber has all of it. */
+/**
+ * The unit that limits apply to: an IPv4 address, or the /56 of an IPv6 address, since one subscriber has all of it.
+ */
 export function addressPrefixOf(address: string): string {
   const plain = address.replace(/^::ffff:(?=.*\.)/u, '');
   if (!plain.includes(':') || plain === '::1') return plain;

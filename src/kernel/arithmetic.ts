@@ -10,9 +10,9 @@
  */
 import { assert } from './assert.ts';
 
-const ln2High = 6.93147180369123816490e-1;
+const ln2High = 6.9314718036912381649e-1;
 const ln2Low = 1.90821492927058770002e-10;
-const inverseLn2 = 1.44269504088896338700;
+const inverseLn2 = 1.442695040888963387;
 
 const float = new Float64Array(1);
 const words = new Uint32Array(float.buffer);
@@ -41,7 +41,7 @@ function polynomial(z: number, coefficients: readonly number[]): number {
 
 // P1 to P5 of e_exp.c.
 const expCoefficients = [
-  1.66666666666666019037e-1, -2.77777777770155933842e-3, 6.61375632143793436117e-5, -1.65339022054652515390e-6,
+  1.66666666666666019037e-1, -2.77777777770155933842e-3, 6.61375632143793436117e-5, -1.6533902205465251539e-6,
   4.13813679705723846039e-8,
 ];
 
@@ -62,7 +62,7 @@ export function exp(x: number): number {
 // Lg2, Lg4, Lg6 and Lg1, Lg3, Lg5, Lg7 of e_log.c.
 const logEvenCoefficients = [3.999999999940941908e-1, 2.222219843214978396e-1, 0.15313837699209373];
 const logOddCoefficients = [
-  6.666666666666735130e-1, 2.857142874366239149e-1, 1.818357216161805012e-1, 0.14798198605106586,
+  6.66666666666673513e-1, 2.857142874366239149e-1, 1.818357216161805012e-1, 0.14798198605106586,
 ];
 
 /** Natural logarithm; NaN below 0, −Infinity at 0. */
@@ -115,7 +115,7 @@ export function pow(x: number, y: number): number {
 // pi/2 in three parts (pio2_1, pio2_2, pio2_2t of e_rem_pio2.c). The first two have 33 bits, so that
 // their products with a k below 2^20 are exact.
 const halfPiHigh = 1.57079632673412561417;
-const halfPiMiddle = 6.07710050630396597660e-11;
+const halfPiMiddle = 6.0771005063039659766e-11;
 const halfPiLow = 2.02226624879595063154e-21;
 
 // S1 to S6 of k_sin.c and C1 to C6 of k_cos.c.
@@ -125,7 +125,7 @@ const sinCoefficients = [
 ];
 const cosCoefficients = [
   4.16666666666666019037e-2, -1.38888888888741095749e-3, 2.48015872894767294178e-5, -2.75573143513906633035e-7,
-  2.08757232129817482790e-9, -1.13596475577881948265e-11,
+  2.0875723212981748279e-9, -1.13596475577881948265e-11,
 ];
 
 function sinKernel(x: number): number {
@@ -173,9 +173,7 @@ const acklamTailNumerator = [
   2.938163982698783, 4.374664141464968, -2.549732539343734, -2.400758277161838, -0.3223964580411365,
   -0.007784894002430293,
 ];
-const acklamTailDenominator = [
-  1, 3.754408661907416, 2.445134137142996, 0.3224671290700398, 0.007784695709041462,
-];
+const acklamTailDenominator = [1, 3.754408661907416, 2.445134137142996, 0.3224671290700398, 0.007784695709041462];
 const acklamTailBegin = 0.02425;
 
 /**

@@ -18,7 +18,10 @@ export class InvariantViolation extends Error {
   }
 }
 
-/** Asserts `condition`; the message says what must hold. On hot paths pass a function, so that the message is built only on failure. */
+/**
+ * Asserts `condition`; the message says what must hold. On hot paths pass a function, so that the message is built only
+ * on failure.
+ */
 export function assert(
   condition: unknown,
   message: string | (() => string),

@@ -1,8 +1,9 @@
 /**
  * Blobs that come with a data file and are too large for every node to have, such as the weights of a language model.
  *
- * The file names them by digest, so its own digest covers them: they are not hashed again, and stand in no trace or run folder.
- * A simulated world holds them once. A live node gets only those that it starts with (`SectionDefinition.startsWith`).
+ * The file names them by digest, so its own digest covers them: they are not hashed again, and stand in no trace or run
+ * folder. A simulated world holds them once. A live node gets only those that it starts with
+ * (`SectionDefinition.startsWith`).
  */
 import type { BlobRef } from './blobs.ts';
 

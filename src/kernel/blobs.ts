@@ -22,9 +22,13 @@ export type BlobRef = { readonly blob: string; readonly bytes: number };
 
 export const digestPattern = /^[0-9a-f]{64}$/u;
 
-/** Recent digests by their first digits: each is checked several times on its way, and random digits make a pattern slow. */
+/**
+ * Recent digests by their first digits: each is checked several times on its way, and random digits make a pattern
+ * slow.
+ */
 const recentDigests = Array.from({ length: 256 }, () => '');
-const slotOf = (digest: string): number => (digest.charCodeAt(0) * 181 + digest.charCodeAt(1) * 19 + digest.charCodeAt(2)) & 255;
+const slotOf = (digest: string): number =>
+  (digest.charCodeAt(0) * 181 + digest.charCodeAt(1) * 19 + digest.charCodeAt(2)) & 255;
 
 /** Whether a text is a SHA-256 in lower-case hexadecimal. */
 export function isDigest(text: string): boolean {
@@ -60,7 +64,10 @@ export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): voi
   }
 }
 
-/** Whether a value names any blob. Most messages name none, so a caller that checks this first needs no visitor for them. */
+/**
+ * Whether a value names any blob. Most messages name none, so a caller that checks this first needs no visitor for
+ * them.
+ */
 export function namesBlobs(value: Value): boolean {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
   if (Array.isArray(value)) return value.some(namesBlobs);
@@ -102,7 +109,10 @@ export class BlobStore {
 
   /** Keeps `bytes`, which must not change afterwards, and returns their name. */
   put(bytes: Uint8Array): BlobRef {
-    assert(bytes.length <= limits.blobBytesMax, () => `a blob of ${bytes.length} bytes is larger than ${limits.blobBytesMax}`);
+    assert(
+      bytes.length <= limits.blobBytesMax,
+      () => `a blob of ${bytes.length} bytes is larger than ${limits.blobBytesMax}`,
+    );
     const blob = this.#nameOf(bytes);
     this.#keep(blob, bytes);
     return { blob, bytes: bytes.length };
@@ -110,21 +120,27 @@ export class BlobStore {
 
   /** Keeps bytes whose SHA-256 the caller has computed itself. */
   putHashed(ref: BlobRef, bytes: Uint8Array): void {
-    assert(bytes.length === ref.bytes && bytes.length <= limits.blobBytesMax, 'a blob has the size in its name, within the limit');
+    assert(
+      bytes.length === ref.bytes && bytes.length <= limits.blobBytesMax,
+      'a blob has the size in its name, within the limit',
+    );
     this.#keep(ref.blob, bytes);
   }
 
-  /** Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false. */
+  /**
+   * Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false.
+   */
   putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
-    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) return false;
+    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob)
+      return false;
     this.#keep(ref.blob, bytes);
     this.#shared?.add(ref.blob);
     return true;
   }
 
   /**
-   * From now on, only blobs that were sent or received are shared. Otherwise a peer could test a guess at private content: by asking
-   * for its hash, or by naming the hash in a message and seeing whether it is fetched.
+   * From now on, only blobs that were sent or received are shared. Otherwise a peer could test a guess at private
+   * content: by asking for its hash, or by naming the hash in a message and seeing whether it is fetched.
    */
   keepPrivate(): void {
     this.#shared ??= new Set();
@@ -153,7 +169,10 @@ export class BlobStore {
       this.#bytesSinceCollection += bytes.length;
       this.#residentBytesPeak = Math.max(this.#residentBytesPeak, this.#residentBytes);
       const { blobBytesResidentMax } = limits;
-      assert(this.#residentBytes <= blobBytesResidentMax, () => `more than ${blobBytesResidentMax} bytes of blobs are in use`);
+      assert(
+        this.#residentBytes <= blobBytesResidentMax,
+        () => `more than ${blobBytesResidentMax} bytes of blobs are in use`,
+      );
     }
   }
 
@@ -219,7 +238,8 @@ export class BlobStore {
   load(saved: Value): void {
     const list = saved as readonly Uint8Array[];
     let named = loadedBlobs.get(list);
-    if (named === undefined) loadedBlobs.set(list, (named = list.map((bytes) => [this.#nameOf(bytes), new Uint8Array(bytes)])));
+    if (named === undefined)
+      loadedBlobs.set(list, (named = list.map((bytes) => [this.#nameOf(bytes), new Uint8Array(bytes)])));
     this.#blobs.clear();
     this.#residentBytes = 0;
     for (const [name, bytes] of named) this.#keep(name, bytes);

@@ -11,8 +11,16 @@
  * other run every point is silent.
  */
 import { assert } from './assert.ts';
-import { buggifyRunOf, childKey, drawUniform, purposes, uniform } from './draws.ts';
-import type { BuggifyRun, Dice, DrawKey } from './draws.ts';
+import {
+  buggifyRunOf,
+  childKey,
+  drawUniform,
+  purposes,
+  uniform,
+  type BuggifyRun,
+  type Dice,
+  type DrawKey,
+} from './draws.ts';
 
 /** The chance that an enabled point fires, each time that it is passed, unless it says otherwise. */
 const firingChance = 0.25;

@@ -8,8 +8,8 @@ const ascii = new TextDecoder();
 const digestDigits = new Uint8Array(64);
 
 /**
- * Lower-case hexadecimal. The digits are decoded in one call, because a concatenated string stays a rope inside the engine, which
- * makes later reads ten times as slow.
+ * Lower-case hexadecimal. The digits are decoded in one call, because a concatenated string stays a rope inside the
+ * engine, which makes later reads ten times as slow.
  */
 export function toHex(bytes: Uint8Array): string {
   const length = bytes.length * 2;

@@ -1,8 +1,8 @@
 /**
  * Heads, numbers and short texts in canonical bytes (RFC 8949 §3).
  *
- * Each `put` function writes at an offset for which its caller has made room, and returns the offset behind the item. The offset
- * thus stays in a register while a whole record is written.
+ * Each `put` function writes at an offset for which its caller has made room, and returns the offset behind the item.
+ * The offset thus stays in a register while a whole record is written.
  */
 
 /** Major types in the upper three bits of a head (§3.1). */

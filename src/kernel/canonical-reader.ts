@@ -47,7 +47,10 @@ export class CanonicalReader {
   readonly #checksSpelling: boolean;
   #bytes: Uint8Array = new Uint8Array(0);
   #numbers: DataView = new DataView(this.#bytes.buffer);
-  /** The bytes that were read before these: the readers of a run's two chains take turns, and a new view is slow to make. */
+  /**
+   * The bytes that were read before these: the readers of a run's two chains take turns, and a new view is slow to
+   * make.
+   */
   #otherBytes = this.#bytes;
   #otherNumbers = this.#numbers;
   #at = 0;
@@ -102,7 +105,9 @@ export class CanonicalReader {
     this.#at = at + (1 << (additional - 24));
     if (additional > 26 || this.#at > this.#end) return -1;
     if (additional === 24) return atLeast(24, this.#bytes[at]!);
-    return additional === 25 ? atLeast(0x100, this.#numbers.getUint16(at)) : atLeast(0x1_0000, this.#numbers.getUint32(at));
+    return additional === 25
+      ? atLeast(0x100, this.#numbers.getUint16(at))
+      : atLeast(0x1_0000, this.#numbers.getUint32(at));
   }
 
   #simple(head: number): Value | undefined {
@@ -113,7 +118,8 @@ export class CanonicalReader {
     this.#at = at + 8;
     const value = this.#numbers.getFloat64(at);
     if (!this.#checksSpelling) return value;
-    if (Number.isNaN(value)) return this.#numbers.getUint32(at) === nanBits && this.#numbers.getUint32(at + 4) === 0 ? NaN : undefined;
+    if (Number.isNaN(value))
+      return this.#numbers.getUint32(at) === nanBits && this.#numbers.getUint32(at + 4) === 0 ? NaN : undefined;
     return Number.isInteger(value) && value >= -0x1_0000_0000 && value < 0x1_0000_0000 ? undefined : value;
   }
 
@@ -136,9 +142,10 @@ export class CanonicalReader {
     soughtWords[0] = length;
     for (let at = start; at < end; at += 4) {
       // The last word overlaps the one before it; of up to three bytes, the first, middle and last are all.
-      const word = length >= 4
-        ? numbers.getInt32(Math.min(at, end - 4), true)
-        : bytes[start]! | (bytes[start + (length >> 1)]! << 8) | (bytes[end - 1]! << 16);
+      const word =
+        length >= 4
+          ? numbers.getInt32(Math.min(at, end - 4), true)
+          : bytes[start]! | (bytes[start + (length >> 1)]! << 8) | (bytes[end - 1]! << 16);
       soughtWords[words] = word;
       words += 1;
       hash = Math.imul(hash ^ (hash >>> 15) ^ word, hashFactor);
@@ -181,7 +188,10 @@ export class CanonicalReader {
     return map;
   }
 
-  /** Whether the key just read, from `start`, sorts after the one at `previous`. Keys of different lengths differ in their heads. */
+  /**
+   * Whether the key just read, from `start`, sorts after the one at `previous`. Keys of different lengths differ in
+   * their heads.
+   */
   #follows(previous: number, start: number): boolean {
     for (let offset = 0; start + offset < this.#at; offset += 1) {
       const difference = this.#bytes[start + offset]! - this.#bytes[previous + offset]!;

@@ -6,16 +6,24 @@
  * map, and takes twice as long (docs/project/performance.md). test/kernel/canonical-writer.test.ts holds the bytes
  * to those of cbor-x.
  *
- * Bytes are written into a chunk, one value behind the other. `take` hands them out permanently, `view` until the next `begin`.
+ * Bytes are written into a chunk, one value behind the other. `take` hands them out permanently, `view` until the next
+ * `begin`.
  */
 import { assert, InvariantViolation } from './assert.ts';
-import { encodedLengthMax, encodedText, major, putAscii, putEncoded, putHead, putNumber } from './canonical-items.ts';
-import type { EncodedText } from './canonical-items.ts';
+import {
+  encodedLengthMax,
+  encodedText,
+  major,
+  putAscii,
+  putEncoded,
+  putHead,
+  putNumber,
+  type EncodedText,
+} from './canonical-items.ts';
 import type { Value, ValueMap } from './codec.ts';
 import { KeyOrders } from './key-orders.ts';
 import { limits } from './limits.ts';
-import { MapEncoders, slackBytes } from './map-encoders.ts';
-import type { EncoderTarget } from './map-encoders.ts';
+import { MapEncoders, slackBytes, type EncoderTarget } from './map-encoders.ts';
 import type { ShortHash } from './short-hash.ts';
 
 const simple = { false: 0xf4, true: 0xf5, null: 0xf6 } as const;
@@ -26,7 +34,10 @@ const chunkBytes = 32_768;
 /** Longer texts are left to the platform's own encoder, which has a per-call overhead. */
 const loopedTextMax = 160;
 
-/** What is always free behind the end: enough for the fields of a map or record, and then for a looped text with its head. */
+/**
+ * What is always free behind the end: enough for the fields of a map or record, and then for a looped text with its
+ * head.
+ */
 const freeBytes = slackBytes + loopedTextMax + 16;
 
 const { valueDepthMax } = limits;
@@ -35,8 +46,9 @@ const mapEncoders = new MapEncoders();
 const keyOrders = new KeyOrders(encodedText);
 
 /**
- * Methods that return the writer append to its `end`. Those that begin with `put` write at an offset of `numbers`, at most `slackBytes`
- * behind one that the writer gave, and return the next offset. They may move the value into other `numbers`; the caller sets `end`.
+ * Methods that return the writer append to its `end`. Those that begin with `put` write at an offset of `numbers`, at
+ * most `slackBytes` behind one that the writer gave, and return the next offset. They may move the value into other
+ * `numbers`; the caller sets `end`.
  */
 export class CanonicalWriter implements EncoderTarget {
   #buffer = new ArrayBuffer(chunkBytes);
@@ -92,7 +104,9 @@ export class CanonicalWriter implements EncoderTarget {
     return this.endAt(this.end + 4);
   }
 
-  /** A number of 32 bits in place of four bytes that were written before, the first of them at `position` since `begin`. */
+  /**
+   * A number of 32 bits in place of four bytes that were written before, the first of them at `position` since `begin`.
+   */
   uint32At(position: number, value: number): void {
     this.numbers.setUint32(this.#start + position, value, true);
   }
@@ -157,7 +171,10 @@ export class CanonicalWriter implements EncoderTarget {
   }
 
   putText(at: number, text: string): number {
-    const known = text.length < knownLengthMin || text.length > encodedLengthMax ? undefined : (knownTexts.get(text) ?? learnText(text));
+    const known =
+      text.length < knownLengthMin || text.length > encodedLengthMax
+        ? undefined
+        : (knownTexts.get(text) ?? learnText(text));
     return known === undefined ? this.#putLetters(at, text) : this.#withRoom(putEncoded(this.numbers, at, known));
   }
 
@@ -196,7 +213,11 @@ export class CanonicalWriter implements EncoderTarget {
     for (let index = 0; index < keys.length; index += 1) {
       const key = keys[index]!;
       const known = encoded?.[index];
-      at = this.putValue(known === undefined ? this.#putLetters(at, key) : putEncoded(this.numbers, at, known), map[key]!, depth);
+      at = this.putValue(
+        known === undefined ? this.#putLetters(at, key) : putEncoded(this.numbers, at, known),
+        map[key]!,
+        depth,
+      );
     }
     return at;
   }
@@ -205,7 +226,9 @@ export class CanonicalWriter implements EncoderTarget {
     return at > this.#limit ? this.#move(at, 0) : at;
   }
 
-  /** Moves the unfinished value, which ends at `at`, to a chunk with room for `more` bytes. Returns where it ends there. */
+  /**
+   * Moves the unfinished value, which ends at `at`, to a chunk with room for `more` bytes. Returns where it ends there.
+   */
   #move(at: number, more: number): number {
     const begun = this.#bytes.subarray(this.#start, at);
     this.#buffer = new ArrayBuffer(Math.max(chunkBytes, (begun.length + more) * 2 + freeBytes));
@@ -223,7 +246,10 @@ export class CanonicalWriter implements EncoderTarget {
 const knownTexts = new Map<string, EncodedText>();
 const [knownTextsMax, knownLengthMin] = [1_024, 8];
 
-/** Only every so many unknown short texts are learned: one that recurs soon has its turn, and the ids of a large network mostly do not. */
+/**
+ * Only every so many unknown short texts are learned: one that recurs soon has its turn, and the ids of a large network
+ * mostly do not.
+ */
 const missesPerText = 7;
 let misses = 0;
 

@@ -22,7 +22,9 @@ export type Value =
 /** An object of values. */
 export type ValueMap = { readonly [key: string]: Value };
 
-/** One for each encoding that is under way: a field that is computed late (late-fields.ts) may encode something itself. */
+/**
+ * One for each encoding that is under way: a field that is computed late (late-fields.ts) may encode something itself.
+ */
 const writers = [new CanonicalWriter()];
 let underWay = 0;
 
@@ -40,7 +42,9 @@ export function encode(value: Value): Uint8Array {
 const strictReader = new CanonicalReader(true);
 const lenientReader = new CanonicalReader(false);
 
-/** The value of the canonical bytes, or of those in [start, end); undefined when they are malformed or not canonical. */
+/**
+ * The value of the canonical bytes, or of those in [start, end); undefined when they are malformed or not canonical.
+ */
 export function decode(bytes: Uint8Array, start: number, end: number): Value | undefined;
 export function decode(bytes: Uint8Array): Value | undefined;
 export function decode(bytes: Uint8Array, start = 0, end?: number): Value | undefined {

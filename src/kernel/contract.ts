@@ -27,8 +27,8 @@ export interface Stamp {
 export type Message = { readonly kind: string } & ValueMap;
 
 /**
- * Events that the host generates. An actor also receives its timers, and messages as events whose type is their kind, with `from`
- * and `message`.
+ * Events that the host generates. An actor also receives its timers, and messages as events whose type is their kind,
+ * with `from` and `message`.
  */
 export type HostEvent =
   | { readonly type: 'restored'; readonly records: ValueMap; readonly damaged: readonly string[] }

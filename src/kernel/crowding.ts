@@ -6,11 +6,13 @@ export function networkOf(address: string): string {
 }
 
 /**
- * The oldest connection of the network that has the most; `all` are in order of age. Spared ones are chosen only if there are no others.
- * A listener that refuses the newest connection instead belongs to the first caller that fills it.
+ * The oldest connection of the network that has the most; `all` are in order of age. Spared ones are chosen only if
+ * there are no others. A listener that refuses the newest connection instead belongs to the first caller that fills it.
  */
 export function mostCrowded<Waiting>(
-  all: readonly Waiting[], networkOfOne: (one: Waiting) => string, isSpared: (one: Waiting) => boolean = () => false,
+  all: readonly Waiting[],
+  networkOfOne: (one: Waiting) => string,
+  isSpared: (one: Waiting) => boolean = () => false,
 ): Waiting | undefined {
   const others = all.filter((one) => !isSpared(one));
   const waiting = others.length > 0 ? others : all;

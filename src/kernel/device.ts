@@ -15,7 +15,12 @@ export type DeviceReading = {
 
 /** The reading of a device about which nothing is known. */
 export const plainDevice: DeviceReading = {
-  memoryBytes: null, batteryPercent: null, isPlugged: true, headroomCelsius: null, isMetered: false, allowanceBytes: null,
+  memoryBytes: null,
+  batteryPercent: null,
+  isPlugged: true,
+  headroomCelsius: null,
+  isMetered: false,
+  allowanceBytes: null,
 };
 
 export const isSameReading = (a: DeviceReading, b: DeviceReading): boolean =>

@@ -24,9 +24,9 @@ export interface DrawKey {
 }
 
 /**
- * How the key of a frame follows from its identity: version 1 hashes the identity as one text, version 2 mixes it from numbers
- * (host/destinations). Version 3 has the keys of 2, and differs in what chaos draws and in when a blocked dial goes on.
- * A version never changes, so that a seed that has found a bug goes on finding it.
+ * How the key of a frame follows from its identity: version 1 hashes the identity as one text, version 2 mixes it from
+ * numbers (host/destinations). Version 3 has the keys of 2, and differs in what chaos draws and in when a blocked dial
+ * goes on. A version never changes, so that a seed that has found a bug goes on finding it.
  */
 export type DrawsVersion = 1 | 2 | 3;
 

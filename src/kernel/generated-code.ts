@@ -1,11 +1,13 @@
 /**
  * Functions that are compiled from text at run time.
  *
- * The engine specialises code by the objects that each line has met. A general encoder or validator meets all shapes, so it looks up
- * every field by name. A function that is generated for one shape reads them by offset. A run takes 0.81 to 0.84 of the time.
+ * The engine specialises code by the objects that each line has met. A general encoder or validator meets all shapes,
+ * so it looks up every field by name. A function that is generated for one shape reads them by offset. A run takes 0.81
+ * to 0.84 of the time.
  *
- * Each caller has a general path with the same results, which it takes until a shape is frequent, and wherever code cannot be
- * generated. Only numbers and names that pass `isFieldName` may enter a source text; all other data are passed as bindings.
+ * Each caller has a general path with the same results, which it takes until a shape is frequent, and wherever code
+ * cannot be generated. Only numbers and names that pass `isFieldName` may enter a source text; all other data are
+ * passed as bindings.
  */
 
 /** Uses of a shape after which compiling it is likely to pay. */
@@ -20,7 +22,10 @@ export function isFieldName(key: string): boolean {
   return /^[A-Za-z_]\w{0,31}$/u.test(key) && !(key in Object.prototype);
 }
 
-/** The function that `source` returns, which sees `bindings` as constants; undefined where the platform forbids generated code. */
+/**
+ * The function that `source` returns, which sees `bindings` as constants; undefined where the platform forbids
+ * generated code.
+ */
 export function generated<Made>(bindings: Readonly<Record<string, unknown>>, source: string): Made | undefined {
   if (!isAllowed) return undefined;
   generatedCount += 1;

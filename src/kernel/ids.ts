@@ -29,10 +29,13 @@ export function parseNodeId(id: string): NodeIdParts | undefined {
   return match === null ? undefined : { role: match[1]!, index: Number(match[2]) };
 }
 
-/** Whether the order of two texts of different lengths could be that of numbers: they agree up to the last dash of one. */
+/**
+ * Whether the order of two texts of different lengths could be that of numbers: they agree up to the last dash of one.
+ */
 function mayShareRole(a: string, b: string): boolean {
   const dash = a.lastIndexOf('-');
-  for (let index = 0; index <= dash; index += 1) if (index >= b.length || a.charCodeAt(index) !== b.charCodeAt(index)) return false;
+  for (let index = 0; index <= dash; index += 1)
+    if (index >= b.length || a.charCodeAt(index) !== b.charCodeAt(index)) return false;
   return true;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Checked unsigned integers for state that nodes agree on: no fractions, no rounding, no silent overflow.
  *
- * A value has one form, so equal integers have equal canonical bytes: a number up to 2^53 − 1, and beyond that 32 big-endian bytes.
- * An operation whose result is negative or has more than 256 bits gives undefined.
+ * A value has one form, so equal integers have equal canonical bytes: a number up to 2^53 − 1, and beyond that 32
+ * big-endian bytes. An operation whose result is negative or has more than 256 bits gives undefined.
  */
 import { assert } from './assert.ts';
 import { fromHex, toHex } from './bytes.ts';
@@ -32,7 +32,8 @@ export function fromBigInt(value: bigint): Unsigned | undefined {
 
 export const checkedAdd = (a: Unsigned, b: Unsigned): Unsigned | undefined => fromBigInt(toBigInt(a) + toBigInt(b));
 
-export const checkedSubtract = (a: Unsigned, b: Unsigned): Unsigned | undefined => fromBigInt(toBigInt(a) - toBigInt(b));
+export const checkedSubtract = (a: Unsigned, b: Unsigned): Unsigned | undefined =>
+  fromBigInt(toBigInt(a) - toBigInt(b));
 
 /** ⌊value × numerator / denominator⌋, which replaces fractions. Only the result has to fit. */
 export function checkedScale(value: Unsigned, numerator: Unsigned, denominator: Unsigned = 1): Unsigned | undefined {

@@ -15,7 +15,10 @@ const Adopting = function adopt(given: object): object {
   return given;
 } as unknown as new (given: object) => object;
 
-/** Keeps the function that computes late fields in a private field of their object: no copy has it, and a WeakMap is slower. */
+/**
+ * Keeps the function that computes late fields in a private field of their object: no copy has it, and a WeakMap is
+ * slower.
+ */
 class Makers extends Adopting {
   #make: Make<never> | undefined;
 
@@ -28,7 +31,10 @@ class Makers extends Adopting {
   }
 }
 
-/** One function per name: objects that differ in their functions would differ in shape, and every look-up of a field would be slow. */
+/**
+ * One function per name: objects that differ in their functions would differ in shape, and every look-up of a field
+ * would be slow.
+ */
 const getters = new Map<string, () => unknown>();
 
 function getterOf(name: string): () => unknown {
@@ -46,14 +52,19 @@ function getterOf(name: string): () => unknown {
 
 /** Adds fields to an object that no other code holds yet and that has no late fields. */
 export function addLate<Given extends object, Name extends string, Made>(
-  given: Given, names: readonly Name[], make: (given: Given, name: Name) => Made,
+  given: Given,
+  names: readonly Name[],
+  make: (given: Given, name: Name) => Made,
 ): Given & { readonly [Field in Name]: Made } {
   Makers.set(given, make as unknown as Make<never>);
-  for (const name of names) Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
+  for (const name of names)
+    Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
   return given as Given & { readonly [Field in Name]: Made };
 }
 
-/** The function that computes the late fields of an object, to reuse it for another one; undefined where it has none. */
+/**
+ * The function that computes the late fields of an object, to reuse it for another one; undefined where it has none.
+ */
 export function makerOf<Given extends object>(given: Given): Make<Given> | undefined {
   return Makers.of(given) as Make<Given> | undefined;
 }

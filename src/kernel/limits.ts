@@ -19,7 +19,10 @@ export const limits = {
   liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
-  /** Blobs that messages to one live node name, and that it has yet to fetch or to handle; a peer that names more has to wait. */
+  /**
+   * Blobs that messages to one live node name, and that it has yet to fetch or to handle; a peer that names more has to
+   * wait.
+   */
   blobBytesComingMax: 512 * 1024 * 1024,
   /** Inputs that wait for a busy or paused node; further ones are counted and dropped. */
   mailboxInputsMax: 10_000,
@@ -33,7 +36,10 @@ export const limits = {
   microstepsPerStepMax: 1_000,
   /** Maximum number of cached configurations per compiled chart; past it the cache is cleared. */
   chartConfigurationsMax: 4_096,
-  /** Commands that one step may issue. An aggregator that catches up observes each worker's admission and removal in one. */
+  /**
+   * Commands that one step may issue. An aggregator that catches up observes each worker's admission and removal in
+   * one.
+   */
   commandsPerStepMax: 65_536,
   /** Keyed records in one node's store. */
   recordsPerNodeMax: 4_096,
@@ -48,7 +54,10 @@ export const limits = {
   sessionNameLengthMax: 128,
   /** Acts in one `vault` command. */
   callsPerCommandMax: 4_096,
-  /** Answers of its vault that a node may get with no other input between them; a role that asks for ever ends here as `crash`. */
+  /**
+   * Answers of its vault that a node may get with no other input between them; a role that asks for ever ends here as
+   * `crash`.
+   */
   vaultAnswersInARowMax: 65_536,
   /** Operations of its owner that a live node has yet to answer. */
   operationsPerNodeMax: 1_024,

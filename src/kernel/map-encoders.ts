@@ -4,7 +4,10 @@ import type { Value, ValueMap } from './codec.ts';
 import { generated, isFieldName, usesBeforeGeneration } from './generated-code.ts';
 import { compareKeys } from './key-orders.ts';
 
-/** What encoders need of a writer. After `putValue` and `putText` there is room for `slackBytes`, perhaps in other `numbers`. */
+/**
+ * What encoders need of a writer. After `putValue` and `putText` there is room for `slackBytes`, perhaps in other
+ * `numbers`.
+ */
 export interface EncoderTarget {
   readonly numbers: DataView;
   mayNameBlobs: boolean;
@@ -18,7 +21,10 @@ type Encoder = (target: EncoderTarget, at: number, map: ValueMap, depth: number)
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
 const keysMax = 40;
 const nameBytesMax = 34;
-/** The most bytes that an encoder writes without asking for room: names, numbers, two tags, and the head with some padding. */
+/**
+ * The most bytes that an encoder writes without asking for room: names, numbers, two tags, and the head with some
+ * padding.
+ */
 export const slackBytes = keysMax * (nameBytesMax + numberBytesMax) + 2 * nameBytesMax + 16;
 
 interface Shape {
@@ -63,19 +69,30 @@ export class MapEncoders {
   #add(sample: ValueMap, slot: number): void {
     this.#misses[slot] = 0;
     const keys = Object.keys(sample);
-    if (this.#count === shapesMax || Object.getPrototypeOf(sample) !== Object.prototype || !keys.every(isFieldName)) return;
+    if (this.#count === shapesMax || Object.getPrototypeOf(sample) !== Object.prototype || !keys.every(isFieldName))
+      return;
     const encode = generated<Encoder>({ putNumber }, sourceOf(sample, keys.toSorted(compareKeys)));
     if (encode === undefined) return;
     this.#count += 1;
-    this.#shapes[slot] = { count: keys.length, firstKey: keys[0] ?? '', lastKey: keys.at(-1) ?? '', encode, next: this.#shapes[slot] };
+    this.#shapes[slot] = {
+      count: keys.length,
+      firstKey: keys[0] ?? '',
+      lastKey: keys.at(-1) ?? '',
+      encode,
+      next: this.#shapes[slot],
+    };
   }
 }
 
-/** The caller has counted the keys, so a map that has each of these has no other: all fields of a Value are enumerable. */
+/**
+ * The caller has counted the keys, so a map that has each of these has no other: all fields of a Value are enumerable.
+ */
 function sourceOf(sample: ValueMap, keys: readonly string[]): string {
   const head = (): number => putHead(scratch, 0, major.map, keys.length);
-  const fields = keys.map((key, index) =>
-    `${copying(putAscii(scratch, index === 0 ? head() : 0, key))} ${fieldSource(`v${index}`, key, sample[key])}`);
+  const fields = keys.map(
+    (key, index) =>
+      `${copying(putAscii(scratch, index === 0 ? head() : 0, key))} ${fieldSource(`v${index}`, key, sample[key])}`,
+  );
   return `return function encodeMap(target, at, map, depth) {
     ${keys.map((key, index) => `const v${index} = map.${key}; if (v${index} === undefined) return -1;`).join('\n')}
     if (map.constructor !== Object || Object.getPrototypeOf(map) !== Object.prototype) return -1;
@@ -86,10 +103,14 @@ function sourceOf(sample: ValueMap, keys: readonly string[]): string {
   }`;
 }
 
-/** A field is expected to have the type that it has in the sample, and a tag the same value; any other value takes longer. */
+/**
+ * A field is expected to have the type that it has in the sample, and a tag the same value; any other value takes
+ * longer.
+ */
 function fieldSource(name: string, key: string, sample: Value | undefined): string {
   const any = `{ at = target.putValue(at, ${name}, depth); view = target.numbers; }`;
-  if (typeof sample === 'number') return `if (typeof ${name} === 'number') at = putNumber(view, at, ${name}); else ${any}`;
+  if (typeof sample === 'number')
+    return `if (typeof ${name} === 'number') at = putNumber(view, at, ${name}); else ${any}`;
   if (typeof sample !== 'string') return any;
   const isTag = (key === 'kind' || key === 'type') && isFieldName(sample);
   if (isTag) return `if (${name} === '${sample}') { ${copying(putAscii(scratch, 0, sample))} } else ${any}`;
@@ -98,10 +119,14 @@ function fieldSource(name: string, key: string, sample: Value | undefined): stri
 
 const scratch = new DataView(new ArrayBuffer(nameBytesMax + 16));
 
-/** Statements that write the first bytes of `scratch`, eight at a time. The last two of any eight are ASCII, so none is a NaN. */
+/**
+ * Statements that write the first bytes of `scratch`, eight at a time. The last two of any eight are ASCII, so none is
+ * a NaN.
+ */
 function copying(bytes: number): string {
   scratch.setFloat64(bytes, padding);
   let source = '';
-  for (let at = 0; at < bytes; at += 8) source += `view.setFloat64(at + ${at}, ${scratch.getFloat64(at, true)}, true); `;
+  for (let at = 0; at < bytes; at += 8)
+    source += `view.setFloat64(at + ${at}, ${scratch.getFloat64(at, true)}, true); `;
   return `${source}at += ${bytes};`;
 }

@@ -15,7 +15,10 @@ export function merged<Whole extends object>(before: Whole, changes: Partial<Who
   return after;
 }
 
-/** `merged` for one caller, which mostly meets one shape and changes the same keys (generated-code.ts): 0.95 of a hunt's time. */
+/**
+ * `merged` for one caller, which mostly meets one shape and changes the same keys (generated-code.ts): 0.95 of a hunt's
+ * time.
+ */
 export class Merger {
   #merge: Merge = merged;
   #uses = 0;
@@ -30,7 +33,10 @@ export class Merger {
     for (const key in changes) if (this.#keys.size < keysMax && isFieldName(key)) this.#keys.add(key);
     this.#uses += 1;
     if (this.#uses < usesBeforeGeneration) return;
-    this.#merge = generated<Merge>({}, `return function merge(before, changes) {
+    this.#merge =
+      generated<Merge>(
+        {},
+        `return function merge(before, changes) {
       const after = { ...before };
       for (const key in changes) {
         const value = changes[key];
@@ -38,6 +44,7 @@ export class Merger {
         if (key === '__proto__') return { ...before, ...changes }; else after[key] = value;
       }
       return after;
-    }`) ?? merged;
+    }`,
+      ) ?? merged;
   }
 }

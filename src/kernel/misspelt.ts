@@ -11,7 +11,11 @@ export function editDistance(a: string, b: string, substitutionCost = 1): number
     const current = [row];
     for (let column = 1; column <= b.length; column += 1) {
       const same = a[row - 1] === b[column - 1];
-      let cost = Math.min(last[column]! + 1, current[column - 1]! + 1, last[column - 1]! + (same ? 0 : substitutionCost));
+      let cost = Math.min(
+        last[column]! + 1,
+        current[column - 1]! + 1,
+        last[column - 1]! + (same ? 0 : substitutionCost),
+      );
       const swapped = row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1];
       if (swapped) cost = Math.min(cost, beforeLast[column - 2]! + 1);
       current.push(cost);
@@ -26,9 +30,10 @@ export function editDistance(a: string, b: string, substitutionCost = 1): number
 const comparedLengthMax = 80;
 
 /**
- * Whether a name of words and dashes is another one with letters left out, doubled or swapped. Names are often families, such as
- * `vote-1` and `vote-2`, `started` and `restarted`, `enqueued` and `dequeued`: other digits, another beginning, and letters before
- * or behind a word make another word of it. So do other letters in place of some: `started` and `stalled`.
+ * Whether a name of words and dashes is another one with letters left out, doubled or swapped. Names are often
+ * families, such as `vote-1` and `vote-2`, `started` and `restarted`, `enqueued` and `dequeued`: other digits, another
+ * beginning, and letters before or behind a word make another word of it. So do other letters in place of some:
+ * `started` and `stalled`.
  */
 export function looksLike(name: string, right: string): boolean {
   return isNear(name, right, hasSlip);
@@ -46,12 +51,16 @@ function isNear(name: string, right: string, isSlip: (part: string, rightPart: s
   if (parts.length !== rightParts.length || differing.length !== 1) return false;
   const [part, rightPart] = [parts[differing[0]!]!, rightParts[differing[0]!]!];
   const [shorter, longer] = part.length < rightPart.length ? [part, rightPart] : [rightPart, part];
-  const isFamily = /\d/u.test(part + rightPart) || part[0] !== rightPart[0] || longer.startsWith(shorter) || longer.endsWith(shorter);
+  const isFamily =
+    /\d/u.test(part + rightPart) || part[0] !== rightPart[0] || longer.startsWith(shorter) || longer.endsWith(shorter);
   return !isFamily && rightPart.length > 4 && isSlip(part, rightPart);
 }
 
 const mostEdits = (word: string): number => (word.length > 6 ? 2 : 1);
 
-/** One letter left out and another one put in would be a substitution, so words of one length may differ by a swap alone. */
+/**
+ * One letter left out and another one put in would be a substitution, so words of one length may differ by a swap
+ * alone.
+ */
 const hasSlip = (part: string, right: string): boolean =>
   editDistance(part, right, 2) <= (part.length === right.length ? 1 : mostEdits(right));

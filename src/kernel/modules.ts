@@ -1,8 +1,8 @@
 /**
  * Users' modules that sections of a scenario name, such as a model or a strategy.
  *
- * A task's input names a module by an id that holds the digest of its code. The task therefore stays a pure function of its
- * input, and one table can serve every run of a thread.
+ * A task's input names a module by an id that holds the digest of its code. The task therefore stays a pure function of
+ * its input, and one table can serve every run of a thread.
  */
 import { present } from './assert.ts';
 
@@ -30,4 +30,5 @@ export function registerModule(path: string, digest: string, exports: ModuleExpo
 export const pathOfModule = (id: string): string => id.slice(0, id.lastIndexOf('#'));
 
 /** What the module of an id exports. */
-export const moduleOf = (id: string): ModuleExports => present(imported.get(id), `the module ${pathOfModule(id)} as the run began with it`);
+export const moduleOf = (id: string): ModuleExports =>
+  present(imported.get(id), `the module ${pathOfModule(id)} as the run began with it`);

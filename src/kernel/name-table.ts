@@ -1,8 +1,8 @@
 /**
  * Values by name, for the few names that every event looks up: kinds of messages, timers, protocols.
  *
- * Such names are in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
- * the engine. The first three names are therefore in the table's own fields, and only further ones in a Map.
+ * Such names are in the source, so that equal ones are one object and comparing them is one instruction, where a Map
+ * calls into the engine. The first three names are therefore in the table's own fields, and only further ones in a Map.
  */
 
 export class NameTable<Value> {

@@ -9,7 +9,10 @@ import { exp, log } from './arithmetic.ts';
 
 /** ln √(2π). */
 const lnRootOfTwoPi = 0.9189385332046727;
-/** The continued fraction is used from this z on. Below it the series is used, whose difference from ½ keeps 12 digits there. */
+/**
+ * The continued fraction is used from this z on. Below it the series is used, whose difference from ½ keeps 12 digits
+ * there.
+ */
 const tailBegin = 3;
 /** Levels of the continued fraction: at z = 3 forty of them are within 1e-14 of its limit, and larger z need fewer. */
 const fractionLevels = 40;

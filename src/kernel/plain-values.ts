@@ -82,9 +82,10 @@ export function withOwnBytes<Given>(value: Given): Given {
 const isPlainScalar = (value: unknown): boolean => value !== undefined && typeof value !== 'function';
 
 function notPlainWords(field: string, value: unknown): string {
-  const remedy = typeof value === 'bigint'
-    ? 'convert it with Number(…) or String(…)'
-    : 'use plain objects, arrays, numbers, strings, booleans or null';
+  const remedy =
+    typeof value === 'bigint'
+      ? 'convert it with Number(…) or String(…)'
+      : 'use plain objects, arrays, numbers, strings, booleans or null';
   return `"${field}" holds ${valueWords(value)}, which cannot be stored: ${remedy}`;
 }
 

@@ -7,16 +7,18 @@
  */
 
 /**
- * Non-printing characters that could move a terminal's cursor, change its colours, reorder text (Unicode Technical Report 36,
- * "Unicode Security Considerations") or make two names look equal: controls, lone surrogates, line separators, direction marks and
- * zero-width spaces. The joiners of Indic scripts, Persian and emoji are allowed.
+ * Non-printing characters that could move a terminal's cursor, change its colours, reorder text (Unicode Technical
+ * Report 36, "Unicode Security Considerations") or make two names look equal: controls, lone surrogates, line
+ * separators, direction marks and zero-width spaces. The joiners of Indic scripts, Persian and emoji are allowed.
  */
 const unprintable = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u200B\u2060\uFEFF]/gu;
 
 /** Nearly all text is of this kind, and is found to be so in a fraction of the time that Unicode's classes take. */
 const isPlainAscii = /^[ -~]*$/u;
 
-/** Makes untrusted text safe for one line of a terminal, comment, page or export by replacing non-printing characters. */
+/**
+ * Makes untrusted text safe for one line of a terminal, comment, page or export by replacing non-printing characters.
+ */
 export function printable(text: string): string {
   return isPlainAscii.test(text) ? text : text.replaceAll(unprintable, '\uFFFD');
 }
@@ -44,7 +46,10 @@ export function isPrintable(text: string): boolean {
   return text.search(unprintable) < 0;
 }
 
-/** The first `lengthMax` code units of a text, or one fewer where the cut would split a surrogate pair: UTF-8 cannot hold half of one. */
+/**
+ * The first `lengthMax` code units of a text, or one fewer where the cut would split a surrogate pair: UTF-8 cannot
+ * hold half of one.
+ */
 export function truncated(text: string, lengthMax: number): string {
   return text.slice(0, (text.codePointAt(lengthMax - 1) ?? 0) > 0xffff ? lengthMax - 1 : lengthMax);
 }

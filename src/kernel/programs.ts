@@ -1,9 +1,10 @@
 /**
- * Programs: users' processes that tasks call, such as a trainer. These are their messages, and the call as a task sees it.
+ * Programs: users' processes that tasks call, such as a trainer. These are their messages, and the call as a task sees
+ * it.
  *
  * Tasks are synchronous and a program is not. A call without an answer therefore suspends its task, and the runner
- * (compute/program-runner) runs the task again from its beginning when the answer has come. A task is pure, so it makes the
- * same calls in the same order.
+ * (compute/program-runner) runs the task again from its beginning when the answer has come. A task is pure, so it makes
+ * the same calls in the same order.
  */
 import type { ValueMap } from './codec.ts';
 import { TaskRefused } from './tasks.ts';
@@ -43,7 +44,8 @@ export function withProgram<T>(call: ProgramCall, run: () => T): T {
 
 /** Calls the scenario's program, from a task whose `asksProgram` says so. */
 export const askProgram: ProgramCall = (request) => {
-  if (current === undefined) throw new TaskRefused('this task needs the process that the scenario names, and cannot call it here');
+  if (current === undefined)
+    throw new TaskRefused('this task needs the process that the scenario names, and cannot call it here');
   return current(request);
 };
 
@@ -62,7 +64,9 @@ export function headLine(head: ProgramReply['head']): Uint8Array {
 export function parseHead(line: Uint8Array): ProgramReply['head'] | undefined {
   try {
     const head: unknown = JSON.parse(new TextDecoder().decode(line));
-    return typeof head === 'object' && head !== null && !Array.isArray(head) ? (head as ProgramReply['head']) : undefined;
+    return typeof head === 'object' && head !== null && !Array.isArray(head)
+      ? (head as ProgramReply['head'])
+      : undefined;
   } catch {
     return undefined;
   }
@@ -72,5 +76,7 @@ export function parseHead(line: Uint8Array): ProgramReply['head'] | undefined {
 export function parseReply(bytes: Uint8Array): ProgramReply | undefined {
   const end = bytes.indexOf(lineEnd) + 1;
   const head = parseHead(bytes.subarray(0, end));
-  return head === undefined ? undefined : { head, body: new Uint8Array(bytes.buffer, bytes.byteOffset + end, bytes.length - end) };
+  return head === undefined
+    ? undefined
+    : { head, body: new Uint8Array(bytes.buffer, bytes.byteOffset + end, bytes.length - end) };
 }

@@ -75,8 +75,8 @@ export interface Property<State extends Value = Value> {
 export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'>;
 
 /**
- * Computes figures at the end of a run from what several nodes observed, adversaries included, such as an attack's success against
- * the ground truth. It is given the first `limits.scoredObservationsMax` observations that it watches.
+ * Computes figures at the end of a run from what several nodes observed, adversaries included, such as an attack's
+ * success against the ground truth. It is given the first `limits.scoredObservationsMax` observations that it watches.
  */
 export interface Scorer {
   readonly watches: readonly string[];
@@ -122,7 +122,9 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
     if (!isPromise(outcome.holds)) return { ...outcome, holds: Boolean(outcome.holds) };
   }
   if (isPromise(outcome) || isPromise(outcome?.holds)) {
-    throw new PropertyFailed(`its \`observe\` gave a promise for an observation "${observation.kind}": leave out \`async\``);
+    throw new PropertyFailed(
+      `its \`observe\` gave a promise for an observation "${observation.kind}": leave out \`async\``,
+    );
   }
   const given = `its \`observe\` gave ${String(outcome)} for an observation "${observation.kind}"`;
   throw new PropertyFailed(`${given}, and has to return satisfied, unmet, irrelevant or violated(…)`);

@@ -1,8 +1,9 @@
 /**
  * The event queue: a 4-ary heap ordered by (at, tie, identity, sequence).
  *
- * `tie` is a keyed draw, so that seeds explore both orders of two events at one moment; the identity's key decides between equal
- * draws, and the sequence number between equal identities. Few events meet at one moment, so it is drawn when two of them do.
+ * `tie` is a keyed draw, so that seeds explore both orders of two events at one moment; the identity's key decides
+ * between equal draws, and the sequence number between equal identities. Few events meet at one moment, so it is drawn
+ * when two of them do.
  *
  * Times are in a typed array, in the order of the heap, so that most comparisons read no object;
  * the other data of an event stays in its slot while the heap moves numbers. Every slot knows its
@@ -10,8 +11,7 @@
  */
 import { InvariantViolation } from './assert.ts';
 import type { DrawKey } from './draws.ts';
-import { unboxed } from './time.ts';
-import type { Micros } from './time.ts';
+import { unboxed, type Micros } from './time.ts';
 
 /** An event as a checkpoint has it. */
 export interface Queued<T> {
@@ -71,7 +71,8 @@ export class EventQueue<T> {
 
   /** Returns the event's slot, which is its own until it is taken out. */
   push(at: Micros, key: DrawKey, value: T): number {
-    if (!Number.isSafeInteger(at) || at < 0) throw new InvariantViolation(`an event's time is whole microseconds, got ${at}`);
+    if (!Number.isSafeInteger(at) || at < 0)
+      throw new InvariantViolation(`an event's time is whole microseconds, got ${at}`);
     this.#sequence += 1;
     return this.#insert(at, key, this.#sequence, value);
   }
@@ -108,7 +109,8 @@ export class EventQueue<T> {
   take(slot: number): T {
     const value = this.#values[slot];
     const place = this.#places[slot]!;
-    if (value === undefined || this.#slots[place] !== slot) throw new InvariantViolation(`there is no event in slot ${slot}`);
+    if (value === undefined || this.#slots[place] !== slot)
+      throw new InvariantViolation(`there is no event in slot ${slot}`);
     this.#values[slot] = undefined;
     this.#keys[slot] = undefined;
     const last = this.#size - 1;
@@ -178,10 +180,14 @@ export class EventQueue<T> {
       let least = -1;
       if (first + 3 < size) {
         // Which child is the earliest cannot be predicted, so it is computed without a branch: 0.98 of the ring's time.
-        const a = times[first]!, b = times[first + 1]!, c = times[first + 2]!, d = times[first + 3]!;
+        const a = times[first]!,
+          b = times[first + 1]!,
+          c = times[first + 2]!,
+          d = times[first + 3]!;
         const left = first + +(b < a);
         const right = first + 2 + +(d < c);
-        const ofLeft = times[left]!, ofRight = times[right]!;
+        const ofLeft = times[left]!,
+          ofRight = times[right]!;
         if (a !== b && c !== d && ofLeft !== ofRight) least = left + ((right - left) & (0 - +(ofRight < ofLeft)));
       }
       if (least < 0) least = this.#firstAmong(first, Math.min(first + 4, size));
@@ -209,7 +215,12 @@ export class EventQueue<T> {
     places.sort((a, b) => (this.#comesBefore(this.#times[a]!, this.#slots[a]!, b) ? -1 : 1));
     return places.map((place) => {
       const slot = this.#slots[place]!;
-      return { at: unboxed(this.#times[place]!), key: this.#keys[slot]!, sequence: this.#sequences[slot]!, value: this.#values[slot]! };
+      return {
+        at: unboxed(this.#times[place]!),
+        key: this.#keys[slot]!,
+        sequence: this.#sequences[slot]!,
+        value: this.#values[slot]!,
+      };
     });
   }
 

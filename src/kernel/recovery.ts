@@ -1,8 +1,9 @@
 /**
  * What a role needs done to an old copy of its storage before a node may start from it (docs/operate/recovery.md).
  *
- * A backup lacks what the node promised, signed, spent or deleted after it was taken. The role's rule amends the copy before it becomes
- * the node's storage, so no crash can separate the old state from the mark that it is old. All worlds apply the same rule.
+ * A backup lacks what the node promised, signed, spent or deleted after it was taken. The role's rule amends the copy
+ * before it becomes the node's storage, so no crash can separate the old state from the mark that it is old. All worlds
+ * apply the same rule.
  */
 import type { ValueMap } from './codec.ts';
 import type { Micros } from './time.ts';
@@ -33,8 +34,10 @@ export const withoutPrefixes = (map: ValueMap, prefixes: readonly string[]): Val
   Object.fromEntries(Object.entries(map).filter(([key]) => !prefixes.some((prefix) => key.startsWith(prefix))));
 
 /** The part of a node's storage that goes into a backup. */
-export const backedUp = ({ omits = [] }: RecoveryRule, { records, vault }: Stored): Stored =>
-  ({ records: withoutPrefixes(records, omits), vault: withoutPrefixes(vault, omits) });
+export const backedUp = ({ omits = [] }: RecoveryRule, { records, vault }: Stored): Stored => ({
+  records: withoutPrefixes(records, omits),
+  vault: withoutPrefixes(vault, omits),
+});
 
 /** The storage from which a restored node starts. */
 export function restoredFrom(rule: RecoveryRule, backup: Stored, restoring: Restoring): Stored {

@@ -1,6 +1,7 @@
 /**
- * A hash of 53 bits, which is a safe integer, over words, numbers and texts: two lanes of multiplications and rotations, each
- * ended as MurmurHash3 ends its own. Draws of version 2 follow from it, so it never changes. It is not cryptographic.
+ * A hash of 53 bits, which is a safe integer, over words, numbers and texts: two lanes of multiplications and
+ * rotations, each ended as MurmurHash3 ends its own. Draws of version 2 follow from it, so it never changes. It is not
+ * cryptographic.
  */
 
 const number = new DataView(new ArrayBuffer(8));

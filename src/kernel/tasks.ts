@@ -37,8 +37,8 @@ export interface TaskDefinition {
   /** Whether the input is so small that another thread would cost more than it saves. */
   small(input: Value): boolean;
   /**
-   * Whether it keeps what it has loaded between calls, by content. All such tasks then run on one thread, which gets a large blob only
-   * when it reads it, and their answers are not cached.
+   * Whether it keeps what it has loaded between calls, by content. All such tasks then run on one thread, which gets a
+   * large blob only when it reads it, and their answers are not cached.
    */
   readonly isResident?: boolean;
   /** Whether it calls the scenario's program for this input (kernel/programs). */
@@ -56,7 +56,9 @@ export interface TaskDefinition {
  */
 export const deviceFailed = 'deviceFailed';
 
-/** Where a node with an accelerator computed a task: on the device of this name, or without it because of this failure. */
+/**
+ * Where a node with an accelerator computed a task: on the device of this name, or without it because of this failure.
+ */
 export type Placement = { readonly device: string } | { readonly failure: string };
 
 /** An operating error of a task: an empty shard, a blob of the wrong shape. */

@@ -15,13 +15,14 @@ export const microsPerSecond = 1_000_000;
 /** Converts milliseconds (fractions allowed) to whole microseconds. */
 export function fromMs(ms: number): Micros {
   const us = Math.round(ms * microsPerMs);
-  if (!Number.isSafeInteger(us) || us < 0) throw new InvariantViolation(`a span of ${ms} ms cannot be counted in microseconds`);
+  if (!Number.isSafeInteger(us) || us < 0)
+    throw new InvariantViolation(`a span of ${ms} ms cannot be counted in microseconds`);
   return us;
 }
 
 /**
- * A time that was read from a Float64Array, as a small integer where it is one. Otherwise the engine would allocate a box for it in
- * every object that ever holds a time.
+ * A time that was read from a Float64Array, as a small integer where it is one. Otherwise the engine would allocate a
+ * box for it in every object that ever holds a time.
  */
 export const unboxed = (us: Micros): Micros => ((us | 0) === us ? us | 0 : us);
 

@@ -49,7 +49,10 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes tokens even if the bucket is empty; returns the milliseconds to wait until it is refilled, or 0. −1 gives one back. */
+  /**
+   * Takes tokens even if the bucket is empty; returns the milliseconds to wait until it is refilled, or 0. −1 gives one
+   * back.
+   */
   borrow(count = 1): number {
     // The clock is read only when necessary: this runs for every frame.
     if (this.#tokens < count) this.#fill();

@@ -61,7 +61,8 @@ export function checkedAnswer<Answer>(what: string, answer: Answer, expected?: E
 }
 
 /** How V8, SpiderMonkey and JavaScriptCore refuse a change of a frozen value. */
-const frozenPattern = /read.?only|not extensible|delete property|non-configurable|non-writable|only a getter|getter-only/u;
+const frozenPattern =
+  /read.?only|not extensible|delete property|non-configurable|non-writable|only a getter|getter-only/u;
 
 export const isChangeOfFrozen = (error: unknown): error is TypeError =>
   error instanceof TypeError && frozenPattern.test(error.message);

@@ -1,6 +1,6 @@
 /**
- * How an actor works with secrets without holding them: it asks its node's vault to run named acts (crypto/acts), and receives
- * public values. Snapshots, records, journals and traces therefore contain handles and public bytes only.
+ * How an actor works with secrets without holding them: it asks its node's vault to run named acts (crypto/acts), and
+ * receives public values. Snapshots, records, journals and traces therefore contain handles and public bytes only.
  */
 import type { BlobRef } from './blobs.ts';
 import type { Value, ValueMap } from './codec.ts';
@@ -12,8 +12,8 @@ export type Handle = string;
 export type VaultCall = { readonly act: string; readonly input: ValueMap };
 
 /**
- * Runs all acts in order, or none. The answer is the node's next input, at the same time. If an act changes an entry on disk, the
- * node waits until the change is durable. `ticket` is returned as it is.
+ * Runs all acts in order, or none. The answer is the node's next input, at the same time. If an act changes an entry on
+ * disk, the node waits until the change is durable. `ticket` is returned as it is.
  */
 export interface VaultCommand {
   readonly type: 'vault';

@@ -1,5 +1,6 @@
 /**
- * Checks the structure of bytes from outside without building a value, for programs that pass them to another CBOR decoder.
+ * Checks the structure of bytes from outside without building a value, for programs that pass them to another CBOR
+ * decoder.
  *
  * It walks the heads of one CBOR item (RFC 8949 §3) and accepts only what kernel/codec writes:
  * definite lengths in their shortest form, no tags, no lengths beyond the bytes that are there, no

@@ -3,11 +3,13 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
   'world-battery-emptied': 'the battery of a device is empty, and its node stops',
   'world-device-read': 'the reading of a device has changed: `batteryPercent`, `celsius`, `isThrottled`',
-  'world-device-used': 'a device\'s use in the run: `joules`, `batteryJoules`, `meteredBytes`, `throttledSeconds`, `busySeconds`',
+  'world-device-used':
+    "a device's use in the run: `joules`, `batteryJoules`, `meteredBytes`, `throttledSeconds`, `busySeconds`",
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-floods-ended': 'a run with a `flood` is over: its honest `clients` have kept this `share` of their service',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
-  'world-frame-routed': 'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',
+  'world-frame-routed':
+    'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',
   'world-intruder-failed': 'the fault `intrude` cannot evaluate a recipe: `step` counts from 1, `reason` says why',
   'world-intruder-finished': 'the fault `intrude` has taken its last step',
   'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',

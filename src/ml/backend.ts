@@ -1,8 +1,9 @@
 /**
- * The compute backend for neural networks: the WebAssembly kernels of tools/assembly/, which are embedded in the source.
+ * The compute backend for neural networks: the WebAssembly kernels of tools/assembly/, which are embedded in the
+ * source.
  *
- * Kernels are single-threaded and use SIMD but not relaxed SIMD, so results are bit-identical on every machine. There is no fallback:
- * without WebAssembly SIMD, starting the backend fails with an explanation.
+ * Kernels are single-threaded and use SIMD but not relaxed SIMD, so results are bit-identical on every machine. There
+ * is no fallback: without WebAssembly SIMD, starting the backend fails with an explanation.
  */
 import { kernelsRunHere } from './training/kernel-memory.ts';
 

@@ -15,7 +15,10 @@ const stripLength = 256;
 export function dimensionsOf(vectors: readonly Float32Array[]): number {
   assert(vectors.length > 0, 'a rule is given at least one update');
   const dimensions = vectors[0]!.length;
-  assert(vectors.every(({ length }) => length === dimensions), 'the updates of a rule have one length');
+  assert(
+    vectors.every(({ length }) => length === dimensions),
+    'the updates of a rule have one length',
+  );
   return dimensions;
 }
 
@@ -70,9 +73,17 @@ export function pairwiseSquaredDistances(vectors: readonly Float32Array[]): Floa
   return distances;
 }
 
-/** Adds one strip's contribution to the squared distances between vector `row` and the four vectors starting at `column`. */
+/**
+ * Adds one strip's contribution to the squared distances between vector `row` and the four vectors starting at
+ * `column`.
+ */
 function addFourDistances(
-  vectors: readonly Float32Array[], row: number, column: number, begin: number, end: number, distances: Float64Array,
+  vectors: readonly Float32Array[],
+  row: number,
+  column: number,
+  begin: number,
+  end: number,
+  distances: Float64Array,
 ): void {
   const own = vectors[row]!;
   const other0 = vectors[column]!;
@@ -103,7 +114,12 @@ function addFourDistances(
 
 /** The same for a single other vector, bit for bit. */
 function addDistance(
-  vectors: readonly Float32Array[], row: number, column: number, begin: number, end: number, distances: Float64Array,
+  vectors: readonly Float32Array[],
+  row: number,
+  column: number,
+  begin: number,
+  end: number,
+  distances: Float64Array,
 ): void {
   const own = vectors[row]!;
   const other = vectors[column]!;
@@ -131,7 +147,12 @@ export function weightedSum(vectors: readonly Float32Array[], weights: ArrayLike
 }
 
 function addFourVectors(
-  vectors: readonly Float32Array[], weights: ArrayLike<number>, first: number, begin: number, end: number, sum: Float64Array,
+  vectors: readonly Float32Array[],
+  weights: ArrayLike<number>,
+  first: number,
+  begin: number,
+  end: number,
+  sum: Float64Array,
 ): void {
   const vector0 = vectors[first]!;
   const vector1 = vectors[first + 1]!;

@@ -6,11 +6,15 @@
  * the rules of src/crypto/ed25519.ts; for keys that pass, both versions accept the same signatures. The bytes
  * of signatures are copied out of Node's Buffer.
  */
-import { createPrivateKey, createPublicKey, sign, verify as verifyByOpenSsl } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, sign, verify as verifyByOpenSsl, type KeyObject } from 'node:crypto';
 import { isStrictPublicKey } from '../crypto/ed25519.ts';
-import { secretBytes, signatureBytes } from '../crypto/identity.ts';
-import type { SignatureScheme, Signer, VerifySignature } from '../crypto/identity.ts';
+import {
+  secretBytes,
+  signatureBytes,
+  type SignatureScheme,
+  type Signer,
+  type VerifySignature,
+} from '../crypto/identity.ts';
 import { assert } from '../kernel/assert.ts';
 import { concatBytes, fromHex, toHex } from '../kernel/bytes.ts';
 

@@ -28,7 +28,10 @@ export function keepFileOutOfGit(file: string): void {
 
 /** Ignores files or folders by their paths, with slashes, from an existing folder. */
 export function keepPathsOutOfGit(folder: string, paths: readonly string[]): void {
-  addRules(folder, paths.map((path) => ruleFor(posix.normalize(path))));
+  addRules(
+    folder,
+    paths.map((path) => ruleFor(posix.normalize(path))),
+  );
 }
 
 const ruleFor = (path: string): string => `/${path}`.replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');

@@ -5,8 +5,7 @@
  * their code. So it starts a shell whose input ends with it: the shell outlives it, cleans up, and
  * ends. Where there is no shell, there is no guard.
  */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';

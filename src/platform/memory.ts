@@ -3,7 +3,10 @@ import { freemem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** What the machine has free, within the limit of a container. `process.availableMemory` would count the container's file cache as used. */
+/**
+ * What the machine has free, within the limit of a container. `process.availableMemory` would count the container's
+ * file cache as used.
+ */
 export function availableMemoryBytes(): number {
   const limit = process.constrainedMemory();
   return Math.max(0, Math.min(freemem(), limit > 0 ? limit - process.memoryUsage.rss() : Infinity));
@@ -22,7 +25,10 @@ function collector(): NodeJS.GCFunction {
   return collect;
 }
 
-/** Collects this thread's garbage now. Large buffers and WebAssembly memories that were dropped may otherwise stay for minutes. */
+/**
+ * Collects this thread's garbage now. Large buffers and WebAssembly memories that were dropped may otherwise stay for
+ * minutes.
+ */
 export function collectGarbage(): void {
   collector()();
 }

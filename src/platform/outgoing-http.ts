@@ -1,8 +1,8 @@
 /**
  * `fetch` for requests that leave the machine, through the proxy that HTTP_PROXY, HTTPS_PROXY and NO_PROXY name.
  *
- * The variables have no standard. As in curl and Go, a proxy may be written without `http://`, and NO_PROXY may hold ranges of
- * addresses. As in npm, HTTP_PROXY serves for https too where HTTPS_PROXY is not set.
+ * The variables have no standard. As in curl and Go, a proxy may be written without `http://`, and NO_PROXY may hold
+ * ranges of addresses. As in npm, HTTP_PROXY serves for https too where HTTPS_PROXY is not set.
  */
 import { BlockList, isIP } from 'node:net';
 import type { Dispatcher } from 'undici';
@@ -38,8 +38,10 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
   const settings = JSON.stringify(proxies);
   if (kept?.settings !== settings) {
     const [direct, isExempt] = [new undici.Agent(), inRangesOf(noProxy)];
-    const dispatcher = new undici.EnvHttpProxyAgent(proxies).compose((dispatch) => (options, handler) =>
-      (isExempt(new URL(options.origin!).hostname) ? direct.dispatch(options, handler) : dispatch(options, handler)));
+    const dispatcher = new undici.EnvHttpProxyAgent(proxies).compose(
+      (dispatch) => (options, handler) =>
+        isExempt(new URL(options.origin!).hostname) ? direct.dispatch(options, handler) : dispatch(options, handler),
+    );
     kept = { settings, dispatcher };
   }
   const answer = await undici.fetch(url, { ...request, dispatcher: kept.dispatcher }).catch((error: unknown) => {
@@ -54,7 +56,9 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
 
 /** The name in lower case comes first, and an empty value counts as none. */
 function variable(lowerName: string): Variable | undefined {
-  return [lowerName, lowerName.toUpperCase()].map((name) => ({ name, value: process.env[name]?.trim() ?? '' })).find(({ value }) => value);
+  return [lowerName, lowerName.toUpperCase()]
+    .map((name) => ({ name, value: process.env[name]?.trim() ?? '' }))
+    .find(({ value }) => value);
 }
 
 /** Empty for no proxy. The refusal does not repeat the value, which may hold a password. */
@@ -65,13 +69,17 @@ function addressOf(proxy: Variable | undefined): string {
   throw new Error(`${proxy.name} is not the address of an HTTP proxy, such as http://proxy.example.org:3128`);
 }
 
-/** Tells whether a host is an address in one of the ranges of a list, such as `10.0.0.0/8`. undici matches the other entries. */
+/**
+ * Tells whether a host is an address in one of the ranges of a list, such as `10.0.0.0/8`. undici matches the other
+ * entries.
+ */
 function inRangesOf(list: string): (host: string) => boolean {
   const ranges = new BlockList();
   const familyOf = (address: string) => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
   for (const entry of list.split(/[\s,]/u)) {
     const [, address = '', bits] = /^(.+)\/(\d+)$/u.exec(entry) ?? [];
-    if (isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)) ranges.addSubnet(address, Number(bits), familyOf(address));
+    if (isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128))
+      ranges.addSubnet(address, Number(bits), familyOf(address));
   }
   return (host) => {
     const address = host.replace(/^\[(.*)\]$/u, '$1');

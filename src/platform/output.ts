@@ -23,7 +23,10 @@ export function literal(text: string): Literal {
 
 /** Several literals by name. */
 export function literals<Name extends string>(texts: Readonly<Record<Name, string>>): Readonly<Record<Name, Literal>> {
-  return Object.fromEntries(Object.entries<string>(texts).map(([name, text]) => [name, literal(text)])) as Record<Name, Literal>;
+  return Object.fromEntries(Object.entries<string>(texts).map(([name, text]) => [name, literal(text)])) as Record<
+    Name,
+    Literal
+  >;
 }
 
 const cachedNamesMax = 16_384;
@@ -48,8 +51,18 @@ export function literalCache(form: (name: string) => string): (name: string) => 
 
 /** Codes of ASCII. */
 export const ascii = {
-  newline: 0x0a, space: 0x20, quote: 0x22, comma: 0x2c, point: 0x2e, zero: 0x30, openList: 0x5b, backslash: 0x5c, closeList: 0x5d,
-  openMap: 0x7b, closeMap: 0x7d, tilde: 0x7e,
+  newline: 0x0a,
+  space: 0x20,
+  quote: 0x22,
+  comma: 0x2c,
+  point: 0x2e,
+  zero: 0x30,
+  openList: 0x5b,
+  backslash: 0x5c,
+  closeList: 0x5d,
+  openMap: 0x7b,
+  closeMap: 0x7d,
+  tilde: 0x7e,
 } as const;
 
 /** Whether a letter stands for itself in a string of JSON. */
@@ -195,7 +208,8 @@ export class Output {
   /** The eight hexadecimal digits of the lower 32 bits of a number. */
   hex32(value: number): this {
     const at = this.advance(8);
-    for (let index = 0; index < 4; index += 1) this.#numbers.setUint16(at + index * 2, hexPairs[(value >>> (24 - index * 8)) & 255]!, true);
+    for (let index = 0; index < 4; index += 1)
+      this.#numbers.setUint16(at + index * 2, hexPairs[(value >>> (24 - index * 8)) & 255]!, true);
     return this;
   }
 
@@ -212,7 +226,10 @@ export class Output {
     return this.byte(ascii.quote);
   }
 
-  /** A string of JSON, for a text that may repeat. A full cache stays as it is, so that digests do not keep replacing names. */
+  /**
+   * A string of JSON, for a text that may repeat. A full cache stays as it is, so that digests do not keep replacing
+   * names.
+   */
   jsonName(name: string): this {
     if (name.length <= spelledLengthMax && this.#spell(name)) return this;
     let quoted = this.#quoted.get(name);
@@ -244,7 +261,8 @@ export class Output {
   /** A value in the JSON of journals (json-value.ts). */
   json(value: Value): this {
     if (typeof value === 'string') return this.jsonName(value);
-    if (typeof value === 'number') return Number.isFinite(value) ? this.number(value) : this.text(`{"$number":"${value}"}`);
+    if (typeof value === 'number')
+      return Number.isFinite(value) ? this.number(value) : this.text(`{"$number":"${value}"}`);
     if (typeof value === 'boolean') return this.literal(value ? json.true : json.false);
     if (value === null) return this.literal(json.null);
     if (Array.isArray(value)) return this.#jsonList(value);

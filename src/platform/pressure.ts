@@ -1,19 +1,23 @@
 /** Measures whether this process is short of processor time or memory. */
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { nextPressure } from '../kernel/admission.ts';
-import type { Load, Pressure } from '../kernel/admission.ts';
+import { nextPressure, type Load, type Pressure } from '../kernel/admission.ts';
 import { availableMemoryBytes } from './memory.ts';
 
 const measuredEveryMs = 500;
 
-/** The larger of two shares: of the memory that the machine or the container leaves to this process, and of V8's heap. */
+/**
+ * The larger of two shares: of the memory that the machine or the container leaves to this process, and of V8's heap.
+ */
 function memoryShare(): number {
   const [resident, heap] = [process.memoryUsage.rss(), getHeapStatistics()];
   return Math.max(resident / (resident + availableMemoryBytes()), heap.used_heap_size / heap.heap_size_limit);
 }
 
-/** Returns a function that is cheap enough for every request. The processor's share is the utilisation of the event loop. */
+/**
+ * Returns a function that is cheap enough for every request. The processor's share is the utilisation of the event
+ * loop.
+ */
 export function pressureGauge(begins: Load): () => Pressure | undefined {
   let [measuredMs, loop] = [performance.now(), performance.eventLoopUtilization()];
   let pressure: Pressure | undefined;

@@ -3,24 +3,36 @@
  * crypto/primitives-pure, so simulations may use them too. Results are plain byte arrays, never Buffers.
  */
 import {
-  checkPrimeSync, constants, createCipheriv, createDecipheriv, createHmac, createPrivateKey, createPublicKey, createSecretKey,
-  diffieHellman, hash, privateDecrypt, publicEncrypt,
+  checkPrimeSync,
+  constants,
+  createCipheriv,
+  createDecipheriv,
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  createSecretKey,
+  diffieHellman,
+  hash,
+  privateDecrypt,
+  publicEncrypt,
+  type CipherGCMTypes,
+  type Cipheriv,
+  type KeyObject,
 } from 'node:crypto';
-import type { CipherGCMTypes, Cipheriv, KeyObject } from 'node:crypto';
 import { joinCiphertext } from '../crypto/ciphertext.ts';
-import { primitivesOf } from '../crypto/primitives-engine.ts';
-import type { Aead, Engine } from '../crypto/primitives-engine.ts';
+import { primitivesOf, type Aead, type Engine } from '../crypto/primitives-engine.ts';
 import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
-import { keyBytes, tagBytes } from '../crypto/primitives.ts';
-import type { HashName, Primitives } from '../crypto/primitives.ts';
-import { rsaNumbers } from '../crypto/rsa.ts';
-import type { RsaEngine } from '../crypto/rsa.ts';
+import { keyBytes, tagBytes, type HashName, type Primitives } from '../crypto/primitives.ts';
+import { rsaNumbers, type RsaEngine } from '../crypto/rsa.ts';
 import { equalBytes, fromHex } from '../kernel/bytes.ts';
 import { ed25519Node } from './ed25519.ts';
 
 const hashes = { SHA256: 'sha256', BLAKE2s: 'blake2s256' };
 
-/** Short inputs are copied here, because Node would first move each small array off the heap. Secrets are wiped after use. */
+/**
+ * Short inputs are copied here, because Node would first move each small array off the heap. Secrets are wiped after
+ * use.
+ */
 const scratchMemory = new ArrayBuffer(2_048);
 const scratch = new Uint8Array(scratchMemory);
 const scratchBuffer = Buffer.from(scratchMemory);
@@ -60,7 +72,9 @@ function macOf(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
   return hashScratch(name, blockBytes + digestBytes, new Uint8Array(digestBytes), 0);
 }
 
-/** Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation. */
+/**
+ * Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation.
+ */
 export function withoutStackTraces<Result>(work: () => Result): Result {
   const { stackTraceLimit } = Error;
   Reflect.set(Error, 'stackTraceLimit', undefined);
@@ -72,7 +86,8 @@ export function withoutStackTraces<Result>(work: () => Result): Result {
 }
 
 /** Makes no copy, which would leave a secret in the pool that all Buffers share. */
-const base64url = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64url');
+const base64url = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64url');
 
 /** Importing a key costs as much as using it. The imported key lives only as long as the array of its bytes. */
 function importedOnce<Key>(importKey: (bytes: Uint8Array) => Key): (bytes: Uint8Array) => Key {
@@ -109,7 +124,9 @@ const secretKeyOf = importedOnce((secret): KeyObject => {
   }
 });
 
-const publicKeyOf = importedOnce((bytes) => createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: keyText(bytes) } }));
+const publicKeyOf = importedOnce((bytes) =>
+  createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: keyText(bytes) } }),
+);
 
 const nonceSpace = scratch.subarray(0, 12);
 
@@ -200,7 +217,9 @@ const rsa: RsaEngine = {
     return new Uint8Array(publicEncrypt({ key, padding: constants.RSA_NO_PADDING }, block));
   },
   decrypt: (secret, wrapped) =>
-    new Uint8Array(privateDecrypt({ key: rsaKeyOf(secret), padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' }, wrapped)),
+    new Uint8Array(
+      privateDecrypt({ key: rsaKeyOf(secret), padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' }, wrapped),
+    ),
 };
 
 export const engineNode: Engine = {
@@ -211,7 +230,8 @@ export const engineNode: Engine = {
   keystream: (key, length) => streamOf(createCipheriv('chacha20', symmetricKeyOf(key), counterAndNonce), length),
   counterStream,
   publicKey: (secret) => keyBytesOf(secretKeyOf(secret).export({ format: 'jwk' }).x ?? ''),
-  agree: (secret, publicKey) => new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),
+  agree: (secret, publicKey) =>
+    new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),
   signatures: { signerOf: importedOnce(ed25519Node.signerOf), verify: ed25519Node.verify },
   rsa,
 };

@@ -9,6 +9,9 @@ import { hash } from 'node:crypto';
 import type { Sha256 } from '../kernel/blobs.ts';
 
 /** SHA-256 (FIPS 180-4) of some bytes, by the OpenSSL that Node carries. */
-export const sha256Node: Sha256 = Object.assign((bytes: Uint8Array) => new Uint8Array(hash('sha256', bytes, 'buffer')), {
-  hex: (bytes: Uint8Array) => hash('sha256', bytes, 'hex'),
-});
+export const sha256Node: Sha256 = Object.assign(
+  (bytes: Uint8Array) => new Uint8Array(hash('sha256', bytes, 'buffer')),
+  {
+    hex: (bytes: Uint8Array) => hash('sha256', bytes, 'hex'),
+  },
+);

@@ -1,8 +1,10 @@
-/** Primitives with the X25519 and ChaCha20 of libsodium, where the optional package sodium-native is installed. The bytes are the same. */
+/**
+ * Primitives with the X25519 and ChaCha20 of libsodium, where the optional package sodium-native is installed. The
+ * bytes are the same.
+ */
 import { createRequire } from 'node:module';
 import { primitivesOf } from '../crypto/primitives-engine.ts';
-import { keyBytes } from '../crypto/primitives.ts';
-import type { Primitives } from '../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../crypto/primitives.ts';
 import { engineNode } from './primitives.ts';
 
 interface Sodium {
@@ -12,7 +14,10 @@ interface Sodium {
   crypto_stream_chacha20_ietf(stream: Uint8Array, nonce: Uint8Array, key: Uint8Array): void;
 }
 
-/** Small arrays are copied here, because native code would first have each moved off the heap. It is wiped after each use. */
+/**
+ * Small arrays are copied here, because native code would first have each moved off the heap. It is wiped after each
+ * use.
+ */
 const scratch = new Uint8Array(3 * keyBytes);
 const slot = (index: number): Uint8Array => scratch.subarray(index * keyBytes, (index + 1) * keyBytes);
 const [secretSpace, pointSpace, productSpace] = [slot(0), slot(1), slot(2)];
@@ -37,19 +42,22 @@ export function primitivesSodium(): Primitives | undefined {
   }
   return primitivesOf({
     ...engineNode,
-    publicKey: (secret) => withSecret(secret, () => {
-      sodium.crypto_scalarmult_base(productSpace, secretSpace);
-      return productSpace.slice();
-    }),
-    agree: (secret, publicKey) => withSecret(secret, () => {
-      pointSpace.set(publicKey);
-      sodium.crypto_scalarmult(productSpace, secretSpace, pointSpace);
-      return productSpace.slice();
-    }),
-    keystream: (key, length) => withSecret(key, () => {
-      const stream = length === keyBytes ? productSpace : new Uint8Array(length);
-      sodium.crypto_stream_chacha20_ietf(stream, nonce, secretSpace);
-      return stream === productSpace ? stream.slice() : stream;
-    }),
+    publicKey: (secret) =>
+      withSecret(secret, () => {
+        sodium.crypto_scalarmult_base(productSpace, secretSpace);
+        return productSpace.slice();
+      }),
+    agree: (secret, publicKey) =>
+      withSecret(secret, () => {
+        pointSpace.set(publicKey);
+        sodium.crypto_scalarmult(productSpace, secretSpace, pointSpace);
+        return productSpace.slice();
+      }),
+    keystream: (key, length) =>
+      withSecret(key, () => {
+        const stream = length === keyBytes ? productSpace : new Uint8Array(length);
+        sodium.crypto_stream_chacha20_ietf(stream, nonce, secretSpace);
+        return stream === productSpace ? stream.slice() : stream;
+      }),
   });
 }

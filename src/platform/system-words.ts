@@ -50,7 +50,9 @@ const wordsBySqliteCode: Readonly<Record<number, string>> = {
   14: 'its file cannot be opened',
 };
 
-/** One sentence about an error that a file or disk caused, also as the cause of another; undefined for any other error. */
+/**
+ * One sentence about an error that a file or disk caused, also as the cause of another; undefined for any other error.
+ */
 export function diskErrorWords(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code = '', syscall, path, errcode }: NodeJS.ErrnoException & { errcode?: number } = error;

@@ -11,17 +11,38 @@ import os from 'node:os';
 import performanceHooks from 'node:perf_hooks';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
-import { chanceAdvice, machineAdvice, timeAdvice, timerAdvice } from '../host/ambient.ts';
-import type { Wire } from '../host/ambient.ts';
+import { chanceAdvice, machineAdvice, timeAdvice, timerAdvice, type Wire } from '../host/ambient.ts';
 import { installTripwires } from '../host/tripwires.ts';
 import { labelUserLogs } from './user-logs.ts';
 
 /** Its getRandomValues is that of the global crypto, which has its own tripwire. */
 const randomFunctions = [
-  'randomBytes', 'pseudoRandomBytes', 'prng', 'rng', 'randomInt', 'randomUUID', 'randomUUIDv7', 'randomFill', 'randomFillSync',
-  'generateKey', 'generateKeySync', 'generateKeyPair', 'generateKeyPairSync', 'generatePrime', 'generatePrimeSync',
+  'randomBytes',
+  'pseudoRandomBytes',
+  'prng',
+  'rng',
+  'randomInt',
+  'randomUUID',
+  'randomUUIDv7',
+  'randomFill',
+  'randomFillSync',
+  'generateKey',
+  'generateKeySync',
+  'generateKeyPair',
+  'generateKeyPairSync',
+  'generatePrime',
+  'generatePrimeSync',
 ];
-const machineFunctions = ['hostname', 'loadavg', 'freemem', 'totalmem', 'cpus', 'availableParallelism', 'networkInterfaces', 'userInfo'];
+const machineFunctions = [
+  'hostname',
+  'loadavg',
+  'freemem',
+  'totalmem',
+  'cpus',
+  'availableParallelism',
+  'networkInterfaces',
+  'userInfo',
+];
 const timerFunctions = ['setTimeout', 'setInterval', 'setImmediate'];
 const performanceFunctions = ['monitorEventLoopDelay', 'createHistogram', 'eventLoopUtilization'];
 

@@ -8,7 +8,19 @@ import { toSecondsText } from '../kernel/time.ts';
 import { writeWarningsTo } from '../kernel/user-calls.ts';
 
 const methods = [
-  'log', 'info', 'debug', 'warn', 'error', 'trace', 'dir', 'table', 'assert', 'count', 'countReset', 'group', 'groupEnd',
+  'log',
+  'info',
+  'debug',
+  'warn',
+  'error',
+  'trace',
+  'dir',
+  'table',
+  'assert',
+  'count',
+  'countReset',
+  'group',
+  'groupEnd',
 ] as const;
 
 /** A process of a hunt or study shows this many lines of all its runs. */
@@ -27,7 +39,8 @@ function writeLines(text: string): void {
     const label = [...seed, ...time, ...(node === undefined ? [] : [node])].join(' ');
     for (const line of printableLines(text).replace(/\n$/u, '').split('\n')) {
       if (linesLeft > 0) output(`[${label}] ${line}\n`);
-      if (linesLeft === 0) output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
+      if (linesLeft === 0)
+        output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
       linesLeft -= 1;
     }
   });

@@ -5,8 +5,8 @@
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
 import { Script } from 'node:vm';
-import { InvariantViolation } from '../kernel/assert.ts';
 import { takeSubject } from '../host/tripwires.ts';
+import { InvariantViolation } from '../kernel/assert.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
 export const stuckSecondsMax = 30;

@@ -11,6 +11,8 @@ export function gpuOfNode(): GPU {
     return (gpu ??= (createRequire(import.meta.url)('webgpu') as { create(options: string[]): GPU }).create([]));
   } catch (error) {
     const [reason] = (error as Error).message.split('\n');
-    throw new DeviceFailure(`the optional package webgpu cannot be loaded (${reason}): install it with "npm install webgpu"`);
+    throw new DeviceFailure(
+      `the optional package webgpu cannot be loaded (${reason}): install it with "npm install webgpu"`,
+    );
   }
 }

@@ -2,7 +2,17 @@
  * Writes files completely or not at all: under a temporary name first, then under their own. A full disk or a kill
  * leaves the earlier content. All functions make the parent folders, and throw `FolderRefused`.
  */
-import { existsSync, linkSync, lstatSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { FolderRefused, orRefuse } from './refused.ts';
 
@@ -26,16 +36,18 @@ export function replaceFile(path: string, content: string | Uint8Array, options:
 
 /** Writes a file that must not exist yet. */
 export function createFile(path: string, content: string | Uint8Array, options: WriteOptions = {}): void {
-  orRefuse('write', path, () => withDraft(path, content, options, (draft) => {
-    try {
-      linkSync(draft, path); // Unlike renaming, this fails where another process was first.
-    } catch {
-      if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
-        throw new FolderRefused(`${path} exists already, and stays as it is: name a new file`, path);
+  orRefuse('write', path, () =>
+    withDraft(path, content, options, (draft) => {
+      try {
+        linkSync(draft, path); // Unlike renaming, this fails where another process was first.
+      } catch {
+        if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
+          throw new FolderRefused(`${path} exists already, and stays as it is: name a new file`, path);
+        }
+        renameSync(draft, path); // The file system has no hard links.
       }
-      renameSync(draft, path); // The file system has no hard links.
-    }
-  }));
+    }),
+  );
 }
 
 /** The temporary name under which this process writes a file or folder. */
@@ -45,7 +57,10 @@ export const draftOf = (path: string): string => `${path}.${process.pid}.tmp`;
 export const isDraft = (name: string): boolean => /\.\d+\.tmp$/u.test(name);
 
 function withDraft(
-  path: string, content: string | Uint8Array, options: WriteOptions, publish: (draft: string) => void,
+  path: string,
+  content: string | Uint8Array,
+  options: WriteOptions,
+  publish: (draft: string) => void,
 ): void {
   const draft = draftOf(path);
   if (!existsSync(dirname(path))) mkdirSync(dirname(path), { recursive: true });

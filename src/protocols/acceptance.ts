@@ -3,14 +3,14 @@
  *
  * Every incoming message is validated. The effect library builds a parsed copy to do that; these closures only read the
  * value. The schema remains the single source of truth: the closures are compiled from its AST, once per message kind,
- * and effect validates the parts of the AST that they do not cover. A schema that is used often also gets a generated check.
+ * and effect validates the parts of the AST that they do not cover. A schema that is used often also gets a generated
+ * check.
  */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import { digestPattern, isDigest } from '../kernel/blobs.ts';
 import { usesBeforeGeneration } from '../kernel/generated-code.ts';
-import { generatedCheck } from './generated-checks.ts';
-import type { Accepts, Bounds, PartRules } from './generated-checks.ts';
+import { generatedCheck, type Accepts, type Bounds, type PartRules } from './generated-checks.ts';
 
 /** What happens to fields that a struct does not declare. */
 type Undeclared = 'refused' | 'ignored';
@@ -85,16 +85,26 @@ function covered(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
 
 /** Extends `accepts` with the checks of the AST node. */
 const checked = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
-  filtersOf(ast.checks).reduce<Accepts>((before, filter) => (value) => before(value) && filter.run(value, ast, {}) === undefined, accepts);
+  filtersOf(ast.checks).reduce<Accepts>(
+    (before, filter) => (value) => before(value) && filter.run(value, ast, {}) === undefined,
+    accepts,
+  );
 
 export const filtersOf = (checks: readonly SchemaAST.Check<unknown>[] = []): readonly SchemaAST.Filter<unknown>[] =>
   checks.flatMap((check) => (check._tag === 'Filter' ? [check] : filtersOf(check.checks)));
 
 /** The metadata of one of effect's built-in checks: its id and its bounds. */
 export const representationOf = ({ annotations }: SchemaAST.Filter<unknown>) =>
-  (annotations?.['representation'] ?? {}) as { readonly id?: string; readonly payload?: Readonly<Record<string, number>> | null };
+  (annotations?.['representation'] ?? {}) as {
+    readonly id?: string;
+    readonly payload?: Readonly<Record<string, number>> | null;
+  };
 
-const bounds = new Set(['effect/schema/isGreaterThanOrEqualTo', 'effect/schema/isLessThanOrEqualTo', 'effect/schema/isBetween']);
+const bounds = new Set([
+  'effect/schema/isGreaterThanOrEqualTo',
+  'effect/schema/isLessThanOrEqualTo',
+  'effect/schema/isBetween',
+]);
 
 /** A single closure for bounded integers, which are frequent in messages; undefined for numbers with other checks. */
 function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
@@ -130,7 +140,11 @@ function isDigestFilter(filter: SchemaAST.Filter<unknown>): boolean {
 function textAcceptance(ast: SchemaAST.String): Accepts {
   const accepts = checked((value) => typeof value === 'string', ast);
   const { checks } = ast;
-  if (checks === undefined || filtersOf(checks).some((filter) => representationOf(filter).id !== 'effect/schema/isPattern')) return accepts;
+  if (
+    checks === undefined ||
+    filtersOf(checks).some((filter) => representationOf(filter).id !== 'effect/schema/isPattern')
+  )
+    return accepts;
   if (filtersOf(checks).every(isDigestFilter)) return (value) => typeof value === 'string' && isDigest(value);
   const matching = matchingByChecks.get(checks) ?? new Set<string>();
   matchingByChecks.set(checks, matching);
@@ -175,19 +189,32 @@ function listAcceptance(ast: SchemaAST.Arrays, nested: Undeclared): Accepts | un
   };
 }
 
-function objectsAcceptance({ propertySignatures, indexSignatures, checks }: SchemaAST.Objects, nested: Undeclared): Accepts | undefined {
-  const isRecord = indexSignatures.every(({ parameter }) => parameter._tag === 'String' && parameter.checks === undefined);
+function objectsAcceptance(
+  { propertySignatures, indexSignatures, checks }: SchemaAST.Objects,
+  nested: Undeclared,
+): Accepts | undefined {
+  const isRecord = indexSignatures.every(
+    ({ parameter }) => parameter._tag === 'String' && parameter.checks === undefined,
+  );
   if (checks !== undefined || !isRecord || propertySignatures.length + indexSignatures.length === 0) return undefined;
   const named = fieldsAcceptance(propertySignatures, indexSignatures.length === 0 ? nested : 'ignored', nested);
   if (indexSignatures.length === 0) return named;
   const others = indexSignatures.map(({ type }) => partAcceptance(type, nested));
-  return (value) => named(value) && others.every((accepts) => Object.values(value as object).every((part) => accepts(part)));
+  return (value) =>
+    named(value) && others.every((accepts) => Object.values(value as object).every((part) => accepts(part)));
 }
 
 /** Maps with the fields of a struct; others are refused or ignored. */
-function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], others: Undeclared, nested: Undeclared): Accepts {
+function fieldsAcceptance(
+  signatures: readonly SchemaAST.PropertySignature[],
+  others: Undeclared,
+  nested: Undeclared,
+): Accepts {
   const fields = new Map(signatures.map(({ name, type }) => [name, partAcceptance(type, nested)]));
-  const isRight = ({ name, type }: SchemaAST.PropertySignature, map: Readonly<Record<PropertyKey, unknown>>): boolean => {
+  const isRight = (
+    { name, type }: SchemaAST.PropertySignature,
+    map: Readonly<Record<PropertyKey, unknown>>,
+  ): boolean => {
     // Enumerable fields are already validated. Checking them again would double the work at each level of nesting.
     if (typeof name === 'string' && Object.prototype.propertyIsEnumerable.call(map, name)) return true;
     const isThere = name === '__proto__' ? Object.hasOwn(map, name) : name in map;

@@ -1,4 +1,7 @@
-/** How a protocol makes checkpoints of a run from its observations. The run writes them into its folder (docs/learning/checkpoints.md). */
+/**
+ * How a protocol makes checkpoints of a run from its observations. The run writes them into its folder
+ * (docs/learning/checkpoints.md).
+ */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Observation } from '../kernel/properties.ts';
 

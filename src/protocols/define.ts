@@ -12,10 +12,10 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
+import type { ProgramRequest } from '../kernel/programs.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
-import type { ProgramRequest } from '../kernel/programs.ts';
 import type { IdleKeys } from './idle-keys.ts';
 import type { Thief } from './thief.ts';
 
@@ -36,16 +36,22 @@ export interface MessageDefinition {
   readonly signed: boolean;
   /** Whether it travels only under a session; in the clear it is refused as `notSealed`. */
   readonly sealed?: boolean;
-  /** Whether nested structs refuse undeclared fields too, as they do when sealed. Set it where a role hashes or passes on parts. */
+  /**
+   * Whether nested structs refuse undeclared fields too, as they do when sealed. Set it where a role hashes or passes
+   * on parts.
+   */
   readonly exact?: boolean;
   /**
-   * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a reference that
-   * lasts until the commands of its step have run.
+   * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a
+   * reference that lasts until the commands of its step have run.
    */
   readonly private?: string | undefined;
   /** The size limit of the blobs that it references; undefined if only the global limit applies. */
   readonly largestBlob: LargestBlob | undefined;
-  /** The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in their schema. */
+  /**
+   * The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in
+   * their schema.
+   */
   readonly blobsMax: number;
   /**
    * Whether a message overtakes earlier frames of its protocol that are waiting for their blobs: a heartbeat must not
@@ -61,7 +67,9 @@ export interface MessageDefinition {
  */
 export type LargestBlob = (config: ValueMap) => number;
 
-type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent' | 'exact'>>;
+type MessageOptions = Partial<
+  Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent' | 'exact'>
+>;
 
 const neverUrgent = (): boolean => false;
 
@@ -72,10 +80,23 @@ export function defineMessage(
   key: readonly string[] = [],
   options: MessageOptions = {},
 ): MessageDefinition {
-  const { signed = false, sealed = false, private: privateField, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent } = options;
+  const {
+    signed = false,
+    sealed = false,
+    private: privateField,
+    largestBlob,
+    blobsMax = Infinity,
+    isUrgent = neverUrgent,
+  } = options;
   assert(messageKindPattern.test(kind), `message "${kind}" is not in PascalCase`);
-  assert(!(signed && sealed), `message ${kind} is both signed and sealed: seal it, and put a signed statement into a field`);
-  assert(privateField === undefined || (sealed && privateField in fields), `\`private\` of ${kind} must name a field of a sealed message`);
+  assert(
+    !(signed && sealed),
+    `message ${kind} is both signed and sealed: seal it, and put a signed statement into a field`,
+  );
+  assert(
+    privateField === undefined || (sealed && privateField in fields),
+    `\`private\` of ${kind} must name a field of a sealed message`,
+  );
   for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is not one of its fields`);
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
@@ -83,7 +104,18 @@ export function defineMessage(
   const exact = sealed || options.exact === true;
   const accepts = acceptanceOf(schema, exact ? 'refused' : 'ignored');
   return Object.freeze({
-    kind, fields: names, schema, accepts, key, signed, sealed, exact, private: privateField, largestBlob, blobsMax, isUrgent,
+    kind,
+    fields: names,
+    schema,
+    accepts,
+    key,
+    signed,
+    sealed,
+    exact,
+    private: privateField,
+    largestBlob,
+    blobsMax,
+    isUrgent,
   });
 }
 
@@ -97,7 +129,9 @@ export const BlobRefSchema = Schema.Struct({
 });
 
 /** The field that a message declares as `private`. */
-export const PrivateRefSchema = Schema.Struct({ private: Schema.String.check(Schema.isMaxLength(limits.handleLengthMax)) });
+export const PrivateRefSchema = Schema.Struct({
+  private: Schema.String.check(Schema.isMaxLength(limits.handleLengthMax)),
+});
 
 /** A SHA-256 on the wire, in lower-case hexadecimal. */
 export const DigestSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
@@ -108,7 +142,8 @@ export const CountSchema = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 /** A whole number within bounds, both included. */
 export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 
-export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) => Schema.Array(item).check(Schema.isMaxLength(most));
+export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) =>
+  Schema.Array(item).check(Schema.isMaxLength(most));
 
 /** A named number that scenarios may put bounds on: `accuracy: ">= 0.90"`. */
 export interface Measure {
@@ -125,9 +160,14 @@ export interface Measure {
   readonly roundField?: string;
   /** Which value a run's progress and summary show, where nodes report their own; the latest by default. */
   readonly summary?: 'largest';
-  /** Whether a run reports it once, at its end, and the tables of its system's report show it. It then has no curve and no progress. */
+  /**
+   * Whether a run reports it once, at its end, and the tables of its system's report show it. It then has no curve and
+   * no progress.
+   */
   readonly isFinal?: boolean;
-  /** Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`. */
+  /**
+   * Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`.
+   */
   readonly scorer?: Scorer;
   /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
   readonly measuredBy?: { readonly task: string; readonly failed: string };
@@ -143,11 +183,20 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
-  /** The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it needs all. */
-  readonly filesOfNode?: (section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>) => readonly string[] | undefined;
+  /**
+   * The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it
+   * needs all.
+   */
+  readonly filesOfNode?: (
+    section: ValueMap,
+    node: NodeId,
+    indices: NonNullable<PrepareInput['indices']>,
+  ) => readonly string[] | undefined;
   /** Set for a deployed node that can take the prepared section from `orrery deploy`, in place of reading `files`. */
   readonly summaryFor?: (
-    section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>,
+    section: ValueMap,
+    node: NodeId,
+    indices: NonNullable<PrepareInput['indices']>,
   ) => SummaryUse | undefined;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
@@ -157,7 +206,9 @@ export interface SectionDefinition {
   readonly topLevel?: Readonly<Record<string, Schema.Codec<unknown, unknown>>>;
   /** Paths of the modules that the decoded section names. They are imported, stored and trusted as role files are. */
   readonly modules?: (section: ValueMap) => readonly string[];
-  /** The process that tasks call, where the decoded section names one. `prepare` finds its first reply among the files. */
+  /**
+   * The process that tasks call, where the decoded section names one. `prepare` finds its first reply among the files.
+   */
   readonly program?: (section: ValueMap) => ProgramDefinition | undefined;
   /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
   readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
@@ -168,7 +219,10 @@ export interface SectionDefinition {
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
   /** Options that are counts (integers from 1), which shrinking may reduce. */
   readonly sizes?: readonly string[];
-  /** By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds the key. */
+  /**
+   * By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds
+   * the key.
+   */
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
@@ -179,7 +233,11 @@ export interface SectionDefinition {
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
-  readonly advise?: (section: ValueMap, counts: PrepareInput['counts'], beside?: PrepareInput['beside']) => readonly string[];
+  readonly advise?: (
+    section: ValueMap,
+    counts: PrepareInput['counts'],
+    beside?: PrepareInput['beside'],
+  ) => readonly string[];
 }
 
 /** What a node needs of a section whose files it does not read. */
@@ -299,7 +357,10 @@ export interface ProtocolDefinition {
   readonly version: number;
   /** The version that a network of this configuration speaks, where some need a later one than `version`. */
   readonly versionFor?: (config: ValueMap) => number;
-  /** Of a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only then. */
+  /**
+   * Of a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only
+   * then.
+   */
   readonly isUsed?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
   /** Ordered and reliable up to a break, or best effort within an MTU. */
   readonly transport: 'stream' | 'datagram';
@@ -340,7 +401,8 @@ export function declaredKey(definition: MessageDefinition, message: ValueMap): s
   let text = '';
   for (const field of definition.key) {
     const value: Value | undefined = message[field];
-    if (typeof value !== 'string' && typeof value !== 'number') throw new InvariantViolation(`key field "${field}" needs text or a number`);
+    if (typeof value !== 'string' && typeof value !== 'number')
+      throw new InvariantViolation(`key field "${field}" needs text or a number`);
     text += text === '' ? `${field}=${value}` : ` ${field}=${value}`;
   }
   return text;

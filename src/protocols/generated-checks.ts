@@ -1,7 +1,8 @@
 /**
  * A check of a struct that is generated from its schema (see kernel/generated-code).
  *
- * It accepts only valid values, but not all of them: acceptance.ts decides about the rest. A training takes 0.93 of the time.
+ * It accepts only valid values, but not all of them: acceptance.ts decides about the rest. A training takes 0.93 of the
+ * time.
  */
 import * as SchemaAST from 'effect/SchemaAST';
 import { generated, isFieldName } from '../kernel/generated-code.ts';
@@ -20,7 +21,11 @@ export interface PartRules {
 }
 
 /** Undefined where no code can be generated for these fields. `isExact` refuses undeclared ones. */
-export function generatedCheck(fields: readonly SchemaAST.PropertySignature[], isExact: boolean, rules: PartRules): Accepts | undefined {
+export function generatedCheck(
+  fields: readonly SchemaAST.PropertySignature[],
+  isExact: boolean,
+  rules: PartRules,
+): Accepts | undefined {
   if (!fields.every(({ name }) => typeof name === 'string' && isFieldName(name))) return undefined;
   const source = new CheckSource(rules);
   // Literals come first, so that the other members of a union meet as few lines as possible.
@@ -40,7 +45,10 @@ export function generatedCheck(fields: readonly SchemaAST.PropertySignature[], i
 }
 
 const plainTests: Readonly<Record<string, string>> = {
-  Null: 'part === null', Boolean: "typeof part === 'boolean'", Number: "typeof part === 'number'", String: "typeof part === 'string'",
+  Null: 'part === null',
+  Boolean: "typeof part === 'boolean'",
+  Number: "typeof part === 'number'",
+  String: "typeof part === 'string'",
 };
 
 /** The bindings of one generated function. */
@@ -72,16 +80,20 @@ class CheckSource {
   #checkOf(ast: SchemaAST.AST): Accepts | undefined {
     const rules = this.#rules;
     if (ast._tag === 'Objects') {
-      const isStruct = ast.checks === undefined && ast.indexSignatures.length === 0 && ast.propertySignatures.length > 0;
+      const isStruct =
+        ast.checks === undefined && ast.indexSignatures.length === 0 && ast.propertySignatures.length > 0;
       return isStruct ? generatedCheck(ast.propertySignatures, rules.isExact, rules) : undefined;
     }
     if (ast._tag !== 'Arrays') return undefined;
     const [bounds, source] = [rules.boundsOf(ast), new CheckSource(rules)];
-    return bounds && source.compiled(`return function checkList(list) {
+    return (
+      bounds &&
+      source.compiled(`return function checkList(list) {
       if (!Array.isArray(list) || !(${within('list.length', bounds)})) return false;
       for (let index = 0; index < list.length; index += 1) { const part = list[index]; if (!(${source.test(ast.rest[0]!)})) return false; }
       return true;
-    }`);
+    }`)
+    );
   }
 
   #bind(value: unknown): string {
@@ -89,12 +101,16 @@ class CheckSource {
   }
 }
 
-/** Whether a part has a user's filter. In a union, the order of the checks would then decide between an error and the next member. */
+/**
+ * Whether a part has a user's filter. In a union, the order of the checks would then decide between an error and the
+ * next member.
+ */
 function mayThrow(ast: SchemaAST.AST): boolean {
   if (ast.checks?.some(({ annotations }) => annotations?.['representation'] === undefined) === true) return true;
   if (ast._tag === 'Union') return ast.types.some(mayThrow);
   if (ast._tag === 'Arrays') return [...ast.elements, ...ast.rest].some(mayThrow);
-  if (ast._tag === 'Objects') return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => mayThrow(type));
+  if (ast._tag === 'Objects')
+    return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => mayThrow(type));
   return ast._tag === 'Suspend' || ast._tag === 'Declaration';
 }
 

@@ -49,7 +49,10 @@ export const stepsOf = (path: string): string[] => (path === '' ? [] : path.spli
 
 /** The keys have no effect when `isIdle` holds. */
 export function idleIf(
-  keys: readonly string[], isIdle: (settings: Settings) => boolean, because: string, remedy?: string,
+  keys: readonly string[],
+  isIdle: (settings: Settings) => boolean,
+  because: string,
+  remedy?: string,
 ): IdleKeys {
   const idleness = { because, ...(remedy !== undefined && { remedy }) };
   return { keys, why: (settings) => (isIdle(settings) ? idleness : undefined) };

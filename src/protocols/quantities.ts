@@ -18,10 +18,12 @@ import {
   readQuantity,
   writePercentage,
   writeQuantity,
+  type Dimension,
 } from '../kernel/units.ts';
-import type { Dimension } from '../kernel/units.ts';
 
-/** A schema from text to number by an exact pair of functions; `unreadable` is the error for a text that `read` rejects. */
+/**
+ * A schema from text to number by an exact pair of functions; `unreadable` is the error for a text that `read` rejects.
+ */
 function quantity(
   form: string,
   pattern: RegExp,
@@ -99,7 +101,9 @@ export interface ShortForm {
   readonly share?: string;
 }
 
-/** A map that switches something on. A scenario may write `true` for its defaults, `off`, or one of its values alone. */
+/**
+ * A map that switches something on. A scenario may write `true` for its defaults, `off`, or one of its values alone.
+ */
 export function switchable<S extends Schema.Top>(map: S, shortForm: ShortForm = {}): S['Rebuild'] {
   return map.annotate({ shortForm });
 }
@@ -108,4 +112,3 @@ export function switchable<S extends Schema.Top>(map: S, shortForm: ShortForm = 
 export function described<S extends Schema.Top>(schema: S, description: string): S['Rebuild'] {
   return schema.annotateKey({ description });
 }
-

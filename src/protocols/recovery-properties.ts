@@ -1,15 +1,25 @@
 /** The two properties of a recovery drill, for a protocol whose nodes agree on a sequence of records. */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../kernel/properties.ts';
-import type { Fact, Observation, Property } from '../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Fact,
+  type Observation,
+  type Property,
+} from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 
 export interface SequenceWords {
   /** What the protocol calls a record and a node. */
   readonly record: string;
   readonly node: string;
-  /** The observation that a record is decided, and its fields for the record's place and for what tells it from others there. */
+  /**
+   * The observation that a record is decided, and its fields for the record's place and for what tells it from others
+   * there.
+   */
   readonly acknowledged: string;
   readonly position: string;
   readonly identity: string;
@@ -27,14 +37,24 @@ function noteRestore(state: Restores, observation: Observation): void {
   const backup = observation.data['backup'] as { readonly recoversWithinUs: Micros | null } | undefined;
   if (backup === undefined) return;
   const deadline = backup.recoversWithinUs === null ? null : observation.at + backup.recoversWithinUs;
-  state.behind[observation.node] = { owed: state.newest, deadline, fact: factOf(observation, 'started from a backup'), abstains: false };
+  state.behind[observation.node] = {
+    owed: state.newest,
+    deadline,
+    fact: factOf(observation, 'started from a backup'),
+    abstains: false,
+  };
 }
 
 const firstBehind = ({ behind }: Restores, holds: (one: Behind) => boolean = () => true): Behind | undefined =>
-  Object.keys(behind).sort().map((node) => behind[node]!).find(holds);
+  Object.keys(behind)
+    .sort()
+    .map((node) => behind[node]!)
+    .find(holds);
 
 /** No decided record is replaced, and every restored node gets back to the newest one before the run ends. */
-function nothingLost(words: SequenceWords): Property<Restores & { decided: { [place: string]: { identity: Value; fact: Said } } }> {
+function nothingLost(
+  words: SequenceWords,
+): Property<Restores & { decided: { [place: string]: { identity: Value; fact: Said } } }> {
   return {
     name: `no acknowledged ${words.record} is lost`,
     kind: 'always',
@@ -44,13 +64,15 @@ function nothingLost(words: SequenceWords): Property<Restores & { decided: { [pl
       const { kind, node, data } = observation;
       if (kind === 'world-restored') noteRestore(state, observation);
       const left = kind === 'world-run-ended' && data['complete'] === true ? firstBehind(state) : undefined;
-      if (left !== undefined) return violated(`${left.fact.node} did not get ${words.record} ${left.owed} back`, left.fact);
+      if (left !== undefined)
+        return violated(`${left.fact.node} did not get ${words.record} ${left.owed} back`, left.fact);
       if (kind !== words.acknowledged) return irrelevant;
       const [position, identity] = [data[words.position] as number, data[words.identity]!];
       const place = `${words.record} ${position}`;
       const fact = factOf(observation, `decided ${place} with the ${words.identity} ${String(identity)}`);
       const first = (state.decided[place] ??= { identity, fact });
-      if (first.identity !== identity) return violated(`the acknowledged ${place} was lost, and another took its place`, first.fact, fact);
+      if (first.identity !== identity)
+        return violated(`the acknowledged ${place} was lost, and another took its place`, first.fact, fact);
       state.newest = Math.max(state.newest, position);
       if (position < (state.behind[node]?.owed ?? Infinity)) return irrelevant;
       delete state.behind[node];
@@ -59,7 +81,10 @@ function nothingLost(words: SequenceWords): Property<Restores & { decided: { [pl
   };
 }
 
-/** Within the fault's `recoversWithin`, a restored node takes part again, and has a record that was decided after its start. */
+/**
+ * Within the fault's `recoversWithin`, a restored node takes part again, and has a record that was decided after its
+ * start.
+ */
 function recoversInTime(words: SequenceWords): Property<Restores> {
   const { from, when = () => true, until } = words.abstains;
   return {
@@ -72,7 +97,11 @@ function recoversInTime(words: SequenceWords): Property<Restores> {
       const late = firstBehind(state, ({ deadline }) => deadline !== null && at > deadline);
       if (late !== undefined) {
         delete state.behind[late.fact.node];
-        return violated(`${late.fact.node} did not recover in the stated time`, late.fact, factOf(observation, 'the time was over'));
+        return violated(
+          `${late.fact.node} did not recover in the stated time`,
+          late.fact,
+          factOf(observation, 'the time was over'),
+        );
       }
       if (kind === 'world-restored') noteRestore(state, observation);
       const own = state.behind[node];
@@ -87,4 +116,7 @@ function recoversInTime(words: SequenceWords): Property<Restores> {
   };
 }
 
-export const recoveryProperties = (words: SequenceWords): readonly Property[] => [nothingLost(words), recoversInTime(words)];
+export const recoveryProperties = (words: SequenceWords): readonly Property[] => [
+  nothingLost(words),
+  recoversInTime(words),
+];

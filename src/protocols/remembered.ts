@@ -14,7 +14,9 @@ export function rememberedByText<Answer>(max: number, compute: (text: string) =>
 }
 
 /** Memoizes `compute` by object identity for the lifetime of the argument, which must be immutable. */
-export function rememberedByIdentity<Given extends object, Answer>(compute: (given: Given) => Answer): (given: Given) => Answer {
+export function rememberedByIdentity<Given extends object, Answer>(
+  compute: (given: Given) => Answer,
+): (given: Given) => Answer {
   const known = new WeakMap<Given, Answer>();
   return (given) => {
     let answer = known.get(given);

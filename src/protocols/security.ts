@@ -1,16 +1,23 @@
 /**
  * What a cryptographic protocol declares about itself: what its byte fields are, and what it promises.
  *
- * The schemas tell the checker's intruder what it may put into a field. The properties read observations like any other, in the
- * checker and in the simulator. Their grades are those of the Noise specification, revision 34, §7.7; agreement follows Lowe,
- * "A hierarchy of authentication specifications", 1997.
+ * The schemas tell the checker's intruder what it may put into a field. The properties read observations like any
+ * other, in the checker and in the simulator. Their grades are those of the Noise specification, revision 34, §7.7;
+ * agreement follows Lowe, "A hierarchy of authentication specifications", 1997.
  */
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
 import type { RecordCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../kernel/properties.ts';
 
 /** A value of 32 bytes that the intruder can choose. */
 export type Atom = 'publicKey' | 'verifyingKey' | 'nonce';
@@ -41,8 +48,8 @@ export const MacSchema: Schema.Codec<Uint8Array> = bytesSchema({ is: 'mac' }, 32
 export const SignatureSchema: Schema.Codec<Uint8Array> = bytesSchema({ is: 'signature' }, 64);
 
 /**
- * An output of `seal`, which an act passes to `open`. `contents` lists the plaintexts that make sense: `[['publicKey']]` is one
- * key, `[[]]` nothing. `bytesMax` allows longer ciphertexts than those.
+ * An output of `seal`, which an act passes to `open`. `contents` lists the plaintexts that make sense:
+ * `[['publicKey']]` is one key, `[[]]` nothing. `bytesMax` allows longer ciphertexts than those.
  */
 export function sealedSchema(contents: readonly (readonly Atom[])[], bytesMax = 0): Schema.Codec<Uint8Array> {
   const lengths = contents.map((atoms) => 32 * atoms.length + 16);
@@ -106,8 +113,8 @@ export type SecretClaim = {
   /** For an initiator, the key that it dialled. */
   readonly peer: string;
   /**
-   * 0, 1: no promise. 2, 3: holds unless the peer's static key ever leaks. 4: that key may leak afterwards, unless the node's own
-   * leaked before. 5, the default: it may leak afterwards.
+   * 0, 1: no promise. 2, 3: holds unless the peer's static key ever leaks. 4: that key may leak afterwards, unless the
+   * node's own leaked before. 5, the default: it may leak afterwards.
    */
   readonly destination?: number;
 };
@@ -117,7 +124,11 @@ export const ownKey = (key: string): RecordCommand => ({ type: 'record', kind: '
 /** Observed when the node sends a message that authenticates it. */
 export const offerAgreement = (data: Offer): RecordCommand => ({ type: 'record', kind: 'agreement-offered', data });
 /** Observed when the node accepts a message as its peer's. */
-export const claimAgreement = (data: AgreementClaim): RecordCommand => ({ type: 'record', kind: 'agreement-claimed', data });
+export const claimAgreement = (data: AgreementClaim): RecordCommand => ({
+  type: 'record',
+  kind: 'agreement-claimed',
+  data,
+});
 /** Observed when the node begins to rely on a secret. */
 export const claimSecret = (data: SecretClaim): RecordCommand => ({ type: 'record', kind: 'secret-claimed', data });
 
@@ -144,10 +155,14 @@ function judgeClaim({ owners, leaked, offers, accepted }: Agreements, observatio
   if (owner === undefined || source === 0 || owner in leaked || (source === 1 && node in leaked)) return irrelevant;
   const fact = factOf(observation, `accepts a message as ${owner}'s`);
   if (!Object.keys(offers[`${owner} ${binding}`] ?? {}).some((to) => to === '' || owners[to] === node)) {
-    return violated(`the ${side} ${node} believes that it talks to ${owner}, which had no such conversation with it`, fact);
+    return violated(
+      `the ${side} ${node} believes that it talks to ${owner}, which had no such conversation with it`,
+      fact,
+    );
   }
   if (replayable) return satisfied;
-  if (`${node} ${binding}` in accepted) return violated(`the ${side} ${node} accepts twice what ${owner} said once`, fact);
+  if (`${node} ${binding}` in accepted)
+    return violated(`the ${side} ${node} accepts twice what ${owner} said once`, fact);
   accepted[`${node} ${binding}`] = true;
   return satisfied;
 }
@@ -161,7 +176,8 @@ function agreementOf(name: string, sides: readonly string[]): Property<Agreement
     observe(state, observation) {
       const { kind, node, honest, data } = observation;
       if (noteKeys(state, observation) || !honest) return irrelevant;
-      if (kind === 'agreement-claimed') return sides.includes(data['side'] as string) ? judgeClaim(state, observation) : irrelevant;
+      if (kind === 'agreement-claimed')
+        return sides.includes(data['side'] as string) ? judgeClaim(state, observation) : irrelevant;
       const { peer, binding } = data as Offer;
       (state.offers[`${node} ${binding}`] ??= {})[peer] = true;
       return irrelevant;
@@ -169,13 +185,19 @@ function agreementOf(name: string, sides: readonly string[]): Property<Agreement
   };
 }
 
-/** Injective agreement: a message that a node accepts as an honest peer's was sent by that peer, to this node, and is accepted once. */
+/**
+ * Injective agreement: a message that a node accepts as an honest peer's was sent by that peer, to this node, and is
+ * accepted once.
+ */
 export const agreement: Property = agreementOf('agreement', ['initiator', 'responder']);
 export const initiatorAgreement: Property = agreementOf('no initiator is deceived', ['initiator']);
 export const responderAgreement: Property = agreementOf('no responder is deceived', ['responder']);
 
 /** A claim names its peer by key, because that node may start later. */
-type Secrets = Keys & { claims: Record<string, { peer: string; survivesLeak: boolean; leakedBefore: Names }>; learned: Names };
+type Secrets = Keys & {
+  claims: Record<string, { peer: string; survivesLeak: boolean; leakedBefore: Names }>;
+  learned: Names;
+};
 
 /** The intruder learns no value that a node shares with an honest peer. */
 export const secret: Property = {
@@ -192,7 +214,11 @@ export const secret: Property = {
     const id = `${node} ${name}`;
     if (isClaim) {
       if (!observation.honest || destination < 2) return irrelevant;
-      claims[id] = { peer, survivesLeak: destination === 5 || (destination === 4 && !(node in leaked)), leakedBefore: { ...leaked } };
+      claims[id] = {
+        peer,
+        survivesLeak: destination === 5 || (destination === 4 && !(node in leaked)),
+        leakedBefore: { ...leaked },
+      };
     } else {
       learned[id] = true;
     }
@@ -200,14 +226,20 @@ export const secret: Property = {
     const owner = claim && owners[claim.peer];
     if (owner === undefined || owner in (claim!.survivesLeak ? claim!.leakedBefore : leaked)) return irrelevant;
     if (!(id in learned)) return satisfied;
-    return violated(`the intruder knows "${name}", which ${node} meant for ${owner} alone`, factOf(observation, `"${name}" is lost`));
+    return violated(
+      `the intruder knows "${name}", which ${node} meant for ${owner} alone`,
+      factOf(observation, `"${name}" is lost`),
+    );
   },
 };
 
 /** Both by responder: the initiator that dialled it and met a stranger, and whether it met a stranger itself. */
 type Ends = Keys & { diverted: Record<NodeId, NodeId>; reached: Names };
 
-/** Violated when an initiator and the node that it dialled have both finished, each with a stranger's key or a leaked one. */
+/**
+ * Violated when an initiator and the node that it dialled have both finished, each with a stranger's key or a leaked
+ * one.
+ */
 export const noManInTheMiddle: Property = {
   name: 'no man in the middle',
   kind: 'always',
@@ -255,5 +287,12 @@ export const intruderFinishes: Property = {
 };
 
 /** For the `phrases` of a protocol. */
-export const securityProperties: readonly Property[] =
-  [secret, agreement, initiatorAgreement, responderAgreement, noManInTheMiddle, honestPeersAgree, intruderFinishes];
+export const securityProperties: readonly Property[] = [
+  secret,
+  agreement,
+  initiatorAgreement,
+  responderAgreement,
+  noManInTheMiddle,
+  honestPeersAgree,
+  intruderFinishes,
+];

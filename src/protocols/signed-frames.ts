@@ -39,7 +39,9 @@ export const SignedFrameSchema = Schema.Struct({
   from: NodeIdSchema,
   incarnation: CountSchema,
   to: NodeIdSchema,
-  message: Schema.StructWithRest(Schema.Struct({ kind: Schema.String }), [Schema.Record(Schema.String, Schema.Unknown)]),
+  message: Schema.StructWithRest(Schema.Struct({ kind: Schema.String }), [
+    Schema.Record(Schema.String, Schema.Unknown),
+  ]),
   signature: Schema.String.check(Schema.isPattern(signaturePattern)),
 });
 

@@ -1,4 +1,7 @@
-/** How a protocol takes part in the fault `steal`: its thief tries stolen keys on overheard messages, and reports each attempt. */
+/**
+ * How a protocol takes part in the fault `steal`: its thief tries stolen keys on overheard messages, and reports each
+ * attempt.
+ */
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
@@ -6,11 +9,16 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Handle } from '../kernel/vault.ts';
 
 /** A node at one moment: its vault, and the other values in its memory and on its disk. */
-export type Loot = { readonly victim: NodeId; readonly entries: Readonly<Record<Handle, Value>>; readonly values: readonly Value[] };
+export type Loot = {
+  readonly victim: NodeId;
+  readonly entries: Readonly<Record<Handle, Value>>;
+  readonly values: readonly Value[];
+};
 
 /**
- * A message is `earlier` if the victim was done with it before the theft, and `healed` if it was written after a round trip. Both
- * must stay secret. Nothing is promised for one that was `underWay` at the theft, or `later` than it but not healed.
+ * A message is `earlier` if the victim was done with it before the theft, and `healed` if it was written after a round
+ * trip. Both must stay secret. Nothing is promised for one that was `underWay` at the theft, or `later` than it but not
+ * healed.
  */
 export type Period = 'earlier' | 'underWay' | 'later' | 'healed';
 

@@ -9,7 +9,11 @@ import type { Registry } from '../scenario/registry.ts';
 import type { PageSection } from './page.ts';
 
 const artifactBytesMax = 1_048_576;
-const damaged: ArtifactWords = { title: 'Artifact', lines: [`${runFiles.artifact} is damaged or of a later Orrery.`], assumptions: [] };
+const damaged: ArtifactWords = {
+  title: 'Artifact',
+  lines: [`${runFiles.artifact} is damaged or of a later Orrery.`],
+  assumptions: [],
+};
 
 /** Undefined for a run without one. A damaged one does not prevent the report. */
 export function artifactWordsIn(folder: string, { protocols }: Registry): ArtifactWords | undefined {

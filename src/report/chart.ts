@@ -8,10 +8,9 @@
 import { readFile } from 'node:fs/promises';
 import type { LoggerInterface, Spec } from 'vega';
 import type { TopLevelSpec } from 'vega-lite';
-import { recordsOf } from './table.ts';
 import type { Table } from '../kernel/table.ts';
-import { chartConfiguration, withColours } from './theme.ts';
-import type { ThemeName } from './theme.ts';
+import { recordsOf } from './table.ts';
+import { chartConfiguration, withColours, type ThemeName } from './theme.ts';
 import { vega, vegaLite } from './vega.ts';
 
 /** A vega-lite 6 specification, as in its file. */
@@ -51,7 +50,9 @@ export function parseChart(text: string, name: string): ChartSpecification {
   }
   const schema = typeof json === 'object' && json !== null ? (json as { $schema?: unknown }).$schema : undefined;
   if (typeof schema === 'string' && schemaPattern.test(schema)) return json as ChartSpecification;
-  throw new ChartRefused(`the chart "${name}" is not a vega-lite 6 specification: its $schema says ${JSON.stringify(schema)}`);
+  throw new ChartRefused(
+    `the chart "${name}" is not a vega-lite 6 specification: its $schema says ${JSON.stringify(schema)}`,
+  );
 }
 
 /**
@@ -71,11 +72,16 @@ export const clockOf = (world: string): Clock => (world === 'sim' ? 'virtual tim
 export function withClock(specification: ChartSpecification, clock: Clock): ChartSpecification {
   const named = (key: string, value: unknown): unknown =>
     key === 'title' && typeof value === 'string' ? value.replace('virtual time' satisfies Clock, clock) : value;
-  return clock === 'virtual time' ? specification : (JSON.parse(JSON.stringify(specification), named) as ChartSpecification);
+  return clock === 'virtual time'
+    ? specification
+    : (JSON.parse(JSON.stringify(specification), named) as ChartSpecification);
 }
 
 /** Changes the values of some top-level parameters of a specification; others are kept. */
-export function withParameters(specification: ChartSpecification, values: Readonly<Record<string, number>>): ChartSpecification {
+export function withParameters(
+  specification: ChartSpecification,
+  values: Readonly<Record<string, number>>,
+): ChartSpecification {
   const parameters = specification['params'] as readonly { readonly name: string }[] | undefined;
   const params = parameters?.map((one) => (one.name in values ? { ...one, value: values[one.name] } : one));
   return params === undefined ? specification : { ...specification, params };

@@ -1,15 +1,12 @@
-/** The charts of two runs, either overlaid with one colour for each run, or one below the other. */
-import { hasData, readChart, withClock, withTimeAxis } from './chart.ts';
-import type { ChartTables } from './chart.ts';
-import { slugOf } from './figure.ts';
 import { capitalized } from '../kernel/plain-words.ts';
-import type { PageChart } from './figure.ts';
+import { tableOf, type Cell, type Table } from '../kernel/table.ts';
+/** The charts of two runs, either overlaid with one colour for each run, or one below the other. */
+import { hasData, readChart, withClock, withTimeAxis, type ChartTables } from './chart.ts';
+import { slugOf, type PageChart } from './figure.ts';
 import type { PageSection } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
 import { seconds } from './run-tables/reading.ts';
 import { recordsOf } from './table.ts';
-import { tableOf } from '../kernel/table.ts';
-import type { Cell, Table } from '../kernel/table.ts';
 
 type Rows = Readonly<Record<string, Cell>>[];
 
@@ -22,25 +19,70 @@ export async function comparisonCharts(a: RunMaterial, b: RunMaterial): Promise<
     const specification = withClock(withTimeAxis(await readChart(file), endSeconds), clock);
     return hasData(specification, tables) ? [{ ...plan, tables, specification }] : [];
   };
-  const strips = await Promise.all([a, b].map(({ tables }, index) => chart('timeline', { timeline: tables.timeline }, {
-    name: `timeline-${'ab'[index]}`, title: `Timeline of ${'AB'[index]}`,
-    caption: 'Faults, leaders, rounds and findings, on the same scale of time.',
-  })));
+  const strips = await Promise.all(
+    [a, b].map(({ tables }, index) =>
+      chart(
+        'timeline',
+        { timeline: tables.timeline },
+        {
+          name: `timeline-${'ab'[index]}`,
+          title: `Timeline of ${'AB'[index]}`,
+          caption: 'Faults, leaders, rounds and findings, on the same scale of time.',
+        },
+      ),
+    ),
+  );
   const names = [...new Set([a, b].flatMap(({ tables }) => tables.measures.map(({ measure }) => measure.name)))];
-  const measured = await Promise.all(names.map((name) => chart('compared-measure', { measure: measureRows(a, b, name) }, {
-    name: `compared-${slugOf(name)}`, title: `${capitalized(name)} by round`, caption: aboutOf(a, b, name), span: 'half',
-  })));
-  const ofSystems = await Promise.all(a.tables.ofSystems.map(({ chart: { name, title, comparison } }) =>
-    comparison === undefined ? [] : chart('compared-measure', { measure: systemRows(a, b, name) }, {
-      name: `compared-${name}`, title, caption: comparison.caption, span: 'half',
-    })));
-  const traffic = await chart('compared-traffic', { kinds: overlaid(a.tables.trafficByKind, b.tables.trafficByKind) }, {
-    name: 'compared-traffic', title: 'Traffic by kind', caption: 'Bytes in the whole run.', span: 'half',
-  });
-  const delivery = await chart('compared-delay', { delays: overlaid(a.tables.deliveryDelays, b.tables.deliveryDelays) }, {
-    name: 'compared-delay', title: 'Delay from sending to handling', span: 'half',
-    caption: 'The dot is the median, the bar covers 80 % of the frames.',
-  });
+  const measured = await Promise.all(
+    names.map((name) =>
+      chart(
+        'compared-measure',
+        { measure: measureRows(a, b, name) },
+        {
+          name: `compared-${slugOf(name)}`,
+          title: `${capitalized(name)} by round`,
+          caption: aboutOf(a, b, name),
+          span: 'half',
+        },
+      ),
+    ),
+  );
+  const ofSystems = await Promise.all(
+    a.tables.ofSystems.map(({ chart: { name, title, comparison } }) =>
+      comparison === undefined
+        ? []
+        : chart(
+            'compared-measure',
+            { measure: systemRows(a, b, name) },
+            {
+              name: `compared-${name}`,
+              title,
+              caption: comparison.caption,
+              span: 'half',
+            },
+          ),
+    ),
+  );
+  const traffic = await chart(
+    'compared-traffic',
+    { kinds: overlaid(a.tables.trafficByKind, b.tables.trafficByKind) },
+    {
+      name: 'compared-traffic',
+      title: 'Traffic by kind',
+      caption: 'Bytes in the whole run.',
+      span: 'half',
+    },
+  );
+  const delivery = await chart(
+    'compared-delay',
+    { delays: overlaid(a.tables.deliveryDelays, b.tables.deliveryDelays) },
+    {
+      name: 'compared-delay',
+      title: 'Delay from sending to handling',
+      span: 'half',
+      caption: 'The dot is the median, the bar covers 80 % of the frames.',
+    },
+  );
   return [
     { title: 'Timelines', charts: strips.flat() },
     { title: 'Rounds', charts: [...measured.flat(), ...ofSystems.flat()] },
@@ -60,15 +102,24 @@ function overlaid(a: Table, b: Table): Table {
 }
 
 function measureRows(a: RunMaterial, b: RunMaterial, name: string): Table {
-  return perRound([a, b].map(({ tables }) => {
-    const found = tables.measures.find(({ measure }) => measure.name === name);
-    return found === undefined ? [] : recordsOf(found.table);
-  }));
+  return perRound(
+    [a, b].map(({ tables }) => {
+      const found = tables.measures.find(({ measure }) => measure.name === name);
+      return found === undefined ? [] : recordsOf(found.table);
+    }),
+  );
 }
 
 function systemRows(a: RunMaterial, b: RunMaterial, name: string): Table {
-  return perRound([a, b].map(({ tables }) => tables.ofSystems.flatMap(({ chart, table }) =>
-    (chart.name === name ? (chart.comparison?.values(table) ?? []).map(({ round, value }) => ({ round, value })) : []))));
+  return perRound(
+    [a, b].map(({ tables }) =>
+      tables.ofSystems.flatMap(({ chart, table }) =>
+        chart.name === name
+          ? (chart.comparison?.values(table) ?? []).map(({ round, value }) => ({ round, value }))
+          : [],
+      ),
+    ),
+  );
 }
 
 /** Columns: run, round, value. The last value of each round of each run. */

@@ -7,22 +7,21 @@
  */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { grouped } from '../kernel/plain-words.ts';
+import { numericsWords } from '../judge/acceleration.ts';
 import { describeDifference, firstDifference } from '../judge/first-difference.ts';
 import { findingTitle } from '../judge/verdict.ts';
 import { compareText } from '../kernel/ids.ts';
+import { grouped } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
+import { withTimerNames } from '../kernel/timer-names.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { openRunFolder } from '../run/folder/open.ts';
+import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import { parseSource, type SourceNode } from '../scenario/source.ts';
 import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
 import { toneOf } from './run-words.ts';
-import { numericsWords } from '../judge/acceleration.ts';
-import { withTimerNames } from '../kernel/timer-names.ts';
-import { openRunFolder } from '../run/folder/open.ts';
-import type { VerdictFile } from '../run/folder/verdict-file.ts';
-import { parseSource } from '../scenario/source.ts';
-import type { SourceNode } from '../scenario/source.ts';
 
 /** One of the two runs. */
 export interface ComparedRun {
@@ -80,8 +79,10 @@ function verdictTable(left: ComparedRun, right: ComparedRun): VNode {
     <tbody>
       <tr><th>verdict</th>${sides.map(({ material }) => verdictCell(material.verdict.verdict))}</tr>
       <tr><th>scenario</th>${sides.map(({ material }) => html`<td>${material.scenario.name}</td>`)}</tr>
-      ${rowsOf(left.material.tables.quality).map(([name, value]) => html`
-        <tr><th>${name}</th>${sides.map(({ material }) => html`<td>${value(material.verdict, material.tables)}</td>`)}</tr>`)}
+      ${rowsOf(left.material.tables.quality).map(
+        ([name, value]) => html`
+        <tr><th>${name}</th>${sides.map(({ material }) => html`<td>${value(material.verdict, material.tables)}</td>`)}</tr>`,
+      )}
     </tbody>
   </table></div>` as VNode;
 }
@@ -155,7 +156,8 @@ function valuesOf(text: string): Map<string, string> {
 function collect(node: SourceNode, path: string, values: Map<string, string>): void {
   const under = (key: string): string => (path === '' ? key : `${path}.${key}`);
   if (node.kind === 'map') for (const [key, entry] of node.entries) collect(entry.node, under(key), values);
-  else if (node.kind === 'list') node.items.forEach((item, index) => collect(item, under(idOf(item) ?? String(index)), values));
+  else if (node.kind === 'list')
+    node.items.forEach((item, index) => collect(item, under(idOf(item) ?? String(index)), values));
   else values.set(path, String(node.value));
 }
 

@@ -9,8 +9,14 @@ import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import type { Spec } from 'vega';
 import { printableJson } from '../kernel/plain-words.ts';
-import { ChartRefused, checkTables, compileChart, drawCompiled } from './chart.ts';
-import type { ChartSpecification, ChartTables } from './chart.ts';
+import {
+  ChartRefused,
+  checkTables,
+  compileChart,
+  drawCompiled,
+  type ChartSpecification,
+  type ChartTables,
+} from './chart.ts';
 import { csvOf, recordsOf } from './table.ts';
 
 export interface PageChart {
@@ -62,7 +68,9 @@ function withoutMarkLabels(svg: string): string {
  * further one.
  */
 export function tableFileNames({ name, tables }: Pick<PageChart, 'name' | 'tables'>): Map<string, string> {
-  const files = Object.keys(tables).map((table, index) => [table, index === 0 ? `${name}.csv` : `${name}-${table}.csv`] as const);
+  const files = Object.keys(tables).map(
+    (table, index) => [table, index === 0 ? `${name}.csv` : `${name}-${table}.csv`] as const,
+  );
   return new Map(files.filter(([table]) => tables[table]!.rows.length > 0));
 }
 

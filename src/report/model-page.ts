@@ -7,8 +7,8 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
-import { printable, printableLines } from '../kernel/plain-words.ts';
 import type { FirstState, ModelView, PossibleAction } from '../analysis/check/model-view.ts';
+import { printable, printableLines } from '../kernel/plain-words.ts';
 import { digestForPolicy } from './page-scripts.ts';
 import { pageStyle } from './page-style.ts';
 
@@ -37,7 +37,9 @@ ol.way li::before { content: counter(step); color: var(--quiet); min-width: 2ch;
 export function modelPage(view: ModelView): ServedPage {
   const { model, about, parameters, numbers, way, replay } = view;
   const back = way.at(-2)?.numbers;
-  return pageOf(`${model} ${numbers}`, html`
+  return pageOf(
+    `${model} ${numbers}`,
+    html`
     <header class="head">
       <div class="title"><h1><a href="/">${model}</a></h1><span class="quiet">${parameters}</span></div>
       <p class="about">${about}</p>
@@ -58,29 +60,40 @@ export function modelPage(view: ModelView): ServedPage {
         </section>
       </div>
     </div>
-  ` as VNode);
+  ` as VNode,
+  );
 }
 
 /** The page for choosing one of several initial states. */
 export function firstStatesPage(model: string, about: string, states: readonly FirstState[]): ServedPage {
-  return pageOf(model, html`
+  return pageOf(
+    model,
+    html`
     <header class="head"><h1>${model}</h1><p class="about">${about}</p></header>
     <section><h2>First states</h2>
-      <ul class="actions">${states.map(({ numbers, parts }) => html`
+      <ul class="actions">${states.map(
+        ({ numbers, parts }) => html`
         <li><a href=${`/${numbers}`}>first state ${numbers}</a>
-          <div class="changes">${Object.entries(parts).map(([part, text]) => `${part}: ${text}`).join('; ')}</div></li>`)}
+          <div class="changes">${Object.entries(parts)
+            .map(([part, text]) => `${part}: ${text}`)
+            .join('; ')}</div></li>`,
+      )}
       </ul>
     </section>
-  ` as VNode);
+  ` as VNode,
+  );
 }
 
 /** A page that explains an error. */
 export function refusalPage(message: string): ServedPage {
-  return pageOf('Page not available', html`
+  return pageOf(
+    'Page not available',
+    html`
     <header class="head">
       <h1>Page not available</h1><p class="about">${message}</p><p><a href="/">To the first state</a></p>
     </header>
-  ` as VNode);
+  ` as VNode,
+  );
 }
 
 function possible({ actions }: ModelView): VNode {
@@ -93,8 +106,9 @@ function possible({ actions }: ModelView): VNode {
 }
 
 function actionItem({ text, numbers, why, changes, breaks }: PossibleAction): VNode {
-  const changed = changes.map(({ part, before, after }) =>
-    `${part}: ${before === '' ? '' : `${before} → `}${after === '' ? 'gone' : after}`);
+  const changed = changes.map(
+    ({ part, before, after }) => `${part}: ${before === '' ? '' : `${before} → `}${after === '' ? 'gone' : after}`,
+  );
   const words = numbers === null ? why : changed.length === 0 ? 'leads back to the same state' : changed.join('; ');
   return html`
     <li>
@@ -107,10 +121,12 @@ function actionItem({ text, numbers, why, changes, breaks }: PossibleAction): VN
 
 function stateTable({ parts }: ModelView): VNode {
   return html`
-    <table class="state"><tbody>${parts.map(({ part, text, before }) => html`
+    <table class="state"><tbody>${parts.map(
+      ({ part, text, before }) => html`
       <tr><td class="part">${part}</td>
         <td class="text">${before === null || before === '' ? null : html`<span class="was">${before}</span>`}
-          <span class=${before === null ? '' : 'changed'}>${text}</span></td></tr>`)}
+          <span class=${before === null ? '' : 'changed'}>${text}</span></td></tr>`,
+    )}
     </tbody></table>
   ` as VNode;
 }
@@ -119,12 +135,14 @@ function propertyTable({ properties }: ModelView): VNode {
   const along = { fails: 'fails', met: 'came true', kept: 'holds so far', unmet: 'not yet' };
   return html`
     <table class="promises"><thead><tr><th></th><th>promise</th><th>true here</th><th>on this path</th></tr></thead>
-      <tbody>${properties.map(({ kind, property, holdsHere, verdict, step, because }) => html`
+      <tbody>${properties.map(
+        ({ kind, property, holdsHere, verdict, step, because }) => html`
         <tr><td class="part">${kind}</td>
           <td class="text">${property}${because === null ? null : html`<div class="changes">${because}</div>`}</td>
           <td>${holdsHere ? 'yes' : 'no'}</td>
           <td class=${`outcome ${verdict === 'fails' ? 'bad' : verdict === 'unmet' ? 'quiet' : 'good'}`}>
-            ${along[verdict]}${step === null ? '' : ` after step ${step}`}</td></tr>`)}
+            ${along[verdict]}${step === null ? '' : ` after step ${step}`}</td></tr>`,
+      )}
       </tbody></table>
   ` as VNode;
 }

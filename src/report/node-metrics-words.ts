@@ -13,13 +13,19 @@ const [worstShown, bestShown] = [15, 5];
 export const nodeMetricsFile = ({ definition }: NodeMetrics): string => `${slugOf(definition.noun)}s.csv`;
 
 /** `sharedLoss` as "shared loss". */
-export const fieldWords = (field: string): string => field.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
+export const fieldWords = (field: string): string =>
+  field.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
 
 export function nodeMetricsOf(metrics: NodeMetrics): VNode {
-  const { fields, byzantine, definition: { noun, shown } } = metrics;
+  const {
+    fields,
+    byzantine,
+    definition: { noun, shown },
+  } = metrics;
   const order = shown.find(({ field }) => fields.includes(field));
   const merit = ({ data }: LatestOfNode): number => {
-    const value = order === undefined ? 0 : (numberIn(data, order.field) ?? Number.NaN) * (order.better === 'higher' ? 1 : -1);
+    const value =
+      order === undefined ? 0 : (numberIn(data, order.field) ?? Number.NaN) * (order.better === 'higher' ? 1 : -1);
     return Number.isFinite(value) ? value : -Number.MAX_VALUE;
   };
   const all = metrics.latest().sort((a, b) => merit(a) - merit(b));
@@ -30,7 +36,10 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
       ${fields.map((field) => html`<td class="number">${numberText(numberIn(data, field), counts.has(field))}</td>`)}
     </tr>`;
   const gap = html`<tr><td colspan=${fields.length + 3}>… ${grouped(all.length - worstShown - bestShown)} more …</td></tr>`;
-  const rows = all.length <= rowsMax ? all.map(row) : [...all.slice(0, worstShown).map(row), gap, ...all.slice(-bestShown).map(row)];
+  const rows =
+    all.length <= rowsMax
+      ? all.map(row)
+      : [...all.slice(0, worstShown).map(row), gap, ...all.slice(-bestShown).map(row)];
   const heads = ['rounds', 'last round', ...fields].map((name) => html`<th class="number">${fieldWords(name)}</th>`);
   const file = nodeMetricsFile(metrics);
   return html`

@@ -33,10 +33,16 @@ async function makeChartsInteractive(): Promise<void> {
 
 async function makeInteractive(drawing: HTMLElement, tip: HTMLElement): Promise<void> {
   const source = document.getElementById(`data-${drawing.dataset['chart']}`);
-  const { specification, tables } = JSON.parse(source!.textContent!) as { specification: object; tables: Record<string, object[]> };
+  const { specification, tables } = JSON.parse(source!.textContent!) as {
+    specification: object;
+    tables: Record<string, object[]>;
+  };
   const place = document.createElement('div');
   const view = new vega.View(vega.parse(specification), {
-    renderer: 'svg', container: place, hover: true, logLevel: vega.Error,
+    renderer: 'svg',
+    container: place,
+    hover: true,
+    logLevel: vega.Error,
     tooltip: (_handler: unknown, event: MouseEvent, _item: unknown, value: unknown) => showTip(tip, event, value),
   });
   for (const name of Object.keys(tables)) view.data(name, tables[name]!);

@@ -16,10 +16,9 @@ import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
 import { printable, printableLines } from '../kernel/plain-words.ts';
-import { chartFigure, drawChart } from './figure.ts';
-import type { PageChart } from './figure.ts';
-import { digestForPolicy, inlineScript, vegaScript } from './page-scripts.ts';
+import { chartFigure, drawChart, type PageChart } from './figure.ts';
 import { behaviourScript } from './page-behaviour.ts';
+import { digestForPolicy, inlineScript, vegaScript } from './page-scripts.ts';
 import { pageStyle } from './page-style.ts';
 
 /** A part of a page: a heading, then charts, then text. */

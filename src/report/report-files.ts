@@ -7,24 +7,23 @@
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import type { Table } from '../kernel/table.ts';
-import { writeOwnFiles } from '../platform/own-files.ts';
-import type { OwnFile } from '../platform/own-files.ts';
-import { runFiles } from '../run/folder/place.ts';
+import { writeOwnFiles, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';
+import { runFiles } from '../run/folder/place.ts';
 import type { ReadingWatch } from '../run/folder/trace-files.ts';
 import { loadSystems } from '../scenario/needed-systems.ts';
-import { createRegistry } from '../scenario/registry.ts';
-import type { Registry } from '../scenario/registry.ts';
+import { createRegistry, type Registry } from '../scenario/registry.ts';
 import { drawSvg } from './chart.ts';
-import { tableFileNames } from './figure.ts';
-import type { PageChart } from './figure.ts';
+import { tableFileNames, type PageChart } from './figure.ts';
 import { chartKind, pageKind, tableKind } from './file-kinds.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
-import { chartsOf, readRunMaterial, runReportOf } from './run-report.ts';
-import type { RunMaterial } from './run-report.ts';
+import { chartsOf, readRunMaterial, runReportOf, type RunMaterial } from './run-report.ts';
 import { alignedLines, csvOf } from './table.ts';
 
-/** Writes report.html into a folder that was just written, and gives the lines for the run's summary. Throws `FolderRefused`. */
+/**
+ * Writes report.html into a folder that was just written, and gives the lines for the run's summary. Throws
+ * `FolderRefused`.
+ */
 export async function writeRunReport(folder: string, registry: Registry): Promise<readonly string[]> {
   const material = readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true });
   replaceFile(join(folder, runFiles.report), await runReportOf(material));
@@ -46,7 +45,14 @@ export interface ReportRequest {
 }
 
 /** Writes the report of a finished run again, and returns the paths of the written files. Throws `FolderRefused`. */
-export async function reportOnFolder({ folder, systems, out, svgFolder, csvFolder, onRead }: ReportRequest): Promise<string[]> {
+export async function reportOnFolder({
+  folder,
+  systems,
+  out,
+  svgFolder,
+  csvFolder,
+  onRead,
+}: ReportRequest): Promise<string[]> {
   const material = await readFinishedRun(folder, systems, 'any', onRead);
   const page = out ?? join(folder, runFiles.report);
   const files: OwnFile[] = [{ path: page, kind: pageKind, content: await runReportOf(material) }];
@@ -87,8 +93,11 @@ async function chartFiles(charts: readonly PageChart[], folder: string): Promise
 const fixedColumns = 4;
 
 function tableFiles(charts: readonly PageChart[], material: RunMaterial, folder: string): OwnFile[] {
-  const fileOf = (name: string, table: Table): OwnFile =>
-    ({ path: join(folder, name), kind: tableKind(table.columns.slice(0, fixedColumns)), content: csvOf(table) });
+  const fileOf = (name: string, table: Table): OwnFile => ({
+    path: join(folder, name),
+    kind: tableKind(table.columns.slice(0, fixedColumns)),
+    content: csvOf(table),
+  });
   return [
     ...charts.flatMap((chart) => [...tableFileNames(chart)].map(([table, name]) => fileOf(name, chart.tables[table]!))),
     ...material.tables.nodeMetrics.map((metrics) => fileOf(nodeMetricsFile(metrics), metrics.latestTable())),

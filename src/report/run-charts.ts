@@ -4,23 +4,19 @@
  * The specifications are reports/charts/*.json, the tables come from run-tables. A chart whose tables have no
  * rows is omitted, so that the report of a run with unknown roles has only the general charts.
  */
-import { measureWords } from '../judge/measures.ts';
-import type { MeasureBound } from '../judge/measures.ts';
-import { hasData, readChart, withClock, withTimeAxis } from './chart.ts';
-import type { Clock } from './chart.ts';
-import { slugOf } from './figure.ts';
+import { measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/plain-words.ts';
-import type { PageChart } from './figure.ts';
+import { tableOf, type Table } from '../kernel/table.ts';
+import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
+import { slugOf, type PageChart } from './figure.ts';
 import { fieldWords } from './node-metrics-words.ts';
-import { seconds } from './run-tables/reading.ts';
 import { devicesShownMax } from './run-tables/device-readings.ts';
 import type { MeasuredTable } from './run-tables/measures.ts';
 import type { NodeMetrics } from './run-tables/node-metrics.ts';
+import { seconds } from './run-tables/reading.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { recordsOf } from './table.ts';
-import { tableOf } from '../kernel/table.ts';
-import type { Table } from '../kernel/table.ts';
 
 /** The charts of a run, by section. */
 export interface RunCharts {
@@ -57,27 +53,42 @@ export async function runChartsOf(scenario: StoredScenario, tables: RunTables, c
 
 function timelinePlan({ timeline }: RunTables): Plan {
   return {
-    name: 'timeline', title: 'What happened when', tables: { timeline },
+    name: 'timeline',
+    title: 'What happened when',
+    tables: { timeline },
     caption:
       'Faults, leaders, rounds and findings. A bar is a period, a tick is an instant; a round lasts from its first opening ' +
       'to its first closing.',
   };
 }
 
-function roundPlans(scenario: StoredScenario, { measures, ofSystems, quality, qualityByTraffic }: RunTables, clock: Clock): Plan[] {
-  const shown = new Set(ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : chart.measure ?? [])));
+function roundPlans(
+  scenario: StoredScenario,
+  { measures, ofSystems, quality, qualityByTraffic }: RunTables,
+  clock: Clock,
+): Plan[] {
+  const shown = new Set(
+    ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : (chart.measure ?? []))),
+  );
   const others = measures.filter(({ measure }) => !shown.has(measure.name) && measure.isFinal !== true);
   return [
     ...others.filter(countsRounds).map((measured) => measurePlan(scenario, measured, 'round', 'round')),
     ...others.map((measured) => measurePlan(scenario, measured, 'time', clock)),
     {
-      name: `${slugOf(quality)}-by-traffic`, file: 'quality-by-traffic', title: `${capitalized(quality)} by bytes sent`, span: 'half',
+      name: `${slugOf(quality)}-by-traffic`,
+      file: 'quality-by-traffic',
+      title: `${capitalized(quality)} by bytes sent`,
+      span: 'half',
       tables: { cost: qualityByTraffic },
       caption: 'A point for each round that was evaluated; the mean where several nodes evaluated it.',
     },
-    ...ofSystems.map(({ chart: { name, title, caption, data }, table }): Plan => (
-      { name, title, caption, span: 'half', tables: { [data]: table } }
-    )),
+    ...ofSystems.map(({ chart: { name, title, caption, data }, table }): Plan => ({
+      name,
+      title,
+      caption,
+      span: 'half',
+      tables: { [data]: table },
+    })),
   ];
 }
 
@@ -86,11 +97,19 @@ function countsRounds({ table }: MeasuredTable): boolean {
   return recordsOf(table).some(({ round }) => round !== null);
 }
 
-function measurePlan(scenario: StoredScenario, { measure, table }: MeasuredTable, by: 'round' | 'time', axis: string): Plan {
+function measurePlan(
+  scenario: StoredScenario,
+  { measure, table }: MeasuredTable,
+  by: 'round' | 'time',
+  axis: string,
+): Plan {
   const title = `${capitalized(measure.name)} by ${axis}`;
   return {
     name: `${slugOf(measure.name)}-by-${by}`,
-    file: `measure-by-${by}`, title, span: 'half', tables: { measure: table, bounds: boundsOf(scenario, measure.name) },
+    file: `measure-by-${by}`,
+    title,
+    span: 'half',
+    tables: { measure: table, bounds: boundsOf(scenario, measure.name) },
     caption: measure.about,
   };
 }
@@ -98,21 +117,32 @@ function measurePlan(scenario: StoredScenario, { measure, table }: MeasuredTable
 /** Columns: bound, label, words. One row for each bound that the scenario sets on the measure. */
 function boundsOf({ expect }: StoredScenario, measure: string): Table {
   const bounds = expect.filter((one): one is typeof one & MeasureBound => 'measure' in one && one.measure === measure);
-  return tableOf(['bound', 'label', 'words'], bounds.map((one) => ({
-    bound: one.bound, label: `${one.comparison} ${one.bound}`, words: measureWords(measure, one),
-  })));
+  return tableOf(
+    ['bound', 'label', 'words'],
+    bounds.map((one) => ({
+      bound: one.bound,
+      label: `${one.comparison} ${one.bound}`,
+      words: measureWords(measure, one),
+    })),
+  );
 }
 
 function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
   const { shown, noun } = metrics.definition;
   return shown.flatMap(({ field, title }): Plan[] => [
     {
-      name: slugOf(`${noun} ${fieldWords(field)} by round`), file: 'spread-by-round', title: `${title} by round`, span: 'half',
+      name: slugOf(`${noun} ${fieldWords(field)} by round`),
+      file: 'spread-by-round',
+      title: `${title} by round`,
+      span: 'half',
       tables: { spread: metrics.spreadTable(field) },
       caption: `The line is the median; the inner band holds 80 % of the honest ${noun}s, the outer one all.`,
     },
     {
-      name: slugOf(`${noun} ${fieldWords(field)} at the end`), file: 'histogram', title: `${title} at the end`, span: 'half',
+      name: slugOf(`${noun} ${fieldWords(field)} at the end`),
+      file: 'histogram',
+      title: `${title} at the end`,
+      span: 'half',
       tables: { bins: metrics.histogramTable(field) },
       caption: `How many honest ${noun}s had each value in the last round that they took part in.`,
     },
@@ -122,25 +152,44 @@ function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
 function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }: RunTables): Plan[] {
   return [
     {
-      name: 'traffic', title: 'Traffic by time', tables: { traffic: trafficByTime },
+      name: 'traffic',
+      title: 'Traffic by time',
+      tables: { traffic: trafficByTime },
       caption: 'What nodes sent, by kind of message: messages, the blobs that they name, envelopes and signatures.',
     },
     {
-      name: 'traffic-by-kind', title: 'Traffic by kind', span: 'half', tables: { kinds: trafficByKind },
+      name: 'traffic-by-kind',
+      title: 'Traffic by kind',
+      span: 'half',
+      tables: { kinds: trafficByKind },
       caption: 'Bytes in the whole run.',
     },
     {
-      name: 'delivery-delay', title: 'Delay from sending to handling', span: 'half', tables: { delays: deliveryDelays },
+      name: 'delivery-delay',
+      title: 'Delay from sending to handling',
+      span: 'half',
+      tables: { delays: deliveryDelays },
       caption: 'The bar covers 80 % of the frames, the dot is the median, the tick the 99th percentile.',
     },
-    { name: 'rejected', title: 'Rejected', span: 'half', tables: { rejected }, caption: 'What nodes refused, by reason.' },
+    {
+      name: 'rejected',
+      title: 'Rejected',
+      span: 'half',
+      tables: { rejected },
+      caption: 'What nodes refused, by reason.',
+    },
   ];
 }
 
 function livesPlan({ lives, nodesLeftOut }: RunTables): Plan {
-  const left = nodesLeftOut === 0 ? '' : ` Left out: ${nodesLeftOut} nodes to which nothing happened, or for which there is no room.`;
+  const left =
+    nodesLeftOut === 0
+      ? ''
+      : ` Left out: ${nodesLeftOut} nodes to which nothing happened, or for which there is no room.`;
   return {
-    name: 'life-lines', title: 'Life lines', tables: { lives },
+    name: 'life-lines',
+    title: 'Life lines',
+    tables: { lives },
     caption: `When each node was up, leading, down, cut off by a partition, paused or slow.${left}`,
   };
 }
@@ -156,7 +205,9 @@ function devicePlans({ batteries, temperatures }: RunTables): Plan[] {
 
 function observationsPlan({ observationsByTime }: RunTables): Plan {
   return {
-    name: 'observations', title: 'Observations by time', tables: { observations: observationsByTime },
+    name: 'observations',
+    title: 'Observations by time',
+    tables: { observations: observationsByTime },
     caption: 'Observations, with one row for each kind; the stronger the colour, the more often.',
   };
 }

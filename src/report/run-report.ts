@@ -9,25 +9,21 @@ import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized } from '../kernel/plain-words.ts';
 import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
-import { openRunFolder } from '../run/folder/open.ts';
-import type { OpenOptions, OpenRun } from '../run/folder/open.ts';
+import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
-import { sha256Node } from '../platform/sha256.ts';
 import { artifactWordsIn, artifactSection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
 import { slugOf } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
-import { pageOf } from './page.ts';
-import type { PageSection } from './page.ts';
-import { runChartsOf } from './run-charts.ts';
-import type { RunCharts } from './run-charts.ts';
-import { runTablesOf } from './run-tables/run-tables.ts';
-import type { RunTables } from './run-tables/run-tables.ts';
+import { pageOf, type PageSection } from './page.ts';
+import { runChartsOf, type RunCharts } from './run-charts.ts';
+import { seconds } from './run-tables/reading.ts';
+import { runTablesOf, type RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { faultsOf, findingsOf, headOf, listingOf, observationsOf, promisesOf } from './run-words.ts';
-import { seconds } from './run-tables/reading.ts';
 import { storedRunOf } from './stored-run.ts';
 
 /** The data of a run for its report. */
@@ -57,7 +53,8 @@ export function readRunMaterial(
   try {
     return materialOf(run, folder, registry, verifies);
   } catch (error) {
-    if (error instanceof TraceRefused) throw new FolderRefused(`${folder} cannot be reported on: ${error.message}`, folder, error);
+    if (error instanceof TraceRefused)
+      throw new FolderRefused(`${folder} cannot be reported on: ${error.message}`, folder, error);
     throw error;
   } finally {
     run.close();
@@ -83,35 +80,54 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   return pageOf({
     title: `${scenario.name}, seed ${verdict.seed}: ${verdict.verdict}`,
     head: headOf(verdict, scenario, material.tables),
-    sections: sectionsOf(material, charts).filter(({ body, charts: shown = [] }) => body !== undefined || shown.length > 0),
+    sections: sectionsOf(material, charts).filter(
+      ({ body, charts: shown = [] }) => body !== undefined || shown.length > 0,
+    ),
   });
 }
 
-function sectionsOf({ verdict, scenario, scenarioText, tables, artifact }: RunMaterial, charts: RunCharts): PageSection[] {
+function sectionsOf(
+  { verdict, scenario, scenarioText, tables, artifact }: RunMaterial,
+  charts: RunCharts,
+): PageSection[] {
   const { traceReadUntilUs } = tables;
-  const bounded = traceReadUntilUs === undefined ? undefined
-    : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
+  const bounded =
+    traceReadUntilUs === undefined
+      ? undefined
+      : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
-    ...(tables.scores.rows.length === 0 ? [] : [{ title: 'Measures of the whole run', body: listingOf(tables.scores) }]),
-    ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
+    ...(tables.scores.rows.length === 0
+      ? []
+      : [{ title: 'Measures of the whole run', body: listingOf(tables.scores) }]),
+    ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0
+      ? []
+      : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
-    { title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds', charts: charts.rounds },
+    {
+      title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds',
+      charts: charts.rounds,
+    },
     ...tables.nodeMetrics.map((metrics) => {
       const { noun } = metrics.definition;
       const own = charts.nodeMetrics.filter(({ name }) => name.startsWith(`${slugOf(noun)}-`));
       return { title: `${capitalized(noun)}s`, charts: own, body: nodeMetricsOf(metrics) };
     }),
     {
-      title: 'Network', charts: charts.network,
+      title: 'Network',
+      charts: charts.network,
       ...(tables.rejected.rows.length === 0 ? { lead: 'Nothing was rejected.' } : {}),
     },
     { title: 'Nodes', charts: charts.nodes },
     { title: 'Observations', charts: charts.observations, body: observationsOf(tables) },
-    { title: 'Scenario', lead: 'Run this text as a scenario file to repeat the run.', body: scenarioBody(scenarioText) },
+    {
+      title: 'Scenario',
+      lead: 'Run this text as a scenario file to repeat the run.',
+      body: scenarioBody(scenarioText),
+    },
   ];
 }
 

@@ -6,16 +6,16 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { measureWords } from '../judge/measures.ts';
-import { counted, grouped } from '../kernel/plain-words.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
+import { counted, grouped } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
+import { withTimerNames } from '../kernel/timer-names.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Expectation } from '../scenario/resolved.ts';
 import { clockOf } from './chart.ts';
-import { recordsOf } from './table.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { withTimerNames } from '../kernel/timer-names.ts';
+import { recordsOf } from './table.ts';
 
 type Finding = VerdictFile['findings'][number];
 
@@ -34,7 +34,9 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
 
 function meaningOf(verdict: VerdictClass, { expect }: StoredScenario): string {
   const isDemonstration = verdict === 'pass' && expect.some(({ kind }) => kind === 'breaks');
-  return isDemonstration ? 'The run broke the properties that its scenario expects it to break, and no others.' : verdictMeanings[verdict];
+  return isDemonstration
+    ? 'The run broke the properties that its scenario expects it to break, and no others.'
+    : verdictMeanings[verdict];
 }
 
 /** Green for a pass, orange for a failure, ochre for a result that is only incomplete. */
@@ -44,7 +46,11 @@ export function toneOf(verdict: VerdictClass): 'good' | 'bad' | 'alert' {
 }
 
 /** The top of a report: verdict, scenario, the command to paste, and the ids of the run. */
-export function headOf(verdict: VerdictFile, scenario: StoredScenario, tables: Pick<RunTables, 'facts' | 'quality'>): VNode {
+export function headOf(
+  verdict: VerdictFile,
+  scenario: StoredScenario,
+  tables: Pick<RunTables, 'facts' | 'quality'>,
+): VNode {
   return html`
     <header class="head">
       <div class="title">
@@ -58,10 +64,12 @@ export function headOf(verdict: VerdictFile, scenario: StoredScenario, tables: P
         <code id="replay">${verdict.replay}</code>
         <button type="button" data-copy="replay" hidden>Copy</button>
       </div>
-      <dl class="facts">${factsOf(verdict, scenario, tables).map(({ name, value, form }) => html`
+      <dl class="facts">${factsOf(verdict, scenario, tables).map(
+        ({ name, value, form }) => html`
         <div class=${form === 'long' || value.length > 40 ? 'long' : ''}>
           <dt>${name}</dt><dd>${form === 'hash' ? html`<code>${value}</code>` : value}</dd>
-        </div>`)}
+        </div>`,
+      )}
       </dl>
     </header>
   ` as VNode;
@@ -80,7 +88,9 @@ function factsOf(
   { facts: ofSystems, quality }: Pick<RunTables, 'facts' | 'quality'>,
 ): HeadFact[] {
   const total = Object.values(nodes).reduce((sum, indices) => sum + indices.length, 0);
-  const roles = Object.entries(nodes).map(([role, indices]) => `${indices.length} ${role}`).join(', ');
+  const roles = Object.entries(nodes)
+    .map(([role, indices]) => `${indices.length} ${role}`)
+    .join(', ');
   const { rounds, accuracy } = verdict;
   const facts: HeadFact[] = [{ name: 'nodes', value: `${total}: ${roles}`, form: 'long' }, ...ofSystems];
   facts.push(
@@ -103,13 +113,15 @@ function factsOf(
 
 /** Every finding with the facts that conflict. */
 export function findingsOf(findings: readonly Finding[]): VNode {
-  return html`<div>${findings.map((finding) => html`
+  return html`<div>${findings.map(
+    (finding) => html`
     <div class=${`finding ${toneOf(finding.class)}`}>
       <p class="what">${finding.class}${finding.property === '' ? '' : `: ${finding.property}`}</p>
       <p>${withTimerNames(finding.message)}</p>
       <p class="where">${placeOf(finding)}</p>
       ${(finding.facts ?? []).length === 0 ? null : html`<ul>${finding.facts!.map(factItem)}</ul>`}
-    </div>`)}</div>` as VNode;
+    </div>`,
+  )}</div>` as VNode;
 }
 
 function factItem({ at, sequence, node, words }: NonNullable<Finding['facts']>[number]): VNode {
@@ -123,12 +135,15 @@ function placeOf({ at, event, node }: Finding): string {
 
 /** The expectations of the scenario, line by line, with their results. */
 export function promisesOf({ expect }: StoredScenario, verdict: VerdictFile): VNode {
-  return table(['promise', 'result'], expect.map((expectation) => {
-    const name = promiseName(expectation);
-    const [words, tone] = outcomeOf(expectation, name, verdict);
-    return html`<tr><td class="wide">${name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
+  return table(
+    ['promise', 'result'],
+    expect.map((expectation) => {
+      const name = promiseName(expectation);
+      const [words, tone] = outcomeOf(expectation, name, verdict);
+      return html`<tr><td class="wide">${name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
       <td class=${`outcome ${tone}`}>${words}</td></tr>`;
-  }));
+    }),
+  );
 }
 
 function promiseName(expectation: Expectation): string {
@@ -146,28 +161,48 @@ function outcomeOf({ kind }: Expectation, name: string, verdict: VerdictFile): [
 
 /** The effects of each fault. */
 export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
-  const missing = Object.entries(verdict.faultHits).filter(([id, hits]) => hits === 0 && !faults.some((fault) => fault.id === id));
-  return table(['fault', 'effect', 'began', 'ended', 'hits'], [
-    ...faults.map(({ id, words, beginUs, endUs, hits }) => html`<tr><td>${id}</td><td class="wide">${words}</td>
+  const missing = Object.entries(verdict.faultHits).filter(
+    ([id, hits]) => hits === 0 && !faults.some((fault) => fault.id === id),
+  );
+  return table(
+    ['fault', 'effect', 'began', 'ended', 'hits'],
+    [
+      ...faults.map(
+        ({ id, words, beginUs, endUs, hits }) => html`<tr><td>${id}</td><td class="wide">${words}</td>
       <td class="number">${toSecondsText(beginUs)} s</td>
-      <td class="number">${endUs > beginUs ? `${toSecondsText(endUs)} s` : 'at once'}</td><td class="number">${grouped(hits)}</td></tr>`),
-    ...missing.map(([id]) => html`
-      <tr><td>${id}</td><td class="wide alert">never took place</td><td></td><td></td><td class="number">0</td></tr>`),
-  ]);
+      <td class="number">${endUs > beginUs ? `${toSecondsText(endUs)} s` : 'at once'}</td><td class="number">${grouped(hits)}</td></tr>`,
+      ),
+      ...missing.map(
+        ([id]) => html`
+      <tr><td>${id}</td><td class="wide alert">never took place</td><td></td><td></td><td class="number">0</td></tr>`,
+      ),
+    ],
+  );
 }
 
 /** Every kind of observation with its description. */
 export function observationsOf({ observationsByKind }: RunTables): VNode {
-  return table(['kind', 'description', 'count', 'first', 'last'], recordsOf(observationsByKind).map((row) => html`
+  return table(
+    ['kind', 'description', 'count', 'first', 'last'],
+    recordsOf(observationsByKind).map(
+      (row) => html`
     <tr><td><code>${row['kind']}</code></td><td class="wide">${row['about']}</td>
       <td class="number">${grouped(Number(row['count']))}</td>
-      <td class="number">${Number(row['first_s']).toFixed(3)} s</td><td class="number">${Number(row['last_s']).toFixed(3)} s</td></tr>`));
+      <td class="number">${Number(row['first_s']).toFixed(3)} s</td><td class="number">${Number(row['last_s']).toFixed(3)} s</td></tr>`,
+    ),
+  );
 }
 
 export function listingOf({ columns, rows }: RunTables['listings'][number]['table']): VNode {
   const numeric = new Set(columns.filter((_, index) => rows.some((row) => typeof row[index] === 'number')));
-  return table(columns, rows.map((row) =>
-    html`<tr>${row.map((cell) => html`<td class=${typeof cell === 'number' ? 'number' : ''}>${cell}</td>`)}</tr>`), numeric);
+  return table(
+    columns,
+    rows.map(
+      (row) =>
+        html`<tr>${row.map((cell) => html`<td class=${typeof cell === 'number' ? 'number' : ''}>${cell}</td>`)}</tr>`,
+    ),
+    numeric,
+  );
 }
 
 const numberHeads: ReadonlySet<string> = new Set(['began', 'ended', 'hits', 'count', 'first', 'last']);

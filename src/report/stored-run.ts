@@ -5,10 +5,9 @@
  */
 import { TraceRefused } from '../judge/trace-format.ts';
 import type { TraceReader } from '../judge/trace-reader.ts';
-import type { OpenRun } from '../run/folder/open.ts';
 import { FolderRefused } from '../platform/refused.ts';
-import { storedScenarioOf } from './run-tables/stored-scenario.ts';
-import type { StoredScenario } from './run-tables/stored-scenario.ts';
+import type { OpenRun } from '../run/folder/open.ts';
+import { storedScenarioOf, type StoredScenario } from './run-tables/stored-scenario.ts';
 
 export interface StoredRun {
   readonly scenario: StoredScenario;

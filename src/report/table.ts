@@ -5,8 +5,8 @@
  * files, so that a chart and its numbers always agree.
  */
 import Papa from 'papaparse';
-import { printable, printableLines } from '../kernel/plain-words.ts';
 import { assert } from '../kernel/assert.ts';
+import { printable, printableLines } from '../kernel/plain-words.ts';
 import type { Cell, Table } from '../kernel/table.ts';
 
 /**
@@ -37,7 +37,13 @@ export function alignedLines({ columns, rows }: Table): string[] {
   const texts = [columns, ...rows].map((row) => row.map((cell) => String(cell ?? '')));
   const pads = columns.map((_, column) => {
     const width = Math.max(...texts.map((row) => row[column]!.length));
-    return (text: string): string => (rows.some((row) => typeof row[column] === 'number') ? text.padStart(width) : text.padEnd(width));
+    return (text: string): string =>
+      rows.some((row) => typeof row[column] === 'number') ? text.padStart(width) : text.padEnd(width);
   });
-  return texts.map((row) => row.map((text, column) => pads[column]!(text)).join('  ').trimEnd());
+  return texts.map((row) =>
+    row
+      .map((text, column) => pads[column]!(text))
+      .join('  ')
+      .trimEnd(),
+  );
 }

@@ -1,3 +1,7 @@
+import type { CausalSlice, SliceEdge, SliceStep } from '../analysis/explain/causal-slice.ts';
+import { eventWords } from '../analysis/explain/certainty-words.ts';
+import type { Inevitability } from '../analysis/explain/inevitable.ts';
+import { givenWords, observationWords } from '../analysis/explain/step-words.ts';
 /**
  * Draws an explanation: the space-time diagram of the causal slice, and the curve of certainty.
  *
@@ -8,18 +12,11 @@
 import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
-import { compareNodeIds } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
-import type { CausalSlice, SliceEdge, SliceStep } from '../analysis/explain/causal-slice.ts';
-import { eventWords } from '../analysis/explain/certainty-words.ts';
-import type { Inevitability } from '../analysis/explain/inevitable.ts';
-import { givenWords, observationWords } from '../analysis/explain/step-words.ts';
-import { drawSvg, readChart, withParameters } from './chart.ts';
-import type { ChartTables } from './chart.ts';
-import { tableOf } from '../kernel/table.ts';
+import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { abridged } from '../kernel/plain-words.ts';
+import { tableOf } from '../kernel/table.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
+import { drawSvg, readChart, withParameters, type ChartTables } from './chart.ts';
 
 /** Maximum number of lanes in one picture. */
 const lanesMax = 14;
@@ -57,7 +54,10 @@ export function whyTables(cut: CausalSlice, faults: readonly Fault[]): ChartTabl
 }
 
 function pointOf([one, row]: readonly [SliceStep, number]) {
-  const { step: { at, node }, reason } = one;
+  const {
+    step: { at, node },
+    reason,
+  } = one;
   return { time_s: seconds(at), lane: node, reason, label: labelOf(one), row, words: givenWords(one) };
 }
 
@@ -71,17 +71,30 @@ type ArrowEnd = {
 };
 
 /** Both ends of each arrow: for edges between drawn steps, and for frames that never arrived. */
-function arrowsOf({ steps, edges, missing }: Pick<CausalSlice, 'steps' | 'edges' | 'missing'>, lanes: readonly NodeId[]): ArrowEnd[] {
+function arrowsOf(
+  { steps, edges, missing }: Pick<CausalSlice, 'steps' | 'edges' | 'missing'>,
+  lanes: readonly NodeId[],
+): ArrowEnd[] {
   const bySequence = new Map(steps.map(({ step }) => [step.sequence, step]));
   const ends: ArrowEnd[][] = [];
   for (const edge of edges) {
     const [from, to] = [bySequence.get(edge.from), bySequence.get(edge.to)];
     if (from === undefined || to === undefined) continue;
-    ends.push([from, to].map(({ at, node }, end) => ({ arrow: ends.length, end, time_s: seconds(at), lane: node, kind: kindOf(edge) })));
+    ends.push(
+      [from, to].map(({ at, node }, end) => ({
+        arrow: ends.length,
+        end,
+        time_s: seconds(at),
+        lane: node,
+        kind: kindOf(edge),
+      })),
+    );
   }
   for (const { from, to, at } of missing) {
     if (!lanes.includes(from) || !lanes.includes(to)) continue;
-    ends.push([from, to].map((lane, end) => ({ arrow: ends.length, end, time_s: seconds(at), lane, kind: 'never came' })));
+    ends.push(
+      [from, to].map((lane, end) => ({ arrow: ends.length, end, time_s: seconds(at), lane, kind: 'never came' })),
+    );
   }
   return ends.flat();
 }
@@ -89,10 +102,15 @@ function arrowsOf({ steps, edges, missing }: Pick<CausalSlice, 'steps' | 'edges'
 /** Nodes in id order; where there are too many, those with facts first and then those with the most steps. */
 function lanesOf(steps: readonly SliceStep[]): NodeId[] {
   const weights = new Map<NodeId, number>();
-  for (const { step: { node }, reason } of steps) {
+  for (const {
+    step: { node },
+    reason,
+  } of steps) {
     weights.set(node, (weights.get(node) ?? 0) + (reason === 'fact' ? factWeight : 1));
   }
-  const heaviest = [...weights].sort(([a, left], [b, right]) => right - left || compareNodeIds(a, b)).slice(0, lanesMax);
+  const heaviest = [...weights]
+    .sort(([a, left], [b, right]) => right - left || compareNodeIds(a, b))
+    .slice(0, lanesMax);
   return heaviest.map(([node]) => node).sort(compareNodeIds);
 }
 
@@ -157,7 +175,13 @@ function shadesOf({ steps, edges, missing, strikes }: CausalSlice, faults: reado
     return { begin_s: seconds(at), until_s: seconds(until), lane: node, fault };
   });
   const hits = [...missing, ...edges.flatMap(({ troubles }) => troubles)].flatMap(({ from, to, at, fault }) =>
-    fault === null ? [] : [{ lane: from, at, fault }, { lane: to, at, fault }]);
+    fault === null
+      ? []
+      : [
+          { lane: from, at, fault },
+          { lane: to, at, fault },
+        ],
+  );
   const over = [...Map.groupBy(hits, ({ lane, fault }) => `${lane} ${fault}`).values()].map((group): Shade => {
     const times = group.map(({ at }) => at);
     const { lane, fault } = group[0]!;
@@ -193,7 +217,12 @@ export function inevitableTables({ curve, certainAfter, jump }: Inevitability): 
     events.push({ time_s: seconds(rise.at), label: `largest rise with ${eventWords(rise)}`, height: 0.24 });
   }
   const course = curve.map(({ at, estimate: { mean, low, high, n }, after }) => ({
-    time_s: seconds(at), share: mean, low, high, runs: n, after: after === null ? 'the start' : eventWords(after),
+    time_s: seconds(at),
+    share: mean,
+    low,
+    high,
+    runs: n,
+    after: after === null ? 'the start' : eventWords(after),
   }));
   return {
     course: tableOf(['time_s', 'share', 'low', 'high', 'runs', 'after'], course),

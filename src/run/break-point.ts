@@ -1,9 +1,9 @@
 /**
  * Stops a run in the debugger at one event: `replay --break-at EVENT`.
  *
- * Node's inspector is opened on loopback only, the run waits until a debugger is attached, and the step of the actor that is given
- * the event stops before it begins. The debugger sees only the simulator's data, whose keys are derived from the seed and are
- * worthless elsewhere.
+ * Node's inspector is opened on loopback only, the run waits until a debugger is attached, and the step of the actor
+ * that is given the event stops before it begins. The debugger sees only the simulator's data, whose keys are derived
+ * from the seed and are worthless elsewhere.
  */
 import { stopAtNextStep } from '../host/step.ts';
 import type { NodeId } from '../kernel/ids.ts';

@@ -5,31 +5,33 @@ import { toHex } from '../kernel/bytes.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { RunArtifact } from '../protocols/define.ts';
+import { runId } from '../scenario/identity.ts';
+import type { Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
-import { runFiles } from './folder/place.ts';
-import type { Settled } from './folder/place.ts';
+import { runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
-import { runId } from '../scenario/identity.ts';
 import type { FinishedRun } from './judged-run.ts';
-import type { Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { withoutFinal } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
-import { reportOf, verdictFileOf } from './verdict-of.ts';
-import type { Naming } from './verdict-of.ts';
+import { reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
 
 /** Claims the folder of a run, so that an unwritable one is reported before the run starts. Throws `FolderRefused`. */
-export function takeFolder(path: string, registry: Registry, { latest, newest }: Pick<RunOptions, 'latest' | 'newest'>): RunFolder {
+export function takeFolder(
+  path: string,
+  registry: Registry,
+  { latest, newest }: Pick<RunOptions, 'latest' | 'newest'>,
+): RunFolder {
   const links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
   return new RunFolder({ path, measures: [...registry.measures.values()], ...links });
 }
 
 /**
- * Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. `notesOnInputs` are those of
- * keep-inputs.ts.
+ * Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. `notesOnInputs` are
+ * those of keep-inputs.ts.
  */
 export async function concludeRun(
   scenario: ResolvedScenario,
@@ -55,12 +57,16 @@ export async function concludeRun(
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
     if (options.shownFolder === undefined) {
-      const named = (path: string): string => (path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path)));
+      const named = (path: string): string =>
+        path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path));
       shown = named(settled.path);
       notes = notesOf(settled, named);
     }
     if (existsSync(join(settled.path, runFiles.bestModel))) {
-      notes = [...notes, `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`];
+      notes = [
+        ...notes,
+        `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`,
+      ];
     }
     if (options.twice && verdict.partial !== true) {
       const finding = await findingOfSecondRun(settled.path, options);
@@ -75,20 +81,33 @@ export async function concludeRun(
     }
   }
   return {
-    verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes],
-    expectations: expectationResults(scenario, registry, execution), stopReason: execution.stopReason,
-    measures: reportLines.length === 0 ? execution.outcome.measures : withoutFinal(execution.outcome.measures, registry.measures),
+    verdict,
+    report: reportOf(scenario, execution, verdict, shown),
+    folder: shown,
+    notes: [...notesOnInputs, ...notes],
+    expectations: expectationResults(scenario, registry, execution),
+    stopReason: execution.stopReason,
+    measures:
+      reportLines.length === 0
+        ? execution.outcome.measures
+        : withoutFinal(execution.outcome.measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(artifact && { artifactLines: artifact.lines }),
   };
 }
 
 /** A simulated run reads no clock, so that its folder repeats. */
-function artifactOf({ name, seed, world }: ResolvedScenario, { outcome }: FinishedRun, virtualSeconds: number): RunArtifact | undefined {
+function artifactOf(
+  { name, seed, world }: ResolvedScenario,
+  { outcome }: FinishedRun,
+  virtualSeconds: number,
+): RunArtifact | undefined {
   if (outcome.modelFile === null) return undefined;
   const isSimulated = world === 'sim';
   return outcome.artifact?.({
-    job: `${name}/${seed}`, modelDigest: toHex(sha256Node(outcome.modelFile)), isSimulated,
+    job: `${name}/${seed}`,
+    modelDigest: toHex(sha256Node(outcome.modelFile)),
+    isSimulated,
     atUs: isSimulated ? virtualSeconds * 1_000_000 : Date.now() * 1_000,
   });
 }
@@ -101,7 +120,9 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
     case 'stays':
       return [`This run was cut short, so the whole one before it stays: ${there}.`];
     case 'before':
-      return [`The run that was there before, of other settings, code or data, is in ${there}, until the next one takes that place.`];
+      return [
+        `The run that was there before, of other settings, code or data, is in ${there}, until the next one takes that place.`,
+      ];
     case 'kept':
       return [
         `The run that was there before cannot be made again, and is kept in ${there}.`,
@@ -114,7 +135,10 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
   }
 }
 
-/** Writes the report. A run keeps its verdict even when its report fails; the failure is reported, and `orrery report` can try again. */
+/**
+ * Writes the report. A run keeps its verdict even when its report fails; the failure is reported, and `orrery report`
+ * can try again.
+ */
 async function reportWhatCanBe(options: RunOptions, folder: string, registry: Registry): Promise<readonly string[]> {
   const { writeReport, onReportFailed } = options;
   try {

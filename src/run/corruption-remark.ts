@@ -12,9 +12,10 @@ export function withCorruptionRemark(
   if (!['fail', 'crash', 'stalled'].includes(finding.class)) return finding;
   const earlier = faults.filter(({ id }) => (corruptions?.get(id) ?? Infinity) <= finding.at);
   if (earlier.length === 0) return finding;
-  const remark = (draws ?? 1) < 3 && earlier.some(({ drawn }) => drawn)
-    ? '(after chaos corrupted a datagram; with "draws: 3" it corrupts none)'
-    : '(after a fault corrupted a datagram)';
+  const remark =
+    (draws ?? 1) < 3 && earlier.some(({ drawn }) => drawn)
+      ? '(after chaos corrupted a datagram; with "draws: 3" it corrupts none)'
+      : '(after a fault corrupted a datagram)';
   // Failures without a property are grouped by their first line, so that line stays as it is.
   const [first, ...others] = finding.message.split('\n');
   const separator = finding.property === '' ? '\n' : ' ';

@@ -1,6 +1,5 @@
 /** A difference between two runs as a finding of the verdict `nondeterministic`. */
-import { describeDifference } from '../judge/first-difference.ts';
-import type { TraceDifference } from '../judge/first-difference.ts';
+import { describeDifference, type TraceDifference } from '../judge/first-difference.ts';
 import type { Finding } from '../judge/verdict.ts';
 
 /** Names the record in which two traces diverge; `sides` says which run is which. */

@@ -1,9 +1,9 @@
 /**
- * The direct cause of each step of a run: the step that sent the message, armed the timer, asked for the save or task, or ended the
- * previous incarnation.
+ * The direct cause of each step of a run: the step that sent the message, armed the timer, asked for the save or task,
+ * or ended the previous incarnation.
  *
- * The world knows the sender of a message and the step that armed a timer; the step that asked for a save or a task is remembered
- * here until the answer comes.
+ * The world knows the sender of a message and the step that armed a timer; the step that asked for a save or a task is
+ * remembered here until the answer comes.
  */
 import type { StepCommand } from '../host/stepper/stepper.ts';
 import type { Input } from '../kernel/contract.ts';
@@ -26,7 +26,10 @@ export class DirectCauses {
     else if (command.type === 'vault') this.#askedVault.set(node, [...(this.#askedVault.get(node) ?? []), step]);
   }
 
-  /** Registers the next step and returns the kind and step of its cause; `cause` is the cause as far as the world knows it. */
+  /**
+   * Registers the next step and returns the kind and step of its cause; `cause` is the cause as far as the world knows
+   * it.
+   */
   input(step: number, node: NodeId, { event }: Input, cause: number | null): readonly [CauseKind, number | undefined] {
     const [kind, by] = this.#causeOf(node, event, cause);
     this.#latest.set(node, step);
@@ -44,10 +47,16 @@ export class DirectCauses {
       // Journals of live nodes record the requesting step; the simulator does not.
       case 'saved':
       case 'saveFailed':
-        return ['save', this.#answered(`${node} save ${String(event['key'])} ${String(event['ticket'])}`) ?? cause ?? undefined];
+        return [
+          'save',
+          this.#answered(`${node} save ${String(event['key'])} ${String(event['ticket'])}`) ?? cause ?? undefined,
+        ];
       case 'computed':
       case 'computeFailed':
-        return ['task', this.#answered(`${node} task ${String(event['task'])} ${String(event['key'])}`) ?? cause ?? undefined];
+        return [
+          'task',
+          this.#answered(`${node} task ${String(event['task'])} ${String(event['key'])}`) ?? cause ?? undefined,
+        ];
       default:
         return cause === null ? ['none', undefined] : ['message' in event ? 'message' : 'timer', cause];
     }

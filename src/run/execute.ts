@@ -8,50 +8,48 @@
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
-import type { Primitives } from '../crypto/primitives.ts';
 import { primitivesPure } from '../crypto/primitives-pure.ts';
+import type { Primitives } from '../crypto/primitives.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { IntentWatch } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
-import { concludedWords } from '../judge/verdict.ts';
-import type { Finding } from '../judge/verdict.ts';
+import { concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
-import { BlobStore } from '../kernel/blobs.ts';
-import type { Sha256 } from '../kernel/blobs.ts';
-import { compareNodeIds, parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { BlobStore, type Sha256 } from '../kernel/blobs.ts';
+import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
+import type { Registry } from '../scenario/registry.ts';
+import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
+import { hasAttacker } from '../simulator/attackers.ts';
+import type { Witness } from '../simulator/recorder.ts';
+import { decodeRecording, recordingName, type Recording } from '../simulator/recording.ts';
+import { RememberingSigner } from '../simulator/signing.ts';
+import type { WireForm } from '../simulator/world-options.ts';
+import { SimWorld, type Progress } from '../simulator/world.ts';
 import { withCorruptionRemark } from './corruption-remark.ts';
-import { JudgedRun } from './judged-run.ts';
-import type { FinishedRun, JudgedRunPorts } from './judged-run.ts';
+import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
 import type { StartSlot } from './warm-starts.ts';
-import { prepare } from '../scenario/prepare.ts';
-import type { Prepared, Supplies } from '../scenario/prepare.ts';
-import type { Registry } from '../scenario/registry.ts';
-import { startSeedOf } from '../scenario/resolved.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { hasAttacker } from '../simulator/attackers.ts';
-import type { Witness } from '../simulator/recorder.ts';
-import { decodeRecording, recordingName } from '../simulator/recording.ts';
-import type { Recording } from '../simulator/recording.ts';
-import { RememberingSigner } from '../simulator/signing.ts';
-import type { WireForm } from '../simulator/world-options.ts';
-import { SimWorld } from '../simulator/world.ts';
-import type { Progress } from '../simulator/world.ts';
 
 /** What a run takes from its surroundings. */
 export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
-  /** SHA-256; defaults to the pure implementation, for platforms without a native one, such as a browser. Results are equal. */
+  /**
+   * SHA-256; defaults to the pure implementation, for platforms without a native one, such as a browser. Results are
+   * equal.
+   */
   readonly sha256?: Sha256;
-  /** Ed25519; defaults to the pure implementation, for platforms without a native one. Signatures and verification results are equal. */
+  /**
+   * Ed25519; defaults to the pure implementation, for platforms without a native one. Signatures and verification
+   * results are equal.
+   */
   readonly signatures?: SignatureScheme;
   /** Real cryptography, for runs that need it; defaults to the pure implementation. Results are equal. */
   readonly primitives?: Primitives;
@@ -76,7 +74,10 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly pure: boolean;
   readonly wire?: WireForm | undefined;
   readonly digest?: JudgedRunPorts['digest'];
-  /** Where the start of a warm run is loaded from, or saved. Not with a recorder, watch or witness, which would miss its events. */
+  /**
+   * Where the start of a warm run is loaded from, or saved. Not with a recorder, watch or witness, which would miss its
+   * events.
+   */
   readonly start?: StartSlot | undefined;
   /** The watch behind `honestRole`, whose coverage marks are saved with a warm start. */
   readonly coverage?: Pick<IntentWatch, 'save' | 'load'>;
@@ -109,7 +110,10 @@ const endWords: Readonly<Record<EndReason, string>> = {
 /** Events between two clock checks. */
 const batchEvents = 100;
 
-/** Slices are also limited by event count, regardless of the clock: with 20 ms slices, 500 for the first and 500 more for each next one. */
+/**
+ * Slices are also limited by event count, regardless of the clock: with 20 ms slices, 500 for the first and 500 more
+ * for each next one.
+ */
 const sliceEventsPerSecond = 25_000;
 const sliceEventsMax = 50_000;
 
@@ -156,11 +160,29 @@ class RunningScenario {
   }
 
   #makeWorld(registry: Registry, signer: SignerPort): SimWorld {
-    const { seed, warm, salt, weather: environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = this.#scenario;
+    const {
+      seed,
+      warm,
+      salt,
+      weather: environment,
+      faults,
+      reseed,
+      buggify,
+      virtualTimeMaxUs,
+      eventsMax,
+      stalledAfterUs,
+    } = this.#scenario;
     return new SimWorld({
       seed: startSeedOf(this.#scenario),
       branch: warm === undefined ? undefined : { atUs: warm.untilUs, seed },
-      salt, environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs,
+      salt,
+      environment,
+      faults,
+      reseed,
+      buggify,
+      virtualTimeMaxUs,
+      eventsMax,
+      stalledAfterUs,
       retriesDials: (this.#scenario.draws ?? 1) >= 3,
       ownRoles: new Set(Object.keys(this.#scenario.roles)),
       nodes: this.#prepared.specifications,
@@ -168,7 +190,10 @@ class RunningScenario {
       runner: this.#ports.runnerFor(this.#blobs),
       blobs: this.#blobs,
       signer,
-      primitives: this.#scenario.cryptography === 'real' || hasAttacker(faults) ? (this.#ports.primitives ?? primitivesPure) : undefined,
+      primitives:
+        this.#scenario.cryptography === 'real' || hasAttacker(faults)
+          ? (this.#ports.primitives ?? primitivesPure)
+          : undefined,
       pinned: this.#prepared.pinned,
       watcher: this.#judged.watcher,
       pure: this.#ports.pure,
@@ -245,7 +270,9 @@ class RunningScenario {
     if (saved.coverage !== undefined) coverage?.load(saved.coverage);
   }
 
-  /** Advances for the time of a slice. Each slice costs the watchdog a thread, so a short run should be a single one. */
+  /**
+   * Advances for the time of a slice. Each slice costs the watchdog a thread, so a short run should be a single one.
+   */
   #slice(): Progress {
     const { wallSeconds, sliceSecondsMax = 0.02 } = this.#ports;
     const end = wallSeconds() + sliceSecondsMax;
@@ -352,7 +379,9 @@ export function waitingWords(waits: readonly WaitingNode[], unfinished: readonly
     else group.nodes.push(wait.node);
   }
   const lines = [...groups.values()].map(({ states, nodes }) => `${namesOf(nodes)} waited in ${states}`);
-  return lines.length > groupsMax ? [...lines.slice(0, groupsMax), `and ${lines.length - groupsMax} more groups of nodes`] : lines;
+  return lines.length > groupsMax
+    ? [...lines.slice(0, groupsMax), `and ${lines.length - groupsMax} more groups of nodes`]
+    : lines;
 }
 
 function namesOf([first, ...others]: readonly NodeId[]): string {

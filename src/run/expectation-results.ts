@@ -5,7 +5,11 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { FinishedRun } from './judged-run.ts';
 import type { ExpectationResult } from './result.ts';
 
-export function expectationResults(scenario: ResolvedScenario, registry: Registry, run: FinishedRun): ExpectationResult[] {
+export function expectationResults(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  run: FinishedRun,
+): ExpectationResult[] {
   const { findings, sometimes } = run.summary;
   return evaluationOptions(scenario, registry).expectations.map(({ property: { kind, name }, breaks }) => {
     const line = { kind: breaks ? 'breaks' : kind, name };

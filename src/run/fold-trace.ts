@@ -1,20 +1,20 @@
+import { Fold } from '../host/fold.ts';
 /**
- * Folds a stored trace: every node is stepped through its recorded inputs without any world, and must issue exactly the commands in
- * the trace.
+ * Folds a stored trace: every node is stepped through its recorded inputs without any world, and must issue exactly the
+ * commands in the trace.
  *
- * It proves that the run's actors depend on nothing but their inputs, and it names the first command that does not follow from them.
- * A step that a fault cut short (the node was stopped by a fault that its own observation triggered) has fewer commands in the
- * trace; those it has must still be the first ones.
+ * It proves that the run's actors depend on nothing but their inputs, and it names the first command that does not
+ * follow from them. A step that a fault cut short (the node was stopped by a fault that its own observation triggered)
+ * has fewer commands in the trace; those it has must still be the first ones.
  */
 import type { NodeSpecification } from '../host/node.ts';
-import { Fold } from '../host/fold.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
 import { TimerTable } from '../host/timers.ts';
 import { firstDifferingPath, valueText } from '../judge/first-difference.ts';
 import type { TraceReader, TraceRecord } from '../judge/trace-reader.ts';
+import type { Finding } from '../judge/verdict.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
-import type { Finding } from '../judge/verdict.ts';
 import { tracedCommand } from '../simulator/recorder.ts';
 import { TracedInputs } from './traced-input.ts';
 
@@ -27,7 +27,9 @@ interface FoldedNode {
 
 /** The first record that does not follow from the inputs before it; undefined when all do. `crash` ended the run. */
 export function firstUnfoldedRecord(
-  reader: TraceReader, specifications: readonly NodeSpecification[], crash?: Pick<Finding, 'node' | 'at'>,
+  reader: TraceReader,
+  specifications: readonly NodeSpecification[],
+  crash?: Pick<Finding, 'node' | 'at'>,
 ): Finding | undefined {
   const nodes = new Map<string, FoldedNode>();
   for (const { id, role, config, wrapping } of specifications) {
@@ -52,7 +54,15 @@ export function firstUnfoldedRecord(
 }
 
 function findingAt({ sequence, at, node }: TraceRecord, message: string): Finding {
-  return { class: 'nondeterministic', property: '', at, node, event: sequence, message: `record ${sequence}: ${message}`, facts: [] };
+  return {
+    class: 'nondeterministic',
+    property: '',
+    at,
+    node,
+    event: sequence,
+    message: `record ${sequence}: ${message}`,
+    facts: [],
+  };
 }
 
 /** Applies an input; returns a message if the previous step issued more commands than the trace shows. */
@@ -62,7 +72,10 @@ function stepThrough(node: FoldedNode, record: TraceRecord, input: Input): strin
     return `the step before this input of ${record.node} also asked for ${valueText(missing)}, which the trace does not have`;
   }
   if (input.event.type === 'start') node.timers.clear();
-  node.expected = node.fold.take(input).filter(isTraced).map((command) => recordOf(node.timers, input, command));
+  node.expected = node.fold
+    .take(input)
+    .filter(isTraced)
+    .map((command) => recordOf(node.timers, input, command));
   return undefined;
 }
 
@@ -82,9 +95,9 @@ function recordOf(timers: TimerTable, input: Input, command: StepCommand): Value
 
 function matches(node: FoldedNode, { value, node: id }: TraceRecord): string | undefined {
   const expected = node.expected.shift();
-  if (expected === undefined) return `${id} is said to have asked for ${valueText(value)}, and its inputs ask for nothing more`;
+  if (expected === undefined)
+    return `${id} is said to have asked for ${valueText(value)}, and its inputs ask for nothing more`;
   const path = firstDifferingPath(expected, value);
   if (path === undefined) return undefined;
   return `${id} asks for ${valueText(expected)}, and the trace has ${valueText(value)} (first difference at "${path}")`;
 }
-

@@ -1,27 +1,26 @@
 /**
  * Writes the folder of a run.
  *
- * The folder is claimed before the run begins, so that one that cannot be written is reported at once; it is filled while the run
- * goes on, with bounded memory, and is moved into place when the verdict is written. The caller that opens one must end it by
- * `finish` or `abandon`. Reading is in folder/open.ts.
+ * The folder is claimed before the run begins, so that one that cannot be written is reported at once; it is filled
+ * while the run goes on, with bounded memory, and is moved into place when the verdict is written. The caller that
+ * opens one must end it by `finish` or `abandon`. Reading is in folder/open.ts.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { MeasureSource } from '../judge/measures.ts';
+import type { ChainName } from '../judge/trace-format.ts';
+import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
-import type { MeasureSource } from '../judge/measures.ts';
-import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
-import type { ChainName } from '../judge/trace-format.ts';
 import { BatchFile } from '../platform/batch-file.ts';
+import { orRefuse } from '../platform/refused.ts';
 import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import { writeCheckpointFiles } from './folder/checkpoint-files.ts';
 import { EventWriter } from './folder/event-writer.ts';
 import { JournalWriter } from './folder/journal.ts';
 import { MeasuresTable } from './folder/measures-table.ts';
-import { RunPlace, runFiles } from './folder/place.ts';
-import type { Settled } from './folder/place.ts';
+import { RunPlace, runFiles, type Settled } from './folder/place.ts';
 import { removeProgress, writeProgress } from './folder/progress-file.ts';
-import { orRefuse } from '../platform/refused.ts';
 import { TraceFiles } from './folder/trace-files.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 import type { JournalEntry, RunRecorder, TraceUnderWay } from './recorder.ts';
@@ -101,14 +100,19 @@ export class RunFolder implements RunRecorder {
     return this.#events.writer;
   }
 
-  /** Makes everything written so far readable, a few times a second, so that the run can be inspected while it is running. */
+  /**
+   * Makes everything written so far readable, a few times a second, so that the run can be inspected while it is
+   * running.
+   */
   show({ virtualUs, events: inputs, findings = () => [] }: RunProgress): void {
     const beganMs = performance.now();
     const [trace, observations] = [this.#traces.get('trace'), this.#traces.get('observations')];
-    if (beganMs < this.#nextShownMs || trace === undefined || observations === undefined || this.#events === undefined) return;
+    if (beganMs < this.#nextShownMs || trace === undefined || observations === undefined || this.#events === undefined)
+      return;
     const { file, writer } = this.#events;
     const progress = {
-      at: virtualUs, inputs,
+      at: virtualUs,
+      inputs,
       events: { bytes: file.flush(), ending: writer.ending() },
       trace: trace.soFar(this.#trace!.unfinished('trace')),
       observations: observations.soFar(this.#trace!.unfinished('observations')),
@@ -129,7 +133,10 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.scenario, text);
   }
 
-  /** Writes a copy of an input file of the run, by its path in the folder. As private as the trace, which reveals as much. */
+  /**
+   * Writes a copy of an input file of the run, by its path in the folder. As private as the trace, which reveals as
+   * much.
+   */
   writeInput(name: string, bytes: Uint8Array): void {
     const path = this.#place.pathOf(name);
     orRefuse('write', path, () => {
@@ -193,8 +200,9 @@ export class RunFolder implements RunRecorder {
   }
 
   /**
-   * The second half of `finish`: moves the folder to its final path, or next to it if an earlier run must stay. A complete run is
-   * never discarded: if it cannot be moved, it stays where it was written, and the next command tries again.
+   * The second half of `finish`: moves the folder to its final path, or next to it if an earlier run must stay. A
+   * complete run is never discarded: if it cannot be moved, it stays where it was written, and the next command tries
+   * again.
    */
   settle(): Settled {
     assert(!this.#ended, 'a run folder is finished once');

@@ -1,17 +1,14 @@
 /**
  * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
- * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes are fed to
- * it in order when the run is over.
+ * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
+ * are fed to it in order when the run is over.
  */
 import type { Acceleration } from '../judge/acceleration.ts';
-import { CauseRing } from '../judge/causes.ts';
-import type { Cause } from '../judge/causes.ts';
-import { Evaluation } from '../judge/evaluate.ts';
-import type { EvaluationSummary } from '../judge/evaluate.ts';
+import { CauseRing, type Cause } from '../judge/causes.ts';
+import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
 import type { TraceHeader } from '../judge/trace-format.ts';
-import { TraceWriter } from '../judge/trace.ts';
-import type { TraceHashes, TraceWriterOptions } from '../judge/trace.ts';
+import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -19,18 +16,16 @@ import { inIdOrder } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
+import { evaluationOptions } from '../scenario/evaluation-options.ts';
+import { RecordedKinds } from '../scenario/observation-kinds.ts';
+import type { Prepared } from '../scenario/prepare.ts';
+import { vocabularyOf, type Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
-import { evaluationOptions } from '../scenario/evaluation-options.ts';
-import { RecordedKinds } from '../scenario/observation-kinds.ts';
-import { OutcomeWatch } from './outcome.ts';
-import type { Outcome } from './outcome.ts';
-import type { Prepared } from '../scenario/prepare.ts';
+import { OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
-import { vocabularyOf } from '../scenario/registry.ts';
-import type { Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
 export interface JudgedRunPorts {
@@ -116,7 +111,8 @@ export class JudgedRun {
     recorder?.openTrace(this.#writer);
     this.#evaluation = new Evaluation(evaluationOptions(scenario, registry));
     this.#outcome = new OutcomeWatch(scenario, registry, prepared.sections);
-    if (blobs !== undefined && recorder?.writeCheckpoint !== undefined) this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
+    if (blobs !== undefined && recorder?.writeCheckpoint !== undefined)
+      this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
     this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
     this.watcher = this.#makeWatcher();
   }
@@ -144,7 +140,8 @@ export class JudgedRun {
     if (recorder === undefined) return watcher;
     return {
       ...watcher,
-      journal: (sequence, node, { at, mono, dice, event }) => recorder.appendInput({ sequence, at, mono, node, dice, event }),
+      journal: (sequence, node, { at, mono, dice, event }) =>
+        recorder.appendInput({ sequence, at, mono, node, dice, event }),
     };
   }
 
@@ -197,7 +194,11 @@ export class JudgedRun {
   /** Closes trace and properties; `blobs` have the final model. */
   finish(blobs: BlobStore, end: JudgedEnd): Judged {
     const { stopped } = this.#outcome;
-    const judged = this.#evaluation.finish({ sequence: this.lastEvent, ...end, ...(stopped === undefined ? {} : { stopped }) });
+    const judged = this.#evaluation.finish({
+      sequence: this.lastEvent,
+      ...end,
+      ...(stopped === undefined ? {} : { stopped }),
+    });
     const summary = { ...judged, findings: [...this.#kinds.findings, ...judged.findings] };
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
@@ -214,9 +215,17 @@ export class JudgedRun {
 }
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
-  // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are enough. The stall limit
-  // does not affect the events of a run.
-  const { world: _, recording: __, dataFolder: ___, stalledAfterUs: ____, programFolder: _____, roles, ...rest } = scenario;
+  // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are
+  // enough. The stall limit does not affect the events of a run.
+  const {
+    world: _,
+    recording: __,
+    dataFolder: ___,
+    stalledAfterUs: ____,
+    programFolder: _____,
+    roles,
+    ...rest
+  } = scenario;
   const named = { ...rest, roles: Object.keys(roles) } as unknown as Value;
   return { scenario: named, seed: scenario.seed, nodes: inIdOrder(specifications.map(({ id }) => id)), data };
 }

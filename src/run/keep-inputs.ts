@@ -1,24 +1,30 @@
-/** Puts into the folder of a run what its replay needs: the scenario, its own roles, the user's data, and a recording. */
+/**
+ * Puts into the folder of a run what its replay needs: the scenario, its own roles, the user's data, and a recording.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { limits } from '../kernel/limits.ts';
+import { programFileName } from '../kernel/programs.ts';
 import { modelRequestOf } from '../ml/transformer/model-names.ts';
-import { recordingName } from '../simulator/recording.ts';
+import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { knownDataFile } from '../scenario/data/data-catalogue.ts';
-import type { RunFolder } from './folder.ts';
-import { dataFolder, runFiles } from './folder/place.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
+import { programOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { RunOptions } from './result.ts';
-import { toYaml } from '../scenario/write.ts';
 import { copiesOfRoles } from '../scenario/stored-roles.ts';
-import { programFileName } from '../kernel/programs.ts';
-import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
-import { programOf } from '../scenario/programs.ts';
+import { toYaml } from '../scenario/write.ts';
+import { recordingName } from '../simulator/recording.ts';
+import type { RunFolder } from './folder.ts';
+import { dataFolder, runFiles } from './folder/place.ts';
+import type { RunOptions } from './result.ts';
 
 /** A model in the scenario's data folder is found again only if that stays the data folder. */
-function hasModelBeside({ dataFolder: named = '.' }: ResolvedScenario, scenarioFile: string, files: RunOptions['files']): boolean {
+function hasModelBeside(
+  { dataFolder: named = '.' }: ResolvedScenario,
+  scenarioFile: string,
+  files: RunOptions['files'],
+): boolean {
   const models = [...files.keys()].flatMap((name) => modelRequestOf(name)?.model ?? []);
   return models.some((model) => !isAbsolute(model) && existsSync(resolve(dirname(scenarioFile), named, model)));
 }
@@ -26,9 +32,13 @@ function hasModelBeside({ dataFolder: named = '.' }: ResolvedScenario, scenarioF
 /** Writes these inputs, and returns notes on what a replay on another machine would lack. */
 export function keepInputs(
   folder: Pick<RunFolder, 'path' | 'writtenPath' | 'writeInput' | 'writeRecording' | 'writeScenario'>,
-  scenario: ResolvedScenario, registry: Registry, { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
+  scenario: ResolvedScenario,
+  registry: Registry,
+  { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
 ): readonly string[] {
-  const roleFiles = Object.entries(scenario.roles).map(([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const);
+  const roleFiles = Object.entries(scenario.roles).map(
+    ([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const,
+  );
   const roles = copiesOfRoles(Object.fromEntries(roleFiles), folder.path, scenarioFile);
   for (const { name, bytes } of roles.files) folder.writeInput(name, bytes);
   const opening = programOf(files)?.opening;
@@ -37,8 +47,10 @@ export function keepInputs(
     answers.set(openingKey, opening.reply);
     answers.log(opening.output);
   }
-  // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace names by digest.
-  const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
+  // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace
+  // names by digest.
+  const own = [...files]
+    .filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
     .filter(([name]) => modelRequestOf(name) === undefined);
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   // The originals may be personal data that git ignores.
@@ -49,11 +61,18 @@ export function keepInputs(
   const seen = withRolesSeenFrom(scenario, scenarioFile, folder.path, files);
   const recording = scenario.recording === undefined ? undefined : files.get(recordingName);
   if (recording !== undefined) folder.writeRecording(recording);
-  folder.writeScenario(toYaml({
-    ...seen,
-    roles: { ...seen.roles, ...roles.paths },
-    ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
-    ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files) ? {} : { dataFolder: `./${dataFolder}` }),
-  }, registry));
+  folder.writeScenario(
+    toYaml(
+      {
+        ...seen,
+        roles: { ...seen.roles, ...roles.paths },
+        ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
+        ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files)
+          ? {}
+          : { dataFolder: `./${dataFolder}` }),
+      },
+      registry,
+    ),
+  );
   return isSmall ? roles.notes : [...roles.notes, tooLarge];
 }

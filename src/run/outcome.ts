@@ -3,13 +3,17 @@ import type { ProgressDefinition } from '../actors/system.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
-import { factOf } from '../kernel/properties.ts';
-import type { Fact, Observation, Scorer } from '../kernel/properties.ts';
+import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
 import { UserMistake, warnOnce } from '../kernel/user-calls.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
-import type { ArtifactDefinition, Measure, ProtocolDefinition, RunArtifact, RunWithModel } from '../protocols/define.ts';
-import { vocabularyOf } from '../scenario/registry.ts';
-import type { Registry } from '../scenario/registry.ts';
+import type {
+  ArtifactDefinition,
+  Measure,
+  ProtocolDefinition,
+  RunArtifact,
+  RunWithModel,
+} from '../protocols/define.ts';
+import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
@@ -71,7 +75,8 @@ export class OutcomeWatch {
     for (const measure of vocabulary.measures.values()) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
       const { scorer } = measure;
-      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer)) this.#scored.push({ scorer, kept: [] });
+      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer))
+        this.#scored.push({ scorer, kept: [] });
     }
     this.#roundsMax = vocabulary.recordBounds.get(vocabulary.progress?.opened ?? '')?.(scenario.sections)?.max ?? null;
     this.#progress = vocabulary.progress;
@@ -79,7 +84,13 @@ export class OutcomeWatch {
     if (this.#protocol !== undefined) this.#finished = 0;
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
-    this.#kinds = new Set([...this.#measures.keys(), this.#progress?.opened, outcome?.kind, outcome?.stopped?.kind, this.#artifact?.kind]);
+    this.#kinds = new Set([
+      ...this.#measures.keys(),
+      this.#progress?.opened,
+      outcome?.kind,
+      outcome?.stopped?.kind,
+      this.#artifact?.kind,
+    ]);
   }
 
   observe(observation: Observation): void {
@@ -91,7 +102,8 @@ export class OutcomeWatch {
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const { name, field, summary } of this.#measures.get(kind) ?? []) {
       const value = data[field];
-      if (typeof value === 'number') this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
+      if (typeof value === 'number')
+        this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
     }
     if (kind === this.#progress?.opened) {
       const round = data[this.#progress.field];

@@ -1,16 +1,16 @@
+import type { ChainName } from '../judge/trace-format.ts';
+import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 /**
  * The interface through which a run hands over its trace, observations and files while it goes on.
  *
- * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the recorder that
- * writes a folder. All calls are synchronous and cheap.
+ * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the
+ * recorder that writes a folder. All calls are synchronous and cheap.
  */
 import type { InputEvent } from '../kernel/contract.ts';
 import type { Dice } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
-import type { ChainName } from '../judge/trace-format.ts';
 import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import type { Counters, Witness } from '../simulator/recorder.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
@@ -47,7 +47,9 @@ export interface RunRecorder {
   writeScenario(text: string): void;
   /** Keeps the model's safetensors bytes. */
   writeModel(bytes: Uint8Array): void;
-  /** Keeps the newest checkpoint; one that `stays` is kept when the next one comes. Without this method none is made. */
+  /**
+   * Keeps the newest checkpoint; one that `stays` is kept when the next one comes. Without this method none is made.
+   */
   writeCheckpoint?(checkpoint: StoredCheckpoint, stays: boolean): void;
   /** Ends the recording; `hashes` are those of the finished TraceWriter, null where no trace was opened. */
   finish(verdict: VerdictFile, hashes: TraceHashes | null): void;

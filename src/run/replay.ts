@@ -1,36 +1,37 @@
 /**
- * Replays a run folder: executes its scenario again and compares journal, trace and observations. For a live run, the journals of
- * its nodes are folded instead (live/replay-live.ts).
+ * Replays a run folder: executes its scenario again and compares journal, trace and observations. For a live run, the
+ * journals of its nodes are folded instead (live/replay-live.ts).
  *
- * A stored run may have been edited, or made by other code (other-code.ts); either way the first difference is named by its sequence
- * number, and nothing is written into the folder.
+ * A stored run may have been edited, or made by other code (other-code.ts); either way the first difference is named by
+ * its sequence number, and nothing is written into the folder.
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
 import { lacksOnlyNotes } from '../judge/notes.ts';
-import { verdictOf, inOrderOfWeight } from '../judge/verdict.ts';
-import type { Finding } from '../judge/verdict.ts';
+import { verdictOf, inOrderOfWeight, type Finding } from '../judge/verdict.ts';
 import { modelRequestOf } from '../ml/transformer/model-names.ts';
+import { temporaryPlace } from '../platform/guard.ts';
 import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import { digestOfFile } from '../scenario/prepare.ts';
 import { findingOfDifference } from './difference.ts';
-import { firstJournalDifference } from './folder/journal.ts';
-import { againLine, openRunFolder } from './folder/open.ts';
-import type { OpenRun } from './folder/open.ts';
-import { temporaryPlace } from '../platform/guard.ts';
-import type { RunResult } from './result.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
-import { endOfOtherCode, isMadeByOtherCode } from './other-code.ts';
+import { firstJournalDifference } from './folder/journal.ts';
+import { againLine, openRunFolder, type OpenRun } from './folder/open.ts';
 import { replayLive } from './live/replay-live.ts';
-import { sha256Node } from '../platform/sha256.ts';
+import { endOfOtherCode, isMadeByOtherCode } from './other-code.ts';
+import type { RunResult } from './result.ts';
 import { simulateScenario } from './simulate.ts';
 import { castOfSimulated } from './stored-cast.ts';
-import { loadAgain } from './stored-scenario.ts';
-import type { ReplayRequest, StoredScenario } from './stored-scenario.ts';
+import { loadAgain, type ReplayRequest, type StoredScenario } from './stored-scenario.ts';
 
 /** Replays the run in a folder. Throws `FolderRefused` for what is not a run or cannot be run again. */
-export async function replayFolder(folder: string, systems: readonly SystemDefinition[], request: ReplayRequest): Promise<RunResult> {
+export async function replayFolder(
+  folder: string,
+  systems: readonly SystemDefinition[],
+  request: ReplayRequest,
+): Promise<RunResult> {
   const stored = openRunFolder(folder, { sha256: sha256Node });
   const place = temporaryPlace('replay');
   try {
@@ -42,7 +43,8 @@ export async function replayFolder(folder: string, systems: readonly SystemDefin
     // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
     if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
     const difference = compare(stored, again) ?? foldAgain(stored, scenario);
-    if (difference !== undefined && isMadeByOtherCode(stored, scenario)) return endOfOtherCode(stored, folder, difference);
+    if (difference !== undefined && isMadeByOtherCode(stored, scenario))
+      return endOfOtherCode(stored, folder, difference);
     return withDifference(result, difference);
   } finally {
     stored.close();
@@ -68,7 +70,14 @@ function executeAgain(
   shownFolder: string,
 ): Promise<RunResult> {
   return simulateScenario(scenario, registry, {
-    scenarioFile: file, files, signal, onProgress, twice: false, folder, shownFolder, replayLine,
+    scenarioFile: file,
+    files,
+    signal,
+    onProgress,
+    twice: false,
+    folder,
+    shownFolder,
+    replayLine,
     ...(breakPoint === undefined ? {} : { breakPoint }),
   });
 }
@@ -93,7 +102,9 @@ function compare(stored: OpenRun, again: string): Finding | undefined {
     const line = firstJournalDifference(stored.journalPath, replayed.journalPath);
     if (line !== undefined) return journalFinding(line);
     const contradiction = stored.trace?.verify();
-    return contradiction === undefined ? undefined : finding(0, `the stored trace contradicts its table of segments: ${contradiction}`);
+    return contradiction === undefined
+      ? undefined
+      : finding(0, `the stored trace contradicts its table of segments: ${contradiction}`);
   } finally {
     replayed.close();
   }
@@ -105,10 +116,18 @@ function finding(event: number, message: string): Finding {
 
 const lineTextMax = 300;
 
-function journalFinding({ line, sequence, left, right }: NonNullable<ReturnType<typeof firstJournalDifference>>): Finding {
+function journalFinding({
+  line,
+  sequence,
+  left,
+  right,
+}: NonNullable<ReturnType<typeof firstJournalDifference>>): Finding {
   const text = (side: string | undefined): string => (side === undefined ? 'no line' : side.slice(0, lineTextMax));
   const which = sequence === undefined ? `line ${line}` : `line ${line}, input ${sequence}`;
-  return finding(sequence ?? 0, `the journals differ in ${which}; stored run: ${text(left)}; replayed run: ${text(right)}`);
+  return finding(
+    sequence ?? 0,
+    `the journals differ in ${which}; stored run: ${text(left)}; replayed run: ${text(right)}`,
+  );
 }
 
 function withDifference(result: RunResult, difference: Finding | undefined): RunResult {

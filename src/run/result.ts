@@ -1,18 +1,19 @@
+import type { TaskCache } from '../compute/task-cache.ts';
 /**
  * The options and the result of a run: the contract between execute and its callers.
  *
- * Types only. cli/verdict-line formats a result as text; its JSON form is `verdict`, the same object that verdict.json holds.
+ * Types only. cli/verdict-line formats a result as text; its JSON form is `verdict`, the same object that verdict.json
+ * holds.
  */
 import type { StepperName } from '../host/stepper/stepper.ts';
-import type { WireForm } from '../simulator/world-options.ts';
-import type { TaskCache } from '../compute/task-cache.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
-import type { BreakPoint } from './break-point.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { VerdictFile } from './folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
+import type { WireForm } from '../simulator/world-options.ts';
+import type { BreakPoint } from './break-point.ts';
+import type { VerdictFile } from './folder/verdict-file.ts';
 
 /** The progress of a run. */
 export interface RunProgress {
@@ -26,7 +27,10 @@ export interface RunProgress {
   readonly measures: Readonly<Record<string, number>>;
   /** Properties known to be violated; missing where the judge reads the journals later. */
   readonly findings?: () => readonly Finding[];
-  /** Counted when it is read, since most progress is never shown; missing where no network runs, as when journals are folded. */
+  /**
+   * Counted when it is read, since most progress is never shown; missing where no network runs, as when journals are
+   * folded.
+   */
   readonly standing?: () => Standing;
 }
 
@@ -52,9 +56,15 @@ export interface RunOptions {
   readonly twice: boolean;
   /** Steps each input twice and compares, which finds state outside of snapshots. */
   readonly pure?: boolean;
-  /** With `bytes`, each receiver decodes its own copy of a message; the default is `objects`. The choice does not affect the run. */
+  /**
+   * With `bytes`, each receiver decodes its own copy of a message; the default is `objects`. The choice does not affect
+   * the run.
+   */
   readonly wire?: WireForm | undefined;
-  /** The stepper that executes charts (see host/stepper); the compiled one by default. The choice does not affect the run. */
+  /**
+   * The stepper that executes charts (see host/stepper); the compiled one by default. The choice does not affect the
+   * run.
+   */
   readonly stepper?: StepperName;
   /** Compute threads; one per processor by default. */
   readonly threads?: number;
@@ -81,7 +91,10 @@ export interface RunOptions {
   readonly breakPoint?: BreakPoint;
 }
 
-/** Writes report.html into a run folder, whose roles `registry` describes. It may give lines for the summary. Throws `FolderRefused`. */
+/**
+ * Writes report.html into a run folder, whose roles `registry` describes. It may give lines for the summary. Throws
+ * `FolderRefused`.
+ */
 export type ReportWriter = (folder: string, registry: Registry) => Promise<readonly string[] | void>;
 
 /** What became of one line under `expect`. */

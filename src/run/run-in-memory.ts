@@ -5,16 +5,13 @@
  */
 import { contradiction } from '../judge/segment-table.ts';
 import type { ChainName } from '../judge/trace-format.ts';
-import { TraceReader } from '../judge/trace-reader.ts';
-import type { SegmentEntry } from '../judge/trace-reader.ts';
+import { TraceReader, type SegmentEntry } from '../judge/trace-reader.ts';
 import type { TraceSegment } from '../judge/trace.ts';
 import { present } from '../kernel/assert.ts';
 import type { Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
-import { EventReader } from './folder/event-reader.ts';
-import type { EventSource } from './folder/event-reader.ts';
-import { EventWriter } from './folder/event-writer.ts';
-import type { EventSink } from './folder/event-writer.ts';
+import { EventReader, type EventSource } from './folder/event-reader.ts';
+import { EventWriter, type EventSink } from './folder/event-writer.ts';
 import type { StoredTrace } from './folder/open.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 import { JoinedBytes } from './joined-bytes.ts';
@@ -95,7 +92,10 @@ export class RunInMemory implements RunRecorder {
     const { bytes, segments: finished } = present(this.#chains.get(name), `the chain ${name}`);
     const unfinished = this.#trace?.unfinished(name);
     const segments = unfinished === undefined ? [...finished] : [...finished, entryOf(unfinished)];
-    const reader = new TraceReader(new JoinedBytes(bytes, bytes.length, unfinished?.bytes.slice() ?? new Uint8Array(0)), this.#sha256);
+    const reader = new TraceReader(
+      new JoinedBytes(bytes, bytes.length, unfinished?.bytes.slice() ?? new Uint8Array(0)),
+      this.#sha256,
+    );
     const records = segments.reduce((sum, segment) => sum + segment.records, 0);
     const table = { segments, records, hash: segments.at(-1)?.chainHash ?? '' };
     return { reader, table, verify: () => contradiction(table, reader.index()) };

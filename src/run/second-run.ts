@@ -11,14 +11,12 @@ import { fileURLToPath } from 'node:url';
 import { firstDifference, firstDifferingPath } from '../judge/first-difference.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { findingOfDifference } from './difference.ts';
-import { openRunFolder } from './folder/open.ts';
-import type { OpenRun } from './folder/open.ts';
+import { openRunFolder, type OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
-import { parseVerdictFile } from './folder/verdict-file.ts';
-import type { VerdictFile } from './folder/verdict-file.ts';
-import { guardProcess, temporaryPlace } from '../platform/guard.ts';
+import { parseVerdictFile, type VerdictFile } from './folder/verdict-file.ts';
 import type { RunOptions } from './result.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
@@ -36,14 +34,26 @@ export async function findingOfSecondRun(
   try {
     const second = join(place.path, 'run');
     const scenario = join(folder, runFiles.scenario);
-    const flags = ['--pure', '--wire', 'bytes', '--stepper', stepper, '--threads', '1', '--json', '--quiet', '--no-report'];
+    const flags = [
+      '--pure',
+      '--wire',
+      'bytes',
+      '--stepper',
+      stepper,
+      '--threads',
+      '1',
+      '--json',
+      '--quiet',
+      '--no-report',
+    ];
     const arguments_ = ['run', scenario, '--out', second, '--kept-answers', ...flags];
     const verdict = await verdictOfProcess(arguments_, signal);
     // A terminal's Ctrl-C may end the second process before this one has handled the signal.
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);
     const refused = verdict.findings.find((one) => one.class === 'invalid');
-    if (refused !== undefined) return finding('nondeterministic', `the second run could not begin or go on: ${refused.message}`);
+    if (refused !== undefined)
+      return finding('nondeterministic', `the second run could not begin or go on: ${refused.message}`);
     return differenceOfRuns(folder, second);
   } finally {
     place.remove();
@@ -66,7 +76,8 @@ function verdictOfProcess(arguments_: readonly string[], signal: AbortSignal): P
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [launcher, ...arguments_], { stdio: ['ignore', 'pipe', 'pipe'] });
     const release = guardProcess(child.pid);
-    // SIGINT may have reached it from the terminal, and a second one would kill it; SIGTERM is still handled gracefully.
+    // SIGINT may have reached it from the terminal, and a second one would kill it; SIGTERM is still handled
+    // gracefully.
     const stop = (): void => void child.kill('SIGTERM');
     signal.addEventListener('abort', stop, { once: true });
     let output = '';
@@ -85,9 +96,9 @@ function verdictOfProcess(arguments_: readonly string[], signal: AbortSignal): P
 
 // Compares two run folders of one scenario: everything that must repeat, the most informative parts first.
 //
-// Traces come first, because their first difference names node and event; then the observations, which have a chain of their own; then the
-// numbers of the verdicts, which follow from the two chains unless something outside of both affected them. Wall time and paths are not
-// compared.
+// Traces come first, because their first difference names node and event; then the observations, which have a chain of
+// their own; then the numbers of the verdicts, which follow from the two chains unless something outside of both
+// affected them. Wall time and paths are not compared.
 
 /** The first difference of two whole runs; undefined when there is none. Throws `FolderRefused`. */
 export function differenceOfRuns(first: string, second: string): Finding | undefined {
@@ -95,7 +106,11 @@ export function differenceOfRuns(first: string, second: string): Finding | undef
   try {
     const right = openRunFolder(second, { sha256: sha256Node });
     try {
-      return newCrash(left.verdict, right.verdict) ?? differingChain(left, right) ?? differingResult(left.verdict, right.verdict);
+      return (
+        newCrash(left.verdict, right.verdict) ??
+        differingChain(left, right) ??
+        differingResult(left.verdict, right.verdict)
+      );
     } finally {
       right.close();
     }
@@ -129,8 +144,21 @@ function differingChain(left: OpenRun, right: OpenRun): Finding | undefined {
 
 /** The fields of a verdict that must be reproduced. */
 function resultOf(verdict: VerdictFile): ValueMap {
-  const { trace, modelHash, events, messages, virtualSeconds, rounds, accuracy, rejected, sometimes, faultHits } = verdict;
-  return { verdict: verdict.verdict, trace, modelHash, events, messages, virtualSeconds, rounds, accuracy, rejected, sometimes, faultHits };
+  const { trace, modelHash, events, messages, virtualSeconds, rounds, accuracy, rejected, sometimes, faultHits } =
+    verdict;
+  return {
+    verdict: verdict.verdict,
+    trace,
+    modelHash,
+    events,
+    messages,
+    virtualSeconds,
+    rounds,
+    accuracy,
+    rejected,
+    sometimes,
+    faultHits,
+  };
 }
 
 function differingResult(first: VerdictFile, second: VerdictFile): Finding | undefined {
@@ -139,5 +167,7 @@ function differingResult(first: VerdictFile, second: VerdictFile): Finding | und
   if (path === undefined) return undefined;
   const key = path.split('.')[0]!;
   const text = (side: ValueMap): string => JSON.stringify(side[key] ?? null);
-  return differs(`the results differ at ${path} although the traces do not; first run: ${text(left)}; second run: ${text(right)}`);
+  return differs(
+    `the results differ at ${path} although the traces do not; first run: ${text(left)}; second run: ${text(right)}`,
+  );
 }

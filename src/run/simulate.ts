@@ -1,39 +1,47 @@
 /**
  * Runs a scenario on this machine: threads, folder, second run. The Node side of run/execute.
  *
- * The folder is claimed first, so that one that cannot be written is reported before anything is computed; after that, the folder is
- * either finished or removed.
+ * The folder is claimed first, so that one that cannot be written is reported before anything is computed; after that,
+ * the folder is either finished or removed.
  */
 import { availableParallelism } from 'node:os';
-import { useStepper } from '../host/step.ts';
-import { breakingRecorder } from './break-point.ts';
-import { concludeRun, takeFolder } from './conclude.ts';
-import { ownRolesOf } from '../scenario/role-files.ts';
-import { ed25519Node } from '../platform/ed25519.ts';
-import { primitivesNode } from '../platform/primitives.ts';
-import { execute } from './execute.ts';
-import type { RunFolder } from './folder.ts';
-import { gunzipData } from '../platform/gunzip.ts';
-import { keepInputs } from './keep-inputs.ts';
-import type { RunRecorder } from './recorder.ts';
-import type { Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { RunOptions, RunResult } from './result.ts';
-import { sha256Node } from '../platform/sha256.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
 import { borrowThreads, cachedRunners } from '../compute/task-runners.ts';
+import { useStepper } from '../host/step.ts';
+import { ed25519Node } from '../platform/ed25519.ts';
+import { gunzipData } from '../platform/gunzip.ts';
+import { primitivesNode } from '../platform/primitives.ts';
+import { AnswersInFolder, AnswersInMemory } from '../platform/programs/kept-answers.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { watched } from '../platform/watchdog.ts';
-import { ProgramRunner } from '../compute/program-runner.ts';
-import { AnswersInFolder, AnswersInMemory } from '../platform/programs/kept-answers.ts';
 import { programOf } from '../scenario/programs.ts';
+import type { Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { ownRolesOf } from '../scenario/role-files.ts';
+import { breakingRecorder } from './break-point.ts';
+import { concludeRun, takeFolder } from './conclude.ts';
+import { execute } from './execute.ts';
+import type { RunFolder } from './folder.ts';
+import { keepInputs } from './keep-inputs.ts';
+import type { RunRecorder } from './recorder.ts';
+import type { RunOptions, RunResult } from './result.ts';
 
 /** Executes a resolved scenario. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
-export async function simulateScenario(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
+export async function simulateScenario(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  options: RunOptions,
+): Promise<RunResult> {
   installNodeTripwires();
   useStepper(options.stepper ?? 'compiled');
   const folder = options.folder === undefined ? undefined : takeFolder(options.folder, registry, options);
   const threads = options.threads ?? availableParallelism();
-  const { pool, giveBack } = borrowThreads(threads, ownRolesOf(scenario, options.scenarioFile), Object.keys(scenario.nodes));
+  const { pool, giveBack } = borrowThreads(
+    threads,
+    ownRolesOf(scenario, options.scenarioFile),
+    Object.keys(scenario.nodes),
+  );
   const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath);
   const program = new ProgramRunner(programOf(options.files), answers);
   try {

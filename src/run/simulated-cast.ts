@@ -4,17 +4,19 @@ import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { BlobStore } from '../kernel/blobs.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { prepare } from '../scenario/prepare.ts';
-import type { Supplies } from '../scenario/prepare.ts';
+import { prepare, type Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
-import { startSeedOf } from '../scenario/resolved.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 
 export interface CastSupplies extends Pick<Supplies, 'files' | 'gunzip' | 'sha256'> {
   readonly signatures: SignatureScheme;
 }
 
-export function simulatedCast(scenario: ResolvedScenario, registry: Registry, supplies: CastSupplies): readonly NodeSpecification[] {
+export function simulatedCast(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  supplies: CastSupplies,
+): readonly NodeSpecification[] {
   const { sha256, signatures: scheme } = supplies;
   const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
   const publicKeyOf = (node: NodeId): Uint8Array => identities.publicKeyOf(node);

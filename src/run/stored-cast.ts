@@ -2,9 +2,9 @@
 import type { NodeSpecification } from '../host/node.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
-import type { OpenRun } from './folder/open.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import type { OpenRun } from './folder/open.ts';
 import { simulatedCast } from './simulated-cast.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 
@@ -15,7 +15,8 @@ export function castOfSimulated({ scenario, registry, files }: StoredScenario): 
 
 /** The nodes of any run. Throws `FolderRefused` where a live run lacks its roster. */
 export async function storedCast(
-  stored: Pick<OpenRun, 'path'>, scenario: StoredScenario,
+  stored: Pick<OpenRun, 'path'>,
+  scenario: StoredScenario,
 ): Promise<ReadonlyMap<NodeId, NodeSpecification>> {
   if (scenario.scenario.world === 'sim') return new Map(castOfSimulated(scenario).map((one) => [one.id, one]));
   const { castAgain } = await import('./live/replay-live.ts');

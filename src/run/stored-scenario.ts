@@ -1,15 +1,15 @@
 /** The scenario of a run that was recorded, ready to be run or folded again. */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
-import { readDataFiles } from '../scenario/data/data-files.ts';
-import type { OpenRun } from './folder/open.ts';
-import { runFiles } from './folder/place.ts';
 import { FolderRefused } from '../platform/refused.ts';
+import { readDataFiles } from '../scenario/data/data-files.ts';
 import { loadScenario } from '../scenario/load.ts';
+import { problemText } from '../scenario/problems.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { OpenRun } from './folder/open.ts';
+import { runFiles } from './folder/place.ts';
 import type { RunOptions } from './result.ts';
-import { problemText } from '../scenario/problems.ts';
 
 /** The options of a replay, besides its folder. */
 export type ReplayRequest = Pick<RunOptions, 'signal' | 'onProgress' | 'replayLine' | 'breakPoint'> & {

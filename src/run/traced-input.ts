@@ -1,22 +1,21 @@
 /**
- * Decodes inputs from a trace (simulator/recorder): a stamp, followed by an event or, for a message, its sender and content.
+ * Decodes inputs from a trace (simulator/recorder): a stamp, followed by an event or, for a message, its sender and
+ * content.
  *
  * A sealed message is stored as its actor saw it, with its session.
- * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it follows from
- * the seed, and is recomputed when it is read.
+ * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it
+ * follows from the seed, and is recomputed when it is read.
  */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
-import { signedLate } from '../host/frames.ts';
-import type { SignStatement } from '../host/frames.ts';
-import { messageEvent, openedEvent } from '../host/frames.ts';
+import { signedLate, messageEvent, openedEvent, type SignStatement } from '../host/frames.ts';
+import type { TraceRecord } from '../judge/trace-reader.ts';
 import { toHex } from '../kernel/bytes.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../kernel/contract.ts';
 import type { Dice } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { TraceRecord } from '../judge/trace-reader.ts';
 import { bytesToSign } from '../protocols/signed-frames.ts';
 
 export class TracedInputs {
@@ -46,5 +45,6 @@ export class TracedInputs {
     return messageEvent(signedLate(statement, this.#sign));
   }
 
-  readonly #sign: SignStatement = (statement) => toHex(this.#identities.signerOf(statement.from).sign(bytesToSign(statement)));
+  readonly #sign: SignStatement = (statement) =>
+    toHex(this.#identities.signerOf(statement.from).sign(bytesToSign(statement)));
 }

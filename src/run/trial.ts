@@ -1,41 +1,38 @@
+import { InlineRunner } from '../compute/inline-runner.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
+import { TaskCache } from '../compute/task-cache.ts';
+import type { IntentWatch } from '../host/intent.ts';
+import type { TaskRunner } from '../host/task-runner.ts';
+import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
+import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 /**
  * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
  *
- * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario. Tasks are
- * computed on this thread and their results cached from run to run, since such runs often train from the same initial model.
+ * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario.
+ * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
+ * initial model.
  */
-import { blobBytesIn } from '../kernel/blobs.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
-import { inOrderOfWeight, verdictOf } from '../judge/verdict.ts';
-import type { Finding, VerdictClass } from '../judge/verdict.ts';
-import { failureShape, shapeDepth } from '../judge/failure-shape.ts';
-import type { FailureShape } from '../judge/failure-shape.ts';
-import type { IntentWatch } from '../host/intent.ts';
+import { blobBytesIn, type BlobStore } from '../kernel/blobs.ts';
 import { numerics } from '../ml/backend.ts';
-import type { TaskRunner } from '../host/task-runner.ts';
-import type { Witness } from '../simulator/recorder.ts';
-import { InlineRunner } from '../compute/inline-runner.ts';
-import { TaskCache } from '../compute/task-cache.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
-import { primitivesNode } from '../platform/primitives.ts';
-import { execute } from './execute.ts';
-import type { Execution } from './execute.ts';
 import { gunzipData } from '../platform/gunzip.ts';
-import type { RunRecorder, RunWatch } from './recorder.ts';
+import { primitivesNode } from '../platform/primitives.ts';
+import { AnswersInMemory } from '../platform/programs/kept-answers.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { watched } from '../platform/watchdog.ts';
+import { programOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { SectionCache } from '../scenario/section-cache.ts';
+import type { Witness } from '../simulator/recorder.ts';
+import { execute, type Execution } from './execute.ts';
+import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
-import { sha256Node } from '../platform/sha256.ts';
-import { watched } from '../platform/watchdog.ts';
 import { WarmStarts } from './warm-starts.ts';
-import { ProgramRunner } from '../compute/program-runner.ts';
-import { AnswersInMemory } from '../platform/programs/kept-answers.ts';
-import { programOf } from '../scenario/programs.ts';
 
 /**
- * Slices are long because a trial's progress is not shown, and each slice needs a watchdog thread, which has to wait for a processor
- * when trials keep them all busy.
+ * Slices are long because a trial's progress is not shown, and each slice needs a watchdog thread, which has to wait
+ * for a processor when trials keep them all busy.
  */
 const sliceSecondsMax = 0.25;
 
@@ -46,7 +43,10 @@ const cacheBytesMax = 256 * 1024 * 1024;
 const cachedInputBytesMin = 256 * 1024;
 
 export interface TrialOptions {
-  /** Whether a user's program is asked again, so that this run inherits neither the answers nor the faults of earlier ones. */
+  /**
+   * Whether a user's program is asked again, so that this run inherits neither the answers nor the faults of earlier
+   * ones.
+   */
   readonly asksAgain?: boolean;
   readonly registry: Registry;
   /** Bytes of the data files that the scenario's sections ask for (see data-files.ts). */
@@ -58,7 +58,9 @@ export interface TrialOptions {
   readonly onProgress?: (progress: RunProgress) => void;
   /** Collects the run's coverage of its roles' charts. */
   readonly intent?: IntentWatch;
-  /** As in a hunt: the hashes are fingerprints, and a warm start is restored where this runner has simulated it before. */
+  /**
+   * As in a hunt: the hashes are fingerprints, and a warm start is restored where this runner has simulated it before.
+   */
   readonly quick?: boolean;
 }
 
@@ -74,7 +76,10 @@ export class TrialRunner {
   execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
-    const program = new ProgramRunner(programOf(files), options.asksAgain === true ? new AnswersInMemory() : this.#answers);
+    const program = new ProgramRunner(
+      programOf(files),
+      options.asksAgain === true ? new AnswersInMemory() : this.#answers,
+    );
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,
@@ -125,7 +130,11 @@ export interface TrialEnd {
   readonly shape: FailureShape | null;
 }
 
-export function trialEnd({ findings, summary, ancestors }: Pick<Execution, 'findings' | 'summary' | 'ancestors'>): TrialEnd {
+export function trialEnd({
+  findings,
+  summary,
+  ancestors,
+}: Pick<Execution, 'findings' | 'summary' | 'ancestors'>): TrialEnd {
   const all = inOrderOfWeight([...findings, ...summary.findings]);
   const [first] = all;
   const shape = first === undefined ? null : failureShape(first, ancestors(first.event, shapeDepth));

@@ -2,14 +2,12 @@
 import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { failureReport } from '../judge/failure-report.ts';
+import { inOrderOfWeight, isCausedByItsEvent, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { inOrderOfWeight, isCausedByItsEvent, verdictOf } from '../judge/verdict.ts';
-import type { Finding, VerdictClass } from '../judge/verdict.ts';
 import { microsPerSecond } from '../kernel/time.ts';
-import { verdictFormat } from './folder/verdict-file.ts';
-import type { VerdictFile } from './folder/verdict-file.ts';
-import type { FinishedRun } from './judged-run.ts';
 import type { ResolvedScenario, Wrap } from '../scenario/resolved.ts';
+import { verdictFormat, type VerdictFile } from './folder/verdict-file.ts';
+import type { FinishedRun } from './judged-run.ts';
 
 export interface Naming {
   readonly id: string;
@@ -55,12 +53,21 @@ export function verdictFileOf(
 
 const ancestorsMax = 7;
 
-/** One screen about a run that did not pass; null for one that did. `folder` is how the user names the run's folder, if it has one. */
-export function reportOf(scenario: ResolvedScenario, execution: FinishedRun, verdict: VerdictFile, folder: string | null): string | null {
+/**
+ * One screen about a run that did not pass; null for one that did. `folder` is how the user names the run's folder, if
+ * it has one.
+ */
+export function reportOf(
+  scenario: ResolvedScenario,
+  execution: FinishedRun,
+  verdict: VerdictFile,
+  folder: string | null,
+): string | null {
   if (verdict.verdict === 'pass') return null;
   const findings = verdict.findings.map((finding) => ({ facts: [], ...finding }));
   const first = findings[0];
-  const hit = (fault: Fault): boolean => (verdict.faultHits[fault.id] ?? 0) > 0 || execution.activeFaults.includes(fault.id);
+  const hit = (fault: Fault): boolean =>
+    (verdict.faultHits[fault.id] ?? 0) > 0 || execution.activeFaults.includes(fault.id);
   const isWhole = folder !== null && verdict.partial !== true;
   const commands = isWhole ? folderCommands(verdict.verdict, shellWord(folder)) : [];
   commands.push(['run it again', verdict.replay]);
@@ -91,7 +98,11 @@ const ownFailures: ReadonlySet<VerdictClass> = new Set(['fail', 'crash', 'stalle
 function folderCommands(verdict: VerdictClass, folder: string): [string, string][] {
   const replay: [string, string] = ['replay', `npx orrery replay ${folder}`];
   if (!ownFailures.has(verdict)) return [replay];
-  return [replay, ['see what led to it', `npx orrery why ${folder}`], ['make it smaller', `npx orrery shrink ${folder}`]];
+  return [
+    replay,
+    ['see what led to it', `npx orrery why ${folder}`],
+    ['make it smaller', `npx orrery shrink ${folder}`],
+  ];
 }
 
 /** The Byzantine nodes, in a few words. */

@@ -1,15 +1,14 @@
 /**
  * The starts of warm runs (scenario/warm), kept as plain values that later runs load in place of simulating them.
  *
- * It is a cache: a run is the same with and without it. A start is keyed by everything that determines it, which is the scenario
- * without its seed and its faults.
+ * It is a cache: a run is the same with and without it. A start is keyed by everything that determines it, which is the
+ * scenario without its seed and its faults.
  */
 import { faultKindOf } from '../faults/registry.ts';
 import type { SavedMarks } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import { toHex } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { encode, type Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -39,8 +38,8 @@ export interface StartSize {
 }
 
 /**
- * The limit for all starts together. Starts are used in rotation, so a full cache keeps what it has: evicting would make every run a
- * miss.
+ * The limit for all starts together. Starts are used in rotation, so a full cache keeps what it has: evicting would
+ * make every run a miss.
  */
 const sizeMax: StartSize = { inputs: 100_000, blobBytes: 256 * 1024 * 1024 };
 
@@ -50,8 +49,8 @@ export class WarmStarts {
   #size: StartSize = { inputs: 0, blobBytes: 0 };
 
   /**
-   * The slot of a scenario's start; undefined where it shares none. `supplies` are the objects that determine a run besides its
-   * scenario, such as its data files. The cache is cleared when they change.
+   * The slot of a scenario's start; undefined where it shares none. `supplies` are the objects that determine a run
+   * besides its scenario, such as its data files. The cache is cleared when they change.
    */
   slotOf(scenario: ResolvedScenario, supplies: readonly unknown[]): StartSlot | undefined {
     if (!sharesStart(scenario)) return undefined;
@@ -76,6 +75,12 @@ export class WarmStarts {
 
 /** A warm start cannot be shared if a fault acts during it. */
 function sharesStart({ warm, faults }: ResolvedScenario): boolean {
-  return warm !== undefined && !hasAttacker(faults) && !faults.some(({ trigger, effect }) =>
-    faultKindOf(effect).fromStart === true || (trigger.kind === 'time' && trigger.atUs < warm.untilUs));
+  return (
+    warm !== undefined &&
+    !hasAttacker(faults) &&
+    !faults.some(
+      ({ trigger, effect }) =>
+        faultKindOf(effect).fromStart === true || (trigger.kind === 'time' && trigger.atUs < warm.untilUs),
+    )
+  );
 }

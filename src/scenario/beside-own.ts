@@ -54,7 +54,10 @@ class OwnNames {
 }
 
 /** The built-in roles that can be used with a scenario's own, under names that are free. */
-export function besideOwn(builtin: readonly RoleDefinition[], own: readonly RoleDefinition[]): readonly RoleDefinition[] {
+export function besideOwn(
+  builtin: readonly RoleDefinition[],
+  own: readonly RoleDefinition[],
+): readonly RoleDefinition[] {
   if (own.length === 0) return builtin;
   const names = new OwnNames(own);
   const present = builtin.filter((role) => !names.has('role', role.name, role) && !own.includes(role));
@@ -73,7 +76,10 @@ class Renaming {
   constructor(names: OwnNames, builtin: readonly RoleDefinition[]) {
     this.#names = names;
     const parts: readonly Contribution[] = builtin.flatMap((role) => [role, ...role.protocols]);
-    this.#kinds = this.#taken('observation', parts.flatMap(({ records }) => Object.entries(records ?? {})));
+    this.#kinds = this.#taken(
+      'observation',
+      parts.flatMap(({ records }) => Object.entries(records ?? {})),
+    );
     this.#formerKinds = new Map([...this.#kinds].map(([kind, now]) => [now, kind]));
   }
 
@@ -95,20 +101,31 @@ class Renaming {
       tasks: this.#each(role.tasks, (task) => this.#named('task', task)),
     });
     if (changed === role && this.#kinds.size === 0) return role;
-    return { ...changed, goesBy: { observations: this.#kinds, tasks: this.#taken('task', role.tasks.map((task) => [task.name, task])) } };
+    return {
+      ...changed,
+      goesBy: {
+        observations: this.#kinds,
+        tasks: this.#taken(
+          'task',
+          role.tasks.map((task) => [task.name, task]),
+        ),
+      },
+    };
   }
 
   #protocol(protocol: ProtocolDefinition): ProtocolDefinition {
     const { outcome } = protocol;
     return changedIn(this.#named('protocol', protocol), {
-      ...this.#parts(protocol), ...(outcome === undefined ? {} : { outcome: this.#outcome(outcome) }),
+      ...this.#parts(protocol),
+      ...(outcome === undefined ? {} : { outcome: this.#outcome(outcome) }),
     });
   }
 
   #outcome(outcome: RunOutcome): RunOutcome {
     const { stopped, artifact } = outcome;
     return changedIn(this.#reading(outcome), {
-      ...(stopped && { stopped: this.#reading(stopped) }), ...(artifact && { artifact: this.#reading(artifact) }),
+      ...(stopped && { stopped: this.#reading(stopped) }),
+      ...(artifact && { artifact: this.#reading(artifact) }),
     });
   }
 
@@ -116,7 +133,9 @@ class Renaming {
     return {
       ...(section === undefined ? {} : { section: this.#once(section, (one) => this.#section(one)) }),
       ...(records === undefined ? {} : { records: this.#records(records) }),
-      ...(invariants === undefined ? {} : { invariants: this.#each(invariants, (property) => this.#property(property)) }),
+      ...(invariants === undefined
+        ? {}
+        : { invariants: this.#each(invariants, (property) => this.#property(property)) }),
       ...(phrases === undefined ? {} : { phrases: this.#each(phrases, (property) => this.#property(property)) }),
       ...(measures === undefined ? {} : { measures: this.#each(measures, (measure) => this.#measure(measure)) }),
     };
@@ -173,7 +192,9 @@ class Renaming {
 
   /** Names of these things that are taken, each with the one that it goes by instead. */
   #taken(kind: Kind, things: readonly (readonly [name: string, thing: unknown])[]): ReadonlyMap<string, string> {
-    return new Map(things.filter(([name, thing]) => this.#names.has(kind, name, thing)).map(([name]) => [name, builtInName(name)]));
+    return new Map(
+      things.filter(([name, thing]) => this.#names.has(kind, name, thing)).map(([name]) => [name, builtInName(name)]),
+    );
   }
 }
 

@@ -8,14 +8,13 @@
  */
 import type { BasicEffect, NodeLoad } from '../faults/define.ts';
 import { selectionsOf } from '../faults/effects.ts';
+import type { Environment } from '../faults/environment.ts';
 import type { Fault, Selection } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
-import type { Environment } from '../faults/environment.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
-import { allNodes } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { allNodes, type ResolveContext } from './resolve-context.ts';
 
 /** A clock that would stand still or run backwards; all rate errors of a clock together stay below. */
 const driftSumPpmMax = 1_000_000;
@@ -25,7 +24,12 @@ const shiftSumUsMax = 3_600_000_000_000_000;
 const spanText = (us: number): string => writeQuantity(us, dimensions.duration);
 
 /** Checks when nodes start, and the combined effect of all faults. */
-export function checkTogether(environment: Environment, faults: readonly Fault[], virtualTimeMaxUs: number, context: ResolveContext): void {
+export function checkTogether(
+  environment: Environment,
+  faults: readonly Fault[],
+  virtualTimeMaxUs: number,
+  context: ResolveContext,
+): void {
   const nodes = allNodes(context);
   const lastStartUs = environment.startStaggerUs * Math.max(0, nodes.length - 1);
   if (lastStartUs > virtualTimeMaxUs) {
@@ -50,7 +54,12 @@ interface Weight {
 }
 
 /** The largest combined weight on any node at any moment, and that node; `add` joins two of them. */
-function heaviest(weights: readonly Weight[], start: number, add: (sum: number, size: number) => number, context: ResolveContext) {
+function heaviest(
+  weights: readonly Weight[],
+  start: number,
+  add: (sum: number, size: number) => number,
+  context: ResolveContext,
+) {
   const ofNode = new Map<NodeId, Weight[]>();
   for (const weight of weights) {
     const { who } = weight;
@@ -82,7 +91,10 @@ function loadsOf(faults: readonly Fault[], what: keyof NodeLoad): Weight[] {
 function checkClocks({ clock }: Environment, faults: readonly Fault[], context: ResolveContext): void {
   const drifts = loadsOf(faults, 'driftPpm').map((drift) => ({ ...drift, size: Math.abs(drift.size) }));
   if (heaviest(drifts, clock.driftMaxPpm, (sum, ppm) => sum + ppm, context).size >= driftSumPpmMax) {
-    context.report(['faults'], `the drifts of the clocks and of all clock faults must add up to less than ${driftSumPpmMax}ppm`);
+    context.report(
+      ['faults'],
+      `the drifts of the clocks and of all clock faults must add up to less than ${driftSumPpmMax}ppm`,
+    );
   }
   const shiftUs = loadsOf(faults, 'jumpUs').reduce((sum, { size }) => sum + Math.abs(size), clock.skewMaxUs);
   if (shiftUs > shiftSumUsMax) {
@@ -91,13 +103,20 @@ function checkClocks({ clock }: Environment, faults: readonly Fault[], context: 
 }
 
 function checkSlowness({ device, disk }: Environment, faults: readonly Fault[], context: ResolveContext): void {
-  const slowed = (what: keyof NodeLoad): Weight[] => loadsOf(faults, what).map((load) => ({ ...load, size: Math.max(1, load.size) }));
+  const slowed = (what: keyof NodeLoad): Weight[] =>
+    loadsOf(faults, what).map((load) => ({ ...load, size: Math.max(1, load.size) }));
   reportTooSlow(slowed('slowFactor'), device.serviceUs, 'with all "slow" together', 'for one event', context);
   reportTooSlow(slowed('slowDiskFactor'), disk.saveUs, 'with all "slowFactor" together', 'to save', context);
 }
 
 /** Reports a node whose factors make a span longer than any run. */
-function reportTooSlow(weights: readonly Weight[], spanUs: number, when: string, what: string, context: ResolveContext): void {
+function reportTooSlow(
+  weights: readonly Weight[],
+  spanUs: number,
+  when: string,
+  what: string,
+  context: ResolveContext,
+): void {
   const { node, size } = heaviest(weights, 1, (product, factor) => product * factor, context);
   if (size * spanUs <= limits.virtualTimeUsMax) return;
   context.report(['faults'], `${when}, ${node} takes longer than ${spanText(limits.virtualTimeUsMax)} ${what}`);

@@ -5,31 +5,44 @@
  * a given environment. A key that is left out has the value of its profile or default below.
  */
 import * as Schema from 'effect/Schema';
+import { checkDrift, checkSpan, networkSpanUsMax } from '../faults/bounds.ts';
 import type { Latency, NetworkEnvironment, Environment } from '../faults/environment.ts';
 import { limits } from '../kernel/limits.ts';
-import { BitsPerSecond, DurationUs, FlopsPerSecond, Ppm, Share, SizeBytes, described } from '../protocols/quantities.ts';
-import { checkDrift, checkSpan, networkSpanUsMax } from '../faults/bounds.ts';
+import {
+  BitsPerSecond,
+  DurationUs,
+  FlopsPerSecond,
+  Ppm,
+  Share,
+  SizeBytes,
+  described,
+} from '../protocols/quantities.ts';
 import type { KeyPath } from './problems.ts';
 
 const optional = Schema.optionalKey;
 
 /** Sigma of a log-normal factor: at 3 it is 20 times the median, or a twentieth, for a third of all draws. */
-const Sigma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 3 }))
-  .annotate({ description: 'Standard deviation of the logarithm.' });
+const Sigma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 3 })).annotate({
+  description: 'Standard deviation of the logarithm.',
+});
 
 const LatencyWords = Schema.Union([
   DurationUs,
   Schema.Struct({
     constant: described(optional(DurationUs), 'The same latency for every frame.'),
     uniform: described(
-      optional(Schema.Struct({ min: described(DurationUs, 'Lower bound.'), max: described(DurationUs, 'Upper bound.') })),
+      optional(
+        Schema.Struct({ min: described(DurationUs, 'Lower bound.'), max: described(DurationUs, 'Upper bound.') }),
+      ),
       'A uniform distribution.',
     ),
     exponential: described(
-      optional(Schema.Struct({
-        mean: described(DurationUs, 'Mean latency, including the minimum.'),
-        min: described(optional(DurationUs), 'Minimum latency; 0 by default.'),
-      })),
+      optional(
+        Schema.Struct({
+          mean: described(DurationUs, 'Mean latency, including the minimum.'),
+          min: described(optional(DurationUs), 'Minimum latency; 0 by default.'),
+        }),
+      ),
       'An exponential distribution.',
     ),
     logNormal: described(
@@ -39,17 +52,24 @@ const LatencyWords = Schema.Union([
     regions: optional(
       Schema.Struct({
         names: described(Schema.Array(Schema.String), 'Names of the regions.'),
-        median: described(Schema.Array(Schema.Array(DurationUs)), 'Median latencies: row i, column j is from region i to region j.'),
+        median: described(
+          Schema.Array(Schema.Array(DurationUs)),
+          'Median latencies: row i, column j is from region i to region j.',
+        ),
         sigma: Sigma,
       }).annotate({ description: 'Log-normal latency by pair of regions. The seed assigns nodes to regions.' }),
     ),
   }),
-]).annotate({ description: 'One-way latency: a duration, or one of constant, uniform, exponential, logNormal, regions.' });
+]).annotate({
+  description: 'One-way latency: a duration, or one of constant, uniform, exponential, logNormal, regions.',
+});
 
 const NetworkWords = Schema.Struct({
-  profile: optional(Schema.Literals(['wan', 'lan', 'bluetooth']).annotate({
-    description: 'Supplies the defaults of the other keys; wan by default.',
-  })),
+  profile: optional(
+    Schema.Literals(['wan', 'lan', 'bluetooth']).annotate({
+      description: 'Supplies the defaults of the other keys; wan by default.',
+    }),
+  ),
   latency: optional(LatencyWords),
   loss: described(optional(Share), 'Probability that a transmission is lost. Streams retransmit it; datagrams do not.'),
   bandwidth: described(optional(BitsPerSecond), 'Bandwidth into and out of each node, and between each pair.'),
@@ -57,11 +77,17 @@ const NetworkWords = Schema.Struct({
   reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
   corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
   mtu: described(optional(SizeBytes), 'Maximum size of a datagram.'),
-  retransmit: described(optional(DurationUs), 'First retransmission time-out of a stream; it doubles with each attempt.'),
+  retransmit: described(
+    optional(DurationUs),
+    'First retransmission time-out of a stream; it doubles with each attempt.',
+  ),
   stallLimit: described(optional(DurationUs), 'A stream that cannot deliver for this long breaks.'),
   keepAlive: described(optional(DurationUs), 'Silence after which a node declares a connection down.'),
   dialTimeout: described(optional(DurationUs), 'Time limit for opening a connection.'),
-  guarded: described(optional(Schema.Boolean), 'Whether simulated nodes meet a `flood` with their abuse controls; true by default.'),
+  guarded: described(
+    optional(Schema.Boolean),
+    'Whether simulated nodes meet a `flood` with their abuse controls; true by default.',
+  ),
 });
 
 /** The words' schemas, by their keys in the file. */
@@ -86,9 +112,11 @@ export const environmentWords = {
       drift: described(optional(Ppm), 'Maximum rate error, in either direction.'),
     }).annotate({ description: 'How far clocks are wrong.' }),
   ),
-  start: optional(Schema.Struct({
-    stagger: described(optional(DurationUs), 'Time between the starts of two nodes, in id order.'),
-  }).annotate({ description: 'When nodes start.' })),
+  start: optional(
+    Schema.Struct({
+      stagger: described(optional(DurationUs), 'Time between the starts of two nodes, in id order.'),
+    }).annotate({ description: 'When nodes start.' }),
+  ),
 };
 
 const EnvironmentStruct = Schema.Struct(environmentWords);
@@ -107,7 +135,9 @@ const everyNetwork = {
   dialTimeoutUs: 5_000_000,
 } as const;
 
-/** A wide-area network has log-normal latency, a local one a short constant latency. Bluetooth is one hop of a `radio`. */
+/**
+ * A wide-area network has log-normal latency, a local one a short constant latency. Bluetooth is one hop of a `radio`.
+ */
 const profiles: Readonly<Record<'wan' | 'lan' | 'bluetooth', NetworkEnvironment>> = {
   wan: {
     ...everyNetwork,
@@ -172,7 +202,14 @@ export function resolveEnvironment(words: EnvironmentWords, report: Report): Env
 function longestSpan(words: LatencyForm): number {
   if (typeof words === 'number') return words;
   const { constant = 0, uniform, exponential, logNormal, regions } = words;
-  const single = [constant, uniform?.min ?? 0, uniform?.max ?? 0, exponential?.mean ?? 0, exponential?.min ?? 0, logNormal?.median ?? 0];
+  const single = [
+    constant,
+    uniform?.min ?? 0,
+    uniform?.max ?? 0,
+    exponential?.mean ?? 0,
+    exponential?.min ?? 0,
+    logNormal?.median ?? 0,
+  ];
   // A table may be large, so it is not spread into arguments.
   return (regions?.median.flat() ?? []).reduce((longest, us) => Math.max(longest, us), Math.max(...single));
 }
@@ -195,7 +232,11 @@ function resolveLatency(words: LatencyForm, report: Report): Latency {
     const { names, median, sigma } = regions;
     const size = names.length;
     const square = size > 0 && median.length === size && median.every((row) => row.length === size);
-    if (!square) report([...path, 'regions', 'median'], `expected ${size} rows of ${size} durations, one for each pair of regions`);
+    if (!square)
+      report(
+        [...path, 'regions', 'median'],
+        `expected ${size} rows of ${size} durations, one for each pair of regions`,
+      );
     if (new Set(names).size < names.length) report([...path, 'regions', 'names'], 'names a region twice');
     return { kind: 'regions', regions: names, medianUs: median, sigma };
   }

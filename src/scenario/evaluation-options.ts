@@ -1,16 +1,18 @@
-/** What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own expectations. */
+/**
+ * What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own
+ * expectations.
+ */
 import { faultKindOf } from '../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
-import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
-import type { DeclaredFault } from '../judge/tally.ts';
 import { builtInInvariants } from '../judge/built-in-invariants.ts';
+import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
 import { measuredProperty, measureProperty, scoredProperty } from '../judge/measures.ts';
+import type { DeclaredFault } from '../judge/tally.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
 import { propertyOfPhrase } from './expectations.ts';
 import { ownProperty } from './own-parts.ts';
-import { vocabularyOf } from './registry.ts';
-import type { Registry } from './registry.ts';
+import { vocabularyOf, type Registry } from './registry.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';
 
 export function evaluationOptions(scenario: ResolvedScenario, registry: Registry): EvaluationOptions {
@@ -26,10 +28,17 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   for (const measure of vocabulary.measures.values()) {
     if (measure.measuredBy !== undefined) invariants.push(measuredProperty(measure, measure.measuredBy));
   }
-  const expectations = scenario.expect.map((expectation) => judged(expectation, vocabulary))
+  const expectations = scenario.expect
+    .map((expectation) => judged(expectation, vocabulary))
     .map(({ property, breaks }) => ({ property: guarded(property), breaks }));
   const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;
-  return { invariants, expectations, faults: declaredFaults(scenario), files: filesOfProperties(scenario, vocabulary), thrownWords };
+  return {
+    invariants,
+    expectations,
+    faults: declaredFaults(scenario),
+    files: filesOfProperties(scenario, vocabulary),
+    thrownWords,
+  };
 }
 
 function ownPropertiesOf({ roles, own }: Registry): ReadonlySet<Property> {
@@ -59,18 +68,27 @@ function wrappingIds({ wrap }: ResolvedScenario): string[] {
 function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
   const wrapped = wrappingIds(scenario).map((id) => ({ id, drawn: false }));
   // Shrinking names frames one by one, and one that is not sent any more must not make a run vacuous.
-  return [...wrapped, ...scenario.faults.map(({ id, drawn, effect }) => {
-    const kind = faultKindOf(effect);
-    return { id, drawn: drawn || (kind.fromStart === true && kind.attacker === undefined) };
-  })];
+  return [
+    ...wrapped,
+    ...scenario.faults.map(({ id, drawn, effect }) => {
+      const kind = faultKindOf(effect);
+      return { id, drawn: drawn || (kind.fromStart === true && kind.attacker === undefined) };
+    }),
+  ];
 }
 
 function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectation {
   if ('phrase' in expectation) {
-    const property = present(propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind), `the property "${expectation.phrase}"`);
+    const property = present(
+      propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind),
+      `the property "${expectation.phrase}"`,
+    );
     return { property, breaks: expectation.kind === 'breaks' };
   }
   const measure = present(vocabulary.measures.get(expectation.measure), `the measure "${expectation.measure}"`);
   const { scorer } = measure;
-  return { property: scorer ? scoredProperty(measure, scorer, expectation) : measureProperty(measure, expectation), breaks: false };
+  return {
+    property: scorer ? scoredProperty(measure, scorer, expectation) : measureProperty(measure, expectation),
+    breaks: false,
+  };
 }

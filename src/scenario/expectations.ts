@@ -7,15 +7,13 @@
 import * as Schema from 'effect/Schema';
 import { measureWords } from '../judge/measures.ts';
 import { assert } from '../kernel/assert.ts';
-import { satisfied } from '../kernel/properties.ts';
-import type { Property, PropertyKind } from '../kernel/properties.ts';
+import { satisfied, type Property, type PropertyKind } from '../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
 import { described } from '../protocols/quantities.ts';
-import type { Registry } from './registry.ts';
-import type { Comparison, Expectation } from './resolved.ts';
 import type { KeyPath } from './problems.ts';
-import { reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import type { Registry } from './registry.ts';
+import { reportUnknown, type ResolveContext } from './resolve-context.ts';
+import type { Comparison, Expectation } from './resolved.ts';
 
 const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
 const boundPattern = /^(>=|<=|==|!=|>|<) ?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?) ?(%?)$/u;
@@ -42,7 +40,11 @@ function phrasesOf({ properties, records }: Registry): string[] {
 }
 
 /** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */
-export function propertyOfPhrase({ properties, records }: Registry, phrase: string, asked: PropertyKind | 'breaks'): Property | undefined {
+export function propertyOfPhrase(
+  { properties, records }: Registry,
+  phrase: string,
+  asked: PropertyKind | 'breaks',
+): Property | undefined {
   if (properties.has(phrase) || !records.has(phrase)) return properties.get(phrase)?.property;
   const kind = asked === 'eventually' ? asked : 'sometimes';
   return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };
@@ -79,7 +81,8 @@ export function resolveExpectations(words: readonly ExpectationWords[], context:
   const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
   const phrases = lines.map(([one]) => one && ('phrase' in one ? one.phrase : measureWords(one.measure, one)));
   for (const [index, phrase] of phrases.entries()) {
-    if (phrase !== undefined && phrases.indexOf(phrase) < index) context.report(['expect', index], `"${phrase}" is expected twice`);
+    if (phrase !== undefined && phrases.indexOf(phrase) < index)
+      context.report(['expect', index], `"${phrase}" is expected twice`);
   }
   if (!words.some((line) => line.sometimes !== undefined || line.eventually !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
@@ -91,12 +94,19 @@ export function resolveExpectations(words: readonly ExpectationWords[], context:
   return lines.flat();
 }
 
-/** A kind of observation that the scenario could expect: of its own roles, or else the opening of a round, or else any. */
-function exampleKind({ roles, own, records, properties, progress }: Registry, taken: readonly (string | undefined)[]): string | undefined {
-  const ownKinds = [...roles.values()].filter(({ name }) => own.has(name))
+/**
+ * A kind of observation that the scenario could expect: of its own roles, or else the opening of a round, or else any.
+ */
+function exampleKind(
+  { roles, own, records, properties, progress }: Registry,
+  taken: readonly (string | undefined)[],
+): string | undefined {
+  const ownKinds = [...roles.values()]
+    .filter(({ name }) => own.has(name))
     .flatMap((role) => [role, ...role.protocols].flatMap((part) => Object.keys(part.records ?? {})));
-  return [...ownKinds, progress?.opened, ...records.keys()]
-    .find((kind) => kind !== undefined && !properties.has(kind) && !taken.includes(kind));
+  return [...ownKinds, progress?.opened, ...records.keys()].find(
+    (kind) => kind !== undefined && !properties.has(kind) && !taken.includes(kind),
+  );
 }
 
 function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveContext): Expectation[] {
@@ -125,7 +135,12 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
   return [{ kind, phrase }];
 }
 
-function resolveMeasure(kind: PropertyKind, words: MeasureWords, path: KeyPath, context: ResolveContext): Expectation[] {
+function resolveMeasure(
+  kind: PropertyKind,
+  words: MeasureWords,
+  path: KeyPath,
+  context: ResolveContext,
+): Expectation[] {
   const names = Object.keys(words).filter((name) => name !== 'within');
   const [name] = names;
   if (name === undefined || names.length > 1) {
@@ -142,7 +157,8 @@ function resolveMeasure(kind: PropertyKind, words: MeasureWords, path: KeyPath, 
   const bound = Number(match[3] === '%' ? `${match[2]}e-2` : match[2]);
   if (!Number.isFinite(bound)) context.report([...path, name], `expected ${boundForm}`);
   const within = words['within'];
-  if (within !== undefined && kind !== 'eventually') context.report([...path, 'within'], `does not apply under ${kind}`);
+  if (within !== undefined && kind !== 'eventually')
+    context.report([...path, 'within'], `does not apply under ${kind}`);
   const countsRounds = measure.roundField !== undefined;
   const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
   return [{ kind, measure: name, comparison: match[1] as Comparison, bound, ...span }];

@@ -16,7 +16,10 @@ export function faultKind(effect: FaultEffect): string {
 }
 
 /** Counts by kind, in order of the kinds' names. */
-export function faultKindCounts(faults: readonly Fault[], hits: Readonly<Record<string, number>>): Record<string, KindCount> {
+export function faultKindCounts(
+  faults: readonly Fault[],
+  hits: Readonly<Record<string, number>>,
+): Record<string, KindCount> {
   const counts: Record<string, KindCount> = {};
   for (const kind of [...new Set(faults.map(({ effect }) => faultKind(effect)))].sort(compareText)) {
     const ofKind = faults.filter(({ effect }) => faultKind(effect) === kind);

@@ -62,7 +62,11 @@ const OfRole = Schema.Union([
 /** A schema of selectors for the roles of a registry; `rest` is for the sides of a partition. */
 export function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
   const ofRoles = Object.fromEntries(roleNames.map((role) => [role, optional(OfRole)]));
-  const byIds = { id: optional(Schema.String), ids: optional(Schema.Array(Schema.String)), region: optional(Schema.String) };
+  const byIds = {
+    id: optional(Schema.String),
+    ids: optional(Schema.Array(Schema.String)),
+    region: optional(Schema.String),
+  };
   const byKeys = Schema.Struct({ ...ofRoles, ...byIds }).annotate({
     identifier: 'Selector',
     title: 'role or key',
@@ -84,7 +88,10 @@ export function faultWords(roleNames: readonly string[]) {
       description: 'A unique name, used in reports and by --set.',
       messageMissingKey: 'is missing; give the fault a name of your choice, such as "id: first-crash"',
     }),
-    at: described(optional(At), 'When the fault begins: a time, a round or an observation. Required except for `frame`.'),
+    at: described(
+      optional(At),
+      'When the fault begins: a time, a round or an observation. Required except for `frame`.',
+    ),
     for: optional(DurationUs.annotate({ description: 'How long it lasts; for ever when left out.' })),
     drawn: described(optional(Schema.Boolean), 'Marks a fault that chaos drew. Such a fault need not hit.'),
     ...Object.fromEntries(faultKinds().map((kind) => [kind.name, optional(kind.schema(selectors))])),

@@ -1,3 +1,4 @@
+import { checkSpan } from '../faults/bounds.ts';
 /**
  * Faults in words, resolved: one effect each, a moment, and nodes that exist.
  *
@@ -7,9 +8,7 @@
 import type { FaultReader } from '../faults/define.ts';
 import { effectOf } from '../faults/effects.ts';
 import type { Fault, Selection } from '../faults/faults.ts';
-import { checkSpan } from '../faults/bounds.ts';
-import { faultKinds } from '../faults/registry.ts';
-import type { AnyFaultKind } from '../faults/registry.ts';
+import { faultKinds, type AnyFaultKind } from '../faults/registry.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
@@ -17,13 +16,16 @@ import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { FaultWords } from './fault-words.ts';
 import { checkFrameIdentity } from './frame-identity.ts';
 import type { KeyPath } from './problems.ts';
-import { reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { reportUnknown, type ResolveContext } from './resolve-context.ts';
 import { resolveSelector } from './selectors.ts';
 import { resolveTrigger } from './triggers.ts';
 
 /** All faults of a file; ids are unique. */
-export function resolveFaults(words: readonly FaultWords[], virtualTimeMaxUs: number, context: ResolveContext): Fault[] {
+export function resolveFaults(
+  words: readonly FaultWords[],
+  virtualTimeMaxUs: number,
+  context: ResolveContext,
+): Fault[] {
   if (words.length > limits.faultsMax) {
     context.report(['faults'], `has ${words.length} faults; at most ${limits.faultsMax} are allowed`);
   }
@@ -57,9 +59,10 @@ function resolveFault(
     context.report(path, 'has no "at": expected a moment such as 12s or round 5');
     return undefined;
   }
-  const trigger = words.at === undefined
-    ? ({ kind: 'time', atUs: 0 } as const)
-    : resolveTrigger(words.at, [...path, 'at'], virtualTimeMaxUs, context);
+  const trigger =
+    words.at === undefined
+      ? ({ kind: 'time', atUs: 0 } as const)
+      : resolveTrigger(words.at, [...path, 'at'], virtualTimeMaxUs, context);
   return { id: words.id, trigger, effect: effectOf(kind, fields, lasting), drawn: words.drawn ?? false };
 }
 
@@ -70,12 +73,22 @@ function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyF
   const kinds = present.filter(({ name }) => !(name === 'restart' && stops));
   if (kinds.length === 1) return kinds[0];
   const found = kinds.length === 0 ? 'none' : kinds.map(({ name }) => name).join(' and ');
-  context.report(path, `expected exactly one of ${faultKinds().map(({ name }) => name).join(', ')}; found ${found}`);
+  context.report(
+    path,
+    `expected exactly one of ${faultKinds()
+      .map(({ name }) => name)
+      .join(', ')}; found ${found}`,
+  );
   return undefined;
 }
 
 /** `for` and `restart` stand only where they mean something. */
-function checkCompanions(words: FaultWords, { name, lasts }: AnyFaultKind, path: KeyPath, context: ResolveContext): void {
+function checkCompanions(
+  words: FaultWords,
+  { name, lasts }: AnyFaultKind,
+  path: KeyPath,
+  context: ResolveContext,
+): void {
   if (words.for !== undefined && (lasts === 'none' || lasts === 'restart')) {
     const instead = lasts === 'restart' ? '; "restart: 2s" says when the nodes come back' : '';
     context.report([...path, 'for'], `does not apply to ${name}${instead}`);
@@ -114,7 +127,8 @@ class Reader implements FaultReader {
     if (messages === undefined) return new Set(protocols.map(({ transport }) => transport));
     const known = protocols.flatMap((protocol) => protocol.messages.map(({ kind }) => kind));
     for (const [index, message] of messages.entries()) {
-      if (!known.includes(message)) reportUnknown(this.#context, [...this.#path, ...keys, index], 'message', message, known);
+      if (!known.includes(message))
+        reportUnknown(this.#context, [...this.#path, ...keys, index], 'message', message, known);
     }
     const carrying = protocols.filter((protocol) => protocol.messages.some(({ kind }) => messages.includes(kind)));
     return new Set((carrying.length === 0 ? protocols : carrying).map(({ transport }) => transport));

@@ -18,6 +18,8 @@ export function otherKind(root: SourceNode, wanted: 'scenario' | 'study'): Probl
 
 /** The error for a folder where a file was expected. */
 export function folderWords(folder: string, wanted: string): string {
-  const repeat = existsSync(join(folder, 'verdict.json')) ? `; it is a run, which \`orrery replay ${shellWord(folder)}\` repeats` : '';
+  const repeat = existsSync(join(folder, 'verdict.json'))
+    ? `; it is a run, which \`orrery replay ${shellWord(folder)}\` repeats`
+    : '';
   return `is a folder, but a ${wanted} was expected${repeat}`;
 }

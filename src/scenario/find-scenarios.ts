@@ -81,9 +81,12 @@ async function scenarioIn(root: string, file: string): Promise<FoundScenario | u
   if (!isExpected && !text.includes('nodes')) return undefined;
   const opened = openScenario(text, file);
   if (opened.kind === 'refused') {
-    return isExpected || /^nodes:/mu.test(text) ? { ...unread, problem: opened.problems.map(problemText).join('\n') } : undefined;
+    return isExpected || /^nodes:/mu.test(text)
+      ? { ...unread, problem: opened.problems.map(problemText).join('\n') }
+      : undefined;
   }
-  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map')) return undefined;
+  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map'))
+    return undefined;
   const textAt = (key: string): string | undefined => {
     const node = nodeAt(opened.root, [key]);
     return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined;

@@ -9,8 +9,7 @@ import { readFrameIdentity } from '../host/frames.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { KeyPath } from './problems.ts';
-import { allNodes, reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { allNodes, reportUnknown, type ResolveContext } from './resolve-context.ts';
 
 const identityForm = 'an identity such as "worker-03#0>aggregator-00 UpdateSubmitted round=5 /0"';
 
@@ -34,12 +33,23 @@ export function checkFrameIdentity(
   const messages = protocols.flatMap((protocol) => protocol.messages);
   const message = messages.find((one) => one.kind === kind);
   if (message === undefined) {
-    reportUnknown(context, path, 'message', kind, messages.map((one) => one.kind));
+    reportUnknown(
+      context,
+      path,
+      'message',
+      kind,
+      messages.map((one) => one.kind),
+    );
     return undefined;
   }
-  const fields = keys.trim().split(' ').filter((part) => part !== '').map((part) => part.slice(0, part.indexOf('=')));
+  const fields = keys
+    .trim()
+    .split(' ')
+    .filter((part) => part !== '')
+    .map((part) => part.slice(0, part.indexOf('=')));
   if (fields.join(' ') !== message.key.join(' ')) {
-    const declared = message.key.length === 0 ? 'no key' : `the key ${message.key.map((field) => `${field}=…`).join(' ')}`;
+    const declared =
+      message.key.length === 0 ? 'no key' : `the key ${message.key.map((field) => `${field}=…`).join(' ')}`;
     context.report(path, `frames of ${kind} have ${declared} in their identity`);
   }
   return protocols.find((protocol) => protocol.messages.includes(message))?.transport;

@@ -8,13 +8,12 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { NodeKey } from '../kernel/ids.ts';
 import { remembered, stampOf } from '../platform/code-cache/store.ts';
+import { sha256Node } from '../platform/sha256.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { roleFileDigest } from './role-files.ts';
-import { sha256Node } from '../platform/sha256.ts';
 
 const sourceRoot = fileURLToPath(new URL('..', import.meta.url));
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
@@ -52,7 +51,10 @@ export function runIdOf(scenario: ResolvedScenario, own: readonly Uint8Array[], 
   return toHex(sha256Node(whole)).slice(0, 12);
 }
 
-/** Names the code that a run is made with: 64 hexadecimal digits. `roleFiles` are as in `runId`, where they are to count. */
+/**
+ * Names the code that a run is made with: 64 hexadecimal digits. `roleFiles` are as in `runId`, where they are to
+ * count.
+ */
 export function codeId(roleFiles: readonly string[] = []): string {
   const own = roleFiles.map(roleFileDigest);
   return toHex(own.length === 0 ? digestOfCode() : sha256Node(concatBytes(digestOfCode(), ...own)));

@@ -1,9 +1,7 @@
 /** Rules for the keys of every scenario that have no effect beside certain other values. */
-import { idleIf, notWith, onlyBeside } from '../protocols/idle-keys.ts';
-import type { IdleKeys, Settings } from '../protocols/idle-keys.ts';
+import { idleIf, notWith, onlyBeside, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { chaosKindsDefault } from './chaos/words.ts';
-import { youngerKey } from './registry.ts';
-import type { Registry } from './registry.ts';
+import { youngerKey, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
 function onlyIfDrawn(kinds: readonly string[], keys: readonly string[]): IdleKeys {
@@ -21,15 +19,18 @@ export function idleFrameworkKeys({ weather, faults }: ResolvedScenario, registr
   const radio = youngerKey('radio', registry);
   const warm = youngerKey('warm', registry);
   const devices = weather.devices?.map(({ model }) => model) ?? [];
-  const ofDevices = (keys: readonly string[], isUsed: boolean, because: string, remedy: string): IdleKeys =>
-    ({ each: youngerKey('devices', registry), ...idleIf(keys, () => !isUsed, because, remedy) });
-  const mayBeMetered = devices.some(({ isMetered }) => isMetered)
-    || faults.some(({ effect }) => effect.kind === 'surroundings');
+  const ofDevices = (keys: readonly string[], isUsed: boolean, because: string, remedy: string): IdleKeys => ({
+    each: youngerKey('devices', registry),
+    ...idleIf(keys, () => !isUsed, because, remedy),
+  });
+  const mayBeMetered =
+    devices.some(({ isMetered }) => isMetered) || faults.some(({ effect }) => effect.kind === 'surroundings');
   return [
     idleIf(['network.mtu'], () => !transports.has('datagram'), 'no role of this scenario sends datagrams'),
     idleIf(
       ['network.retransmit', 'network.stallLimit', 'network.keepAlive', 'network.dialTimeout', 'chaos.strength.break'],
-      () => !transports.has('stream'), 'no role of this scenario uses streams',
+      () => !transports.has('stream'),
+      'no role of this scenario uses streams',
     ),
     onlyIfDrawn(['link'], ['strength.loss', 'strength.delay', 'strength.break']),
     onlyIfDrawn(['slow'], ['strength.slow']),
@@ -38,11 +39,17 @@ export function idleFrameworkKeys({ weather, faults }: ResolvedScenario, registr
     onlyIfDrawn(['clock'], ['strength.drift', 'strength.jump']),
     onlyIfDrawn(['kill', 'powerOff'], ['recovery']),
     onlyBeside(`${radio}.places`, [`${radio}.strays`]),
-    notWith(`${radio}.walk.share`, '0%', ['pause', 'slowest', 'fastest'].map((key) => `${radio}.walk.${key}`)),
+    notWith(
+      `${radio}.walk.share`,
+      '0%',
+      ['pause', 'slowest', 'fastest'].map((key) => `${radio}.walk.${key}`),
+    ),
     notWith(`${warm}.cold`, '100%', [`${warm}.starts`]),
     ofDevices(
-      ['charge', 'charger'], devices.some(({ batteryJoules }) => batteryJoules !== null),
-      'no device has a battery', 'set battery',
+      ['charge', 'charger'],
+      devices.some(({ batteryJoules }) => batteryJoules !== null),
+      'no device has a battery',
+      'set battery',
     ),
     ofDevices(['allowance'], mayBeMetered, 'no link is metered', 'set metered to true'),
   ];

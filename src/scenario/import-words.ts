@@ -26,13 +26,15 @@ const insteadOf: readonly (readonly [pattern: RegExp, advice: string])[] = [
 /** The reason, as the end of a sentence. `files` are the role's own file and all that it imports by path. */
 export function importWords(error: unknown, files: readonly string[], isOwn: (file: string) => boolean): string {
   const path = files[0]!;
-  const { code, message } = error instanceof Error ? (error as NodeJS.ErrnoException) : { code: undefined, message: String(error) };
+  const { code, message } =
+    error instanceof Error ? (error as NodeJS.ErrnoException) : { code: undefined, message: String(error) };
   const missing = missingWords(message, path);
   if (missing !== undefined) return missing;
   // Code that cannot be parsed is not in the stack trace; the file that imports it is.
-  const place = error instanceof SyntaxError
-    ? (placeOf(error, (file) => files.includes(file)) ?? placeOfSyntax(files))
-    : placeOf(error, isOwn);
+  const place =
+    error instanceof SyntaxError
+      ? (placeOf(error, (file) => files.includes(file)) ?? placeOfSyntax(files))
+      : placeOf(error, isOwn);
   const where = place === undefined ? '' : ` (${seenFrom(path, place.file)}:${place.line})`;
   return `${message.trim().replaceAll(/\s+/gu, ' ')}${where}${adviceOn(message, code, place?.file ?? path)}`;
 }
@@ -91,7 +93,9 @@ function lineNaming(file: string, name: string): number | undefined {
 /** The file of a folder whose name is nearest to one that is not there. */
 export function fileNear(path: string): string | undefined {
   try {
-    const names = readdirSync(dirname(path), { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) => name);
+    const names = readdirSync(dirname(path), { withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ name }) => name);
     const wanted = basename(path);
     // Unlike compilers, Node does not add file extensions.
     const modules = names.filter((name) => /\.[cm]?[tj]s$/u.test(name));

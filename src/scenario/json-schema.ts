@@ -8,8 +8,7 @@
 import * as Schema from 'effect/Schema';
 import * as AST from 'effect/SchemaAST';
 import { present } from '../kernel/assert.ts';
-import { builtInKeys } from './registry.ts';
-import type { Registry } from './registry.ts';
+import { builtInKeys, type Registry } from './registry.ts';
 import { shortFormOf } from './short-forms.ts';
 import { scenarioSchema } from './words.ts';
 
@@ -66,8 +65,10 @@ class OwnRoles {
   /** Its own roles have sections, which may have the names of built-in ones. */
   scenario(schema: Json): Json {
     const { properties, ...rest } = schema;
-    const known = Object.entries(properties as Json).map(([key, value]) =>
-      [key, builtInKeys.has(key) ? this.#opened(value) : { anyOf: [this.#opened(value), { type: 'object' }] }]);
+    const known = Object.entries(properties as Json).map(([key, value]) => [
+      key,
+      builtInKeys.has(key) ? this.#opened(value) : { anyOf: [this.#opened(value), { type: 'object' }] },
+    ]);
     return { ...rest, properties: Object.fromEntries(known), additionalProperties: { type: 'object' } };
   }
 

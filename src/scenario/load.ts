@@ -12,38 +12,35 @@ import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
+import { programFileName } from '../kernel/programs.ts';
 import { labelOf } from '../ml/data/table/text.ts';
-import { builtInName } from './beside-own.ts';
 import { modelRequestOf } from '../ml/transformer/model-names.ts';
+import { recordingName } from '../simulator/recording.ts';
+import { builtInName } from './beside-own.ts';
 import { knownDataFile } from './data/data-catalogue.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
-import { unknownKindsOf } from './observation-kinds.ts';
-import type { KindsKnown } from './observation-kinds.ts';
-import { withChange } from './overrides.ts';
-import type { Change } from './overrides.ts';
+import { nearestWord } from './nearest-word.ts';
+import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
+import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
+import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
-import { RegistryClash, createRegistry, vocabularyOf } from './registry.ts';
-import type { Registry } from './registry.ts';
-import { openScenario, resolveScenario } from './resolve.ts';
-import type { Opened, ResolveOptions } from './resolve.ts';
+import { RegistryClash, createRegistry, vocabularyOf, type Registry } from './registry.ts';
+import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
-import { nodeAt, parseSource, placeOf, plainValue, positionOf } from './source.ts';
-import type { SourceNode } from './source.ts';
+import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
-import { switchedIn } from './switches.ts';
-import type { Variables } from './switches.ts';
+import { switchedIn, type Variables } from './switches.ts';
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
-import { recordingName } from '../simulator/recording.ts';
-import { programFileName } from '../kernel/programs.ts';
-import { nearestWord } from './nearest-word.ts';
-import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 
 export interface LoadRequest extends ResolveOptions {
   /** The path of the scenario file, as the user wrote it. */
   readonly file: string;
-  /** The file's text where the caller has it already; the path then only says where roles are found, and what messages name. */
+  /**
+   * The file's text where the caller has it already; the path then only says where roles are found, and what messages
+   * name.
+   */
   readonly text?: string;
   /** The values of the `--set` flags, in their order. */
   readonly overrides: readonly string[];
@@ -123,8 +120,13 @@ async function loadAmong(
   const available = joined.registry;
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
   if (problems.length > 0) return { kind: 'refused', problems };
-  const opened = withChanges(written, keys.map(({ path, variable }) =>
-    ({ path: path.split('.'), value: { kind: 'scalar', at: { file: variable }, value: true } })));
+  const opened = withChanges(
+    written,
+    keys.map(({ path, variable }) => ({
+      path: path.split('.'),
+      value: { kind: 'scalar', at: { file: variable }, value: true },
+    })),
+  );
   if (opened.kind === 'refused') return opened;
   // A stored run whose file does not say when it is stalled is older than that limit, and ended without it.
   const resolution = resolveScenario(opened.root, available, isStored ? { ...request, stalledAfterUs: null } : request);
@@ -152,9 +154,13 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
-      ...seedNotes(request.seed, scenario.seed), ...notesOnStoredRoles(scenario.roles, file),
-      ...idleKeys.map(warningText), ...adviceOf(scenario, registry, resolution.root),
-      ...otherNames(registry), ...unknown.notes, ...unknownRoles(scenario, available, opened.root).map(warningText),
+      ...seedNotes(request.seed, scenario.seed),
+      ...notesOnStoredRoles(scenario.roles, file),
+      ...idleKeys.map(warningText),
+      ...adviceOf(scenario, registry, resolution.root),
+      ...otherNames(registry),
+      ...unknown.notes,
+      ...unknownRoles(scenario, available, opened.root).map(warningText),
     ],
   };
 }
@@ -170,12 +176,15 @@ function withExpectation(opened: Opened, phrase: string | undefined): Opened {
 
 /** Names under `knows` of the scenario's own roles that are no roles. Messages to such a name go nowhere. */
 function unknownRoles({ nodes }: ResolvedScenario, { roles, own, systems }: Registry, root: SourceNode): Problem[] {
-  const builtIn = systems.flatMap((system) => (isUnloaded(system) ? system.roleNames : system.roles.map(({ name }) => name)));
+  const builtIn = systems.flatMap((system) =>
+    isUnloaded(system) ? system.roleNames : system.roles.map(({ name }) => name),
+  );
   const inUse = [...roles.values()].filter(({ name }) => own.has(name) && nodes[name] !== undefined);
   return inUse.flatMap(({ name, knows, knowsKeysOf = [] }) => {
     // A role that stands in for a built-in one knows roles that a scenario may do without.
     const optional = builtIn.includes(name) ? builtIn : [];
-    const isUnknown = (other: string): boolean => nodes[other] === undefined && !own.has(other) && !optional.includes(other);
+    const isUnknown = (other: string): boolean =>
+      nodes[other] === undefined && !own.has(other) && !optional.includes(other);
     return [...new Set([...knows, ...knowsKeysOf])].filter(isUnknown).map((other) => {
       const nearest = nearestWord(other, Object.keys(nodes));
       const remedy = nearest === undefined ? 'correct `knows`, or add the role' : `did you mean "${nearest}"?`;
@@ -190,7 +199,10 @@ function withChanges(opened: Opened, changes: readonly Change[]): Opened {
   for (const change of changes) {
     if (now.kind === 'refused') return now;
     const changed = withChange(now.root, change);
-    now = changed.kind === 'refused' ? { kind: 'refused', problems: [changed.problem] } : { kind: 'opened', root: changed.root };
+    now =
+      changed.kind === 'refused'
+        ? { kind: 'refused', problems: [changed.problem] }
+        : { kind: 'opened', root: changed.root };
   }
   return now;
 }
@@ -198,8 +210,13 @@ function withChanges(opened: Opened, changes: readonly Change[]): Opened {
 /** What of a built-in role in use goes by another name, because the scenario's own roles have taken it. */
 function otherNames({ sections, measures, properties, records }: Registry): string[] {
   return [sections, measures, properties, records].flatMap((things) =>
-    [...things.keys()].filter((name) => things.has(builtInName(name))).map((name) =>
-      `"${name}" refers to what your own role defines; the built-in one is called "${builtInName(name)}" here.`));
+    [...things.keys()]
+      .filter((name) => things.has(builtInName(name)))
+      .map(
+        (name) =>
+          `"${name}" refers to what your own role defines; the built-in one is called "${builtInName(name)}" here.`,
+      ),
+  );
 }
 
 /** A flag that the file overrules must not be lost in silence. */
@@ -229,7 +246,9 @@ export async function readText(
     if (size > bytesMax) return refused({ file }, '', `is larger than ${bytesMax} bytes`);
     const bytes = await readFile(file);
     const decoded = decodeText(bytes);
-    return decoded.kind === 'text' ? { kind: 'read', text: decoded.text } : refused({ file, ...decoded.at }, '', decoded.message);
+    return decoded.kind === 'text'
+      ? { kind: 'read', text: decoded.text }
+      : refused({ file, ...decoded.at }, '', decoded.message);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === undefined) throw error;
@@ -239,11 +258,7 @@ export async function readText(
 }
 
 /** Imports the files under `roles`, but for given ones. Their shape is checked here, their meaning by the registry. */
-async function loadRoles(
-  root: SourceNode,
-  scenarioFile: string,
-  given: ReadonlySet<string>,
-): Promise<RolesLoaded> {
+async function loadRoles(root: SourceNode, scenarioFile: string, given: ReadonlySet<string>): Promise<RolesLoaded> {
   const listed = nodeAt(root, ['roles']);
   if (listed?.kind !== 'map') return { kind: 'loaded', roles: [] };
   const roles: RoleDefinition[] = [];
@@ -265,10 +280,15 @@ async function loadRoles(
 
 /** Imports the modules that sections name. What they must export, the sections check when they are prepared. */
 async function loadModules(
-  scenario: ResolvedScenario, { modules }: Registry, root: SourceNode, { file, refuseModule }: LoadRequest,
+  scenario: ResolvedScenario,
+  { modules }: Registry,
+  root: SourceNode,
+  { file, refuseModule }: LoadRequest,
 ): Promise<Refused | undefined> {
-  const refusedAt = (name: string, message: string): Refused =>
-    ({ kind: 'refused', problems: [{ ...placeOf(root, pathOfText(root, name) ?? []), message }] });
+  const refusedAt = (name: string, message: string): Refused => ({
+    kind: 'refused',
+    problems: [{ ...placeOf(root, pathOfText(root, name) ?? []), message }],
+  });
   for (const [name, written] of Object.entries(scenario.roles)) {
     const refusal = isModulePath(name) ? refuseModule?.(written) : undefined;
     if (refusal !== undefined) return refusedAt(name, refusal);
@@ -289,7 +309,10 @@ function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
 
 /** Observation kinds by which a run would be judged, but which can never occur: certain and possible mistakes. */
 function unknownKinds(
-  { roles: files, nodes, expect }: ResolvedScenario, { roles, own, records }: Registry, file: string, root: SourceNode,
+  { roles: files, nodes, expect }: ResolvedScenario,
+  { roles, own, records }: Registry,
+  file: string,
+  root: SourceNode,
 ): { readonly problems: readonly Problem[]; readonly notes: readonly string[] } {
   const inUse = [...own].filter((name) => nodes[name] !== undefined);
   let texts: { readonly all: readonly string[] | undefined } | undefined;
@@ -297,10 +320,12 @@ function unknownKinds(
     declared: [...records.keys()],
     asked: new Set(expect.map((expectation) => ('phrase' in expectation ? expectation.phrase : expectation.measure))),
     // One role may record what a property of another watches. Roles that a test gives have no file.
-    texts: () => (texts ??= {
-      all: inUse.some((name) => files[name] === undefined)
-        ? undefined : textsOfRoles(Object.values(files).map((path) => resolve(dirname(file), path))),
-    }).all,
+    texts: () =>
+      (texts ??= {
+        all: inUse.some((name) => files[name] === undefined)
+          ? undefined
+          : textsOfRoles(Object.values(files).map((path) => resolve(dirname(file), path))),
+      }).all,
   };
   const told = new Set<string>();
   const problems: Problem[] = [];
@@ -316,7 +341,9 @@ function unknownKinds(
         continue;
       }
       problems.push({
-        ...placeOf(root, ['roles', name]), message: `${who}: ${message}`, ...(nearest === undefined ? {} : { nearest }),
+        ...placeOf(root, ['roles', name]),
+        message: `${who}: ${message}`,
+        ...(nearest === undefined ? {} : { nearest }),
       });
     }
   }
@@ -338,8 +365,8 @@ function registryOf(
 }
 
 /**
- * The same scenario with the paths of its role files, of a recording and of the folder that its data `files` may lie in, as
- * seen from another folder, for scenario.resolved.yaml, which does not lie where the scenario file lies.
+ * The same scenario with the paths of its role files, of a recording and of the folder that its data `files` may lie
+ * in, as seen from another folder, for scenario.resolved.yaml, which does not lie where the scenario file lies.
  */
 export function withRolesSeenFrom(
   scenario: ResolvedScenario,
@@ -348,7 +375,9 @@ export function withRolesSeenFrom(
   files: ReadonlyMap<string, Uint8Array>,
 ): ResolvedScenario {
   const seenFrom = (path: string): string => {
-    const steps = relative(folder, resolve(dirname(scenarioFile), path)).split(sep).join('/');
+    const steps = relative(folder, resolve(dirname(scenarioFile), path))
+      .split(sep)
+      .join('/');
     return steps.startsWith('.') ? steps : `./${steps}`;
   };
   // A copy in a run folder is replaced by its original, where a bug will be fixed.
@@ -366,19 +395,25 @@ export function withRolesSeenFrom(
     roles: Object.fromEntries(Object.entries(scenario.roles).map(([name, path]) => [name, seenFrom(originalOf(path))])),
     ...(recording === undefined ? {} : { recording: seenFrom(recording) }),
     ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: seenFrom(dataFolder ?? '.') }),
-    ...(programFolder === undefined && !files.has(programFileName) ? {} : { programFolder: seenFrom(programFolder ?? '.') }),
+    ...(programFolder === undefined && !files.has(programFileName)
+      ? {}
+      : { programFolder: seenFrom(programFolder ?? '.') }),
   };
 }
 
 // From the bytes of a file that people write to its text: UTF-8, or UTF-16 as some editors of Windows save it.
 //
-// Older encodings cannot be told from one another, so such a file is refused with the place of its first letter that is no
-// UTF-8.
+// Older encodings cannot be told from one another, so such a file is refused with the place of its first letter that is
+// no UTF-8.
 
 export type DecodedText =
   | { readonly kind: 'text'; readonly text: string }
   /** `message` is the end of a sentence about the file. */
-  | { readonly kind: 'refused'; readonly message: string; readonly at: { readonly line?: number; readonly column?: number } };
+  | {
+      readonly kind: 'refused';
+      readonly message: string;
+      readonly at: { readonly line?: number; readonly column?: number };
+    };
 
 /** The text of a file, without a byte-order mark. */
 export function decodeText(bytes: Uint8Array): DecodedText {
@@ -392,7 +427,8 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   const first = again.findIndex((byte, index) => byte !== bytes[index]);
   const lines = new TextDecoder('utf-8').decode(bytes.subarray(0, first)).split('\n');
   const byte = bytes[first]!;
-  // Most such files come from Windows in Western Europe; the letter helps to find the place even where it is another one.
+  // Most such files come from Windows in Western Europe; the letter helps to find the place even where it is another
+  // one.
   const letter = new TextDecoder('windows-1252').decode(Uint8Array.of(byte));
   const sign = `0x${byte.toString(16).toUpperCase()}, which is "${letter}" in Windows-1252`;
   const message = `is not UTF-8 text: found the byte ${sign}; save the file as UTF-8`;

@@ -1,8 +1,6 @@
 /** Decides whether a scenario could take a key under another section, so that a hint names only places that work. */
-import { vocabularyOf, youngerKey } from './registry.ts';
-import type { Registry } from './registry.ts';
-import { nodeAt, plainValue } from './source.ts';
-import type { SourceNode } from './source.ts';
+import { vocabularyOf, youngerKey, type Registry } from './registry.ts';
+import { nodeAt, plainValue, type SourceNode } from './source.ts';
 
 /** Whether the roles of a file, which need not be valid, allow `key` under the top-level key `section`. */
 export function isUsable(section: string, key: string, root: SourceNode, registry: Registry): boolean {

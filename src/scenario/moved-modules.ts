@@ -1,9 +1,10 @@
 /**
  * Finds modules of Orrery under the names by which users' files import them.
  *
- * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. The `exports` in package.json
- * keep the former name of every module that has moved, so an import of a missing file is resolved by its public name.
- * `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a checkout and in a folder without node_modules.
+ * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. The `exports` in
+ * package.json keep the former name of every module that has moved, so an import of a missing file is resolved by its
+ * public name. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a checkout and in a folder
+ * without node_modules.
  */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { registerHooks } from 'node:module';
@@ -28,7 +29,8 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const own = exportOfOrrery(specifier);
   if (own !== undefined) return found(own);
   const { parentURL } = context;
-  if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) return next(specifier, context);
+  if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier))
+    return next(specifier, context);
   const path = fileURLToPath(new URL(specifier, parentURL));
   const compiled = compiledExample(path);
   if (compiled !== undefined) return found(compiled);
@@ -73,6 +75,9 @@ export function exportOfOrrery(specifier: string): string | undefined {
   });
   const [best] = fitting.sort((a, b) => b.rank - a.rank);
   const file = best?.target.replace(/^\.\/dist\//u, '');
-  const found = file === undefined ? undefined : [file, file.replace(/\.js$/u, '.ts')].map((one) => join(sourceRoot, one)).find(existsSync);
+  const found =
+    file === undefined
+      ? undefined
+      : [file, file.replace(/\.js$/u, '.ts')].map((one) => join(sourceRoot, one)).find(existsSync);
   return found === undefined ? undefined : pathToFileURL(found).href;
 }

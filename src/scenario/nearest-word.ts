@@ -8,13 +8,18 @@ const comparedLengthMax = 80;
 /** Shorter strings occur in many unrelated words. */
 const partLengthMin = 5;
 
-const sortedParts = (word: string): string => word.slice(0, comparedLengthMax).split(/(?=[A-Z])/u)
-  .map((part) => part.toLowerCase()).sort().join(' ');
+const sortedParts = (word: string): string =>
+  word
+    .slice(0, comparedLengthMax)
+    .split(/(?=[A-Z])/u)
+    .map((part) => part.toLowerCase())
+    .sort()
+    .join(' ');
 
 /**
- * The candidate with the fewest edits, the first one among equals. Where more than half of the word's letters, at least two,
- * would have to change, the shortest candidate of which the word is a part; undefined when there is none.
- * A candidate with the same parts in another order, as `tokensMax` for `maxTokens`, comes before all others.
+ * The candidate with the fewest edits, the first one among equals. Where more than half of the word's letters, at least
+ * two, would have to change, the shortest candidate of which the word is a part; undefined when there is none. A
+ * candidate with the same parts in another order, as `tokensMax` for `maxTokens`, comes before all others.
  */
 export function nearestWord(word: string, candidates: Iterable<string>): string | undefined {
   const wrong = word.slice(0, comparedLengthMax).toLowerCase();

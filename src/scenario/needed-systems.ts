@@ -1,7 +1,6 @@
 /** Loads the roles and adversaries of the systems that a scenario needs. The other systems stay outlines. */
 import type { SystemDefinition } from '../actors/system.ts';
-import { nodeAt } from './source.ts';
-import type { SourceNode } from './source.ts';
+import { nodeAt, type SourceNode } from './source.ts';
 
 /** An outline in the place of its system. It has no roles, adversaries or view. */
 export interface UnloadedSystem extends SystemDefinition {
@@ -17,7 +16,9 @@ export async function loadSystems(
   roleNames?: readonly string[],
 ): Promise<readonly SystemDefinition[]> {
   const isNeeded = (name: string): boolean => roleNames?.includes(name) ?? true;
-  return Promise.all(systems.map((system) => (isUnloaded(system) && system.roleNames.some(isNeeded) ? system.load() : system)));
+  return Promise.all(
+    systems.map((system) => (isUnloaded(system) && system.roleNames.some(isNeeded) ? system.load() : system)),
+  );
 }
 
 /** The roles that a scenario file has nodes of, or replaces by files. */

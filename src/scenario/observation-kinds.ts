@@ -2,20 +2,20 @@
  * Whether observations that properties watch can come, and whether those that nodes record are meant by one.
  *
  * A misspelt kind would let a broken property pass in silence. But a role need not declare what it records, and a
- * property may well watch an undeclared kind: such programs are right and go on working. So a watched kind that no
- * role declares is refused where it is a declared one with a typo in it, and where the code of the scenario's roles has
- * it nowhere else and works out no kind, since nothing can record it then. Invariants come with every role that speaks
+ * property may well watch an undeclared kind: such programs are right and go on working. So a watched kind that no role
+ * declares is refused where it is a declared one with a typo in it, and where the code of the scenario's roles has it
+ * nowhere else and works out no kind, since nothing can record it then. Invariants come with every role that speaks
  * their protocol, though, and another role may record what they watch: where that one is not in the scenario, that is
- * said, and no more. A recorded kind that no role declares is refused where it is one with a typo in it that a property or a
- * measure waits for; any other is a note of the role's own, and harmless.
+ * said, and no more. A recorded kind that no role declares is refused where it is one with a typo in it that a property
+ * or a measure waits for; any other is a note of the role's own, and harmless.
  */
 import type { RoleDefinition } from '../actors/define.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { looksLike, mayMean } from '../kernel/misspelt.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../kernel/world-kinds.ts';
-import type { Registry } from './registry.ts';
 import { nearestWord } from './nearest-word.ts';
+import type { Registry } from './registry.ts';
 
 /** What looks at observations, and the kinds that it looks at. */
 interface Reader {
@@ -52,7 +52,10 @@ export interface KindsKnown {
 }
 
 /** The kinds that something of a role is judged by and that cannot come. */
-export function* unknownKindsOf(role: RoleDefinition, { declared, asked, texts }: KindsKnown): Generator<UnknownKind, void, undefined> {
+export function* unknownKindsOf(
+  role: RoleDefinition,
+  { declared, asked, texts }: KindsKnown,
+): Generator<UnknownKind, void, undefined> {
   for (const { what, name, isInvariant, kinds } of readersOf(role)) {
     if (!isInvariant && !asked.has(name)) continue;
     for (const kind of kinds) {
@@ -64,7 +67,11 @@ export function* unknownKindsOf(role: RoleDefinition, { declared, asked, texts }
         : 'which no role declares under "records"';
       const message = `the ${what} "${name}" ${what === 'property' ? 'watches' : 'reads'} "${kind}", ${reason}`;
       const isWrong = isOfWorld || !isInvariant || declared.some((right) => mayMean(kind, right));
-      yield { message, isWrong, nearest: isWrong ? nearestWord(kind, isOfWorld ? Object.keys(worldKinds) : declared) : undefined };
+      yield {
+        message,
+        isWrong,
+        nearest: isWrong ? nearestWord(kind, isOfWorld ? Object.keys(worldKinds) : declared) : undefined,
+      };
     }
   }
 }
@@ -72,7 +79,10 @@ export function* unknownKindsOf(role: RoleDefinition, { declared, asked, texts }
 /** Where a text names kinds to look at, and not to record: lists of properties, and measures. */
 const lookedAtPattern = /\bwatches\s*:\s*\[[^\]]*\]|\bkind\s*:\s*(['"`])[^'"`\n]*\1\s*,\s*field\b/gu;
 
-/** Where a kind is observed whose name is computed: `observe(kindOf(round), …)`. A property's method `observe(…) {` is no such call. */
+/**
+ * Where a kind is observed whose name is computed: `observe(kindOf(round), …)`. A property's method `observe(…) {` is
+ * no such call.
+ */
 const workedOutPattern = /\b(?:record|observe(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{))\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
 
 /** Where a kind is recorded by its name. */
@@ -83,9 +93,13 @@ function mayBeRecorded(kind: string, declared: readonly string[], texts: readonl
   if (texts === undefined) return !isMisspelt;
   const quoted = ["'", '"', '`'].map((quote) => `${quote}${kind}${quote}`);
   const others = texts.map((text) => text.replaceAll(lookedAtPattern, ''));
-  const recorded = others.flatMap((text) => Array.from(text.matchAll(recordedPattern), ({ groups }) => groups!['kind']!));
+  const recorded = others.flatMap((text) =>
+    Array.from(text.matchAll(recordedPattern), ({ groups }) => groups!['kind']!),
+  );
   if (recorded.includes(kind)) return true;
-  return !isMisspelt && others.some((text) => workedOutPattern.test(text) || quoted.some((word) => text.includes(word)));
+  return (
+    !isMisspelt && others.some((text) => workedOutPattern.test(text) || quoted.some((word) => text.includes(word)))
+  );
 }
 
 /** Follows what the nodes of a run record, and finds misspelt kinds. */
@@ -97,7 +111,9 @@ export class RecordedKinds {
 
   /** `vocabulary` is that of the run; `files` are those of its own roles, by name. */
   constructor(vocabulary: Registry, files: Readonly<Record<string, string>>) {
-    const awaited = new Set([...vocabulary.roles.values()].flatMap((role) => readersOf(role).flatMap(({ kinds }) => kinds)));
+    const awaited = new Set(
+      [...vocabulary.roles.values()].flatMap((role) => readersOf(role).flatMap(({ kinds }) => kinds)),
+    );
     this.#awaited = [...awaited];
     this.#known = new Set([...vocabulary.records.keys(), ...awaited]);
     this.#files = files;

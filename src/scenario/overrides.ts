@@ -5,14 +5,13 @@
  * (`faults.massacre.kill.worker=10`). The value is a YAML scalar or flow value. What an override
  * brings carries the flag as its place, so that later errors name the flag and not a line.
  *
- * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name` there,
- * decoding leaves it out, so that the keys replace the word.
+ * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name`
+ * there, decoding leaves it out, so that the keys replace the word.
  */
 import { isModulePath } from '../kernel/modules.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Position, Problem } from './problems.ts';
-import { idOf, parseSource } from './source.ts';
-import type { SourceNode } from './source.ts';
+import { idOf, parseSource, type SourceNode } from './source.ts';
 
 export type Overridden =
   | { readonly kind: 'overridden'; readonly root: SourceNode }
@@ -38,7 +37,8 @@ export function withOverride(root: SourceNode, override: string): Overridden {
   // `rounds: 5`, as in a file, and `rounds 5` can mean nothing else.
   const equals = /^[^=]*?(?==)/u.exec(override)?.[0].length ?? /^[\w.-]+(?=:| )/u.exec(override)?.[0].length ?? -1;
   const path = equals < 0 ? [] : stepsOf(override.slice(0, equals));
-  if (path.length === 0 || path.some((step) => step === '')) return refused('expected PATH=VALUE, such as network.loss=1%');
+  if (path.length === 0 || path.some((step) => step === ''))
+    return refused('expected PATH=VALUE, such as network.loss=1%');
   const text = override.slice(equals + 1);
   if (text.trim() === '') return refused('has no value after "="');
   const value = parseSource(text, file);
@@ -71,7 +71,12 @@ export function withChange(root: SourceNode, { path, value }: Change): Overridde
   } catch (error) {
     if (!(error instanceof PathRefused)) throw error;
     const { message, nearest } = error;
-    const problem: Problem = { at: value.at, path: path.join('.'), message, ...(nearest === undefined ? {} : { nearest }) };
+    const problem: Problem = {
+      at: value.at,
+      path: path.join('.'),
+      message,
+      ...(nearest === undefined ? {} : { nearest }),
+    };
     return { kind: 'refused', problem };
   }
 }
@@ -85,17 +90,32 @@ export function withSeed(root: SourceNode, seed: number): SourceNode {
 function placedAt(node: SourceNode, at: Position): SourceNode {
   if (node.kind === 'scalar') return { ...node, at };
   if (node.kind === 'list') return { ...node, at, items: node.items.map((item) => placedAt(item, at)) };
-  const entries = [...node.entries].map(([key, entry]) => [key, { keyAt: at, node: placedAt(entry.node, at) }] as const);
+  const entries = [...node.entries].map(
+    ([key, entry]) => [key, { keyAt: at, node: placedAt(entry.node, at) }] as const,
+  );
   return { ...node, at, entries: new Map(entries) };
 }
 
-function put(node: SourceNode, path: readonly string[], value: SourceNode, at: Position, depth: number = 0): SourceNode {
+function put(
+  node: SourceNode,
+  path: readonly string[],
+  value: SourceNode,
+  at: Position,
+  depth: number = 0,
+): SourceNode {
   const [step, ...rest] = path;
   if (step === undefined) return value;
   if (node.kind === 'scalar' && (typeof node.value === 'boolean' || (node.value !== null && depth === 2))) {
-    return put({ kind: 'map', at, entries: new Map([['name', { keyAt: at, node, isImplied: true }]]) }, path, value, at, depth);
+    return put(
+      { kind: 'map', at, entries: new Map([['name', { keyAt: at, node, isImplied: true }]]) },
+      path,
+      value,
+      at,
+      depth,
+    );
   }
-  if (node.kind === 'scalar') throw new PathRefused(`cannot set "${step}" inside a value that is neither a map nor a list`);
+  if (node.kind === 'scalar')
+    throw new PathRefused(`cannot set "${step}" inside a value that is neither a map nor a list`);
   if (node.kind === 'list') return putIntoList(node, step, rest, value, at);
   const entries = new Map(node.entries);
   const old = entries.get(step);

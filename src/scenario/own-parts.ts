@@ -1,11 +1,12 @@
-/** Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity. */
+/**
+ * Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity.
+ */
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { copyOf, unencodableIn } from '../kernel/plain-values.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { aNumber, anObject, aValue, callUser, UserMistake, withCheckedCalls } from '../kernel/user-calls.ts';
-import { SectionRefused } from '../protocols/define.ts';
-import type { Measure, SectionDefinition } from '../protocols/define.ts';
+import { SectionRefused, type Measure, type SectionDefinition } from '../protocols/define.ts';
 
 function once<Part extends object>(guard: (part: Part) => Part): (part: Part) => Part {
   const known = new WeakMap<Part, Part>();
@@ -51,11 +52,18 @@ export const ownProperty = once((property: Property): Property => ({
 const ownScorer = once((scorer: Scorer): Scorer => withCheckedCalls('a scorer', scorer, { score: anObject }, copyOf));
 
 export const ownMeasure = once((measure: Measure): Measure =>
-  (measure.scorer === undefined ? measure : { ...measure, scorer: ownScorer(measure.scorer) }));
+  measure.scorer === undefined ? measure : { ...measure, scorer: ownScorer(measure.scorer) },
+);
 
 export const ownSection = once((section: SectionDefinition): SectionDefinition => {
   const title = `the section "${section.key}"`;
-  const lists = { files: undefined, optionalFiles: undefined, modules: undefined, advise: undefined, notesOnFiles: undefined };
+  const lists = {
+    files: undefined,
+    optionalFiles: undefined,
+    modules: undefined,
+    advise: undefined,
+    notesOnFiles: undefined,
+  };
   const checked = withCheckedCalls(title, section, lists);
   const { prepare } = section;
   if (prepare === undefined) return checked;

@@ -11,15 +11,13 @@ import { present } from '../kernel/assert.ts';
 import { blobsAttachedTo } from '../kernel/attached-blobs.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
-import { addLate } from '../kernel/late-fields.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { DrawsVersion } from '../kernel/draws.ts';
-import { makeNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../kernel/ids.ts';
+import { addLate } from '../kernel/late-fields.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
-import { amongRoles } from './registry.ts';
-import type { Registry } from './registry.ts';
+import { amongRoles, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
 /** What a scenario needs from outside before it can start. */
@@ -49,9 +47,15 @@ export interface Prepared {
 }
 
 /** Prepares every section and node. Throws `SectionRefused`, with a path of the scenario, for what cannot be served. */
-export function prepare(scenario: ResolvedScenario, registry: Registry, supplies: Supplies, blobs: BlobStore): Prepared {
-  const sections = supplies.sectionCache?.prepare(scenario, registry, supplies, blobs)
-    ?? prepareSections(scenario, registry, supplies, blobs);
+export function prepare(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  supplies: Supplies,
+  blobs: BlobStore,
+): Prepared {
+  const sections =
+    supplies.sectionCache?.prepare(scenario, registry, supplies, blobs) ??
+    prepareSections(scenario, registry, supplies, blobs);
   const specifications = specificationsOf(scenario, registry, sections, supplies);
   const data: Record<string, string> = {};
   for (const [name, bytes] of supplies.files) data[name] = digestOfFile(bytes, supplies.sha256);
@@ -71,7 +75,10 @@ export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
 }
 
 /** How many nodes each role has, and their ids. */
-function membersOf({ nodes }: ResolvedScenario): { counts: Record<string, number>; ids: Record<string, readonly NodeId[]> } {
+function membersOf({ nodes }: ResolvedScenario): {
+  counts: Record<string, number>;
+  ids: Record<string, readonly NodeId[]>;
+} {
   const counts: Record<string, number> = {};
   const ids: Record<string, readonly NodeId[]> = {};
   for (const [role, indices] of Object.entries(nodes)) {
@@ -139,10 +146,18 @@ function wrappingsOf(
   const ofRole = wrap.filter((one) => one.role === role);
   const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
-  return new Map(ofRole.flatMap(({ id, as, options, nodes: liars }) => {
-    const wrapping = { id, definition: present(adversaries.get(as), `the adversary "${as}"`), options, liars, honest };
-    return liars.map((node) => [node, wrapping] as const);
-  }));
+  return new Map(
+    ofRole.flatMap(({ id, as, options, nodes: liars }) => {
+      const wrapping = {
+        id,
+        definition: present(adversaries.get(as), `the adversary "${as}"`),
+        options,
+        liars,
+        honest,
+      };
+      return liars.map((node) => [node, wrapping] as const);
+    }),
+  );
 }
 
 /** A section names its own keys; in the scenario they are under the section's. */
@@ -187,5 +202,9 @@ export function keysOf(
   ids: Readonly<Record<string, readonly NodeId[]>>,
   publicKeyOf: Supplies['publicKeyOf'],
 ): ValueMap {
-  return addLate({}, roles.flatMap((role) => ids[role] ?? []), (_keys, node) => toHex(publicKeyOf(node)));
+  return addLate(
+    {},
+    roles.flatMap((role) => ids[role] ?? []),
+    (_keys, node) => toHex(publicKeyOf(node)),
+  );
 }

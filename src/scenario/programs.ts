@@ -1,8 +1,9 @@
 /**
  * Opens the program that a section of a scenario names, and decides whether its command may be started.
  *
- * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It thereby
- * enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by `programOf`.
+ * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
+ * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
+ * `programOf`.
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
@@ -11,16 +12,14 @@ import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { limits } from '../kernel/limits.ts';
 import { printable } from '../kernel/plain-words.ts';
-import { headLine, programFileName } from '../kernel/programs.ts';
-import type { ProgramReply, ProgramRequest } from '../kernel/programs.ts';
+import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../kernel/programs.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { linesOf } from '../platform/programs/program-output.ts';
 import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { SectionRefused } from '../protocols/define.ts';
-import type { ProgramDefinition } from '../protocols/define.ts';
+import { SectionRefused, type ProgramDefinition } from '../protocols/define.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -40,7 +39,10 @@ export interface Program {
 }
 
 export interface OpenOptions {
-  /** The user asked for a new run of this very file: the command is started even from a run folder, and no answer is read. */
+  /**
+   * The user asked for a new run of this very file: the command is started even from a run folder, and no answer is
+   * read.
+   */
   readonly fresh?: boolean;
   readonly signal?: AbortSignal;
 }
@@ -85,7 +87,9 @@ export function warningsOfProgram(files: Files): readonly string[] {
 /** Why variants of a stored run cannot be made: they need answers that its folder does not have. */
 export function refusalOfVariants(files: Files): string | undefined {
   const program = programOf(files);
-  return typeof program?.pool === 'string' ? `variants of this run need its ${program.definition.key}. ${program.pool}` : undefined;
+  return typeof program?.pool === 'string'
+    ? `variants of this run need its ${program.definition.key}. ${program.pool}`
+    : undefined;
 }
 
 /** What the first reply of a scenario's program depends on, for callers that read equal data files once. */
@@ -94,16 +98,23 @@ export function programKey(scenario: ResolvedScenario, registry: Registry): stri
   return named === undefined ? '' : JSON.stringify([scenario.programFolder, scenario.sections[named.section]]);
 }
 
-const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string => resolve(dirname(file), programFolder);
+const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string =>
+  resolve(dirname(file), programFolder);
 
-/** The SHA-256 of each file of the program that was opened with these data files, by its path from the program's folder. */
+/**
+ * The SHA-256 of each file of the program that was opened with these data files, by its path from the program's folder.
+ */
 export function programFilesOf(files: Files): Record<string, string> {
   const digests = Object.entries(programOf(files)?.opening?.reply.head['files'] ?? {});
   return Object.fromEntries(digests.map(([path, digest]) => [path, String(digest)]));
 }
 
 /** Whether one of those files is here, with other content. */
-export function hasProgramChanged(scenario: ResolvedScenario, file: string, before: Readonly<Record<string, string>>): boolean {
+export function hasProgramChanged(
+  scenario: ResolvedScenario,
+  file: string,
+  before: Readonly<Record<string, string>>,
+): boolean {
   const now = digestsOf(Object.keys(before), folderOf(scenario, file));
   return Object.entries(now).some(([path, digest]) => before[path] !== digest);
 }
@@ -111,50 +122,78 @@ export function hasProgramChanged(scenario: ResolvedScenario, file: string, befo
 /** The program for a process of a live run, whose parent has opened it. */
 export function programOfNodes(scenario: ResolvedScenario, registry: Registry, file: string): Program | undefined {
   const definition = namedProgram(scenario, registry);
-  return definition && { definition, digest: '', pool: new ProgramPool({ ...definition, folder: folderOf(scenario, file) }) };
+  return (
+    definition && { definition, digest: '', pool: new ProgramPool({ ...definition, folder: folderOf(scenario, file) }) }
+  );
 }
 
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
 export async function openProgram(
-  scenario: ResolvedScenario, registry: Registry, file: string, files: Map<string, Uint8Array>, { fresh = false, signal }: OpenOptions,
+  scenario: ResolvedScenario,
+  registry: Registry,
+  file: string,
+  files: Map<string, Uint8Array>,
+  { fresh = false, signal }: OpenOptions,
 ): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
   try {
     const isStored = !fresh && basename(file) === 'scenario.resolved.yaml';
-    const parts = isStored ? fromRunFolder(definition, folder, dirname(file))
+    const parts = isStored
+      ? fromRunFolder(definition, folder, dirname(file))
       : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), signal);
     const bytes = concatBytes(headLine(parts.opening.reply.head), parts.opening.reply.body);
     opened.set(bytes, { ...parts, definition, digest: toHex(sha256Node(bytes)) });
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {
-    if (error instanceof StartFailed) return { path: [definition.section, definition.key], message: error.message, output: error.output };
+    if (error instanceof StartFailed)
+      return { path: [definition.section, definition.key], message: error.message, output: error.output };
     if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
-    return { path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])], message: error.message };
+    return {
+      path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])],
+      message: error.message,
+    };
   }
 }
 
 type Parts = Pick<Program, 'pool' | 'stored'> & Required<Pick<Program, 'opening'>>;
 
-async function started(definition: ProgramDefinition, folder: string, request: ProgramRequest, signal?: AbortSignal): Promise<Parts> {
+async function started(
+  definition: ProgramDefinition,
+  folder: string,
+  request: ProgramRequest,
+  signal?: AbortSignal,
+): Promise<Parts> {
   const { key, command, timeoutMs } = definition;
   const pool = new ProgramPool({ ...definition, folder });
   let output = '';
-  const answer = await pool.call(() => request, { timeoutMs, signal, log: (text) => (output = (output + text).slice(-65_536)) });
+  const answer = await pool.call(() => request, {
+    timeoutMs,
+    signal,
+    log: (text) => (output = (output + text).slice(-65_536)),
+  });
   if ('fault' in answer) {
     await stopIdlePrograms();
     const lines = linesOf(output).slice(-12);
     const isSilent = answer.fault.startsWith('ended with code 0');
-    const advice = isSilent ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how` : '';
+    const advice = isSilent
+      ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how`
+      : '';
     throw new StartFailed(`"${command}" ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
   const { files: named } = answer.head;
-  const words = Array.from(command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu), (match) => match[1] ?? match[2] ?? match[3]!);
+  const words = Array.from(
+    command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu),
+    (match) => match[1] ?? match[2] ?? match[3]!,
+  );
   // Files behind a redirection are written, not read.
   const read = words.filter((word) => !command.includes(`>${word}`) && !command.includes(`> ${word}`));
-  const digests = digestsOf([...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])], folder);
+  const digests = digestsOf(
+    [...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])],
+    folder,
+  );
   return { pool, opening: { reply: { head: { ...answer.head, command, files: digests }, body: answer.body }, output } };
 }
 
@@ -163,7 +202,10 @@ function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder:
   const stored = new AnswersInFolder(runFolder);
   const reply = stored.get(openingKey);
   if (reply === undefined || 'fault' in reply) {
-    throw new SectionRefused(`${answersFolder}/${openingKey} is missing in the run folder, so the run cannot be repeated`, [key]);
+    throw new SectionRefused(
+      `${answersFolder}/${openingKey} is missing in the run folder, so the run cannot be repeated`,
+      [key],
+    );
   }
   const parts = { stored, opening: { reply, output: '' } };
   if (process.env[trustVariable] !== '1') {
@@ -171,25 +213,36 @@ function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder:
     return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}` };
   }
   const before = Object.entries(reply.head['files'] ?? {});
-  const now = digestsOf(before.map(([name]) => name), folder);
+  const now = digestsOf(
+    before.map(([name]) => name),
+    folder,
+  );
   const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
   if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder }) };
-  return { ...parts, pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`) };
+  return {
+    ...parts,
+    pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`),
+  };
 }
 
-/** SHA-256 by path, of the names that are files. Interpreters differ between machines: absolute and hidden paths are left out. */
+/**
+ * SHA-256 by path, of the names that are files. Interpreters differ between machines: absolute and hidden paths are
+ * left out.
+ */
 function digestsOf(names: readonly string[], folder: string): Record<string, string> {
   const paths = names.slice(0, limits.storedRoleFilesMax).flatMap((name) => {
     const path = relative(folder, resolve(folder, name)).split(sep).join('/');
     return /(?:^|\/)\.[^.]/u.test(path) || (name.startsWith('/') && path.startsWith('..')) ? [] : [path];
   });
-  return Object.fromEntries(paths.toSorted().flatMap((path) => {
-    try {
-      const stats = statSync(resolve(folder, path));
-      const isRead = stats.isFile() && stats.size <= limits.blobBytesMax;
-      return isRead ? [[path, toHex(sha256Node(readFileSync(resolve(folder, path))))]] : [];
-    } catch {
-      return []; // Most words of a command are no files.
-    }
-  }));
+  return Object.fromEntries(
+    paths.toSorted().flatMap((path) => {
+      try {
+        const stats = statSync(resolve(folder, path));
+        const isRead = stats.isFile() && stats.size <= limits.blobBytesMax;
+        return isRead ? [[path, toHex(sha256Node(readFileSync(resolve(folder, path))))]] : [];
+      } catch {
+        return []; // Most words of a command are no files.
+      }
+    }),
+  );
 }

@@ -37,11 +37,20 @@ export const radioWords = Schema.Struct({
   width: described(withDefault(Meters, 100), 'Width of the area in metres.'),
   height: described(withDefault(Meters, 100), 'Height of the area in metres.'),
   range: described(withDefault(number(1, 1_000_000), 30), 'Greatest length of a link in metres.'),
-  places: described(withDefault(listOf(Place, 1_000), []), 'Where crowds gather. Without places, devices start and walk anywhere.'),
-  strays: described(withDefault(Share, '0%'), 'Share of the starting points and goals that lie anywhere, and not at a place.'),
+  places: described(
+    withDefault(listOf(Place, 1_000), []),
+    'Where crowds gather. Without places, devices start and walk anywhere.',
+  ),
+  strays: described(
+    withDefault(Share, '0%'),
+    'Share of the starting points and goals that lie anywhere, and not at a place.',
+  ),
   walk: described(Schema.optionalKey(switchable(Walk)), 'How devices move; they stand still when it is left out.'),
   links: described(withDefault(between(1, 64), 8), 'Most links of a device.'),
-  opens: described(withDefault(between(1, 64), 3), 'How many of its links a device opens itself; others open the rest.'),
+  opens: described(
+    withDefault(between(1, 64), 3),
+    'How many of its links a device opens itself; others open the rest.',
+  ),
   scanFor: described(withDefault(DurationUs, '5s'), 'How long a device scans. It opens links only then, one a step.'),
   restFor: described(withDefault(DurationUs, '10s'), 'Time between two scans.'),
   step: described(withDefault(DurationUs, '1s'), 'How often positions, links and batteries are updated.'),
@@ -49,7 +58,9 @@ export const radioWords = Schema.Struct({
     Schema.optionalKey(switchable(Battery)),
     'Batteries; an empty one stops its node. Power is unlimited when it is left out.',
   ),
-}).annotate({ description: 'A short-range radio: datagrams cross only the links between devices in range. Simulator only.' });
+}).annotate({
+  description: 'A short-range radio: datagrams cross only the links between devices in range. Simulator only.',
+});
 
 export type RadioWords = typeof radioWords.Type;
 
@@ -57,36 +68,75 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
   const { width, height, places, walk, battery, step, scanFor, restFor } = words;
   if (step < 1_000) report(['step'], 'must be at least 1ms');
   if (scanFor < step) report(['scanFor'], 'must be at least one step, or a device may never scan');
-  if (Math.max(scanFor, restFor, walk?.pause ?? 0) > spanUsMax) report([], 'scanFor, restFor and walk.pause may be 24h at most');
+  if (Math.max(scanFor, restFor, walk?.pause ?? 0) > spanUsMax)
+    report([], 'scanFor, restFor and walk.pause may be 24h at most');
   if (walk !== undefined && walk.slowest > walk.fastest) report(['walk'], 'slowest is greater than fastest');
   if (battery !== undefined && battery.least > battery.most) report(['battery'], 'least is greater than most');
   for (const [index, { x, y }] of places.entries()) {
     if (x > width || y > height) report(['places', index], `lies outside the area of ${width} by ${height} metres`);
   }
   return {
-    widthMeters: width, heightMeters: height, rangeMeters: words.range, places, strays: words.strays,
-    linksMax: words.links, opensMax: words.opens, scanOnUs: scanFor, scanOffUs: restFor, stepUs: step,
-    walk: walk === undefined ? null : {
-      share: walk.share, pauseUs: walk.pause, slowestMetersPerSecond: walk.slowest, fastestMetersPerSecond: walk.fastest,
-    },
-    battery: battery === undefined ? null : {
-      leastJoules: battery.least, mostJoules: battery.most, idleWatts: battery.idle, scanWatts: battery.scan,
-      sendJoulesPerByte: battery.send, receiveJoulesPerByte: battery.receive,
-    },
+    widthMeters: width,
+    heightMeters: height,
+    rangeMeters: words.range,
+    places,
+    strays: words.strays,
+    linksMax: words.links,
+    opensMax: words.opens,
+    scanOnUs: scanFor,
+    scanOffUs: restFor,
+    stepUs: step,
+    walk:
+      walk === undefined
+        ? null
+        : {
+            share: walk.share,
+            pauseUs: walk.pause,
+            slowestMetersPerSecond: walk.slowest,
+            fastestMetersPerSecond: walk.fastest,
+          },
+    battery:
+      battery === undefined
+        ? null
+        : {
+            leastJoules: battery.least,
+            mostJoules: battery.most,
+            idleWatts: battery.idle,
+            scanWatts: battery.scan,
+            sendJoulesPerByte: battery.send,
+            receiveJoulesPerByte: battery.receive,
+          },
   };
 }
 
 export function radioWordsOf({ walk, battery, ...radio }: RadioEnvironment): RadioWords {
   return {
-    width: radio.widthMeters, height: radio.heightMeters, range: radio.rangeMeters, places: radio.places, strays: radio.strays,
-    links: radio.linksMax, opens: radio.opensMax, scanFor: radio.scanOnUs, restFor: radio.scanOffUs, step: radio.stepUs,
+    width: radio.widthMeters,
+    height: radio.heightMeters,
+    range: radio.rangeMeters,
+    places: radio.places,
+    strays: radio.strays,
+    links: radio.linksMax,
+    opens: radio.opensMax,
+    scanFor: radio.scanOnUs,
+    restFor: radio.scanOffUs,
+    step: radio.stepUs,
     ...(walk && {
-      walk: { share: walk.share, pause: walk.pauseUs, slowest: walk.slowestMetersPerSecond, fastest: walk.fastestMetersPerSecond },
+      walk: {
+        share: walk.share,
+        pause: walk.pauseUs,
+        slowest: walk.slowestMetersPerSecond,
+        fastest: walk.fastestMetersPerSecond,
+      },
     }),
     ...(battery && {
       battery: {
-        least: battery.leastJoules, most: battery.mostJoules, idle: battery.idleWatts, scan: battery.scanWatts,
-        send: battery.sendJoulesPerByte, receive: battery.receiveJoulesPerByte,
+        least: battery.leastJoules,
+        most: battery.mostJoules,
+        idle: battery.idleWatts,
+        scan: battery.scanWatts,
+        send: battery.sendJoulesPerByte,
+        receive: battery.receiveJoulesPerByte,
       },
     }),
   };

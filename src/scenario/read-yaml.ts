@@ -5,10 +5,8 @@
  * typed-lines.ts guesses, as long as the parser gets further by it; lines keep their numbers. Nothing
  * here knows what a key means.
  */
-import { isAlias, isScalar, LineCounter, parseDocument, visit } from 'yaml';
-import type { Document, Node } from 'yaml';
-import { mendings, withoutTabs } from './typed-lines.ts';
-import type { LineFault, Mending } from './typed-lines.ts';
+import { isAlias, isScalar, LineCounter, parseDocument, visit, type Document, type Node } from 'yaml';
+import { mendings, withoutTabs, type LineFault, type Mending } from './typed-lines.ts';
 
 interface Fault extends LineFault {
   readonly message: string;
@@ -54,12 +52,24 @@ function withProblem(read: Read, fault: Fault, mending?: Mending): YamlRead {
 
 function readOnce(source: string): Read {
   const lines = new LineCounter();
-  const document = parseDocument(source, { lineCounter: lines, uniqueKeys: false, prettyErrors: false, version: '1.2' });
+  const document = parseDocument(source, {
+    lineCounter: lines,
+    uniqueKeys: false,
+    prettyErrors: false,
+    version: '1.2',
+  });
   const failure = document.errors[0] ?? document.warnings[0];
-  const found = failure === undefined ? misreadNode(document, source) : { ...failure, message: failure.message, offset: failure.pos[0] };
+  const found =
+    failure === undefined
+      ? misreadNode(document, source)
+      : { ...failure, message: failure.message, offset: failure.pos[0] };
   if (found === undefined) return { document, source, lines };
   const { line, col } = lines.linePos(found.offset);
-  const place = { line: Math.max(line, 1), column: Math.max(col, 1), text: source.split('\n')[Math.max(line, 1) - 1] ?? '' };
+  const place = {
+    line: Math.max(line, 1),
+    column: Math.max(col, 1),
+    text: source.split('\n')[Math.max(line, 1) - 1] ?? '',
+  };
   return { document, source, lines, fault: { code: found.code, message: found.message, ...place } };
 }
 
@@ -79,7 +89,10 @@ interface Mended {
   readonly mending?: Mending | undefined;
 }
 
-/** Corrects a text error by error. Each try parses the lines around the error alone, since a text full of errors is slow to parse. */
+/**
+ * Corrects a text error by error. Each try parses the lines around the error alone, since a text full of errors is slow
+ * to parse.
+ */
 class Mender {
   #lines: readonly string[];
   #charactersLeft = triedCharactersMax;
@@ -95,7 +108,8 @@ class Mender {
       if (found === undefined) return { lines: this.#lines };
       const { fault, end } = found;
       const better = this.#betterFrom(begin, end, fault);
-      if (better?.sure !== true || fault.code === 'TAG_RESOLVE_FAILED') return { lines: this.#lines, fault, mending: better };
+      if (better?.sure !== true || fault.code === 'TAG_RESOLVE_FAILED')
+        return { lines: this.#lines, fault, mending: better };
       this.#lines = better.lines;
       const above = this.#lines.findLastIndex((line, place) => place < fault.line - 1 && topKey.test(line));
       begin = Math.max(begin, above);
@@ -109,7 +123,8 @@ class Mender {
       const fault = this.#faultIn(lines.slice(begin, end));
       // What is cut off may be the rest of what seems to be open.
       const isCut = end < lines.length;
-      if (fault !== undefined && (!isCut || begin + fault.line < end - 2)) return { fault: { ...fault, line: begin + fault.line }, end };
+      if (fault !== undefined && (!isCut || begin + fault.line < end - 2))
+        return { fault: { ...fault, line: begin + fault.line }, end };
       if (!isCut) return undefined;
     }
   }
@@ -171,7 +186,10 @@ const keyWithoutSpace =
 const areKeys = (text: string): boolean => text.split('\n').every((line) => keyWithoutSpace.test(line));
 
 /** Text that is valid YAML but clearly does not mean what was intended. */
-function misreadNode(document: Document.Parsed, source: string): { code: string; message: string; offset: number } | undefined {
+function misreadNode(
+  document: Document.Parsed,
+  source: string,
+): { code: string; message: string; offset: number } | undefined {
   let found: { code: string; message: string; offset: number } | undefined;
   const misread = (node: Node, message: string): symbol => {
     found = { code: 'MISREAD', message, offset: node.range?.[0] ?? 0 };
@@ -190,11 +208,13 @@ function misreadNode(document: Document.Parsed, source: string): { code: string;
       if (isScalar(value) && value.type === 'PLAIN' && value.range !== null && value.range !== undefined) {
         const [from, to] = value.range;
         const isBelow = source.slice(key.range![1], from).includes('\n');
-        if (isBelow && areKeys(source.slice(from, to))) return misread(value, 'a key must be followed by a colon and a space');
+        if (isBelow && areKeys(source.slice(from, to)))
+          return misread(value, 'a key must be followed by a colon and a space');
       }
       if (key.type !== 'PLAIN') return undefined;
       const name = source.slice(key.range![0], key.range![1]);
-      const isMisread = /^[\u00A0\u2000-\u200A\u202F\u3000\u2010-\u2015\u2212•]|^-[^\s\d]|[\u00A0\u3000]$/u.test(name) ||
+      const isMisread =
+        /^[\u00A0\u2000-\u200A\u202F\u3000\u2010-\u2015\u2212•]|^-[^\s\d]|[\u00A0\u3000]$/u.test(name) ||
         (value === null && /^\d+\D{0,8}$|^[\p{L}_][\p{L}\p{N}_-]*:\S/u.test(name));
       return isMisread ? misread(key, `"${name}" is not a key`) : undefined;
     },

@@ -50,7 +50,10 @@ export interface Registry {
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   /** Names of the roles that a scenario supplies. */
   readonly own: ReadonlySet<string>;
-  /** By path, the modules that sections name. Only a decoded scenario says which they are, so `importModules` adds them later. */
+  /**
+   * By path, the modules that sections name. Only a decoded scenario says which they are, so `importModules` adds them
+   * later.
+   */
   readonly modules: Map<string, OwnModule>;
   /** What counts rounds here; undefined where no role records them. */
   readonly progress: ProgressDefinition | undefined;
@@ -88,7 +91,9 @@ export const builtInKeys: ReadonlySet<string> = new Set([
   'limits',
 ]);
 
-/** Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names. */
+/**
+ * Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names.
+ */
 export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm' | 'cryptography' | 'radio' | 'devices';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
@@ -144,12 +149,18 @@ type Contribution = Pick<RoleDefinition, 'name' | 'section' | 'records' | 'invar
  * those of systems; what two of its own clash over is refused. Throws `RegistryClash`.
  */
 export function createRegistry(systems: readonly SystemDefinition[], own: readonly RoleDefinition[] = []): Registry {
-  return registryOf(systems, systems.flatMap((system) => system.roles), own);
+  return registryOf(
+    systems,
+    systems.flatMap((system) => system.roles),
+    own,
+  );
 }
 
 /** The parts of a role that have functions. */
 function partsOf(role: RoleDefinition): object[] {
-  const contributed = [role, ...role.protocols].flatMap(({ section, measures = [] }) => [section ?? [], measures].flat());
+  const contributed = [role, ...role.protocols].flatMap(({ section, measures = [] }) =>
+    [section ?? [], measures].flat(),
+  );
   return [...role.tasks, ...(role.adversaries ?? []), ...contributed];
 }
 
@@ -167,8 +178,10 @@ function registryOf(
   const tasks = new Shelf<TaskDefinition>('task');
   const adversaries = new Shelf<AdversaryDefinition>('adversary');
   const ownParts = new Set(own.flatMap(partsOf));
-  if (ownParts.size > 0) for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
-  const guarded = <Part extends object>(part: Part, guard: (part: Part) => Part): Part => (ownParts.has(part) ? guard(part) : part);
+  if (ownParts.size > 0)
+    for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
+  const guarded = <Part extends object>(part: Part, guard: (part: Part) => Part): Part =>
+    ownParts.has(part) ? guard(part) : part;
   const contribute = (from: Contribution, owner: string): void => {
     const { section } = from;
     if (section !== undefined && builtInKeys.has(section.key)) {
@@ -201,7 +214,8 @@ function registryOf(
     }
   }
   // A program may have had a measure of this name before the fault `flood` brought one.
-  if (!measures.has(honestService.name)) measures.add(honestService.name, honestService, honestService, 'the fault flood');
+  if (!measures.has(honestService.name))
+    measures.add(honestService.name, honestService, honestService, 'the fault flood');
   // Systems may open their rounds alike, and close them differently.
   const counting = systems.flatMap((system) => system.progress ?? []).filter(({ opened }) => records.has(opened));
   const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];
@@ -226,7 +240,10 @@ function registryOf(
  * Rounds are counted from 1 to the number that the section of the protocol names which records them; a
  * section without such a number sets no bound.
  */
-function roundBounds({ opened, field, count }: ProgressDefinition, protocols: Iterable<ProtocolDefinition>): Registry['recordBounds'] {
+function roundBounds(
+  { opened, field, count }: ProgressDefinition,
+  protocols: Iterable<ProtocolDefinition>,
+): Registry['recordBounds'] {
   const bounds = new Map<string, (sections: Readonly<Record<string, ValueMap>>) => RecordBound | undefined>();
   for (const { records, section } of protocols) {
     if (section === undefined || records[opened] === undefined) continue;
@@ -250,7 +267,10 @@ export function messagesByKind({ roles, own }: Registry): ReadonlyMap<string, Me
  * may be untrusted, and a built-in role whose name one of them has is another role.
  */
 export function vocabularyOfStored(registry: Registry, { nodes, roles }: StoredRoles): Registry {
-  return vocabularyOf(registry, Object.keys(nodes).filter((name) => registry.own.has(name) || !roles.includes(name)));
+  return vocabularyOf(
+    registry,
+    Object.keys(nodes).filter((name) => registry.own.has(name) || !roles.includes(name)),
+  );
 }
 
 /** Roles as a trace's header names them: all, and those that came from files. */
@@ -263,7 +283,10 @@ interface StoredRoles {
 export function amongRoles(role: RoleDefinition, present: ReadonlySet<string>): RoleDefinition {
   const { onlyBeside } = role;
   if (onlyBeside === undefined || present.has(onlyBeside.role)) return role;
-  return { ...role, protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((one) => one.name === name)) };
+  return {
+    ...role,
+    protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((one) => one.name === name)),
+  };
 }
 
 /** The part of a registry that some roles bring: a scenario's vocabulary. */
@@ -274,7 +297,9 @@ export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): R
   if (known === undefined) vocabularies.set(registry, (known = new Map()));
   let vocabulary = known.get(key);
   if (vocabulary === undefined) {
-    vocabulary = withRoles(registry, (roles) => roles.filter(({ name }) => wanted.has(name)).map((role) => amongRoles(role, wanted)));
+    vocabulary = withRoles(registry, (roles) =>
+      roles.filter(({ name }) => wanted.has(name)).map((role) => amongRoles(role, wanted)),
+    );
     if (known.size < vocabulariesMax) known.set(key, vocabulary);
   }
   return vocabulary;
@@ -291,5 +316,12 @@ export function withRoles(
 ): Registry {
   const changed = change([...roles.values()]);
   const builtIn = changed.filter(({ name }) => !own.has(name));
-  return { ...registryOf(systems, builtIn, changed.filter(({ name }) => own.has(name))), modules };
+  return {
+    ...registryOf(
+      systems,
+      builtIn,
+      changed.filter(({ name }) => own.has(name)),
+    ),
+    modules,
+  };
 }

@@ -1,11 +1,11 @@
 /** What every part of a scenario is resolved against: the nodes, the vocabulary, and where to report problems. */
 import type { Latency } from '../faults/environment.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { DrawKey } from '../kernel/draws.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Registry } from './registry.ts';
+import type { DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
+import type { Registry } from './registry.ts';
 
 export interface ResolveContext {
   /** Node ids of each role, in id order. */

@@ -6,42 +6,33 @@
  * read or written here; role files are loaded beforehand by run/load.
  */
 import type { ValueMap } from '../kernel/codec.ts';
-import { seedKey } from '../kernel/draws.ts';
-import type { DrawsVersion } from '../kernel/draws.ts';
+import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
-import { dataFolderKey, vocabularyOf, youngerKey } from './registry.ts';
-import type { Registry } from './registry.ts';
-import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { checkTogether } from './bounds.ts';
 import { drawChaos } from './chaos/draw.ts';
 import { readChaos } from './chaos/read.ts';
-import { decodeSource } from './decode-source.ts';
-import type { DecodedSource } from './decode-source.ts';
+import { decodeSource, type DecodedSource } from './decode-source.ts';
+import { resolveDevices, type DevicesWords } from './devices.ts';
+import { resolveEnvironment } from './environment.ts';
 import { resolveExpectations } from './expectations.ts';
 import { resolveFaults } from './faults.ts';
 import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
-import { inOrderOfPlace } from './problems.ts';
-import type { KeyPath, Problem } from './problems.ts';
+import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
+import { resolveRadio, type RadioWords } from './radio.ts';
+import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
+import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { decodeStrictly, keysOf } from './schema-problems.ts';
 import { expandShortForms } from './short-forms.ts';
-import { nodeAt, parseSource, placeOf } from './source.ts';
-import type { SourceNode } from './source.ts';
-import { checkWarm, warmStartOf } from './warm.ts';
-import type { WarmWords } from './warm.ts';
+import { nodeAt, parseSource, placeOf, type SourceNode } from './source.ts';
+import { checkWarm, warmStartOf, type WarmWords } from './warm.ts';
+import { scenarioSchema, type ScenarioWords } from './words.ts';
 import { resolveWrap } from './wrap.ts';
-import { resolveRadio } from './radio.ts';
-import type { RadioWords } from './radio.ts';
-import { resolveDevices } from './devices.ts';
-import type { DevicesWords } from './devices.ts';
-import { resolveEnvironment } from './environment.ts';
-import { scenarioSchema } from './words.ts';
-import type { ScenarioWords } from './words.ts';
 
 export type Opened =
   | { readonly kind: 'opened'; readonly root: SourceNode }
@@ -98,7 +89,9 @@ function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
 export function resolveScenario(root: SourceNode, registry: Registry, options: ResolveOptions = {}): Resolution {
   const decoded = decodeScenario(root, registry);
   if (decoded.kind === 'refused') return decoded;
-  return new Resolver(decoded.root, registry, options).resolve(decoded.value as ScenarioWords & Record<string, unknown>);
+  return new Resolver(decoded.root, registry, options).resolve(
+    decoded.value as ScenarioWords & Record<string, unknown>,
+  );
 }
 
 /** Decodes an opened file once, and resolves it for any seed in place of its own, as a hunt does. */
@@ -184,16 +177,23 @@ class Resolver {
     return version === 2 || version === 3 ? version : 1;
   }
 
-  #radio(words: Readonly<Record<string, unknown>>, { protocols }: Registry): Pick<ResolvedScenario['weather'], 'radio'> {
+  #radio(
+    words: Readonly<Record<string, unknown>>,
+    { protocols }: Registry,
+  ): Pick<ResolvedScenario['weather'], 'radio'> {
     const key = youngerKey('radio', this.#registry);
     const given = words[key] as RadioWords | undefined;
     if (given === undefined) return {};
     const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
-    if (stream !== undefined) this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
+    if (stream !== undefined)
+      this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
   }
 
-  #devices(words: Readonly<Record<string, unknown>>, context: ResolveContext): Pick<ResolvedScenario['weather'], 'devices'> {
+  #devices(
+    words: Readonly<Record<string, unknown>>,
+    context: ResolveContext,
+  ): Pick<ResolvedScenario['weather'], 'devices'> {
     const key = youngerKey('devices', this.#registry);
     const devices = resolveDevices((words[key] as DevicesWords | undefined) ?? [], key, context);
     return devices.length === 0 ? {} : { devices };
@@ -208,12 +208,18 @@ class Resolver {
     const { chaos, recording, world } = words;
     // Chaos that ends within the start asks for faults there, which only cold runs have.
     if (chaos !== undefined && warm.until + chaos.lasting.min > chaos.until) return undefined;
-    const isSimulated = (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true;
+    const isSimulated =
+      (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true;
     return isSimulated ? warmStartOf(warm, seed) : undefined;
   }
 
   /** The faults of the file, and after them those that chaos draws from `fromUs` on. */
-  #faults(words: ScenarioWords, fromUs: Micros, virtualTimeMaxUs: number, context: ResolveContext): ResolvedScenario['faults'] {
+  #faults(
+    words: ScenarioWords,
+    fromUs: Micros,
+    virtualTimeMaxUs: number,
+    context: ResolveContext,
+  ): ResolvedScenario['faults'] {
     const written = resolveFaults(words.faults ?? [], virtualTimeMaxUs, context);
     if (words.chaos === undefined) return written;
     const plan = readChaos(words.chaos, virtualTimeMaxUs, context);
@@ -222,7 +228,8 @@ class Resolver {
     const drawn = drawChaos(plan, context, fromUs, this.#draws(words));
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
-      if (taken.has(id)) this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);
+      if (taken.has(id))
+        this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);
     }
     return [...written, ...drawn];
   }
@@ -231,11 +238,15 @@ class Resolver {
   #buggify({ buggify, chaos, world }: ScenarioWords): Pick<ResolvedScenario, 'buggify'> {
     const asked = chaos?.buggify;
     const where = this.#options.world ?? world ?? 'sim';
-    if (buggify !== undefined && asked !== undefined) this.#report(['buggify'], 'is set both here and under chaos: keep one of them');
+    if (buggify !== undefined && asked !== undefined)
+      this.#report(['buggify'], 'is set both here and under chaos: keep one of them');
     const share = buggify ?? asked ?? 0;
     if (share > 0 && where !== 'sim') {
       const path = buggify === undefined ? ['chaos', 'buggify'] : ['buggify'];
-      this.#report(path, `injects unusual behaviour into nodes, which works only in the world sim; this run uses the world ${where}`);
+      this.#report(
+        path,
+        `injects unusual behaviour into nodes, which works only in the world sim; this run uses the world ${where}`,
+      );
     }
     return share === 0 ? {} : { buggify: share };
   }
@@ -243,7 +254,8 @@ class Resolver {
   #recording({ recording, world }: ScenarioWords): Pick<ResolvedScenario, 'recording'> {
     if (recording === undefined) return {};
     const where = this.#options.world ?? world ?? 'sim';
-    if (where !== 'sim') this.#report(['recording'], `can be re-created only in the world sim; this run uses the world ${where}`);
+    if (where !== 'sim')
+      this.#report(['recording'], `can be re-created only in the world sim; this run uses the world ${where}`);
     return { recording };
   }
 
@@ -270,16 +282,24 @@ class Resolver {
   #checkOutcomes({ protocols }: Registry): void {
     const training = [...protocols.values()].filter(({ outcome }) => outcome !== undefined);
     if (training.length < 2 || !training.some(({ outcome }) => outcome?.isExclusive === true)) return;
-    const ways = training.map(({ name, section }) => section?.key ?? name).sort().join(', ');
-    this.#report(['nodes'], `has roles of ${training.length} ways of training (${ways}), but a run has one model and one accuracy: ` +
-      'give each way a scenario of its own, and compare their runs with "orrery report A B --compare"');
+    const ways = training
+      .map(({ name, section }) => section?.key ?? name)
+      .sort()
+      .join(', ');
+    this.#report(
+      ['nodes'],
+      `has roles of ${training.length} ways of training (${ways}), but a run has one model and one accuracy: ` +
+        'give each way a scenario of its own, and compare their runs with "orrery report A B --compare"',
+    );
   }
 
   /** The one section in use that takes all keys written under an unused one; with the key, if there is only one. */
   #meantInstead(unused: string, { sections }: Registry): string | undefined {
     const node = nodeAt(this.#root, [unused]);
     const keys = node?.kind === 'map' ? [...node.entries.keys()] : [];
-    const [fitting, ...others] = [...sections.values()].filter(({ schema }) => keys.every((key) => keysOf(schema.ast).includes(key)));
+    const [fitting, ...others] = [...sections.values()].filter(({ schema }) =>
+      keys.every((key) => keysOf(schema.ast).includes(key)),
+    );
     if (keys.length === 0 || fitting === undefined || others.length > 0) return undefined;
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
   }
@@ -305,13 +325,17 @@ class Resolver {
     return sections;
   }
 
-  /** Puts into a section what stands for it at the top of the file. A section of the user's with such a name goes first. */
+  /**
+   * Puts into a section what stands for it at the top of the file. A section of the user's with such a name goes first.
+   */
   #addTopLevel(key: string, words: Record<string, unknown>, sections: Record<string, ValueMap>): void {
     for (const name of Object.keys(this.#registry.sections.get(key)!.topLevel ?? {})) {
       if (words[name] === undefined || this.#registry.sections.has(name)) continue;
       const section = sections[key];
-      if (section === undefined) this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
-      else if (nodeAt(this.#root, [key, name]) !== undefined) this.#report([name], `is set both here and under ${key}: keep one of them`);
+      if (section === undefined)
+        this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
+      else if (nodeAt(this.#root, [key, name]) !== undefined)
+        this.#report([name], `is set both here and under ${key}: keep one of them`);
       else sections[key] = { ...section, [name]: words[name] as ValueMap };
     }
   }
@@ -329,13 +353,17 @@ class Resolver {
   #folders(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario, 'dataFolder' | 'programFolder'> {
     const path = words[dataFolderKey(this.#registry)] as string | undefined;
     const programFolder = words[youngerKey('programFolder', this.#registry)] as string | undefined;
-    return { ...(path === undefined ? {} : { dataFolder: path }), ...(programFolder === undefined ? {} : { programFolder }) };
+    return {
+      ...(path === undefined ? {} : { dataFolder: path }),
+      ...(programFolder === undefined ? {} : { programFolder }),
+    };
   }
 
   #stalledAfter({ limits: given }: ScenarioWords): Micros | null {
     const us = given?.stalledAfter;
     if (us === undefined) return this.#options.stalledAfterUs === null ? null : stalledAfterDefaultUs;
-    if (us === 0) this.#report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
+    if (us === 0)
+      this.#report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
     return us;
   }
 
@@ -350,11 +378,26 @@ class Resolver {
   }
 }
 
-/** Role files, and after them the modules that sections name. A run's own file says under `roles` where its copy of a module lies. */
-function codeFiles(listed: ResolvedScenario['roles'], sections: ResolvedScenario['sections'], known: Registry): ResolvedScenario['roles'] {
-  const modules = Object.entries(sections).flatMap(([key, section]) => known.sections.get(key)?.modules?.(section) ?? []);
+/**
+ * Role files, and after them the modules that sections name. A run's own file says under `roles` where its copy of a
+ * module lies.
+ */
+function codeFiles(
+  listed: ResolvedScenario['roles'],
+  sections: ResolvedScenario['sections'],
+  known: Registry,
+): ResolvedScenario['roles'] {
+  const modules = Object.entries(sections).flatMap(
+    ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
+  );
   const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
-  return Object.fromEntries([...roles, ...modules.filter(isModulePath).sort().map((path) => [path, listed[path] ?? path] as const)]);
+  return Object.fromEntries([
+    ...roles,
+    ...modules
+      .filter(isModulePath)
+      .sort()
+      .map((path) => [path, listed[path] ?? path] as const),
+  ]);
 }
 
 /** A number of nodes has the indices from 0; a list is in its order. */

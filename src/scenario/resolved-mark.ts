@@ -1,8 +1,8 @@
 /**
  * The first line of scenario.resolved.yaml: which format its values have.
  *
- * It is a comment, so that every program that reads YAML reads the file. A file without it was written before there was a mark,
- * in format 1. What people write has none and needs none, because words of scenarios are only added.
+ * It is a comment, so that every program that reads YAML reads the file. A file without it was written before there was
+ * a mark, in format 1. What people write has none and needs none, because words of scenarios are only added.
  */
 
 /** It grows when a word of resolved scenarios changes its meaning. */
@@ -12,7 +12,10 @@ export const resolvedMark = (format: number): string => `# Resolved scenario of 
 
 const pattern = new RegExp(`^${resolvedMark(0).replace(/0$/u, String.raw`(\d{1,9})\b`)}`, 'u');
 
-/** Whether Orrery wrote a text, with every value that decided a run; the second beginning is from before there was a mark. */
+/**
+ * Whether Orrery wrote a text, with every value that decided a run; the second beginning is from before there was a
+ * mark.
+ */
 export const isResolvedText = (text: string): boolean =>
   pattern.test(text) || text.startsWith('# Every value of one run, written by Orrery');
 

@@ -4,10 +4,10 @@
  * Everything that decides a run is here; the trace header carries its canonical bytes.
  */
 import type { OptionValues } from '../actors/adversaries/options.ts';
+import type { Environment } from '../faults/environment.ts';
+import type { Fault, Reseed } from '../faults/faults.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Fault, Reseed } from '../faults/faults.ts';
-import type { Environment } from '../faults/environment.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 
@@ -44,7 +44,10 @@ export interface WarmStart {
   readonly seed: number;
 }
 
-/** The seed that a run begins with. It decides what stays for the whole run: keys, clocks, devices, regions, adversaries. */
+/**
+ * The seed that a run begins with. It decides what stays for the whole run: keys, clocks, devices, regions,
+ * adversaries.
+ */
 export const startSeedOf = ({ seed, warm }: Pick<ResolvedScenario, 'seed' | 'warm'>): number => warm?.seed ?? seed;
 
 export interface ResolvedScenario {
@@ -52,14 +55,20 @@ export interface ResolvedScenario {
   readonly about: string;
   readonly seed: number;
   readonly salt: number;
-  /** The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named none. */
+  /**
+   * The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named
+   * none.
+   */
   readonly draws?: 2 | 3;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
   readonly world: 'sim' | 'memory' | 'tcp';
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
-  /** The user's code, as paths from the scenario file: roles by name, then the modules that sections name, by what they write. */
+  /**
+   * The user's code, as paths from the scenario file: roles by name, then the modules that sections name, by what they
+   * write.
+   */
   readonly roles: Readonly<Record<string, string>>;
   /** Decoded sections of protocols and roles, by key. */
   readonly sections: Readonly<Record<string, ValueMap>>;
@@ -72,9 +81,14 @@ export interface ResolvedScenario {
   readonly buggify?: number;
   /** Left out where simulated vaults may use stand-ins. */
   readonly cryptography?: 'real';
-  /** The recording of a live run that is re-created, by its path relative to the scenario file; left out where there is none. */
+  /**
+   * The recording of a live run that is re-created, by its path relative to the scenario file; left out where there is
+   * none.
+   */
   readonly recording?: string;
-  /** Where data files are looked for besides the scenario's own folder, relative to it; left out where nothing is said. */
+  /**
+   * Where data files are looked for besides the scenario's own folder, relative to it; left out where nothing is said.
+   */
   readonly dataFolder?: string;
   /** Where the command of its program is run, as seen from the scenario file. */
   readonly programFolder?: string;

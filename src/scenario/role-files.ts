@@ -11,8 +11,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../actors/define.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
-import { isModulePath, registerModule } from '../kernel/modules.ts';
-import type { ModuleExports, OwnModule } from '../kernel/modules.ts';
+import { isModulePath, registerModule, type ModuleExports, type OwnModule } from '../kernel/modules.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
@@ -35,7 +34,9 @@ export function roleFilesOf(scenario: ResolvedScenario, scenarioFile: string): s
 export const ownRolesOf = (scenario: ResolvedScenario, scenarioFile: string): OwnRole[] =>
   Object.entries(scenario.roles).map(([name, file]) => ({ name, path: resolve(dirname(scenarioFile), file) }));
 
-/** Digests of role files as they were when this process imported them: a module is read once, however its file changes. */
+/**
+ * Digests of role files as they were when this process imported them: a module is read once, however its file changes.
+ */
 const importedDigests = new Map<string, string>();
 
 /** Frames of a stack that are kept while a role file is imported: xstate alone takes ten to refuse a chart. */
@@ -43,7 +44,10 @@ const importFrames = 50;
 
 /** What a file exports, or what is wrong with it, as the end of a sentence. */
 async function importFile(path: string): Promise<ModuleExports | string> {
-  const missing = await stat(path).then((found) => !found.isFile(), () => true);
+  const missing = await stat(path).then(
+    (found) => !found.isFile(),
+    () => true,
+  );
   if (missing) {
     const near = fileNear(path);
     return `does not exist${near === undefined ? '' : `; did you mean ${basename(near)}?`}`;
@@ -65,9 +69,13 @@ async function importFile(path: string): Promise<ModuleExports | string> {
   }
 }
 
-/** Imports the modules among a scenario's files that `known` lacks. Gives the first that is wrong, with the end of a sentence. */
+/**
+ * Imports the modules among a scenario's files that `known` lacks. Gives the first that is wrong, with the end of a
+ * sentence.
+ */
 export async function importModules(
-  files: readonly OwnRole[], known: Map<string, OwnModule>,
+  files: readonly OwnRole[],
+  known: Map<string, OwnModule>,
 ): Promise<{ readonly name: string; readonly wrong: string } | undefined> {
   for (const { name, path } of files) {
     if (!isModulePath(name) || known.has(name)) continue;
@@ -78,11 +86,19 @@ export async function importModules(
   return undefined;
 }
 
-/** Imports files that were imported before, when their scenario was loaded, and gives the roles. Throws for one that is gone. */
-export async function importKnownFiles(files: readonly OwnRole[], modules = new Map<string, OwnModule>()): Promise<RoleDefinition[]> {
+/**
+ * Imports files that were imported before, when their scenario was loaded, and gives the roles. Throws for one that is
+ * gone.
+ */
+export async function importKnownFiles(
+  files: readonly OwnRole[],
+  modules = new Map<string, OwnModule>(),
+): Promise<RoleDefinition[]> {
   const failed = await importModules(files, modules);
   if (failed !== undefined) throw new Error(`${failed.name} ${failed.wrong}`);
-  return Promise.all(files.filter(({ name }) => !isModulePath(name)).map(({ path, name }) => importKnownRole(path, name)));
+  return Promise.all(
+    files.filter(({ name }) => !isModulePath(name)).map(({ path, name }) => importKnownRole(path, name)),
+  );
 }
 
 /** The role of a name in a file, or what is wrong with the file, as the end of a sentence. */
@@ -104,9 +120,13 @@ const isForeign = (file: string): boolean => isInside(sourceRoot, file) || /[\\/
 function wrongWithExports(module: Readonly<Record<string, unknown>>, name: string, wrong: string): string {
   const exported = Object.entries(module).filter(([key]) => key !== 'module.exports');
   if (exported.length === 0) return 'exports nothing: write `export default defineRole({ … })`';
-  const roles = exported.flatMap(([, value]) => (wrongWithRole(value) === undefined ? [(value as RoleDefinition).name] : []));
-  if (roles.length > 0) return `exports no role "${name}", but ${[...new Set(roles)].map((role) => `"${role}"`).join(', ')}`;
-  if (exported.some(([, value]) => value instanceof Promise)) return 'exports a promise instead of a role: leave out `async`';
+  const roles = exported.flatMap(([, value]) =>
+    wrongWithRole(value) === undefined ? [(value as RoleDefinition).name] : [],
+  );
+  if (roles.length > 0)
+    return `exports no role "${name}", but ${[...new Set(roles)].map((role) => `"${role}"`).join(', ')}`;
+  if (exported.some(([, value]) => value instanceof Promise))
+    return 'exports a promise instead of a role: leave out `async`';
   // An export with only one invalid part is taken as the intended role, under any name.
   const parts = module['default'] === undefined ? exported.map(([, value]) => wrongWithRole(value)!) : [];
   return parts.find((words) => !words.startsWith('has no role')) ?? wrong;
@@ -115,7 +135,10 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
 interface FoundModule {
   readonly file: string;
   readonly address: string;
-  /** Of a file that this process can import once; undefined for copies in run folders, which have an address for each text. */
+  /**
+   * Of a file that this process can import once; undefined for copies in run folders, which have an address for each
+   * text.
+   */
   readonly digest?: string;
 }
 
@@ -125,7 +148,8 @@ function moduleAt(path: string): FoundModule | undefined {
   const file = (stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path;
   const digest = toHex(roleFileDigest(file));
   const isAsImported = (importedDigests.get(file) ?? digest) === digest;
-  if (stored !== undefined && (file === path || !isAsImported)) return { file: path, address: addressOfStored(path, stored) };
+  if (stored !== undefined && (file === path || !isAsImported))
+    return { file: path, address: addressOfStored(path, stored) };
   return isAsImported ? { file, address: pathToFileURL(file).href, digest } : undefined;
 }
 
@@ -137,7 +161,9 @@ export async function importKnownRole(path: string, name: string): Promise<RoleD
 }
 
 /** A role file and all that it imports by path, each once. Throws where the file itself cannot be read. */
-function* codeOf(path: string): Generator<{ readonly file: string; readonly bytes: Uint8Array; readonly text: string }> {
+function* codeOf(
+  path: string,
+): Generator<{ readonly file: string; readonly bytes: Uint8Array; readonly text: string }> {
   const seen = new Set<string>();
   const stored = storedRolesAt(path);
   // The originals say more than copies of them: something that they import may not have been copied.
@@ -179,8 +205,10 @@ type Fields = Readonly<Record<string, unknown>>;
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 const isText = (value: unknown): boolean => typeof value === 'string';
 const isFunction = (value: unknown): boolean => typeof value === 'function';
-const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean => Array.isArray(value) && value.every(isOne);
-const isAbsentOr = (value: unknown, isRight: (value: unknown) => boolean): boolean => value === undefined || isRight(value);
+const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.every(isOne);
+const isAbsentOr = (value: unknown, isRight: (value: unknown) => boolean): boolean =>
+  value === undefined || isRight(value);
 
 /** What is wrong with a role file's default export, as the end of a sentence; undefined for a role. */
 export function wrongWithRole(value: unknown): string | undefined {
@@ -191,8 +219,10 @@ export function wrongWithRole(value: unknown): string | undefined {
   if (!isListOf(knows, isText)) return 'has a role whose "knows" is not a list of role names';
   if (!isAbsentOr(knowsKeysOf, isRoleNames)) return 'has a role whose "knowsKeysOf" is not a list of role names';
   if (!isListOf(tasks, isTask)) return 'has a role whose "tasks" is not a list of tasks';
-  if (!isListOf(protocols, isProtocol)) return 'has a role whose "protocols" is not a list of protocols from defineProtocol';
-  if (!isAbsentOr(value['adversaries'], areAdversaries)) return 'has a role whose "adversaries" is not a list from defineAdversary';
+  if (!isListOf(protocols, isProtocol))
+    return 'has a role whose "protocols" is not a list of protocols from defineProtocol';
+  if (!isAbsentOr(value['adversaries'], areAdversaries))
+    return 'has a role whose "adversaries" is not a list from defineAdversary';
   const wrong = wrongPart(value);
   return wrong === undefined ? undefined : `has a role whose "${wrong}" has the wrong form`;
 }
@@ -212,7 +242,8 @@ function isTask(value: unknown): boolean {
 }
 
 function isProtocol(value: unknown): boolean {
-  if (!isFields(value) || !isText(value['name']) || !['stream', 'datagram'].includes(String(value['transport']))) return false;
+  if (!isFields(value) || !isText(value['name']) || !['stream', 'datagram'].includes(String(value['transport'])))
+    return false;
   return isListOf(value['messages'], isMessage) && wrongPart(value) === undefined;
 }
 

@@ -10,8 +10,8 @@ import * as Result from 'effect/Result';
 import * as AST from 'effect/SchemaAST';
 import type { Issue } from 'effect/SchemaIssue';
 import * as Parser from 'effect/SchemaParser';
-import { dimensions } from '../kernel/units.ts';
 import { truncated } from '../kernel/plain-words.ts';
+import { dimensions } from '../kernel/units.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
 import type { LooseSchema } from './words.ts';
@@ -35,13 +35,17 @@ const strict = { errors: 'all', onExcessProperty: 'error', reportInput: true } a
 
 /** Decodes a plain value; keys that the schema does not know are problems. */
 export function decodeStrictly(
-  schema: LooseSchema, value: unknown, path: KeyPath = [], isUsable: IsUsable = () => true,
+  schema: LooseSchema,
+  value: unknown,
+  path: KeyPath = [],
+  isUsable: IsUsable = () => true,
 ): Decoded {
   let result: Result.Result<unknown, Issue>;
   try {
     result = Parser.decodeUnknownResult(schema, strict)(value);
   } catch (error) {
-    // A schema may throw by itself, and one that another copy of the library made refuses values in a form that this one does not know.
+    // A schema may throw by itself, and one that another copy of the library made refuses values in a form that this
+    // one does not know.
     const advice = 'if a role file and Orrery import different copies of the package "effect", run "npm dedupe"';
     const message = `cannot be read, because its schema fails: ${(error as Error).message} (${advice})`;
     return { kind: 'refused', problems: [{ path, message }] };
@@ -57,7 +61,8 @@ function withOwners(problem: SchemaProblem, steps: KeyPath, root: AST.AST, isUsa
   const { path, message, nearest } = problem;
   const key = String(steps.at(-1));
   if (message !== `unknown key "${key}"` || steps.length > 2 || !AST.isObjects(root)) return problem;
-  const owners = root.propertySignatures.filter(({ type }) => keysOf(type).includes(key))
+  const owners = root.propertySignatures
+    .filter(({ type }) => keysOf(type).includes(key))
     .map(({ name }) => String(name));
   const usable = owners.filter((owner) => isUsable(owner, key));
   const isAtTop = steps.length === 1;
@@ -120,7 +125,8 @@ function unexpectedKey(path: KeyPath, ast: AST.AST): SchemaProblem {
   return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'key'} "${key}"` }, nearest);
 }
 
-export const keysOf = (ast: AST.AST): string[] => (AST.isObjects(ast) ? ast.propertySignatures.map(({ name }) => String(name)) : []);
+export const keysOf = (ast: AST.AST): string[] =>
+  AST.isObjects(ast) ? ast.propertySignatures.map(({ name }) => String(name)) : [];
 
 function nounOf(ast: AST.AST): string | undefined {
   const title = ast.annotations?.['title'];
@@ -141,8 +147,12 @@ function expected(path: KeyPath, ast: AST.AST, actual: unknown): SchemaProblem {
     const words = [...literals, ...otherForms(ast)].join(', ');
     const list = literals.join(', ').length <= listedLettersMax ? `: expected ${words}` : '';
     const listedBy = ast.annotations?.['listedBy'];
-    const where = typeof listedBy === 'string' && list === '' && nearest === undefined ? `: \`${listedBy}\` lists them` : '';
-    return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'word'} "${actual}"${list}${where}`, isWord: true }, nearest);
+    const where =
+      typeof listedBy === 'string' && list === '' && nearest === undefined ? `: \`${listedBy}\` lists them` : '';
+    return withNearest(
+      { path, message: `unknown ${nounOf(ast) ?? 'word'} "${actual}"${list}${where}`, isWord: true },
+      nearest,
+    );
   }
   return formProblem(path, formOf(ast), actual);
 }
@@ -155,7 +165,9 @@ function literalsOf(ast: AST.AST): string[] {
 
 /** Describes what a union accepts besides its literals. */
 function otherForms(ast: AST.AST): string[] {
-  return AST.isUnion(ast) ? ast.types.filter((type) => literalsOf(type).length === 0).map((type) => `or ${formOf(type)}`) : [];
+  return AST.isUnion(ast)
+    ? ast.types.filter((type) => literalsOf(type).length === 0).map((type) => `or ${formOf(type)}`)
+    : [];
 }
 
 /** What a schema wants to see in the file, in words. */
@@ -189,7 +201,8 @@ function formProblem(path: KeyPath, form: string, actual: unknown): SchemaProble
     return { path, message: `${actual} has no unit: expected ${form}` };
   }
   const message = `expected ${form}, got ${describe(actual)}`;
-  const match = typeof actual === 'string' && needsUnit !== undefined ? /^(-?\d+(?:\.\d+)?) ?(\S+)$/u.exec(actual) : null;
+  const match =
+    typeof actual === 'string' && needsUnit !== undefined ? /^(-?\d+(?:\.\d+)?) ?(\S+)$/u.exec(actual) : null;
   const unit = match === null ? undefined : nearestWord(match[2]!, Object.keys(needsUnit!.units));
   if (unit === undefined) return { path, message };
   const gap = unit.length > 2 && unit !== 'ppm' ? ' ' : '';

@@ -6,10 +6,8 @@
  */
 import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { equalBytes } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
-import type { ValueMap } from '../kernel/codec.ts';
-import { prepareSections } from './prepare.ts';
-import type { Supplies } from './prepare.ts';
+import { encode, type ValueMap } from '../kernel/codec.ts';
+import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 

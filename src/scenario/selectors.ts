@@ -8,14 +8,11 @@
  */
 import type { Selection } from '../faults/faults.ts';
 import type { OfRoleWords, SelectorKeys, SelectorWords } from '../faults/selector-words.ts';
-import { childKey, drawWord, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import { compareNodeIds, inIdOrder, parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
+import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { regionKey, regionOf } from '../simulator/links.ts';
 import type { KeyPath } from './problems.ts';
-import { allNodes, reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { allNodes, reportUnknown, type ResolveContext } from './resolve-context.ts';
 
 export interface SelectorPlace {
   readonly path: KeyPath;
@@ -65,7 +62,9 @@ function inRegion(region: string, path: KeyPath, context: ResolveContext): reado
     reportUnknown(context, path, 'region', region, latency.regions);
     return [];
   }
-  const nodes = allNodes(context).filter((node) => latency.regions[regionOf(latency, regionKey(startKey, node))] === region);
+  const nodes = allNodes(context).filter(
+    (node) => latency.regions[regionOf(latency, regionKey(startKey, node))] === region,
+  );
   if (nodes.length === 0) context.report(path, `matches nothing: no node is in ${region} with this seed`);
   return nodes;
 }
@@ -75,7 +74,8 @@ function stateSelection(words: SelectorKeys, path: KeyPath, context: ResolveCont
   const byState = Object.entries(words).find(([key, value]) => !otherKeys.has(key) && isState(value));
   if (byState === undefined) return undefined;
   const [role, state] = byState as [string, string];
-  if (Object.keys(words).length > 1) context.report([...path, role], `a selection by state ("${state}") must be the only selector`);
+  if (Object.keys(words).length > 1)
+    context.report([...path, role], `a selection by state ("${state}") must be the only selector`);
   if (rolesNodes(role, [...path, role], context).length === 0) return noNodes;
   const states = statesOf(role, context);
   if (!states.has(state)) {

@@ -8,7 +8,9 @@ const isShortForm = (annotation: unknown): annotation is ShortForm => typeof ann
 
 /** The short forms that the schema of a key allows, if any. */
 export const shortFormOf = (ast: AST.AST): ShortForm | undefined =>
-  membersOf(ast).map(({ annotations }) => annotations?.['shortForm']).find(isShortForm);
+  membersOf(ast)
+    .map(({ annotations }) => annotations?.['shortForm'])
+    .find(isShortForm);
 
 /** The tree with each short form written out, and without the keys that are switched off. */
 export function expandShortForms(ast: AST.AST, node: SourceNode): SourceNode {

@@ -8,8 +8,7 @@
  */
 import { faultKindNamed } from '../faults/registry.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
-import { compareText, makeNodeId, parseNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { compareText, makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { SourceValue as PlainValue } from './source.ts';
 
 type PlainWords = { readonly [key: string]: PlainValue };
@@ -74,7 +73,13 @@ export function shortSelector(ids: readonly NodeId[], nodes: readonly NodeId[]):
   if (ids.length === 1) return { id: ids[0]! };
   if (ids.length === nodes.length) return 'all';
   const roles = [...new Set(ids.map(roleOf))].sort(compareText);
-  const rows = roles.map((role) => rowOf(role, ids.filter((id) => roleOf(id) === role), nodes));
+  const rows = roles.map((role) =>
+    rowOf(
+      role,
+      ids.filter((id) => roleOf(id) === role),
+      nodes,
+    ),
+  );
   if (rows.includes(undefined)) return { ids };
   return Object.fromEntries(roles.map((role, place) => [role, rows[place]!]));
 }

@@ -5,8 +5,7 @@
  * mean. Anchors, aliases, tags, merge keys and second documents are refused: a scenario is read by people first.
  * The parser is asked in read-yaml.ts.
  */
-import { isAlias, isMap, isScalar, isSeq, visit } from 'yaml';
-import type { Document, Node, ParsedNode } from 'yaml';
+import { isAlias, isMap, isScalar, isSeq, visit, type Document, type Node, type ParsedNode } from 'yaml';
 import { limits } from '../kernel/limits.ts';
 import type { KeyPath, Position, Problem } from './problems.ts';
 import { readYaml } from './read-yaml.ts';
@@ -20,7 +19,9 @@ export type SourceNode = (
   | { readonly kind: 'map'; readonly entries: ReadonlyMap<string, SourceEntry> }
 ) & {
   readonly at: Position;
-  /** As it is in the file, where that is short and no text: `007`, `[draft]`; behind a key without a value its comment. */
+  /**
+   * As it is in the file, where that is short and no text: `007`, `[draft]`; behind a key without a value its comment.
+   */
   readonly written?: string;
 };
 
@@ -125,9 +126,10 @@ function faultyKey(
         const first = seen.get(name);
         seen.set(name, key.range?.[0] ?? 0);
         if (first === undefined && seen.size <= limits.scenarioKeysMax) continue;
-        const message = first !== undefined
-          ? `this is not valid YAML: the key "${name}" appears twice, first in line ${lineOf(first)}: keep one of them`
-          : `has more than ${limits.scenarioKeysMax} keys in one place`;
+        const message =
+          first !== undefined
+            ? `this is not valid YAML: the key "${name}" appears twice, first in line ${lineOf(first)}: keep one of them`
+            : `has more than ${limits.scenarioKeysMax} keys in one place`;
         faulty = { message, offset: key.range?.[0] ?? 0 };
         return visit.BREAK;
       }
@@ -156,12 +158,14 @@ function convert(node: ParsedNode, converting: Converting): SourceNode {
       const key = pair.key as ParsedNode & { value: unknown; range: [number, number, number] };
       const keyAt = position(key.range[0]);
       const value = pair.value as ParsedNode | null;
-      const child: SourceNode = value === null ? { kind: 'scalar', at: keyAt, value: null } : convert(value, converting);
+      const child: SourceNode =
+        value === null ? { kind: 'scalar', at: keyAt, value: null } : convert(value, converting);
       entries.set(String(key.value), { keyAt, node: child });
     }
     return { kind: 'map', at, entries, ...written };
   }
-  if (isSeq(node)) return { kind: 'list', at, items: node.items.map((item) => convert(item as ParsedNode, converting)), ...written };
+  if (isSeq(node))
+    return { kind: 'list', at, items: node.items.map((item) => convert(item as ParsedNode, converting)), ...written };
   const value: unknown = isScalar(node) ? node.value : null;
   if (typeof value === 'string') return { kind: 'scalar', at, value };
   if (value === null && node.comment) return { kind: 'scalar', at, value, written: `#${node.comment}` };

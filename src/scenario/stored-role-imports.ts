@@ -1,9 +1,9 @@
 /**
  * Imports copies of role files (stored-roles.ts) in a place where their project is not.
  *
- * What a copy imports by path is another copy, a module of Orrery, or still stands where it stood. Packages come from the
- * folders around the copy, from where the original stood, or from beside Orrery; those that Orrery shares with its roles are
- * always its own, since what two copies of a library make does not fit together.
+ * What a copy imports by path is another copy, a module of Orrery, or still stands where it stood. Packages come from
+ * the folders around the copy, from where the original stood, or from beside Orrery; those that Orrery shares with its
+ * roles are always its own, since what two copies of a library make does not fit together.
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { registerHooks } from 'node:module';
@@ -11,10 +11,8 @@ import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { exportOfOrrery, orreryModule } from './moved-modules.ts';
-import type { ResolveHook } from './moved-modules.ts';
-import { isInside } from './stored-roles.ts';
-import type { StoredRoles } from './stored-roles.ts';
+import { exportOfOrrery, orreryModule, type ResolveHook } from './moved-modules.ts';
+import { isInside, type StoredRoles } from './stored-roles.ts';
 
 /** Copies whose modules were asked for, by the text behind their addresses. */
 const known = new Map<string, StoredRoles>();
@@ -40,8 +38,10 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const tag = parent?.searchParams.get(parameter) ?? '';
   const stored = known.get(tag);
   if (parent === undefined || stored === undefined || specifier.startsWith('node:')) return next(specifier, context);
-  const inside = (file: string): ReturnType<ResolveHook> => next(`${pathToFileURL(file).href}?${parameter}=${tag}`, context);
-  if (!/^(?:\.{0,2}\/|file:)/u.test(specifier)) return resolvePackage(specifier, context, next, originalUrl(fileURLToPath(parent), stored));
+  const inside = (file: string): ReturnType<ResolveHook> =>
+    next(`${pathToFileURL(file).href}?${parameter}=${tag}`, context);
+  if (!/^(?:\.{0,2}\/|file:)/u.test(specifier))
+    return resolvePackage(specifier, context, next, originalUrl(fileURLToPath(parent), stored));
   const path = fileURLToPath(new URL(specifier, parent));
   if (isInside(stored.folder, path) && existsSync(path)) return inside(path);
   const own = isInside(stored.source, path) ? orreryModule(relative(stored.source, path)) : undefined;
@@ -50,12 +50,15 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   return next(existsSync(original) ? pathToFileURL(original).href : specifier, context);
 };
 
-const originalUrl = (copy: string, { folder, from }: StoredRoles): string => pathToFileURL(join(from, relative(folder, copy))).href;
+const originalUrl = (copy: string, { folder, from }: StoredRoles): string =>
+  pathToFileURL(join(from, relative(folder, copy))).href;
 
 /** Packages whose values roles hand to Orrery. */
 const shared = /^(?:effect|xstate|fast-check)(?:\/|$)/u;
 
-function resolvePackage(...[specifier, context, next, original]: [...Parameters<ResolveHook>, string]): ReturnType<ResolveHook> {
+function resolvePackage(
+  ...[specifier, context, next, original]: [...Parameters<ResolveHook>, string]
+): ReturnType<ResolveHook> {
   const own = exportOfOrrery(specifier);
   if (own !== undefined) return next(own, context);
   const here = import.meta.url;

@@ -1,18 +1,18 @@
 /**
  * The role files of a run, copied into its folder, so that it can be replayed where the project is not.
  *
- * A copy keeps its text, and with it the run's id. The `package.json` beside the copies says where the originals stood, and
- * where Orrery's own modules were as seen from there. As long as the originals are unchanged they are what is imported; the
- * copies serve a run whose project has changed, moved or gone (stored-role-imports.ts).
+ * A copy keeps its text, and with it the run's id. The `package.json` beside the copies says where the originals stood,
+ * and where Orrery's own modules were as seen from there. As long as the originals are unchanged they are what is
+ * imported; the copies serve a run whose project has changed, moved or gone (stored-role-imports.ts).
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import { shellWord } from '../kernel/plain-words.ts';
 import { equalBytes } from '../kernel/bytes.ts';
 import { limits } from '../kernel/limits.ts';
+import { shellWord } from '../kernel/plain-words.ts';
 
 /** The folder of a run with copies of the scenario's own roles. */
 export const rolesFolder = 'roles';
@@ -44,7 +44,8 @@ export const sourceRoot = realpathSync(fileURLToPath(new URL('..', import.meta.u
 
 const toWebForm = (path: string): string => path.split(sep).join('/') || '.';
 
-export const isInside = (folder: string, path: string): boolean => path === folder || path.startsWith(join(folder, sep));
+export const isInside = (folder: string, path: string): boolean =>
+  path === folder || path.startsWith(join(folder, sep));
 
 /** The copies that a path belongs to; undefined for any other file. */
 export function storedRolesAt(path: string): StoredRoles | undefined {
@@ -71,8 +72,10 @@ const namesIn = (folder: string): string[] =>
 export function unchangedOriginal(path: string, { folder, from }: StoredRoles): string | undefined {
   const isUnchanged = (name: string): boolean => {
     const original = join(from, name);
-    return statSync(original, { throwIfNoEntry: false })?.isFile() === true &&
-      equalBytes(readFileSync(original), readFileSync(join(folder, name)));
+    return (
+      statSync(original, { throwIfNoEntry: false })?.isFile() === true &&
+      equalBytes(readFileSync(original), readFileSync(join(folder, name)))
+    );
   };
   return namesIn(folder).every(isUnchanged) ? join(from, relative(folder, path)) : undefined;
 }
@@ -89,7 +92,9 @@ export function notesOnStoredRoles(roles: Readonly<Record<string, string>>, scen
   const names = others.map(({ name }) => name).join(', ');
   const said = `These roles are the copies that the run was made with, in ${relative('.', dirname(scenarioFile)) || '.'}: ${names}.`;
   if (!others.every(({ original }) => existsSync(original))) return [said];
-  const words = others.map(({ name, original }) => `${name}: ${toWebForm(relative(dirname(scenarioFile), original))}`).join(', ');
+  const words = others
+    .map(({ name, original }) => `${name}: ${toWebForm(relative(dirname(scenarioFile), original))}`)
+    .join(', ');
   return [said, `The project's files have changed since; to use them, pass ${shellWord(`--set=roles={ ${words} }`)}.`];
 }
 
@@ -110,19 +115,36 @@ export interface RoleCopies {
 const nothing: RoleCopies = { files: [], paths: {}, notes: [] };
 
 /** What the run folder at `place` gets of its roles' files, which are named by absolute paths. */
-export function copiesOfRoles(roles: Readonly<Record<string, string>>, place: string, scenarioFile: string): RoleCopies {
+export function copiesOfRoles(
+  roles: Readonly<Record<string, string>>,
+  place: string,
+  scenarioFile: string,
+): RoleCopies {
   const files = Object.entries(roles).map(([name, path]) => [name, realpathSync(path)] as const);
   if (files.length === 0) return nothing;
   const target = join(place, rolesFolder);
   const stored = storedRolesAt(files[0]![1]);
   if (stored !== undefined && files.every(([, path]) => isInside(stored.folder, path))) {
     const copies = namesIn(stored.folder).map((name) => join(stored.folder, name));
-    return copiesFrom(stored.folder, copies.map((path) => [path, readFileSync(path)]), files, {
-      type: packageAt(stored.folder).type, from: relative(target, stored.from), source: relative(stored.folder, stored.source),
-    });
+    return copiesFrom(
+      stored.folder,
+      copies.map((path) => [path, readFileSync(path)]),
+      files,
+      {
+        type: packageAt(stored.folder).type,
+        from: relative(target, stored.from),
+        source: relative(stored.folder, stored.source),
+      },
+    );
   }
-  const { found, left } = filesBehind(files.map(([, path]) => path), projectOf(scenarioFile));
-  const list = [...left].slice(0, 3).map(([path, why]) => `${relative('.', path)} (${why})`).join(', ');
+  const { found, left } = filesBehind(
+    files.map(([, path]) => path),
+    projectOf(scenarioFile),
+  );
+  const list = [...left]
+    .slice(0, 3)
+    .map(([path, why]) => `${relative('.', path)} (${why})`)
+    .join(', ');
   const said = `Not copied into the run folder, which a replay elsewhere will lack: ${list}${left.size > 3 ? ' and others' : ''}.`;
   const notes = left.size === 0 ? [] : [said];
   if (files.some(([, path]) => !found.has(path))) return { ...nothing, notes };
@@ -144,10 +166,16 @@ function copiesFrom(
   { type, from, source }: ManifestWords,
 ): RoleCopies {
   const nameOf = (path: string): string => `${rolesFolder}/${toWebForm(relative(root, path))}`;
-  const manifest = { ...(type === undefined ? {} : { type }), orrery: { format: 1, from: toWebForm(from), source: toWebForm(source) } };
+  const manifest = {
+    ...(type === undefined ? {} : { type }),
+    orrery: { format: 1, from: toWebForm(from), source: toWebForm(source) },
+  };
   const files = found.map(([path, bytes]) => ({ name: nameOf(path), bytes }));
   return {
-    files: [...files, { name: `${rolesFolder}/${manifestName}`, bytes: Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`) }],
+    files: [
+      ...files,
+      { name: `${rolesFolder}/${manifestName}`, bytes: Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`) },
+    ],
     paths: Object.fromEntries(roles.map(([name, path]) => [name, `./${nameOf(path)}`])),
     notes: [],
   };
@@ -187,19 +215,26 @@ function commonFolder(paths: readonly string[]): string {
 }
 
 /** File names that usually hold secrets. */
-const secretPattern = new RegExp([
-  String.raw`^\.|^id_|secret|credential|passw(?:or)?d|passphrase|token|private|api[-_]?key|service[-_]?account`,
-  String.raw`(?:^|[._-])env(?:[._-]|$)|\.(?:pem|key|p12|pfx|jks|kdbx)$`,
-].join('|'), 'iu');
+const secretPattern = new RegExp(
+  [
+    String.raw`^\.|^id_|secret|credential|passw(?:or)?d|passphrase|token|private|api[-_]?key|service[-_]?account`,
+    String.raw`(?:^|[._-])env(?:[._-]|$)|\.(?:pem|key|p12|pfx|jks|kdbx)$`,
+  ].join('|'),
+  'iu',
+);
 /** The same of modules, which may well be about tokens or the sharing of secrets. */
 const secretModulePattern = /^\.|(?:^|[._-])(?:secrets?|credentials?|passwords?|api[-_]?keys?)\.[^.]+$/iu;
 const modulePattern = /\.[cm]?[jt]s$/u;
 
 /** Whether the name of a file suggests that it holds a secret. */
-export const isSecret = (name: string): boolean => (modulePattern.test(name) ? secretModulePattern : secretPattern).test(name);
+export const isSecret = (name: string): boolean =>
+  (modulePattern.test(name) ? secretModulePattern : secretPattern).test(name);
 
 /** Role files and all that they load by path, with what is left out and why. */
-function filesBehind(roleFiles: readonly string[], project: string): { found: Map<string, Uint8Array>; left: Map<string, string> } {
+function filesBehind(
+  roleFiles: readonly string[],
+  project: string,
+): { found: Map<string, Uint8Array>; left: Map<string, string> } {
   const found = new Map<string, Uint8Array>();
   const left = new Map<string, string>();
   let bytesLeft: number = limits.storedRoleBytesMax;
@@ -207,7 +242,8 @@ function filesBehind(roleFiles: readonly string[], project: string): { found: Ma
     if (!isInside(project, path)) return `outside of ${project}`;
     if (path.split(sep).includes('node_modules')) return 'a package';
     if (!roleFiles.includes(path) && isSecret(basename(path))) return 'its name suggests a secret';
-    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft) return 'it exceeds the limit on copies';
+    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft)
+      return 'it exceeds the limit on copies';
     return undefined;
   };
   const waiting = roleFiles.toReversed();
@@ -230,7 +266,10 @@ const pathBehind = (words: string): RegExp =>
   new RegExp(String.raw`\b(?:${words})\s*\(?\s*(?<quote>['"])(?<path>(?:\.{1,2}\/|\/|file:)[^'"\n]+)\k<quote>`, 'gu');
 
 /** How a module names a file by its path, wherever in the text that stands: one too many does no harm. */
-const namings = { imports: pathBehind('from|import'), loads: pathBehind(String.raw`from|import|require|new\s+URL`) } as const;
+const namings = {
+  imports: pathBehind('from|import'),
+  loads: pathBehind(String.raw`from|import|require|new\s+URL`),
+} as const;
 
 /** Files that a module imports by path, or loads in any way, but for Orrery's own and for those that are not there. */
 export function filesNamedBy(file: string, text: string, how: keyof typeof namings): string[] {

@@ -19,34 +19,56 @@ function onDemand(outline: SystemOutline, roleNames: string[], load: UnloadedSys
 }
 
 export const systemsOnDemand: readonly UnloadedSystem[] = [
-  onDemand(learningOutline, ['aggregator', 'bootstrap', 'client', 'worker'],
-    async () => (await import('../actors/learning/system.ts')).learning),
-  onDemand(gossipOutline, ['gossiper'],
-    async () => (await import('../actors/gossip/system.ts')).gossip),
-  onDemand(peersOutline, ['peer', 'proxy'],
-    async () => (await import('../actors/peers/system.ts')).peers),
-  onDemand(chainOutline, ['validator', 'light-client', 'sponsor', 'contributor'],
-    async () => (await import('../actors/chain/system.ts')).chain),
-  onDemand(marketOutline, ['requester', 'provider', 'auditor', 'marketplace'],
-    async () => (await import('../actors/market/system.ts')).market),
-  onDemand(tunnelsOutline, ['tunnel-client', 'tunnel-server', 'gateway'],
-    async () => (await import('../actors/tunnels/system.ts')).tunnels),
-  onDemand(mixnetOutline, ['mix', 'mix-client', 'mix-directory', 'mix-observer'],
-    async () => (await import('../actors/mixnet/system.ts')).mixnet),
-  onDemand(meshOutline, ['phone'],
-    async () => (await import('../actors/mesh/system.ts')).mesh),
-  onDemand(asynchronousOutline, ['parameter-server', 'async-worker'],
-    async () => (await import('../actors/asynchronous/system.ts')).asynchronous),
-  onDemand(swarmOutline, ['swarm-peer', 'gossip-learner'],
-    async () => (await import('../actors/swarm/system.ts')).swarm),
-  onDemand(inferenceOutline, ['layer-server', 'inference-client'],
-    async () => (await import('../actors/inference/system.ts')).inference),
+  onDemand(
+    learningOutline,
+    ['aggregator', 'bootstrap', 'client', 'worker'],
+    async () => (await import('../actors/learning/system.ts')).learning,
+  ),
+  onDemand(gossipOutline, ['gossiper'], async () => (await import('../actors/gossip/system.ts')).gossip),
+  onDemand(peersOutline, ['peer', 'proxy'], async () => (await import('../actors/peers/system.ts')).peers),
+  onDemand(
+    chainOutline,
+    ['validator', 'light-client', 'sponsor', 'contributor'],
+    async () => (await import('../actors/chain/system.ts')).chain,
+  ),
+  onDemand(
+    marketOutline,
+    ['requester', 'provider', 'auditor', 'marketplace'],
+    async () => (await import('../actors/market/system.ts')).market,
+  ),
+  onDemand(
+    tunnelsOutline,
+    ['tunnel-client', 'tunnel-server', 'gateway'],
+    async () => (await import('../actors/tunnels/system.ts')).tunnels,
+  ),
+  onDemand(
+    mixnetOutline,
+    ['mix', 'mix-client', 'mix-directory', 'mix-observer'],
+    async () => (await import('../actors/mixnet/system.ts')).mixnet,
+  ),
+  onDemand(meshOutline, ['phone'], async () => (await import('../actors/mesh/system.ts')).mesh),
+  onDemand(
+    asynchronousOutline,
+    ['parameter-server', 'async-worker'],
+    async () => (await import('../actors/asynchronous/system.ts')).asynchronous,
+  ),
+  onDemand(
+    swarmOutline,
+    ['swarm-peer', 'gossip-learner'],
+    async () => (await import('../actors/swarm/system.ts')).swarm,
+  ),
+  onDemand(
+    inferenceOutline,
+    ['layer-server', 'inference-client'],
+    async () => (await import('../actors/inference/system.ts')).inference,
+  ),
 ];
 
 /** Loads the code that compares a deployed node with its records; undefined for a role that keeps no model. */
 export async function provenanceOf(role: string): Promise<OpenProvenance | undefined> {
   const isFederated = role === 'aggregator' || role === 'worker';
-  if (!isFederated && !['parameter-server', 'async-worker', 'swarm-peer', 'gossip-learner'].includes(role)) return undefined;
+  if (!isFederated && !['parameter-server', 'async-worker', 'swarm-peer', 'gossip-learner'].includes(role))
+    return undefined;
   const { openFederated, openLearner } = await import('../protocols/learning/training/restart.ts');
   return isFederated ? openFederated : openLearner;
 }

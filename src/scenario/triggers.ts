@@ -1,17 +1,20 @@
 /** When a fault begins: `12s`, `round 5 + 200ms`, or an observation that matches. */
 import type { Trigger } from '../faults/faults.ts';
-import type { ValueMap } from '../kernel/codec.ts';
 import { assert } from '../kernel/assert.ts';
+import type { ValueMap } from '../kernel/codec.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
-import { momentPattern } from './fault-words.ts';
-import type { AtWords } from './fault-words.ts';
+import { momentPattern, type AtWords } from './fault-words.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
-import { reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { reportUnknown, type ResolveContext } from './resolve-context.ts';
 
 /** The trigger that the words mean; one that cannot fire is reported. */
-export function resolveTrigger(words: AtWords, path: KeyPath, virtualTimeMaxUs: number, context: ResolveContext): Trigger {
+export function resolveTrigger(
+  words: AtWords,
+  path: KeyPath,
+  virtualTimeMaxUs: number,
+  context: ResolveContext,
+): Trigger {
   if (typeof words !== 'string' && (words.observe === undefined) === (words.record === undefined)) {
     context.report(path, 'needs one kind of observation: write { observe: KIND }');
     return { kind: 'time', atUs: 0 };
@@ -65,7 +68,10 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
 function observationOf(words: Exclude<AtWords, string>): Trigger {
   const { observe, record = observe!, where = {}, after: offsetUs = 0, occurrence, since, before, atOnce } = words;
   return {
-    kind: 'record', record, where: where as ValueMap, offsetUs,
+    kind: 'record',
+    record,
+    where: where as ValueMap,
+    offsetUs,
     ...(occurrence === undefined ? {} : { occurrence }),
     ...(since === undefined ? {} : { sinceUs: since }),
     ...(before === undefined ? {} : { beforeUs: before }),
@@ -85,7 +91,9 @@ export function triggerWordsOf(trigger: Trigger, progress: Registry['progress'])
     return offsetUs === 0 ? `round ${round}` : `round ${round} + ${writeQuantity(offsetUs, dimensions.duration)}`;
   }
   return {
-    record, where: where as { readonly [field: string]: string | number | boolean }, after: offsetUs,
+    record,
+    where: where as { readonly [field: string]: string | number | boolean },
+    after: offsetUs,
     ...(occurrence === undefined ? {} : { occurrence }),
     ...(sinceUs === undefined ? {} : { since: sinceUs }),
     ...(beforeUs === undefined ? {} : { before: beforeUs }),

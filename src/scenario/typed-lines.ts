@@ -31,7 +31,8 @@ const indentOf = (line: string): number => /^ */u.exec(line)![0].length;
 const isBlank = (line: string | undefined): boolean => line === undefined || /^\s*(?:#.*)?$/u.test(line);
 
 /** A line that begins with a key: what is before its value, and the value without a comment behind it. */
-const keyed = /^(?<head>\s*(?:- +)*(?:"[^"]*"|'[^']*'|[\p{L}\p{N}_$][^:#{}[\]"']*?) *: +)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
+const keyed =
+  /^(?<head>\s*(?:- +)*(?:"[^"]*"|'[^']*'|[\p{L}\p{N}_$][^:#{}[\]"']*?) *: +)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
 const item = /^(?<head>\s*(?:- +)+)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
 const beginsWithKey = /^\s*(?:- +)*[\p{L}\p{N}_$][\p{L}\p{N}_$.-]*:(?:\s|$)/u;
 
@@ -58,7 +59,8 @@ export function* mendings(lines: readonly string[], fault: LineFault): Generator
 const replacing = (lines: readonly string[], index: number, line: string): readonly string[] => lines.with(index, line);
 
 /** A key that is separated from its value by something other than a colon and a space. */
-const closeColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*)(?: *：\s*|:[\u00A0\u2000-\u200A\u202F\u3000]+|:(?=[^\s/:])| *=(?!=) *)/u;
+const closeColon =
+  /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*)(?: *：\s*|:[\u00A0\u2000-\u200A\u202F\u3000]+|:(?=[^\s/:])| *=(?!=) *)/u;
 /** A key with its values in brackets, and no colon between them. */
 const openColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*) +(?=[{[].*[}\]]\s*(?:#.*)?$)/u;
 const whyColon = 'a key must be followed by a colon and a space';
@@ -66,12 +68,19 @@ const whyColon = 'a key must be followed by a colon and a space';
 /** The same lines with each tab of their indentation as two spaces. */
 function withSpaces(lines: readonly string[]): readonly string[] {
   if (!lines.some((line) => /^\s*(?:- *)*\t/u.test(line))) return lines;
-  return lines.map((line) => line.replace(/^[\s-]*/u, (head) => (/-\S/u.test(head) ? head : head.replaceAll('\t', '  '))));
+  return lines.map((line) =>
+    line.replace(/^[\s-]*/u, (head) => (/-\S/u.test(head) ? head : head.replaceAll('\t', '  '))),
+  );
 }
 
-/** The lines of a file that is indented by tabs alone, with spaces in their place; where both are mixed, the width of a tab is unknown. */
+/**
+ * The lines of a file that is indented by tabs alone, with spaces in their place; where both are mixed, the width of a
+ * tab is unknown.
+ */
 export function withoutTabs(lines: readonly string[]): readonly string[] {
-  return lines.some((line) => line.startsWith('\t')) && lines.some((line) => /^ +\S|^ +\t/u.test(line)) ? lines : withSpaces(lines);
+  return lines.some((line) => line.startsWith('\t')) && lines.some((line) => /^ +\S|^ +\t/u.test(line))
+    ? lines
+    : withSpaces(lines);
 }
 
 /** Whole files that were indented by tabs, or copied with a Markdown code fence around them. */
@@ -81,7 +90,12 @@ function* ofWholeFile(lines: readonly string[], shown: number): Generator<Mendin
   const parted = lines.map((line) => line.replace(closeColon, '$<key>: '));
   if (parted.some((line, index) => line !== lines[index])) yield { lines: parted, sure: true, why: whyColon, shown };
   if (lines.some((line) => line.startsWith('```'))) {
-    yield { lines: lines.map((line) => (line.startsWith('```') ? '' : line)), sure: true, why: 'a fence (```) is no YAML', shown };
+    yield {
+      lines: lines.map((line) => (line.startsWith('```') ? '' : line)),
+      sure: true,
+      why: 'a fence (```) is no YAML',
+      shown,
+    };
   }
 }
 
@@ -99,7 +113,10 @@ function* ofSigns(lines: readonly string[], index: number): Generator<Mending> {
   yield* mend(spaced.replace(closeColon, '$<key>: '), whyColon);
   yield* mend(spaced.replace(openColon, '$<key>: '), whyColon);
   yield* mend(spaced.replace(/(?<=^\s*)\/\/+ */u, '# '), 'a comment begins with "#"');
-  const plain = spaced.normalize('NFKC').replaceAll(/[“”„‟]/gu, '"').replaceAll(/[‘’‚‛]/gu, '\'');
+  const plain = spaced
+    .normalize('NFKC')
+    .replaceAll(/[“”„‟]/gu, '"')
+    .replaceAll(/[‘’‚‛]/gu, "'");
   yield* mend(plain, 'typographic punctuation is not YAML syntax');
 }
 
@@ -116,15 +133,21 @@ function* ofIndentation(lines: readonly string[], index: number, { code }: LineF
     yield { lines: changed, sure: false, why: indented, shown: before };
   }
   // Lines under "- key: value" go on where the key stands.
-  const levels = lines.slice(0, index).filter((other) => !isBlank(other)).flatMap((other) => {
-    const dashes = /^ *(?:- +)*/u.exec(other)![0].length;
-    return dashes === indentOf(other) ? [dashes] : [indentOf(other), dashes];
-  });
+  const levels = lines
+    .slice(0, index)
+    .filter((other) => !isBlank(other))
+    .flatMap((other) => {
+      const dashes = /^ *(?:- +)*/u.exec(other)![0].length;
+      return dashes === indentOf(other) ? [dashes] : [indentOf(other), dashes];
+    });
   const now = indentOf(line);
   // A value goes on in deeper lines, unless each of them has a key of its own.
-  const isText = now <= indentOf(lines[before]!) || keyed.exec(lines[before]!)?.groups!['value']!.includes(': ') === true;
+  const isText =
+    now <= indentOf(lines[before]!) || keyed.exec(lines[before]!)?.groups!['value']!.includes(': ') === true;
   if (code !== 'BAD_INDENT' && code !== 'TAB_AS_INDENT' && isText) return;
-  const nearest = [...new Set(levels)].filter((level) => level !== now).sort((a, b) => Math.abs(a - now) - Math.abs(b - now) || b - a);
+  const nearest = [...new Set(levels)]
+    .filter((level) => level !== now)
+    .sort((a, b) => Math.abs(a - now) - Math.abs(b - now) || b - a);
   for (const level of nearest) {
     const moved = `${' '.repeat(level)}${line.trimStart()}`;
     yield { lines: replacing(lines, index, moved), sure: false, why: indented, shown: index };
@@ -145,7 +168,12 @@ function* ofFlow(lines: readonly string[], index: number, { column }: LineFault)
     const whole = decimal['tail']!.length === 3 && !/[ [{:]0$/u.test(decimal['head']!);
     const after = line.slice(decimal['head']!.length + 1 + decimal['tail']!.length);
     const changed = `${decimal['head']}${whole ? '' : '.'}${decimal['tail']}${after}`;
-    yield { lines: replacing(lines, index, changed), sure: !whole, why: 'a number cannot contain a comma here', shown: index };
+    yield {
+      lines: replacing(lines, index, changed),
+      sure: !whole,
+      why: 'a number cannot contain a comma here',
+      shown: index,
+    };
   }
   const piece = /^[^,}\]]*/u.exec(rest)![0].trimEnd();
   if (piece === '') return;
@@ -157,7 +185,12 @@ function* ofFlow(lines: readonly string[], index: number, { column }: LineFault)
   const joined = /^(?<value>\S+) +(?<next>[\p{L}_][\p{L}\p{N}_-]*: .*)$/u.exec(piece)?.groups;
   if (joined !== undefined) {
     const changed = `${before}${joined['value']}, ${joined['next']}${rest.slice(piece.length)}`;
-    yield { lines: replacing(lines, index, changed), sure: false, why: 'a comma is missing between two keys', shown: index };
+    yield {
+      lines: replacing(lines, index, changed),
+      sure: false,
+      why: 'a comma is missing between two keys',
+      shown: index,
+    };
   }
   const changed = `${before}${quoted(piece)}${rest.slice(piece.length)}`;
   yield { lines: replacing(lines, index, changed), sure: reserved.test(piece), why: whyQuoted(piece), shown: index };
@@ -168,7 +201,8 @@ function* ofText(lines: readonly string[], index: number): Generator<Mending> {
   const parts = (keyed.exec(lines[index]!) ?? item.exec(lines[index]!))?.groups;
   // The value of a flag is a text without a key.
   const [only] = lines as [string];
-  if (parts === undefined && lines.length === 1) yield { lines: [quoted(only.trim())], sure: true, why: whyQuoted(only), shown: 0 };
+  if (parts === undefined && lines.length === 1)
+    yield { lines: [quoted(only.trim())], sure: true, why: whyQuoted(only), shown: 0 };
   if (parts === undefined) return;
   const { head, value, end } = parts as { head: string; value: string; end: string };
   const level = /^ *(?:- +)*/u.exec(head)![0].length;
@@ -176,14 +210,24 @@ function* ofText(lines: readonly string[], index: number): Generator<Mending> {
   while (last + 1 < lines.length && !isBlank(lines[last + 1]) && indentOf(lines[last + 1]!) > level) last += 1;
   const open = /^(["'])(?!.*\1)/u.exec(value)?.[1];
   if (open !== undefined) {
-    const isApostrophe = open === '\'' && /^'\p{L}/u.test(value) && !/[:#]/u.test(value);
+    const isApostrophe = open === "'" && /^'\p{L}/u.test(value) && !/[:#]/u.test(value);
     const closed = isApostrophe ? quoted(value) : `${value}${open}`;
-    yield { lines: replacing(lines, index, `${head}${closed}${end}`), sure: false, why: 'a quotation mark is not closed', shown: index };
+    yield {
+      lines: replacing(lines, index, `${head}${closed}${end}`),
+      sure: false,
+      why: 'a quotation mark is not closed',
+      shown: index,
+    };
   }
   if (open !== undefined) return;
   if (/^".*\\.*"$/u.test(value)) {
-    const changed = `${head}'${value.slice(1, -1).replaceAll('\'', '\'\'')}'${end}`;
-    yield { lines: replacing(lines, index, changed), sure: true, why: 'a backslash in double quotes begins an escape', shown: index };
+    const changed = `${head}'${value.slice(1, -1).replaceAll("'", "''")}'${end}`;
+    yield {
+      lines: replacing(lines, index, changed),
+      sure: true,
+      why: 'a backslash in double quotes begins an escape',
+      shown: index,
+    };
   }
   const text = [value, ...lines.slice(index + 1, last + 1).map((line) => line.trim())].join(' ');
   // The text stands on its first line; those that it went on in are left empty, so that later lines keep their numbers.
@@ -226,17 +270,22 @@ function withBrackets(line: string): { readonly changed: string; readonly why: s
   }
   while (open.length > 0) close();
   if (unclosed !== undefined) return { changed, why: `"${unclosed}" is not closed` };
-  return { changed: isClosedTwice ? line.replace(/[}\]](?=\s*$)/u, '') : line, why: 'a bracket is closed that was never opened' };
+  return {
+    changed: isClosedTwice ? line.replace(/[}\]](?=\s*$)/u, '') : line,
+    why: 'a bracket is closed that was never opened',
+  };
 }
 
 function whyQuoted(value: string): string {
   const [first] = value;
   if (reserved.test(value)) return `text that begins with "${first}" must be quoted`;
-  return value.includes(': ') ? 'text that contains a colon must be quoted' : 'text with special characters must be quoted';
+  return value.includes(': ')
+    ? 'text that contains a colon must be quoted'
+    : 'text with special characters must be quoted';
 }
 
 /** A text in quotes; typographic ones around it go. */
 function quoted(text: string): string {
   const bare = /^[“„‟"«](?<inner>[^“”„"]*)[”“"»]$/u.exec(text)?.groups!['inner'] ?? text;
-  return /["\\]/u.test(bare) ? `'${bare.replaceAll('\'', '\'\'')}'` : `"${bare}"`;
+  return /["\\]/u.test(bare) ? `'${bare.replaceAll("'", "''")}'` : `"${bare}"`;
 }

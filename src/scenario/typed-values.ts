@@ -2,7 +2,8 @@
  * Values as people type them: guesses at what was meant by a value that the schema refuses.
  *
  * Readings are guesses; the caller tries them against the schema, which keeps its one form of everything. A sure one is
- * simply read, since nothing else can be meant; any other one is what a message says to write. Nothing here knows a key.
+ * simply read, since nothing else can be meant; any other one is what a message says to write. Nothing here knows a
+ * key.
  */
 import { parseNodeId } from '../kernel/ids.ts';
 import type { SourceNode, SourceValue } from './source.ts';
@@ -15,12 +16,18 @@ export interface Reading {
 /** What a value may mean, the likeliest first. `isWord` says that one of a list of words is wanted. */
 export function readingsOf(node: SourceNode, plain: SourceValue, isWord: boolean): Reading[] {
   const { written } = node;
-  const readings = typeof plain === 'string' ? ofText(plain, isWord)
-    : typeof plain === 'number' ? ofNumber(plain, written ?? String(plain))
-    : typeof plain === 'boolean' ? (plain ? ['on', 'yes', 'true'] : ['off', 'no', 'false']).map(sure)
-    : plain === null ? [sure({}), sure([]), ...(written === undefined ? [] : [doubtful(written)])]
-    : Array.isArray(plain) ? ofList(plain as readonly SourceValue[])
-    : ofMap(plain as Readonly<Record<string, SourceValue>>);
+  const readings =
+    typeof plain === 'string'
+      ? ofText(plain, isWord)
+      : typeof plain === 'number'
+        ? ofNumber(plain, written ?? String(plain))
+        : typeof plain === 'boolean'
+          ? (plain ? ['on', 'yes', 'true'] : ['off', 'no', 'false']).map(sure)
+          : plain === null
+            ? [sure({}), sure([]), ...(written === undefined ? [] : [doubtful(written)])]
+            : Array.isArray(plain)
+              ? ofList(plain as readonly SourceValue[])
+              : ofMap(plain as Readonly<Record<string, SourceValue>>);
   // A number, a boolean or a list may be the beginning of a name or a sentence.
   const asText = plain === null || typeof plain === 'string' || written === undefined ? [] : [sure(written)];
   const seen = new Set([JSON.stringify(plain)]);
@@ -42,9 +49,16 @@ function ofText(text: string, isWord: boolean): Reading[] {
   const texts = [signs, united, numbers.text];
   const scalars = texts.flatMap((one): SourceValue[] => (isNumber.test(one) ? [one, Number(one)] : [one]));
   const words = signs.toLowerCase();
-  const truth = ['yes', 'on', 'true', 'y'].includes(words) ? [true] : ['no', 'off', 'false', 'n'].includes(words) ? [false] : [];
+  const truth = ['yes', 'on', 'true', 'y'].includes(words)
+    ? [true]
+    : ['no', 'off', 'false', 'n'].includes(words)
+      ? [false]
+      : [];
   const range = /^(\d+) *(?:-|\.{3}|to) *(\d+)$/u.exec(numbers.text);
-  const items = signs.split(/ *[,;] */u).filter((item) => item !== '').map((item) => (/^\d+$/u.test(item) ? Number(item) : item));
+  const items = signs
+    .split(/ *[,;] */u)
+    .filter((item) => item !== '')
+    .map((item) => (/^\d+$/u.test(item) ? Number(item) : item));
   const slug = words.replaceAll(/[ _]+/gu, '-');
   return [
     ...scalars.map((value) => ({ value, sure: numbers.sure })),
@@ -64,7 +78,8 @@ function nodesOf(items: readonly SourceValue[]): Reading[] {
   if (typeof first !== 'string') return [];
   const bytes = /^(\d+(?:\.\d+)?) ?([kMG])B\/s$/u.exec(first);
   if (bytes !== null) return [doubtful(`${Number((Number(bytes[1]) * 8).toPrecision(12))} ${bytes[2]}bit/s`)];
-  if (items.every((item) => parseNodeId(String(item)) !== undefined)) return [sure(items.length === 1 ? { id: first } : { ids: items })];
+  if (items.every((item) => parseNodeId(String(item)) !== undefined))
+    return [sure(items.length === 1 ? { id: first } : { ids: items })];
   return items.length === 1 && /^[a-z][a-z-]*$/u.test(first) ? [doubtful({ [first]: 'all' })] : [];
 }
 
@@ -72,7 +87,9 @@ function nodesOf(items: readonly SourceValue[]): Reading[] {
 function flowOf(text: string): Reading[] {
   const pairs = text.split(/, */u).map((pair) => /^([\p{L}_][\p{L}\p{N}_.-]*): +([^:{}[\]]+)$/u.exec(pair));
   if (pairs.includes(null)) return [];
-  return [sure(Object.fromEntries(pairs.map((pair) => [pair![1]!, isNumber.test(pair![2]!) ? Number(pair![2]) : pair![2]!])))];
+  return [
+    sure(Object.fromEntries(pairs.map((pair) => [pair![1]!, isNumber.test(pair![2]!) ? Number(pair![2]) : pair![2]!]))),
+  ];
 }
 
 /** A number without a unit; 0 means the same in every unit. */
@@ -88,7 +105,8 @@ const isMap = (value: SourceValue): boolean => typeof value === 'object' && valu
 /** A list where keys and values are meant, or one value alone. */
 function ofList(items: readonly SourceValue[]): Reading[] {
   const entries = items.filter(isMap).flatMap((item) => Object.entries(item as object) as [string, SourceValue][]);
-  const isWhole = items.length > 0 && items.every(isMap) && new Set(entries.map(([key]) => key)).size === entries.length;
+  const isWhole =
+    items.length > 0 && items.every(isMap) && new Set(entries.map(([key]) => key)).size === entries.length;
   return [...(isWhole ? [sure(Object.fromEntries(entries))] : []), ...(items.length === 1 ? [sure(items[0]!)] : [])];
 }
 
@@ -105,11 +123,15 @@ function ofMap(map: Readonly<Record<string, SourceValue>>): Reading[] {
 
 /** One form of signs that look alike: widths, dashes, spaces, comparisons; typographic quotes around a text go. */
 function withPlainSigns(text: string): string {
-  return text.normalize('NFKC')
+  return text
+    .normalize('NFKC')
     .replaceAll(/[\u2010-\u2015\u2212]/gu, '-')
-    .replaceAll(/≥|=>/gu, '>=').replaceAll(/≤|=</gu, '<=')
-    .replaceAll(/\s+/gu, ' ').trim()
-    .replace(/^[“„‟"'«‘‚](.*)[”“"'»’‘]$/u, '$1').trim();
+    .replaceAll(/≥|=>/gu, '>=')
+    .replaceAll(/≤|=</gu, '<=')
+    .replaceAll(/\s+/gu, ' ')
+    .trim()
+    .replace(/^[“„‟"'«‘‚](.*)[”“"'»’‘]$/u, '$1')
+    .trim();
 }
 
 /** Spellings of units that can mean no other one, in small letters. */
@@ -121,11 +143,16 @@ const unitSpellings: readonly (readonly [unit: string, spellings: RegExp])[] = [
   ['h', /^(?:hrs?|hours?|h)$/u],
   ['%', /^(?:percent|per cent|pct)$/u],
   ['ppm', /^ppm$/u],
-  ['GiB', /^gib$/u], ['MiB', /^mib$/u], ['KiB', /^kib$/u], ['B', /^bytes?$/u],
+  ['GiB', /^gib$/u],
+  ['MiB', /^mib$/u],
+  ['KiB', /^kib$/u],
+  ['B', /^bytes?$/u],
   ['Gbit/s', /^(?:gbps|gbit|gbit\/s|gbit\/sec)$/u],
   ['Mbit/s', /^(?:mbps|mbit|mbit\/s|mbit\/sec)$/u],
   ['kbit/s', /^(?:kbps|kbit|kbit\/s|kbit\/sec)$/u],
-  ['TFLOP/s', /^tflop(?:s|\/s|s\/s)$/u], ['GFLOP/s', /^gflop(?:s|\/s|s\/s)$/u], ['MFLOP/s', /^mflop(?:s|\/s|s\/s)$/u],
+  ['TFLOP/s', /^tflop(?:s|\/s|s\/s)$/u],
+  ['GFLOP/s', /^gflop(?:s|\/s|s\/s)$/u],
+  ['MFLOP/s', /^mflop(?:s|\/s|s\/s)$/u],
 ];
 
 /** The same text with units as scenarios have them: `2 sec` → `2s`. */
@@ -137,8 +164,8 @@ function withPlainUnits(text: string): string {
 }
 
 /**
- * The same text with numbers as programs write them: decimal points, and no sign between thousands. `1,000` may be a thousand
- * or one with three decimals, so it is not sure.
+ * The same text with numbers as programs write them: decimal points, and no sign between thousands. `1,000` may be a
+ * thousand or one with three decimals, so it is not sure.
  */
 function withPlainNumbers(text: string): { readonly text: string; readonly sure: boolean } {
   let isSure = true;
@@ -154,7 +181,9 @@ function withPlainNumbers(text: string): { readonly text: string; readonly sure:
       return isGrouped(number) ? digits(number) : `${whole}.${fraction}`;
     }
     if (signs.length === 1) return isGrouped(number) ? digits(number) : number;
-    return signs.length === 2 && (last === ',' || last === '.') && isGrouped(whole) ? `${digits(whole)}.${fraction}` : number;
+    return signs.length === 2 && (last === ',' || last === '.') && isGrouped(whole)
+      ? `${digits(whole)}.${fraction}`
+      : number;
   });
   return { text: plain, sure: isSure };
 }

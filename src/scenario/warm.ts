@@ -20,19 +20,30 @@ const coldDefault = 0.1;
 const optional = Schema.optionalKey;
 
 export const warmWords = Schema.Struct({
-  until: DurationUs.annotateKey({ description: 'The end of the shared start. Chaos draws the faults of a warm seed after it.' }),
-  starts: optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: startsMax })))
-    .annotateKey({ description: `How many different starts there are; ${startsDefault} when left out.` }),
-  cold: optional(Share).annotateKey({ description: 'The share of seeds that run as they would without "warm"; 10% when left out.' }),
-  seed: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)))
-    .annotateKey({ description: 'The seed of the one start, in place of "starts" and "cold", as the file of a single run says it.' }),
+  until: DurationUs.annotateKey({
+    description: 'The end of the shared start. Chaos draws the faults of a warm seed after it.',
+  }),
+  starts: optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: startsMax }))).annotateKey({
+    description: `How many different starts there are; ${startsDefault} when left out.`,
+  }),
+  cold: optional(Share).annotateKey({
+    description: 'The share of seeds that run as they would without "warm"; 10% when left out.',
+  }),
+  seed: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))).annotateKey({
+    description: 'The seed of the one start, in place of "starts" and "cold", as the file of a single run says it.',
+  }),
 }).annotate({ description: 'Seeds share the start of their runs, which a hunt simulates once.', shortForm: {} });
 
 export type WarmWords = typeof warmWords.Type;
 
 /** Reports what is wrong with the words for any seed, by paths below the key. */
-export function checkWarm({ until, starts, cold, seed }: WarmWords, virtualTimeMaxUs: Micros, report: ReportProblem): void {
-  if (until === 0) report(['until'], 'the shared start must last longer than 0us; "cold: 100%" runs every seed from the beginning');
+export function checkWarm(
+  { until, starts, cold, seed }: WarmWords,
+  virtualTimeMaxUs: Micros,
+  report: ReportProblem,
+): void {
+  if (until === 0)
+    report(['until'], 'the shared start must last longer than 0us; "cold: 100%" runs every seed from the beginning');
   if (seed !== undefined && (starts !== undefined || cold !== undefined)) {
     report(['seed'], 'gives every run the same start: leave out "starts" and "cold", or "seed"');
   }
@@ -42,7 +53,10 @@ export function checkWarm({ until, starts, cold, seed }: WarmWords, virtualTimeM
   }
 }
 
-/** The start of a seed; undefined for a cold one. Seeds take the starts 1, 2, … in turn, so that a short hunt meets all of them. */
+/**
+ * The start of a seed; undefined for a cold one. Seeds take the starts 1, 2, … in turn, so that a short hunt meets all
+ * of them.
+ */
 export function warmStartOf(words: WarmWords, seed: number): WarmStart | undefined {
   const { until: untilUs, starts = startsDefault, cold = coldDefault } = words;
   if (words.seed !== undefined) return { untilUs, seed: words.seed };

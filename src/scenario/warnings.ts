@@ -1,14 +1,11 @@
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
 import { printable } from '../kernel/plain-words.ts';
-import { stepsOf, valueAt } from '../protocols/idle-keys.ts';
-import type { IdleKeys, Settings } from '../protocols/idle-keys.ts';
+import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
-import { inOrderOfPlace, problemText } from './problems.ts';
-import type { KeyPath, Problem } from './problems.ts';
+import { inOrderOfPlace, problemText, type KeyPath, type Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
-import type { SourceNode } from './source.ts';
+import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
 
 /** `warning: a.yaml:7:3: training.alpha: has no effect, because …` */
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;
@@ -20,14 +17,19 @@ const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
 export function idleKeysOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): Problem[] {
   const around = { nodes: scenario.nodes, sections: scenario.sections };
   const found = Object.entries(scenario.sections).flatMap(([key, section]) =>
-    (registry.sections.get(key)?.idleKeys ?? []).flatMap((rule) => applyRule(rule, [key], section, around, root)));
+    (registry.sections.get(key)?.idleKeys ?? []).flatMap((rule) => applyRule(rule, [key], section, around, root)),
+  );
   const written = plainValue(root);
   found.push(...idleFrameworkKeys(scenario, registry).flatMap((rule) => applyRule(rule, [], written, around, root)));
   return inOrderOfPlace([...Map.groupBy(found, ({ path }) => path).values()].flatMap((same) => same.slice(0, 1)));
 }
 
 function applyRule(
-  { each, keys, on, why }: IdleKeys, base: KeyPath, values: unknown, around: Omit<Settings, 'at'>, root: SourceNode,
+  { each, keys, on, why }: IdleKeys,
+  base: KeyPath,
+  values: unknown,
+  around: Omit<Settings, 'at'>,
+  root: SourceNode,
 ): Problem[] {
   const warn = (path: KeyPath, value: unknown): Problem[] => {
     const written = keys.map((key) => [...path, ...stepsOf(key)]).filter((key) => nodeAt(root, key) !== undefined);
@@ -42,14 +44,16 @@ function applyRule(
   const entries = valueAt(values, each);
   if (typeof entries !== 'object' || entries === null) return [];
   return Object.entries(entries).flatMap(([name, value]) =>
-    warn([...base, ...stepsOf(each), Array.isArray(entries) ? Number(name) : name], value));
+    warn([...base, ...stepsOf(each), Array.isArray(entries) ? Number(name) : name], value),
+  );
 }
 
 /** What sections advise. A sentence that begins with the path of a written key gets that key's place. */
 export function adviceOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): string[] {
   const { sections } = scenario;
-  const sentences = Object.entries(sections).flatMap(([key, section]) =>
-    registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections) ?? []);
+  const sentences = Object.entries(sections).flatMap(
+    ([key, section]) => registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections) ?? [],
+  );
   return sentences.map((message) => {
     const path = /^[\w-]+(?:\.[\w-]+)+/u.exec(message)?.[0].split('.');
     if (path === undefined || nodeAt(root, path) === undefined) return printable(message);

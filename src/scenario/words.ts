@@ -9,20 +9,15 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../kernel/assert.ts';
 import { limits } from '../kernel/limits.ts';
 import { DurationUs, DurationUsOrOff, Share, described } from '../protocols/quantities.ts';
-import { dataFolderKey, youngerKey } from './registry.ts';
-import type { Registry } from './registry.ts';
-import { chaosWords } from './chaos/words.ts';
-import type { ChaosWords } from './chaos/words.ts';
-import { expectationWords } from './expectations.ts';
-import type { ExpectationWords } from './expectations.ts';
-import { faultWords, reseedWords, selectorSchemas } from './fault-words.ts';
-import type { FaultWords } from './fault-words.ts';
+import { chaosWords, type ChaosWords } from './chaos/words.ts';
 import { devicesWords } from './devices.ts';
 import { environmentWords } from './environment.ts';
+import { expectationWords, type ExpectationWords } from './expectations.ts';
+import { faultWords, reseedWords, selectorSchemas, type FaultWords } from './fault-words.ts';
 import { radioWords } from './radio.ts';
+import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
 import { warmWords } from './warm.ts';
-import { wrapWords } from './wrap.ts';
-import type { WrapWords } from './wrap.ts';
+import { wrapWords, type WrapWords } from './wrap.ts';
 
 const optional = Schema.optionalKey;
 const Seed = Schema.Int.check(
@@ -40,7 +35,10 @@ const NodesOfRole = Schema.Union([
 function builtInWords(registry: Registry) {
   const roleNames = [...registry.roles.keys()];
   const ofRoles = Object.fromEntries(
-    [...registry.roles.values()].map(({ name, about }) => [name, optional(NodesOfRole).annotate({ description: about })]),
+    [...registry.roles.values()].map(({ name, about }) => [
+      name,
+      optional(NodesOfRole).annotate({ description: about }),
+    ]),
   );
   return {
     name: Schema.String.check(
@@ -63,15 +61,22 @@ function builtInWords(registry: Registry) {
     ),
     ...environmentWords,
     wrap: optional(wrapWords(registry)),
-    faults: described(optional(Schema.Array(faultWords(roleNames))), 'Faults to inject. Each has an id and exactly one kind.'),
+    faults: described(
+      optional(Schema.Array(faultWords(roleNames))),
+      'Faults to inject. Each has an id and exactly one kind.',
+    ),
     chaos: optional(chaosWords(roleNames)),
-    buggify: optional(Share.annotate({ description: 'The share of buggify points that are enabled, as `chaos` asks for it too.' })),
+    buggify: optional(
+      Share.annotate({ description: 'The share of buggify points that are enabled, as `chaos` asks for it too.' }),
+    ),
     reseed: described(
       optional(Schema.Union([reseedWords, Schema.Array(reseedWords)])),
       'Changes the salt during the run, which redraws everything after that time.',
     ),
     recording: optional(
-      Schema.String.annotate({ description: 'The recording of a live run that is re-created: a path, as --from-journal writes it.' }),
+      Schema.String.annotate({
+        description: 'The recording of a live run that is re-created: a path, as --from-journal writes it.',
+      }),
     ),
     expect: described(
       optional(Schema.Array(expectationWords(registry))),
@@ -80,9 +85,12 @@ function builtInWords(registry: Registry) {
     limits: optional(
       Schema.Struct({
         virtualTime: described(optional(DurationUs), 'Maximum virtual time; 1h by default, ten days at most.'),
-        stalledAfter: optional(DurationUsOrOff.annotate({
-          description: 'A simulated run ends as stalled once nothing new has happened for so long: 5m unless stated, or off.',
-        })),
+        stalledAfter: optional(
+          DurationUsOrOff.annotate({
+            description:
+              'A simulated run ends as stalled once nothing new has happened for so long: 5m unless stated, or off.',
+          }),
+        ),
         events: described(
           optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.eventsPerRunMax }))),
           'Maximum number of events; 100 million by default.',
@@ -105,25 +113,37 @@ export type ScenarioWords = BuiltIn & {
 };
 
 const programFolderWord = optional(
-  Schema.String.annotate({ description: 'Where a command such as a trainer is run: a path from the folder of this file.' }),
+  Schema.String.annotate({
+    description: 'Where a command such as a trainer is run: a path from the folder of this file.',
+  }),
 );
 
 const dataFolderWord = optional(
-  Schema.String.annotate({ description: 'Where data files of your own are looked for first: a path from the folder of this file.' }),
+  Schema.String.annotate({
+    description: 'Where data files of your own are looked for first: a path from the folder of this file.',
+  }),
 );
 
-const cryptographyWord = optional(Schema.Literals(['stand-in', 'real']).annotate({
-  description: 'What simulated vaults compute with: fast stand-ins when left out, unless a fault attacks secrets. Live nodes ignore it.',
-}));
+const cryptographyWord = optional(
+  Schema.Literals(['stand-in', 'real']).annotate({
+    description:
+      'What simulated vaults compute with: fast stand-ins when left out, unless a fault attacks secrets. Live nodes ignore it.',
+  }),
+);
 
-const drawsWord = optional(Schema.Literals([1, 2, 3]).annotate({
-  description: 'The version of random draws; 1 when left out. Write 3 in new scenarios.',
-}));
+const drawsWord = optional(
+  Schema.Literals([1, 2, 3]).annotate({
+    description: 'The version of random draws; 1 when left out. Write 3 in new scenarios.',
+  }),
+);
 
 /** A schema without its types, for keys that only a registry knows. */
 export type LooseSchema = Schema.Codec<unknown, unknown>;
 
-/** What a registry's schema compiles to is found with the schema, so each registry has one: a hunt reads its scenario for every seed. */
+/**
+ * What a registry's schema compiles to is found with the schema, so each registry has one: a hunt reads its scenario
+ * for every seed.
+ */
 const schemas = new WeakMap<Registry, LooseSchema>();
 
 /** The schema of a scenario file. */

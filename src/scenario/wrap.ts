@@ -6,17 +6,14 @@
  * name the property that this breaks.
  */
 import * as Schema from 'effect/Schema';
-import { optionSchemas } from '../actors/adversaries/options.ts';
-import type { OptionName, OptionValues } from '../actors/adversaries/options.ts';
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
+import { optionSchemas, type OptionName, type OptionValues } from '../actors/adversaries/options.ts';
 import { present } from '../kernel/assert.ts';
-import { compareNodeIds } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { Expectation, Wrap } from './resolved.ts';
+import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
-import { allNodes, reportUnknown } from './resolve-context.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { allNodes, reportUnknown, type ResolveContext } from './resolve-context.ts';
+import type { Expectation, Wrap } from './resolved.ts';
 import { resolveSelector } from './selectors.ts';
 
 const optional = Schema.optionalKey;
@@ -26,25 +23,38 @@ const optionWords = Object.fromEntries(
 );
 
 /** One kind of adversary for some nodes of a role. */
-const entryOf = (adversaries: Registry['adversaries']) => Schema.Struct({
-  as: Schema.Literals([...adversaries.keys()]).annotate({
-    description: Array.from(adversaries.values(), ({ name, about }) => `${name}: ${about}`).join(' '),
-  }).annotateKey({ description: 'The adversary that these nodes run.' }),
-  count: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' })),
-  who: optional(Schema.String.annotate({ description: 'A range of indices such as 3..7, or all.' })),
-  ids: optional(Schema.Array(Schema.String).annotate({ description: 'The ids of the nodes.' })),
-  ...optionWords,
-}).annotate({ identifier: 'Adversary' });
+const entryOf = (adversaries: Registry['adversaries']) =>
+  Schema.Struct({
+    as: Schema.Literals([...adversaries.keys()])
+      .annotate({
+        description: Array.from(adversaries.values(), ({ name, about }) => `${name}: ${about}`).join(' '),
+      })
+      .annotateKey({ description: 'The adversary that these nodes run.' }),
+    count: optional(
+      Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' }),
+    ),
+    who: optional(Schema.String.annotate({ description: 'A range of indices such as 3..7, or all.' })),
+    ids: optional(Schema.Array(Schema.String).annotate({ description: 'The ids of the nodes.' })),
+    ...optionWords,
+  }).annotate({ identifier: 'Adversary' });
 
 /** The schema of `wrap` for the roles of a registry. */
 export function wrapWords({ roles, adversaries }: Pick<Registry, 'roles' | 'adversaries'>) {
   const entry = entryOf(adversaries);
   const entries = Schema.Union([entry, Schema.Array(entry)]);
   const ofRoles = Object.fromEntries(Array.from(roles.keys(), (role) => [role, optional(entries)]));
-  return Schema.Struct(ofRoles).annotate({ title: 'role', description: 'Byzantine nodes: for each role, which ones and what they do.' });
+  return Schema.Struct(ofRoles).annotate({
+    title: 'role',
+    description: 'Byzantine nodes: for each role, which ones and what they do.',
+  });
 }
 
-type EntryWords = { readonly as: string; readonly count?: number; readonly who?: string; readonly ids?: readonly string[] } & OptionValues;
+type EntryWords = {
+  readonly as: string;
+  readonly count?: number;
+  readonly who?: string;
+  readonly ids?: readonly string[];
+} & OptionValues;
 export type WrapWords = { readonly [role: string]: EntryWords | readonly EntryWords[] };
 
 /** All wrappings of a file; no node is wrapped twice. */
@@ -82,7 +92,10 @@ class EntryResolver {
 
   /** Adds the wrapped nodes to `taken`. */
   resolve(taken: Set<NodeId>): Wrap {
-    const adversary = present(this.#context.vocabulary.adversaries.get(this.#words.as), 'the adversary that the schema let pass');
+    const adversary = present(
+      this.#context.vocabulary.adversaries.get(this.#words.as),
+      'the adversary that the schema let pass',
+    );
     this.#checkRole(adversary);
     this.#checkSides();
     const options = this.#options(adversary);
@@ -144,7 +157,10 @@ class EntryResolver {
     const report: ResolveContext['report'] = (_, ...words) => this.#context.report([...this.#path, key], ...words);
     const selection = resolveSelector(selector, place, { ...this.#context, report });
     if (selection.kind === 'state') {
-      this.#report([key], `"${who}" is a state; Byzantine nodes are chosen before the run: expected a range such as 3..7, or all`);
+      this.#report(
+        [key],
+        `"${who}" is a state; Byzantine nodes are chosen before the run: expected a range such as 3..7, or all`,
+      );
       return [];
     }
     const ofRole = new Set(this.#context.nodes.get(this.#role) ?? []);
@@ -157,7 +173,9 @@ class EntryResolver {
 /** A role that may not be Byzantine must be expected to break a property. */
 function checkTolerance(role: string, expect: readonly Expectation[], { vocabulary, report }: ResolveContext): void {
   if (expect.some(({ kind }) => kind === 'breaks')) return;
-  const fragile = vocabulary.roles.get(role)?.protocols.find(({ tolerates }) => tolerates.liars?.includes(role) !== true);
+  const fragile = vocabulary.roles
+    .get(role)
+    ?.protocols.find(({ tolerates }) => tolerates.liars?.includes(role) !== true);
   if (fragile === undefined) return;
   report(
     ['wrap', role],
@@ -173,5 +191,7 @@ export function wrapWordsOf(wraps: readonly Wrap[]): WrapWords {
     const whom = nodes.length === 0 ? { count: 0 } : { ids: nodes };
     (words[role] ??= []).push({ as, ...whom, ...options });
   }
-  return Object.fromEntries(Object.entries(words).map(([role, entries]) => [role, entries.length === 1 ? entries[0]! : entries]));
+  return Object.fromEntries(
+    Object.entries(words).map(([role, entries]) => [role, entries.length === 1 ? entries[0]! : entries]),
+  );
 }

@@ -11,26 +11,27 @@ import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
-import { makeNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { dataFolderKey, youngerKey } from './registry.ts';
-import type { Registry } from './registry.ts';
-import type { ResolvedScenario } from './resolved.ts';
-import { yamlText } from './yaml-text.ts';
-import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
+import { makeNodeId, type NodeId } from '../kernel/ids.ts';
+import { devicesWordsOf } from './devices.ts';
+import { environmentWordsOf } from './environment.ts';
 import { expectationWordsOf } from './expectations.ts';
+import { radioWordsOf } from './radio.ts';
+import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
+import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
+import type { ResolvedScenario } from './resolved.ts';
 import { shortFault } from './short-words.ts';
 import { nodeAt, parseSource } from './source.ts';
 import { triggerWordsOf } from './triggers.ts';
-import { devicesWordsOf } from './devices.ts';
-import { environmentWordsOf } from './environment.ts';
-import { radioWordsOf } from './radio.ts';
 import { scenarioSchema } from './words.ts';
 import { wrapWordsOf } from './wrap.ts';
+import { yamlText } from './yaml-text.ts';
 
 const heading = `${resolvedMark(resolvedFormat)}\n# Every value of one run: \`orrery run\` on this file is the same run again.\n`;
 
-/** Faults of larger networks say `all`, `rest` and ranges where these are exact: 40,000 ids are more than a scenario file may hold. */
+/**
+ * Faults of larger networks say `all`, `rest` and ranges where these are exact: 40,000 ids are more than a scenario
+ * file may hold.
+ */
 const listedNodesMax = 1_000;
 
 const nodesOf = ({ nodes }: ResolvedScenario): NodeId[] =>
@@ -45,15 +46,20 @@ export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
   return heading + yamlText({ ...words, faults });
 }
 
-/** A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no version, and otherwise unchanged. */
+/**
+ * A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no version, and otherwise
+ * unchanged.
+ */
 export function withDrawsNamed(text: string, registry: Registry): string {
   const key = youngerKey('draws', registry);
   const asBlock = `${text}${text.endsWith('\n') ? '' : '\n'}${key}: 1\n`;
   const asFlow = text.replace(/^\{/mu, `{ "${key}": 1,`);
-  return [text, asBlock, asFlow].find((candidate) => {
-    const parsed = parseSource(candidate, '');
-    return parsed.kind === 'parsed' && nodeAt(parsed.root, [key]) !== undefined;
-  }) ?? text;
+  return (
+    [text, asBlock, asFlow].find((candidate) => {
+      const parsed = parseSource(candidate, '');
+      return parsed.kind === 'parsed' && nodeAt(parsed.root, [key]) !== undefined;
+    }) ?? text
+  );
 }
 
 /** What a file says, as plain values. */
@@ -62,7 +68,10 @@ export type PlainValue = null | boolean | number | string | readonly PlainValue[
 
 /** The words of a resolved scenario, every default among them. */
 export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry): PlainWords {
-  const { warm, weather: { devices } } = scenario;
+  const {
+    warm,
+    weather: { devices },
+  } = scenario;
   const words = {
     name: scenario.name,
     about: scenario.about,
@@ -84,9 +93,15 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     reseed: scenario.reseed.map(({ atUs, salt }) => ({ at: atUs, salt })),
     ...(scenario.recording === undefined ? {} : { recording: scenario.recording }),
     ...(scenario.dataFolder === undefined ? {} : { [dataFolderKey(registry)]: scenario.dataFolder }),
-    ...(scenario.programFolder === undefined ? {} : { [youngerKey('programFolder', registry)]: scenario.programFolder }),
+    ...(scenario.programFolder === undefined
+      ? {}
+      : { [youngerKey('programFolder', registry)]: scenario.programFolder }),
     expect: scenario.expect.map(expectationWordsOf),
-    limits: { virtualTime: scenario.virtualTimeMaxUs, events: scenario.eventsMax, stalledAfter: scenario.stalledAfterUs },
+    limits: {
+      virtualTime: scenario.virtualTimeMaxUs,
+      events: scenario.eventsMax,
+      stalledAfter: scenario.stalledAfterUs,
+    },
   };
   const encoded = Parser.encodeUnknownResult(scenarioSchema(registry), { onExcessProperty: 'error' })(words);
   assert(Result.isSuccess(encoded), 'a resolved scenario has no words');

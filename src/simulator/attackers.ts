@@ -1,13 +1,14 @@
-/** Hosts the faults that attack secrets (faults/attacker). It stands between the nodes and the network, in runs that have one. */
+/**
+ * Hosts the faults that attack secrets (faults/attacker). It stands between the nodes and the network, in runs that
+ * have one.
+ */
 import type { Attacker, AttackerWorld } from '../faults/attacker.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
-import { envelopeBytes } from '../host/frames.ts';
-import type { Frame } from '../host/frames.ts';
+import { envelopeBytes, type Frame } from '../host/frames.ts';
 import type { Peer, TransportPort } from '../host/ports.ts';
 import { present } from '../kernel/assert.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -26,7 +27,8 @@ export interface AttackersParts extends Pick<AttackerWorld, 'primitives' | 'blob
   readonly network: TransportPort;
 }
 
-export const hasAttacker = (faults: readonly Fault[]): boolean => faults.some(({ effect }) => faultKindOf(effect).attacker !== undefined);
+export const hasAttacker = (faults: readonly Fault[]): boolean =>
+  faults.some(({ effect }) => faultKindOf(effect).attacker !== undefined);
 
 export class Attackers implements TransportPort {
   readonly #parts: AttackersParts;
@@ -50,7 +52,9 @@ export class Attackers implements TransportPort {
   #worldOf(fault: string): AttackerWorld {
     const { primitives, blobs, nodes, timeline, recorder } = this.#parts;
     return {
-      primitives, blobs, nodes: [...nodes.keys()],
+      primitives,
+      blobs,
+      nodes: [...nodes.keys()],
       now: () => timeline.now,
       roleOf: (node) => this.#node(node).hosted.role,
       entriesOf: (node) => this.#node(node).secrets?.vault.entries() ?? [],
@@ -79,12 +83,32 @@ export class Attackers implements TransportPort {
     const { timeline, recorder, nodes } = this.#parts;
     const bytes = encode(message);
     const frame: Frame = {
-      from, incarnation: 0, to, kind: message.kind, key: '', occurrence: this.#queued, drawKey: this.#nextKey(), protocol: '',
-      transport: 'stream', message, bytes, sizeBytes: bytes.length + envelopeBytes, blobBytes: 0, urgent: false,
-      cause: recorder.lastInput, sender: nodes.get(from)?.index ?? -1, receiver: this.#node(to).index,
+      from,
+      incarnation: 0,
+      to,
+      kind: message.kind,
+      key: '',
+      occurrence: this.#queued,
+      drawKey: this.#nextKey(),
+      protocol: '',
+      transport: 'stream',
+      message,
+      bytes,
+      sizeBytes: bytes.length + envelopeBytes,
+      blobBytes: 0,
+      urgent: false,
+      cause: recorder.lastInput,
+      sender: nodes.get(from)?.index ?? -1,
+      receiver: this.#node(to).index,
     };
     timeline.push(this.#nextAt(), frame.drawKey, {
-      kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: 0, left: timeline.now, admitted: true,
+      kind: 'frame',
+      frame,
+      connection: withoutConnection,
+      order: 0,
+      blobBytes: 0,
+      left: timeline.now,
+      admitted: true,
     });
   }
 

@@ -6,15 +6,12 @@
  * or a partition says nothing, and each end finds out by its own keep-alive.
  */
 import type { Frame } from '../host/frames.ts';
-import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { drawUniform, numberedKey, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
-import { directionOf, peerOf, setView, viewOf } from './connections.ts';
-import type { Connection, Direction } from './connections.ts';
+import { directionOf, peerOf, setView, viewOf, type Connection, type Direction } from './connections.ts';
+import { frameBranches, informLink, pairKey, type NetworkParts } from './network-parts.ts';
 import type { ViewDownEvent } from './timeline.ts';
-import { frameBranches, informLink, pairKey } from './network-parts.ts';
-import type { NetworkParts } from './network-parts.ts';
 
 export class Breaks {
   readonly #parts: NetworkParts;
@@ -114,7 +111,11 @@ export class Breaks {
     const phase = Math.floor(drawUniform(key, purposes.keepAlive) * (environment.keepAliveUs / 4));
     const { number, cutSince } = connection;
     world.push(world.now + environment.keepAliveUs + phase, key, {
-      kind: 'keepAlive', node, peer: peerOf(connection, node), connection: number, cutSince,
+      kind: 'keepAlive',
+      node,
+      peer: peerOf(connection, node),
+      connection: number,
+      cutSince,
     });
   }
 
@@ -125,7 +126,8 @@ export class Breaks {
   sentIntoNothing(connection: Connection, frame: Frame): void {
     const { world, links } = this.#parts;
     if (connection.cutSince >= 0 || connection.closedBy !== '' || world.reachable(frame.to) === 'dark') return;
-    if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark') return;
+    if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark')
+      return;
     const there = links.latency(frame.drawKey, frame.from, frame.to);
     const back = links.latency(numberedKey(frame.drawKey, frameBranches.reset), frame.to, frame.from);
     this.#scheduleViewDown(connection, frame.from, 'reset', world.now + there + back, true);

@@ -2,10 +2,18 @@
  * The keys from which the simulator's draws begin, and the salt that a reseed changes.
  */
 import { buggifyRunFrom } from '../kernel/buggify.ts';
-import { childKey, drawDice, numberedKey, seedKey, withBuggify } from '../kernel/draws.ts';
-import type { BuggifyRun, Dice, DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
 import type { Value } from '../kernel/codec.ts';
+import {
+  childKey,
+  drawDice,
+  numberedKey,
+  seedKey,
+  withBuggify,
+  type BuggifyRun,
+  type Dice,
+  type DrawKey,
+} from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 
 export class Chance {
   #seed: number;
@@ -51,7 +59,10 @@ export class Chance {
     this.#root = seedKey(this.#seed, salt);
   }
 
-  /** Continues with another seed, which also selects the enabled buggify points. Draws that are fixed for the whole run stay. */
+  /**
+   * Continues with another seed, which also selects the enabled buggify points. Draws that are fixed for the whole run
+   * stay.
+   */
   branch(seed: number): void {
     this.#seed = seed;
     this.reseed(this.#salt);

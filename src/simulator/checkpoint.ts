@@ -12,7 +12,10 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Chance } from './chance.ts';
 import type { SimNode } from './sim-node.ts';
 
-/** Something that is a plain value at any moment between two events. Neither the part that saved it nor one that loads it changes it. */
+/**
+ * Something that is a plain value at any moment between two events. Neither the part that saved it nor one that loads
+ * it changes it.
+ */
 interface Saved {
   save(): Value;
   load(saved: Value): void;
@@ -37,7 +40,12 @@ export function checkpointOf({ blobs, chance, nodes, rest }: WorldParts): ValueM
 
 /** Puts a checkpoint into a world that was built with the same options. */
 export function restoreCheckpoint({ blobs, chance, nodes, rest }: WorldParts, value: Value): void {
-  const state = value as unknown as { blobs: Value; chance: Value; nodes: { id: NodeId; state: Value }[]; rest: Record<string, Value> };
+  const state = value as unknown as {
+    blobs: Value;
+    chance: Value;
+    nodes: { id: NodeId; state: Value }[];
+    rest: Record<string, Value>;
+  };
   blobs.load(state.blobs);
   chance.load(state.chance);
   assert(state.nodes.length === nodes.size, 'a checkpoint has other nodes than the world');

@@ -1,3 +1,7 @@
+import type { DeviceEnvironment } from '../faults/environment.ts';
+import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
+import { assert } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
 /**
  * Computation in virtual time.
  *
@@ -6,19 +10,12 @@
  * is due. The order of events never depends on which thread was faster.
  */
 import type { ComputeCommand } from '../kernel/contract.ts';
-import { assert } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
 import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
-import { inIdOrder } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
-import { taskAskedFor } from '../host/task-runner.ts';
-import type { Job, TaskRunner } from '../host/task-runner.ts';
-import type { DeviceEnvironment } from '../faults/environment.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 
 interface UnderWay {
@@ -38,7 +35,12 @@ export class SimCompute {
   readonly #meant = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
   readonly #speeds = new Map<NodeId, number>();
 
-  constructor(environment: DeviceEnvironment, chance: Chance, tasks: ReadonlyMap<string, TaskDefinition>, runner: TaskRunner) {
+  constructor(
+    environment: DeviceEnvironment,
+    chance: Chance,
+    tasks: ReadonlyMap<string, TaskDefinition>,
+    runner: TaskRunner,
+  ) {
     this.#environment = environment;
     this.#chance = chance;
     this.#tasks = tasks;
@@ -65,7 +67,10 @@ export class SimCompute {
     const tasks = this.#tasksOf(node);
     const isNew = placeOf(tasks, incarnation, command.task, command.key) < 0;
     assert(isNew, () => `${node} asked for ${command.task} "${command.key}" while it was under way`);
-    assert(tasks.length < limits.tasksPerNodeMax, () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`);
+    assert(
+      tasks.length < limits.tasksPerNodeMax,
+      () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`,
+    );
     tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input) });
     const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
@@ -103,7 +108,14 @@ export class SimCompute {
   /** Pending tasks; a restored world computes them again. */
   save(): Value {
     return inIdOrder(this.#underWay.keys()).flatMap((node) =>
-      this.#tasksOf(node).map(({ incarnation, command: { task, key, input } }) => ({ node, incarnation, task, key, input })));
+      this.#tasksOf(node).map(({ incarnation, command: { task, key, input } }) => ({
+        node,
+        incarnation,
+        task,
+        key,
+        input,
+      })),
+    );
   }
 
   load(saved: Value): void {
@@ -112,11 +124,17 @@ export class SimCompute {
     for (const { node, incarnation, task, key, input } of saved as SavedTask[]) {
       const definition = taskAskedFor(this.#tasks, node, task);
       assert(definition !== undefined, () => `a checkpoint names the task "${task}", which is not defined`);
-      this.#tasksOf(node).push({ incarnation, command: { type: 'compute', task, key, input }, job: this.#runner.begin(definition, input) });
+      this.#tasksOf(node).push({
+        incarnation,
+        command: { type: 'compute', task, key, input },
+        job: this.#runner.begin(definition, input),
+      });
     }
   }
 }
 
 function placeOf(tasks: readonly UnderWay[], incarnation: number, task: string, key: string): number {
-  return tasks.findIndex((one) => one.command.task === task && one.command.key === key && one.incarnation === incarnation);
+  return tasks.findIndex(
+    (one) => one.command.task === task && one.command.key === key && one.incarnation === incarnation,
+  );
 }

@@ -1,3 +1,4 @@
+import type { Frame } from '../host/frames.ts';
 /**
  * Connections between pairs of nodes, as libp2p keeps them over TCP.
  *
@@ -7,7 +8,6 @@
  */
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { Frame } from '../host/frames.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -48,7 +48,9 @@ export interface Direction {
   severedAt: Micros;
   /** Frames that arrived at a partition and wait for its end, and those behind them, in order. */
   stalled: FrameEvent[];
-  /** The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way. */
+  /**
+   * The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way.
+   */
   carried: CarriedBlob[];
   channels: NameTable<Channel>;
 }
@@ -77,7 +79,16 @@ export interface Connection {
 
 function freshDirection(): Direction {
   const never = Number.MAX_SAFE_INTEGER;
-  return { sent: 0, delivered: 0, cut: never, lossUntil: 0, severedAt: never, stalled: [], carried: [], channels: new NameTable() };
+  return {
+    sent: 0,
+    delivered: 0,
+    cut: never,
+    lossUntil: 0,
+    severedAt: never,
+    stalled: [],
+    carried: [],
+    channels: new NameTable(),
+  };
 }
 
 export function directionOf(connection: Connection, from: NodeId): Direction {
@@ -140,8 +151,20 @@ export class ConnectionTable {
     assert(left !== right, () => `${left} needs no connection to itself`);
     const [a, b] = this.#indexOf(left) < this.#indexOf(right) ? [left, right] : [right, left];
     const connection: Connection = {
-      a, b, number: 0, alive: false, viewA: false, viewB: false, dialing: false, dialStartedAt: 0, attempt: 0, cutSince: -1,
-      pending: [], closedBy: '', forth: freshDirection(), back: freshDirection(),
+      a,
+      b,
+      number: 0,
+      alive: false,
+      viewA: false,
+      viewB: false,
+      dialing: false,
+      dialStartedAt: 0,
+      attempt: 0,
+      cutSince: -1,
+      pending: [],
+      closedBy: '',
+      forth: freshDirection(),
+      back: freshDirection(),
     };
     this.#add(connection);
     return connection;
@@ -167,7 +190,9 @@ export class ConnectionTable {
 
   #inOrder(connections: Connection[]): Connection[] {
     const indexOf = this.#indexOf;
-    return connections.sort((one, other) => (one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a)));
+    return connections.sort((one, other) =>
+      one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a),
+    );
   }
 
   *values(): Generator<Value> {
@@ -185,7 +210,9 @@ export class ConnectionTable {
       ...direction,
       stalled: [...direction.stalled],
       carried: [...direction.carried],
-      channels: direction.channels.entries().map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
+      channels: direction.channels
+        .entries()
+        .map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
     });
     const plain = this.where(() => true).map((connection) => ({
       ...connection,
@@ -199,12 +226,41 @@ export class ConnectionTable {
   load(saved: Value): void {
     this.#all.length = 0;
     this.#byEnds.fill(undefined);
-    // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code expects.
-    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> & Record<'forth' | 'back', SavedDirection>)[]) {
-      const { a, b, number, alive, viewA, viewB, dialing, dialStartedAt, attempt, cutSince, pending, closedBy, forth, back } = plain;
+    // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code
+    // expects.
+    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> &
+      Record<'forth' | 'back', SavedDirection>)[]) {
+      const {
+        a,
+        b,
+        number,
+        alive,
+        viewA,
+        viewB,
+        dialing,
+        dialStartedAt,
+        attempt,
+        cutSince,
+        pending,
+        closedBy,
+        forth,
+        back,
+      } = plain;
       this.#add({
-        a, b, number, alive, viewA, viewB, dialing, dialStartedAt, attempt, cutSince,
-        pending: pending.slice(), closedBy, forth: loadedDirection(forth), back: loadedDirection(back),
+        a,
+        b,
+        number,
+        alive,
+        viewA,
+        viewB,
+        dialing,
+        dialStartedAt,
+        attempt,
+        cutSince,
+        pending: pending.slice(),
+        closedBy,
+        forth: loadedDirection(forth),
+        back: loadedDirection(back),
       });
     }
   }
@@ -212,7 +268,16 @@ export class ConnectionTable {
 
 type SavedDirection = Omit<Direction, 'channels'> & { channels: (Channel & { protocol: string })[] };
 
-function loadedDirection({ sent, delivered, cut, lossUntil, severedAt, stalled, carried, channels: saved }: SavedDirection): Direction {
+function loadedDirection({
+  sent,
+  delivered,
+  cut,
+  lossUntil,
+  severedAt,
+  stalled,
+  carried,
+  channels: saved,
+}: SavedDirection): Direction {
   const channels = new NameTable<Channel>();
   for (const { protocol, lastWords, lastArrival, lastAdmission, held } of saved) {
     channels.add(protocol, { lastWords, lastArrival, lastAdmission, held: held.slice() });

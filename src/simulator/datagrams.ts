@@ -1,13 +1,11 @@
+import { alter } from '../faults/alter.ts';
 /** Datagrams: each is independently lost, duplicated, reordered or corrupted, and limited by an MTU. */
 import type { Strike } from '../faults/faults.ts';
+import { judgeFrame, lossOf, reorderOf, type Judgement } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
-import { judgeFrame, lossOf, reorderOf } from '../faults/rules.ts';
-import type { Judgement } from '../faults/rules.ts';
 import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
-import { alter } from '../faults/alter.ts';
-import { frameBranches, leaveSender, refuse } from './network-parts.ts';
-import type { NetworkParts } from './network-parts.ts';
+import { frameBranches, leaveSender, refuse, type NetworkParts } from './network-parts.ts';
 import type { FrameEvent } from './timeline.ts';
 
 /** How much later than its latency a frame comes, and by which fault; empty where the environment caused it. */
@@ -26,8 +24,15 @@ function happens({ drawKey }: Frame, purpose: number, chance: number): boolean {
 /** The connection number of frames that travel without one. */
 export const withoutConnection = -1;
 
-const inFlight = (frame: Frame, left: Micros): FrameEvent =>
-  ({ kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: frame.blobBytes, left, admitted: false });
+const inFlight = (frame: Frame, left: Micros): FrameEvent => ({
+  kind: 'frame',
+  frame,
+  connection: withoutConnection,
+  order: 0,
+  blobBytes: frame.blobBytes,
+  left,
+  admitted: false,
+});
 
 export class Datagrams {
   readonly #parts: NetworkParts;
@@ -43,10 +48,15 @@ export class Datagrams {
     const { world, environment, links } = this.#parts;
     if (frame.sizeBytes > environment.mtuBytes) return refuse(this.#parts, frame, 'tooLargeForDatagram');
     // Most datagrams only have a latency. Asking no rule about them takes 0.98 of the ring's time.
-    if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss)) return this.#sendByRules(frame);
+    if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss))
+      return this.#sendByRules(frame);
     const { drawKey, blobBytes } = frame;
     const left = links.leaveEgress(frame, blobBytes, world.now);
-    world.push(left + links.latency(drawKey, frame.from, frame.to, frame.sender, frame.receiver), drawKey, inFlight(frame, left));
+    world.push(
+      left + links.latency(drawKey, frame.from, frame.to, frame.sender, frame.receiver),
+      drawKey,
+      inFlight(frame, left),
+    );
   }
 
   #sendByRules(frame: Frame): void {
@@ -83,10 +93,15 @@ export class Datagrams {
     const altered = byRule || (!named && happens(frame, purposes.corrupt, environment.corrupt));
     if (altered) {
       world.fate(frame, 'altered');
-      this.#struck(frame, named, byRule ? { fault, verdict: verdict.kind, delayUs } : { fault: '', verdict: 'corrupt', delayUs });
+      this.#struck(
+        frame,
+        named,
+        byRule ? { fault, verdict: verdict.kind, delayUs } : { fault: '', verdict: 'corrupt', delayUs },
+      );
     }
     const late = this.#launch(altered ? alter(frame) : frame, delayUs, !named);
-    if (late.lateUs > 0) this.#struck(frame, named, { fault: late.fault, verdict: 'delay', delayUs: delayUs + late.lateUs });
+    if (late.lateUs > 0)
+      this.#struck(frame, named, { fault: late.fault, verdict: 'delay', delayUs: delayUs + late.lateUs });
     const doubled = verdict.kind === 'duplicate';
     if (!doubled && (named || !happens(frame, purposes.duplicate, environment.duplicate))) return;
     world.fate(frame, 'duplicated');

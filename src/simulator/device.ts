@@ -1,21 +1,26 @@
 /**
  * One simulated device: its energy, battery, temperature and metered link.
  *
- * Heat is a first-order RC circuit: under a power P the temperature approaches ambient + P·R, with the time constant R·C. Above its
- * throttling temperature the processor slows down, and its power falls in proportion, so an operation costs the same energy.
+ * Heat is a first-order RC circuit: under a power P the temperature approaches ambient + P·R, with the time constant
+ * R·C. Above its throttling temperature the processor slows down, and its power falls in proportion, so an operation
+ * costs the same energy.
  */
 import type { DeviceFault, DeviceModel } from '../faults/device-model.ts';
 import { exp } from '../kernel/arithmetic.ts';
-import { allowanceLeft } from '../kernel/device.ts';
-import type { DeviceReading } from '../kernel/device.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
+import { allowanceLeft, type DeviceReading } from '../kernel/device.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
 
 /** Speed falls linearly over so many degrees above the throttling temperature, to the least share of the full speed. */
 const throttling = { overCelsius: 5, leastSpeed: 0.25 } as const;
 
 /** What a device has used since the run began. `busySeconds` sums the durations of its tasks. */
-export type DeviceUse = { joules: number; batteryJoules: number; meteredBytes: number; throttledSeconds: number; busySeconds: number };
+export type DeviceUse = {
+  joules: number;
+  batteryJoules: number;
+  meteredBytes: number;
+  throttledSeconds: number;
+  busySeconds: number;
+};
 
 export type DeviceState = {
   /** The time up to which energy and work are accounted for. */
@@ -38,11 +43,21 @@ export class Device {
 
   /** `draw` is uniform in [0, 1), and sets the first charge. */
   constructor(model: DeviceModel, draw: number) {
-    const { batteryJoules, charge: { least, most }, ambientCelsius } = model;
+    const {
+      batteryJoules,
+      charge: { least, most },
+      ambientCelsius,
+    } = model;
     this.model = model;
     this.#state = {
-      settledAt: 0, isOn: false, chargeJoules: (batteryJoules ?? 0) * (least + draw * (most - least)), celsius: ambientCelsius,
-      heatJoules: 0, tasks: [], faults: [], use: { joules: 0, batteryJoules: 0, meteredBytes: 0, throttledSeconds: 0, busySeconds: 0 },
+      settledAt: 0,
+      isOn: false,
+      chargeJoules: (batteryJoules ?? 0) * (least + draw * (most - least)),
+      celsius: ambientCelsius,
+      heatJoules: 0,
+      tasks: [],
+      faults: [],
+      use: { joules: 0, batteryJoules: 0, meteredBytes: 0, throttledSeconds: 0, busySeconds: 0 },
     };
   }
 
@@ -124,7 +139,8 @@ export class Device {
   step(now: Micros, stepUs: Micros): void {
     this.#settle(now);
     const [state, { ambientCelsius, celsiusPerWatt, coolingUs }] = [this.#state, this.model];
-    const steadyCelsius = (this.#faulted('ambient') ?? ambientCelsius) + (celsiusPerWatt * state.heatJoules * microsPerSecond) / stepUs;
+    const steadyCelsius =
+      (this.#faulted('ambient') ?? ambientCelsius) + (celsiusPerWatt * state.heatJoules * microsPerSecond) / stepUs;
     state.celsius = steadyCelsius + (state.celsius - steadyCelsius) * exp(-stepUs / coolingUs);
     state.heatJoules = 0;
   }

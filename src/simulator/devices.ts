@@ -1,17 +1,15 @@
 /**
- * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that sense their device
- * learn what has changed. A run without the scenario key `devices` has none of this.
+ * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that
+ * sense their device learn what has changed. A run without the scenario key `devices` has none of this.
  */
 import type { DeviceFault, DeviceGroup } from '../faults/device-model.ts';
 import type { Value } from '../kernel/codec.ts';
-import { isSameReading, plainDevice } from '../kernel/device.ts';
-import type { DeviceReading } from '../kernel/device.ts';
+import { isSameReading, plainDevice, type DeviceReading } from '../kernel/device.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import { Device } from './device.ts';
-import type { DeviceState } from './device.ts';
+import { Device, type DeviceState } from './device.ts';
 import type { Intake } from './intake.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
@@ -32,7 +30,9 @@ type Saved = { devices: (DeviceState | null)[]; told: (DeviceReading | null)[]; 
 
 /** Gives a reading to a node whose role asks for it. */
 export function tellDevice(
-  { chance, intake, timeline }: Pick<DevicesParts, 'chance' | 'intake' | 'timeline'>, node: SimNode, device: DeviceReading = plainDevice,
+  { chance, intake, timeline }: Pick<DevicesParts, 'chance' | 'intake' | 'timeline'>,
+  node: SimNode,
+  device: DeviceReading = plainDevice,
 ): void {
   const { role, config, incarnation } = node.hosted;
   if (role.sensesDevice?.(config) !== true) return;
@@ -64,7 +64,8 @@ export class Devices {
 
   /** Steps are taken only where something can change, so that other runs can become quiet. */
   begin(): void {
-    const changes = ({ model }: Device): boolean => (model.batteryJoules ?? model.throttleCelsius ?? model.allowanceBytes) !== null;
+    const changes = ({ model }: Device): boolean =>
+      (model.batteryJoules ?? model.throttleCelsius ?? model.allowanceBytes) !== null;
     if (this.#devices.some((device) => device !== undefined && changes(device))) this.#scheduleStep();
   }
 
@@ -104,7 +105,10 @@ export class Devices {
     tellDevice(this.#parts, node, reading);
   }
 
-  /** When to look again at a task that throttling has lengthened; undefined if it has ended. Speed may change at the next step. */
+  /**
+   * When to look again at a task that throttling has lengthened; undefined if it has ended. Speed may change at the
+   * next step.
+   */
   postponed({ index }: SimNode, task: string): Micros | undefined {
     const { now } = this.#parts.timeline;
     const leftUs = this.#devices[index]?.continueTask(now, task) ?? 0;
@@ -125,12 +129,17 @@ export class Devices {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     for (const [index, device] of this.#devices.entries()) {
-      if (device !== undefined) recorder.observe(byIndex[index]!.id, 'world-device-used', device.useUntil(timeline.now), true);
+      if (device !== undefined)
+        recorder.observe(byIndex[index]!.id, 'world-device-used', device.useUntil(timeline.now), true);
     }
   }
 
   save(): Value {
-    return { devices: this.#devices.map((device) => device?.save() ?? null), told: [...this.#told], hasEnded: this.#hasEnded };
+    return {
+      devices: this.#devices.map((device) => device?.save() ?? null),
+      told: [...this.#told],
+      hasEnded: this.#hasEnded,
+    };
   }
 
   load(saved: Value): void {

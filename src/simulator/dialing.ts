@@ -10,10 +10,8 @@ import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Breaks } from './breaks.ts';
-import { peerOf, renew, viewOf } from './connections.ts';
-import type { Connection } from './connections.ts';
-import { informLink, pairKey, refuse } from './network-parts.ts';
-import type { NetworkParts, Reachability } from './network-parts.ts';
+import { peerOf, renew, viewOf, type Connection } from './connections.ts';
+import { informLink, pairKey, refuse, type NetworkParts, type Reachability } from './network-parts.ts';
 
 /** One-way trips of a TCP handshake and an authenticated key exchange, until the dialer may send. */
 const handshakeTrips = 3;
@@ -94,7 +92,8 @@ export class Dialing {
     }
     if (atProxy !== '') return atProxy;
     const ends: Reachability[] = [];
-    for (const node of [connection.a, connection.b]) if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
+    for (const node of [connection.a, connection.b])
+      if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
     if (ends.includes('dark')) return 'unreachable';
     if (ends.includes('closed')) return 'refused';
     const isSlow = this.#handshake(connection).spanUs > this.#parts.environment.dialTimeoutUs;
@@ -136,7 +135,11 @@ export class Dialing {
       if (!senders.has(node)) continue;
       this.#parts.world.proxying?.dialFailed(node, reason);
       const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
-      this.#parts.world.inform(node, event, pairKey(this.#parts.chance, connection, `${node} undialed ${connection.attempt}`));
+      this.#parts.world.inform(
+        node,
+        event,
+        pairKey(this.#parts.chance, connection, `${node} undialed ${connection.attempt}`),
+      );
     }
   }
 }

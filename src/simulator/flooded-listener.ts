@@ -1,11 +1,11 @@
 /**
- * The listener of one simulated node: what hostile load costs it, with and without the guard of live nodes (host/guard).
+ * The listener of one simulated node: what hostile load costs it, with and without the guard of live nodes
+ * (host/guard).
  *
  * Hostile frames take time on the node's link and processor, but never reach its role.
  */
 import type { Flood, FloodKind } from '../faults/kinds/flood.ts';
-import { Guard, guardLimits } from '../host/guard.ts';
-import type { GuardState } from '../host/guard.ts';
+import { Guard, guardLimits, type GuardState } from '../host/guard.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -17,20 +17,34 @@ export interface Cost {
   outBytes: number;
 }
 
-const cost = (processorUs: Micros, inBytes: number, outBytes: number): Readonly<Cost> => ({ processorUs, inBytes, outBytes });
+const cost = (processorUs: Micros, inBytes: number, outBytes: number): Readonly<Cost> => ({
+  processorUs,
+  inBytes,
+  outBytes,
+});
 const accepting = cost(100, 200, 100);
 const handshake = cost(3_000, 1_000, 1_000);
 const costs: Readonly<Record<FloodKind, Readonly<Cost>>> = {
-  sybil: handshake, eclipse: accepting, slowloris: accepting, replay: cost(2_000, 1_000, 500), dials: cost(1_000, 300, 300),
-  wants: cost(1_500, 200, 250_000), grafts: cost(500, 100, 100), oversize: cost(5_000, 1_000_000, 0),
-  duplicates: cost(100, 1_000, 1_000), forgeries: cost(150, 300, 0),
+  sybil: handshake,
+  eclipse: accepting,
+  slowloris: accepting,
+  replay: cost(2_000, 1_000, 500),
+  dials: cost(1_000, 300, 300),
+  wants: cost(1_500, 200, 250_000),
+  grafts: cost(500, 100, 100),
+  oversize: cost(5_000, 1_000_000, 0),
+  duplicates: cost(100, 1_000, 1_000),
+  forgeries: cost(150, 300, 0),
 };
 /** The part of an oversized frame that has arrived when its length is read. */
 const oversizeCut = cost(300, limits.frameBytesMax, 0);
 
 const ofStrangers: ReadonlySet<FloodKind> = new Set(['sybil', 'eclipse', 'slowloris', 'replay', 'dials']);
 
-/** As in a live transport: how long the debt of streams may grow, and how much is read from peers before other inputs get their turn. */
+/**
+ * As in a live transport: how long the debt of streams may grow, and how much is read from peers before other inputs
+ * get their turn.
+ */
 const [streamDebtMsMax, turnUs, turnBytes] = [5_000, 5_000, 64_000];
 
 type Member = { readonly isConnected: boolean; readonly readAt: Micros };
@@ -65,8 +79,10 @@ export class FloodedListener {
 
   /** The ticket of a new handshake; undefined if it is refused. Without a guard, only a full table refuses one. */
   begin(address: string): number | undefined {
-    while (this.#stalled.length > 0 && this.#stalled[0]![1] <= this.#parts.now()) this.#fail(this.#stalled.shift()![0], 'handshake');
-    const begun = this.#guard?.begin(address) ?? (this.#stalled.length < guardLimits.handshakesMax ? { ticket: 0 } : 'full');
+    while (this.#stalled.length > 0 && this.#stalled[0]![1] <= this.#parts.now())
+      this.#fail(this.#stalled.shift()![0], 'handshake');
+    const begun =
+      this.#guard?.begin(address) ?? (this.#stalled.length < guardLimits.handshakesMax ? { ticket: 0 } : 'full');
     if (typeof begun === 'string') return void this.#parts.rejected(begun);
     if (begun.evicted === undefined) return begun.ticket;
     this.#parts.rejected('evicted');
@@ -105,7 +121,10 @@ export class FloodedListener {
     this.#spent.outBytes += outBytes;
   }
 
-  /** Takes the attempts with the numbers `from` up to `to`. A guarded node that `isBusy` leaves the frames of peers in their sockets. */
+  /**
+   * Takes the attempts with the numbers `from` up to `to`. A guarded node that `isBusy` leaves the frames of peers in
+   * their sockets.
+   */
   take(flood: Flood, from: number, to: number, isBusy: boolean): Cost {
     const spent = (this.#spent = { ...cost(0, 0, 0) });
     // `waiting` counts peers in a row that may not send yet. Once all of them wait, the rest of the step is skipped.
@@ -129,7 +148,10 @@ export class FloodedListener {
     else this.#fail(ticket, kind === 'sybil' ? 'stranger' : 'handshake');
   }
 
-  /** One attempt of a peer with a key. One without a connection dials instead. Returns false if it has to wait or is refused. */
+  /**
+   * One attempt of a peer with a key. One without a connection dials instead. Returns false if it has to wait or is
+   * refused.
+   */
   #read(guard: Guard, kind: FloodKind, source: number): boolean {
     const [peer, now] = [`flooder ${source}`, this.#parts.now()];
     const { isConnected, readAt } = this.#members.get(peer) ?? { isConnected: false, readAt: 0 };
@@ -160,7 +182,8 @@ export class FloodedListener {
       return { waitMs: allowance.requested('a blob', costs.wants.outBytes)! }; // It waits for each answer, so none is declined.
     }
     this.#spend(costs[kind]);
-    if (kind === 'grafts') return allowance.streams.borrow() > streamDebtMsMax ? { offence: 'flood', endsLink: true } : {};
+    if (kind === 'grafts')
+      return allowance.streams.borrow() > streamDebtMsMax ? { offence: 'flood', endsLink: true } : {};
     if (kind === 'duplicates') return { waitMs: allowance.frames.borrow() };
     const { waitMs, isOffence } = allowance.refused('badSignature');
     if (isOffence) return { waitMs, offence: 'badSignature' };
@@ -169,7 +192,12 @@ export class FloodedListener {
   }
 
   save(): ListenerState {
-    return { guard: this.#guard?.save() ?? null, stalled: [...this.#stalled], members: [...this.#members], evicted: [...this.#evicted] };
+    return {
+      guard: this.#guard?.save() ?? null,
+      stalled: [...this.#stalled],
+      members: [...this.#members],
+      evicted: [...this.#evicted],
+    };
   }
 
   load({ guard, stalled, members, evicted }: ListenerState): void {

@@ -1,13 +1,14 @@
-/** Carries out the fault `flood`, and measures the service that honest peers get meanwhile. It exists only in runs that have one. */
+/**
+ * Carries out the fault `flood`, and measures the service that honest peers get meanwhile. It exists only in runs that
+ * have one.
+ */
 import type { Flood } from '../faults/kinds/flood.ts';
 import type { Frame } from '../host/frames.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import { FloodedListener } from './flooded-listener.ts';
-import type { ListenerState } from './flooded-listener.ts';
+import { FloodedListener, type ListenerState } from './flooded-listener.ts';
 import type { Intake } from './intake.ts';
 import type { Links } from './links.ts';
 import type { Recorder } from './recorder.ts';
@@ -31,15 +32,30 @@ const deadlineUs = microsPerSecond;
 /** Load is dropped while so much of it waits for a link or a processor. */
 const backlogUsMax = 10 * microsPerSecond;
 
-type Active = { readonly fault: string; readonly node: NodeId; readonly flood: Flood; readonly since: Micros; readonly attempts: number };
+type Active = {
+  readonly fault: string;
+  readonly node: NodeId;
+  readonly flood: Flood;
+  readonly since: Micros;
+  readonly attempts: number;
+};
 type Awaited = readonly [client: NodeId, due: Micros, flooded: NodeId];
 type Tally = readonly [served: number, missed: number];
 /** A handshake at the listener of an incarnation of `node`; it has no ticket if it was refused. */
-type Dial = { readonly node: NodeId; readonly dialer: NodeId; readonly incarnation: number; readonly ticket: number | null };
+type Dial = {
+  readonly node: NodeId;
+  readonly dialer: NodeId;
+  readonly incarnation: number;
+  readonly ticket: number | null;
+};
 
 type State = {
-  active: readonly Active[]; isStepping: boolean; listeners: [NodeId, number, ListenerState][]; dials: [string, Dial][];
-  awaited: [number, Awaited][]; tallies: [NodeId, Tally][];
+  active: readonly Active[];
+  isStepping: boolean;
+  listeners: [NodeId, number, ListenerState][];
+  dials: [string, Dial][];
+  awaited: [number, Awaited][];
+  tallies: [NodeId, Tally][];
 };
 
 /** Each node is in a network of its own. */
@@ -69,7 +85,11 @@ export class Floods {
     const known = this.#listeners.get(id);
     if (known?.incarnation === incarnation) return known.listener;
     const { timeline, recorder, isGuarded } = this.#parts;
-    const listener = new FloodedListener({ isGuarded, now: () => timeline.now, rejected: (reason) => recorder.reject(id, reason) });
+    const listener = new FloodedListener({
+      isGuarded,
+      now: () => timeline.now,
+      rejected: (reason) => recorder.reject(id, reason),
+    });
     this.#listeners.set(id, { incarnation, listener });
     return listener;
   }
@@ -77,7 +97,8 @@ export class Floods {
   /** Begins a flood; null ends it. */
   fault(node: NodeId, fault: string, flood: Flood | null): boolean {
     const others = this.#active.filter((one) => one.fault !== fault || one.node !== node);
-    this.#active = flood === null ? others : [...others, { fault, node, flood, since: this.#parts.timeline.now, attempts: 0 }];
+    this.#active =
+      flood === null ? others : [...others, { fault, node, flood, since: this.#parts.timeline.now, attempts: 0 }];
     if (!this.#isStepping) this.#schedule();
     return true;
   }
@@ -89,7 +110,10 @@ export class Floods {
   }
 
   step(): void {
-    const { timeline: { now }, intake } = this.#parts;
+    const {
+      timeline: { now },
+      intake,
+    } = this.#parts;
     const links = this.#parts.links();
     this.#active = this.#active.map((active) => {
       const node = this.#node(active.node);
@@ -97,7 +121,12 @@ export class Floods {
       const backlogUs = Math.max(node.loadUs, links.backlogOf(node.index, now));
       if (node.up && !node.paused && backlogUs < backlogUsMax) {
         const listener = this.#listenerOf(node.id);
-        const { processorUs, inBytes, outBytes } = listener.take(active.flood, active.attempts, attempts, backlogUs > stepUs);
+        const { processorUs, inBytes, outBytes } = listener.take(
+          active.flood,
+          active.attempts,
+          attempts,
+          backlogUs > stepUs,
+        );
         links.occupy(node.index, inBytes, outBytes, now);
         if (processorUs > 0) intake.load(node, processorUs);
       }
@@ -116,7 +145,10 @@ export class Floods {
     this.#dials.set(pair, { node: to, dialer, incarnation: node.hosted.incarnation, ticket });
   }
 
-  /** Ends the handshake of a pair, which the network may have completed. Returns whether the listener lets the dialer in. */
+  /**
+   * Ends the handshake of a pair, which the network may have completed. Returns whether the listener lets the dialer
+   * in.
+   */
   answered(pair: string, isComplete: boolean): boolean {
     const dial = this.#dials.get(pair);
     this.#dials.delete(pair);
@@ -147,7 +179,8 @@ export class Floods {
   /** Frames that are under way when one of their nodes stops say nothing about a flood. */
   stopped(node: NodeId): void {
     this.#expire();
-    for (const [number, [client, , flooded]] of this.#awaited) if (node === client || node === flooded) this.#awaited.delete(number);
+    for (const [number, [client, , flooded]] of this.#awaited)
+      if (node === client || node === flooded) this.#awaited.delete(number);
   }
 
   #count(number: number, [client, due]: Awaited): void {
@@ -175,8 +208,16 @@ export class Floods {
 
   save(): State {
     return {
-      active: this.#active, isStepping: this.#isStepping, dials: [...this.#dials], awaited: [...this.#awaited], tallies: [...this.#tallies],
-      listeners: Array.from(this.#listeners, ([node, { incarnation, listener }]) => [node, incarnation, listener.save()]),
+      active: this.#active,
+      isStepping: this.#isStepping,
+      dials: [...this.#dials],
+      awaited: [...this.#awaited],
+      tallies: [...this.#tallies],
+      listeners: Array.from(this.#listeners, ([node, { incarnation, listener }]) => [
+        node,
+        incarnation,
+        listener.save(),
+      ]),
     };
   }
 

@@ -5,8 +5,7 @@
  * mailbox full; timers and answers of the own host always fit, because their number is bounded by
  * limits of their own and an actor that lost one would wait forever.
  */
-import { readAgain } from '../host/frames.ts';
-import type { Frame } from '../host/frames.ts';
+import { readAgain, type Frame } from '../host/frames.ts';
 import type { InputEvent, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -108,7 +107,11 @@ export class Intake {
     const { timeline } = this.#parts;
     node.wakePending = true;
     const { incarnation } = node.hosted;
-    timeline.push(Math.max(timeline.now, node.busyUntil), node.wakeKey, { kind: 'wake', node: node.index, incarnation });
+    timeline.push(Math.max(timeline.now, node.busyUntil), node.wakeKey, {
+      kind: 'wake',
+      node: node.index,
+      incarnation,
+    });
   }
 
   /** A node is free again: it takes inputs from its mailbox until one keeps it busy. */
@@ -120,7 +123,8 @@ export class Intake {
     while (node.busyUntil <= this.#parts.timeline.now && !node.awaitsVault) {
       const pending = node.dequeue();
       if (pending === undefined) return;
-      if (pending.kind === 'load') node.busyUntil = this.#parts.timeline.now + Math.ceil(pending.costUs * node.slowFactor);
+      if (pending.kind === 'load')
+        node.busyUntil = this.#parts.timeline.now + Math.ceil(pending.costUs * node.slowFactor);
       else this.#handle(node, pending);
       if (!node.up || node.paused) return;
     }

@@ -1,3 +1,7 @@
+import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
+import type { FaultWorld } from '../faults/fault-engine.ts';
+import type { DiskFault, RestoreFault } from '../faults/faults.ts';
+import type { Value } from '../kernel/codec.ts';
 /**
  * Incarnations of nodes: starts, stops, pauses, saves and tasks.
  *
@@ -5,31 +9,23 @@
  * happens between two nodes.
  */
 import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
-import { drawUniform, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import type { Value } from '../kernel/codec.ts';
+import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
-import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
-import type { DiskFault, RestoreFault } from '../faults/faults.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
-import { tellDevice } from './devices.ts';
-import type { Devices } from './devices.ts';
-import type { SavedEvent, SimEvent } from './timeline.ts';
-import type { FaultWorld } from '../faults/fault-engine.ts';
+import { tellDevice, type Devices } from './devices.ts';
 import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
+import type { RecordedEvents } from './recorded-events.ts';
 import type { Recorder } from './recorder.ts';
 import { sourceOfSave, sourceOfTask } from './recording.ts';
-import { withFault } from './sim-node.ts';
-import type { SimNode } from './sim-node.ts';
-import type { Timeline } from './timeline.ts';
+import { withFault, type SimNode } from './sim-node.ts';
+import type { SavedEvent, SimEvent, Timeline } from './timeline.ts';
 import type { SimTimers } from './timers.ts';
-import type { RecordedEvents } from './recorded-events.ts';
 
 export interface LifecycleParts {
   readonly timeline: Timeline;
@@ -78,17 +74,28 @@ export class Lifecycle {
     const key = chance.ofNode(id, incarnation, 'life', 0);
     const rotting = playback?.damagedAt(id, incarnation, timeline.now);
     const { records, revisions, removed, damaged, lost, rotten } = node.disk.recover(key, node.diskFault, rotting);
-    for (const _ of rotten) for (const fault of node.diskFaultsThat((disk) => (disk.bitRot ?? 0) > 0)) recorder.hit(fault, 'bitRot', id);
+    for (const _ of rotten)
+      for (const fault of node.diskFaultsThat((disk) => (disk.bitRot ?? 0) > 0)) recorder.hit(fault, 'bitRot', id);
     if (rotten.includes(vaultRecord)) node.secrets?.vault.load([]);
     if (incarnation > 0 || Object.keys(records).length > 0) {
-      recorder.observe(id, 'world-restored', { incarnation, revisions, removed, damaged, lost, ...node.disk.fromBackup }, true);
+      recorder.observe(
+        id,
+        'world-restored',
+        { incarnation, revisions, removed, damaged, lost, ...node.disk.fromBackup },
+        true,
+      );
     }
     node.disk.fromBackup = null;
-    if (!node.hosted.honest) recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
+    if (!node.hosted.honest)
+      recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
     devices?.turn(node, true);
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
-    (told ?? intake).inform(node, { type: 'restored', records, damaged }, chance.ofNode(id, incarnation, 'restored', 0));
+    (told ?? intake).inform(
+      node,
+      { type: 'restored', records, damaged },
+      chance.ofNode(id, incarnation, 'restored', 0),
+    );
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
     intake.leaveIfFinished(node);
@@ -111,7 +118,8 @@ export class Lifecycle {
     compute.abandon(node.id);
     this.#parts.devices?.turn(node, false);
     recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', { incarnation, how }, true);
-    for (const fault of node.diskFaultsThat((disk) => disk.reorder === true)) if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
+    for (const fault of node.diskFaultsThat((disk) => disk.reorder === true))
+      if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
     for (const fault of node.diskFaultsThat((disk) => disk.tornWrites === true)) {
       for (const _ of tornKeys) recorder.hit(fault, 'tornWrite', node.id);
     }
@@ -132,13 +140,25 @@ export class Lifecycle {
     // A disk fault in the scenario overrides the recording.
     const playback = node.diskFaults.size > 0 ? undefined : this.#parts.playback;
     const reason = playback?.failureOf(node, what, occurrence, now);
-    const { revision, answerAt, failed } = node.disk.accept(command, now, reason === undefined ? node.diskFault : { full: true });
+    const { revision, answerAt, failed } = node.disk.accept(
+      command,
+      now,
+      reason === undefined ? node.diskFault : { full: true },
+    );
     if (failed === 'diskFull') {
       for (const fault of node.diskFaultsThat((disk) => disk.full === true)) recorder.hit(fault, 'full', node.id);
     }
     for (const fault of node.diskFaultsThat((disk) => (disk.slowFactor ?? 1) > 1)) recorder.hit(fault, 'slow', node.id);
     const at = playback?.momentOf(node, what, occurrence, now, answerAt) ?? answerAt;
-    const answer = { kind: 'saved', node: node.id, incarnation, revision, key, ticket, failed: reason ?? failed } as const;
+    const answer = {
+      kind: 'saved',
+      node: node.id,
+      incarnation,
+      revision,
+      key,
+      ticket,
+      failed: reason ?? failed,
+    } as const;
     timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), answer);
     return answer.failed;
   }
@@ -174,7 +194,12 @@ export class Lifecycle {
     const [lie = ''] = node.diskFaultsThat((disk) => disk.lyingSync === true);
     const { value } = node.disk.acknowledge(revision, lie);
     if (!recorder.watches('world-save-acknowledged')) return;
-    recorder.observe(node.id, 'world-save-acknowledged', { key, revision, ...(value === null ? { removed: true } : {}) }, true);
+    recorder.observe(
+      node.id,
+      'world-save-acknowledged',
+      { key, revision, ...(value === null ? { removed: true } : {}) },
+      true,
+    );
   }
 
   compute(node: SimNode, command: ComputeCommand): void {
@@ -186,10 +211,17 @@ export class Lifecycle {
     const occurrence = node.uses.next('task', what);
     const playback = node.slowedBy.size > 0 ? undefined : this.#parts.playback;
     const device = this.#parts.devices?.of(node.index);
-    const doneAt = now + compute.begin(node.id, incarnation, command, node.slowFactor, device?.model.flopsPerSecond ?? undefined);
+    const doneAt =
+      now + compute.begin(node.id, incarnation, command, node.slowFactor, device?.model.flopsPerSecond ?? undefined);
     device?.beginTask(now, what, doneAt - now);
     const at = playback?.momentOf(node, what, occurrence, now, doneAt) ?? doneAt;
-    timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), { kind: 'computed', node: node.id, incarnation, task, key });
+    timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), {
+      kind: 'computed',
+      node: node.id,
+      incarnation,
+      task,
+      key,
+    });
   }
 
   /** A task's time is over; its answer is there, since the loop has waited for it. */
@@ -197,17 +229,22 @@ export class Lifecycle {
     const { compute, nodes, intake, devices, timeline } = this.#parts;
     const { node: id, incarnation, task, key } = event;
     const node = nodes.get(id)!;
-    const later = node.hosted.incarnation === incarnation ? devices?.postponed(node, sourceOfTask(task, key)) : undefined;
+    const later =
+      node.hosted.incarnation === incarnation ? devices?.postponed(node, sourceOfTask(task, key)) : undefined;
     if (later !== undefined) return void timeline.push(later, drawKey, { ...event, isThrottled: true });
     const job = compute.finish(id, incarnation, task, key);
     if (job === undefined) return; // its node has died since
     const answer = job.answer()!;
     if ('refused' in answer) intake.inform(node, { type: 'computeFailed', task, key, reason: answer.refused }, drawKey);
-    else if (this.#deviceFails(node, drawKey)) intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
+    else if (this.#deviceFails(node, drawKey))
+      intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
     else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
   }
 
-  /** Whether a fault takes the result of a task that ends now; a task has one draw for this, however many faults there are. */
+  /**
+   * Whether a fault takes the result of a task that ends now; a task has one draw for this, however many faults there
+   * are.
+   */
   #deviceFails(node: SimNode, drawKey: DrawKey): boolean {
     const { playback, timeline } = this.#parts;
     if (playback?.failsNow(node, timeline.now) === true) return true;
@@ -224,7 +261,9 @@ export class Lifecycle {
     const get = (id: NodeId): SimNode => nodes.get(id)!;
     return {
       nodesInState: (role, state) =>
-        [...nodes.values()].filter((node) => node.up && node.hosted.role.name === role && node.isIn(state)).map((node) => node.id),
+        [...nodes.values()]
+          .filter((node) => node.up && node.hosted.role.name === role && node.isIn(state))
+          .map((node) => node.id),
       killNode: (id, how, restartAfterUs) => {
         const node = get(id);
         if (!node.up) return false;
@@ -271,7 +310,10 @@ export class Lifecycle {
       faultDisk: (id, fault, disk) => this.#faultDisk(get(id), fault, disk),
       backUpNode: (id, fault) => {
         const { disk, secrets } = get(id);
-        disk.backups = { ...disk.backups, [fault]: { records: disk.settledRecords(), vault: secrets?.settledEntries() ?? {} } };
+        disk.backups = {
+          ...disk.backups,
+          [fault]: { records: disk.settledRecords(), vault: secrets?.settledEntries() ?? {} },
+        };
       },
       restoreNode: (id, fault, restore) => this.#restore(get(id), fault, restore),
     };
@@ -287,7 +329,11 @@ export class Lifecycle {
     if (node.up) this.#end(node, 'closed', 'kill');
     const stored = storedAfter(rule, backup, restore, clock.wall(this.#parts.timeline.now));
     // A torn record and the vault's own one are lost too.
-    const lost = [...Object.keys(disk.settledRecords()), ...disk.damagedKeys, ...(secrets === undefined ? [] : [vaultRecord])];
+    const lost = [
+      ...Object.keys(disk.settledRecords()),
+      ...disk.damagedKeys,
+      ...(secrets === undefined ? [] : [vaultRecord]),
+    ];
     disk.fromBackup = fromBackup([...lost, ...(disk.fromBackup?.lost ?? [])], stored, restore);
     disk.replace(stored.records);
     secrets?.vault.load(Object.entries(stored.vault).map(([handle, value]) => ({ handle, value, keep: 'disk' })));

@@ -1,20 +1,18 @@
 /**
  * Links: how long a frame takes from one node to another.
  *
- * A frame queues at its sender's egress and at its pair, travels for the latency, then queues at its receiver's ingress.
- * Transmission delay and latency are separate: frames overlap in flight but not on a wire.
+ * A frame queues at its sender's egress and at its pair, travels for the latency, then queues at its receiver's
+ * ingress. Transmission delay and latency are separate: frames overlap in flight but not on a wire.
  *
- * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks and waits
- * only for other messages. Its transmission time delays the blobs queued after the current one.
+ * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks
+ * and waits only for other messages. Its transmission time delays the blobs queued after the current one.
  */
 import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
 import type { Frame } from '../host/frames.ts';
 import type { Value } from '../kernel/codec.ts';
-import { childKey, drawUniform, drawWord, exponential, logNormal, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { unboxed } from '../kernel/time.ts';
-import type { Micros } from '../kernel/time.ts';
+import { unboxed, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { Proxying } from './proxying.ts';
 
@@ -23,7 +21,10 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
   return Math.ceil((sizeBytes * 8_000_000) / bitsPerSecond);
 }
 
-/** A wire is two numbers of an array: when it has sent all queued messages, and when it becomes idle. A node has two wires. */
+/**
+ * A wire is two numbers of an array: when it has sent all queued messages, and when it becomes idle. A node has two
+ * wires.
+ */
 const egressOf = (node: number): number => 4 * node;
 const ingressOf = (node: number): number => 4 * node + 2;
 
@@ -35,11 +36,17 @@ export interface Carriage {
 }
 
 /**
- * Puts a frame on a wire that can begin with it at `from`, and is through with it at `now` at the earliest. Returns when it is through.
- * `blobBytes` are those that this link has yet to carry.
+ * Puts a frame on a wire that can begin with it at `from`, and is through with it at `now` at the earliest. Returns
+ * when it is through. `blobBytes` are those that this link has yet to carry.
  */
 function carry(
-  wires: Float64Array, wire: number, wordBytes: number, blobBytes: number, bitsPerSecond: number, now: Micros, from: Micros,
+  wires: Float64Array,
+  wire: number,
+  wordBytes: number,
+  blobBytes: number,
+  bitsPerSecond: number,
+  now: Micros,
+  from: Micros,
 ): Micros {
   const wordsUs = wireTime(wordBytes, bitsPerSecond);
   const words = (wires[wire] = Math.max(now, Math.max(from, wires[wire]!) + wordsUs));
@@ -59,7 +66,13 @@ export class Links {
   readonly #regions: Int32Array;
   readonly #indexOf: (node: NodeId) => number;
 
-  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number, indexOf: (node: NodeId) => number, proxying?: Proxying) {
+  constructor(
+    environment: NetworkEnvironment,
+    chance: Chance,
+    nodes: number,
+    indexOf: (node: NodeId) => number,
+    proxying?: Proxying,
+  ) {
     this.#indexOf = indexOf;
     this.#proxying = proxying;
     this.#wires = new Float64Array(4 * nodes);
@@ -70,10 +83,15 @@ export class Links {
 
   #regionOf(node: NodeId, index = this.#indexOf(node)): number {
     const known = this.#regions[index]!;
-    return known >= 0 ? known : (this.#regions[index] = regionOf(this.#environment.latency, regionKey(this.#chance.standingRoot, node)));
+    return known >= 0
+      ? known
+      : (this.#regions[index] = regionOf(this.#environment.latency, regionKey(this.#chance.standingRoot, node)));
   }
 
-  /** The latency of what `key` identifies, at least 1 µs. `sender` and `receiver` are the nodes' indexes, if the caller has them. */
+  /**
+   * The latency of what `key` identifies, at least 1 µs. `sender` and `receiver` are the nodes' indexes, if the caller
+   * has them.
+   */
   latency(key: DrawKey, from: NodeId, to: NodeId, sender?: number, receiver?: number): Micros {
     if (this.#proxying?.carries(from, to) !== true) {
       const { latency } = this.#environment;
@@ -102,7 +120,15 @@ export class Links {
   }
 
   leaveEgress({ sender, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
-    return carry(this.#wires, egressOf(sender!), sizeBytes - named, blobBytes, this.#environment.bandwidthBitsPerSecond, now, now);
+    return carry(
+      this.#wires,
+      egressOf(sender!),
+      sizeBytes - named,
+      blobBytes,
+      this.#environment.bandwidthBitsPerSecond,
+      now,
+      now,
+    );
   }
 
   /** How long a frame that arrives at a node now waits for those that its ingress is still receiving. */
@@ -117,7 +143,15 @@ export class Links {
 
   /** When a frame that has travelled is through the receiver's ingress. */
   enter({ receiver, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
-    return carry(this.#wires, ingressOf(receiver!), sizeBytes - named, blobBytes, this.#environment.bandwidthBitsPerSecond, now, 0);
+    return carry(
+      this.#wires,
+      ingressOf(receiver!),
+      sizeBytes - named,
+      blobBytes,
+      this.#environment.bandwidthBitsPerSecond,
+      now,
+      0,
+    );
   }
 
   /** Puts hostile bytes on the wires of a node. */

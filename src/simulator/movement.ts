@@ -1,10 +1,10 @@
 /**
- * Where the devices of a radio are. Each waits, walks in a straight line to its next goal, and waits again: the random waypoint model
- * (D. Johnson and D. Maltz, "Dynamic source routing in ad hoc wireless networks", 1996), with goals anywhere or around given places.
+ * Where the devices of a radio are. Each waits, walks in a straight line to its next goal, and waits again: the random
+ * waypoint model (D. Johnson and D. Maltz, "Dynamic source routing in ad hoc wireless networks", 1996), with goals
+ * anywhere or around given places.
  */
 import type { RadioEnvironment } from '../faults/environment.ts';
-import { drawUniform, exponential, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { drawUniform, exponential, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
 
 /** In metres. */
@@ -12,7 +12,11 @@ export type Point = { readonly x: number; readonly y: number };
 
 /** One wait and the walk after it. */
 export type Leg = {
-  readonly number: number; readonly from: Point; readonly to: Point; readonly leaveAt: Micros; readonly arriveAt: Micros;
+  readonly number: number;
+  readonly from: Point;
+  readonly to: Point;
+  readonly leaveAt: Micros;
+  readonly arriveAt: Micros;
 };
 
 /** What each uniform of a key decides. Points in a disc take all from `point` on. */
@@ -45,7 +49,8 @@ export function nextLeg(radio: RadioEnvironment, { number, to: from, arriveAt }:
   const { pauseUs, slowestMetersPerSecond: slowest, fastestMetersPerSecond: fastest } = radio.walk!;
   const to = drawPoint(radio, key);
   const leaveAt = arriveAt + Math.round(exponential(draw(key, draws.pause), pauseUs));
-  const walkUs = (1_000_000 * Math.sqrt(squaredDistance(from, to))) / (slowest + draw(key, draws.speed) * (fastest - slowest));
+  const walkUs =
+    (1_000_000 * Math.sqrt(squaredDistance(from, to))) / (slowest + draw(key, draws.speed) * (fastest - slowest));
   // A leg lasts at least a step, so that the work of a step is bounded.
   return { number: number + 1, from, to, leaveAt, arriveAt: leaveAt + Math.max(radio.stepUs, Math.round(walkUs)) };
 }
@@ -82,7 +87,8 @@ export class Grid {
     const found: number[] = [];
     for (let cell = 0; cell < 9; cell += 1) {
       for (const other of this.#cells.get(this.#cellOf(point, (cell % 3) - 1, Math.floor(cell / 3) - 1)) ?? []) {
-        if (other !== index && squaredDistance(point, this.#points[other]!) <= this.#range * this.#range) found.push(other);
+        if (other !== index && squaredDistance(point, this.#points[other]!) <= this.#range * this.#range)
+          found.push(other);
       }
     }
     return found;

@@ -1,29 +1,26 @@
-/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
-import { bandwidthOf } from '../faults/rules.ts';
+import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Strike } from '../faults/faults.ts';
-import type { FrameRule, NamedFrames } from '../faults/rules.ts';
+/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
+import { bandwidthOf, type FrameRule, type NamedFrames } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
-import type { NetworkEnvironment } from '../faults/environment.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { InputEvent } from '../kernel/contract.ts';
-import { numberedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import { peerOf } from './connections.ts';
-import type { Connection, ConnectionTable } from './connections.ts';
+import { peerOf, type Connection, type ConnectionTable } from './connections.ts';
 import type { Devices } from './devices.ts';
 import type { Floods } from './floods.ts';
-import type { SimEvent, Timeline } from './timeline.ts';
+import type { Intake } from './intake.ts';
 import type { Carriage, Links } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
 import type { Radio } from './radio.ts';
 import type { Recorder } from './recorder.ts';
-import type { Intake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
+import type { SimEvent, Timeline } from './timeline.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
 export type Reachability = 'up' | 'paused' | 'closed' | 'dark';
@@ -42,7 +39,9 @@ export interface AroundNetwork {
   readonly floods?: Floods | undefined;
 }
 
-/** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
+/**
+ * What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next.
+ */
 export class NetworkWorld {
   readonly #parts: AroundNetwork;
   readonly proxying: Proxying | undefined;
@@ -158,7 +157,13 @@ export function pairKey(chance: Chance, connection: Connection, what: string): D
 export const frameBranches = { copy: 1, noticeToSender: 2, noticeToReceiver: 3, refusal: 4, reset: 5 } as const;
 
 /** Tells one end about its connection, or about the dial of that number. */
-export function informLink(parts: NetworkParts, connection: Connection, node: NodeId, event: InputEvent, number: number): void {
+export function informLink(
+  parts: NetworkParts,
+  connection: Connection,
+  node: NodeId,
+  event: InputEvent,
+  number: number,
+): void {
   const { world, chance } = parts;
   const what = `link ${peerOf(connection, node)} ${event.type}`;
   world.inform(node, event, chance.ofNode(node, world.node(node).hosted.incarnation, what, number));

@@ -1,3 +1,4 @@
+import type { NetworkEnvironment } from '../faults/environment.ts';
 /**
  * The simulated network: takes frames from senders' ports and brings them, or not, to receivers.
  *
@@ -6,29 +7,35 @@
  * partition acts in the middle.
  */
 import { concerns } from '../faults/rules.ts';
-import type { NetworkEnvironment } from '../faults/environment.ts';
-import { frameIdentityText } from '../host/frames.ts';
-import type { Frame } from '../host/frames.ts';
+import { frameIdentityText, type Frame } from '../host/frames.ts';
 import type { Peer, TransportPort } from '../host/ports.ts';
-import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import { encode, type Value } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import { Breaks } from './breaks.ts';
 import type { Chance } from './chance.ts';
-import { ConnectionTable, channelOf, directionOf, renew, setView, viewOf } from './connections.ts';
-import type { Connection, Direction } from './connections.ts';
+import {
+  ConnectionTable,
+  channelOf,
+  directionOf,
+  renew,
+  setView,
+  viewOf,
+  type Connection,
+  type Direction,
+} from './connections.ts';
 import { Datagrams, withoutConnection } from './datagrams.ts';
 import { Dialing } from './dialing.ts';
 import { Links } from './links.ts';
-import { refuse } from './network-parts.ts';
-import type { NetworkParts, NetworkWorld } from './network-parts.ts';
+import { refuse, type NetworkParts, type NetworkWorld } from './network-parts.ts';
 import { Streams } from './streams.ts';
 import type { Taps } from './taps.ts';
 import type { FrameEvent, SimEvent, ViewDownEvent } from './timeline.ts';
 
-/** When a frame clears the ingress, after earlier frames on its channel, whose blobs may take longer than its message. */
+/**
+ * When a frame clears the ingress, after earlier frames on its channel, whose blobs may take longer than its message.
+ */
 function inTurn(connection: Connection, { from, protocol, urgent }: Frame, admission: Micros): Micros {
   if (urgent) return admission;
   const channel = channelOf(directionOf(connection, from), protocol);
@@ -36,8 +43,15 @@ function inTurn(connection: Connection, { from, protocol, urgent }: Frame, admis
   return channel.lastAdmission;
 }
 
-const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEvent): FrameEvent =>
-  ({ kind, frame, connection, order, blobBytes, left, admitted: true });
+const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEvent): FrameEvent => ({
+  kind,
+  frame,
+  connection,
+  order,
+  blobBytes,
+  left,
+  admitted: true,
+});
 
 const holdsFrames = ({ channels }: Direction): boolean => channels.values().some(({ held }) => held.length > 0);
 
@@ -52,7 +66,13 @@ export class Network implements TransportPort {
   constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
     const indexOf = (id: NodeId): number => world.node(id).index;
     const connections = new ConnectionTable(nodes, indexOf);
-    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes, indexOf, world.proxying) };
+    this.#parts = {
+      world,
+      environment,
+      chance,
+      connections,
+      links: new Links(environment, chance, nodes, indexOf, world.proxying),
+    };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
     this.#breaks = new Breaks(this.#parts);
@@ -80,7 +100,13 @@ export class Network implements TransportPort {
     const { world } = this.#parts;
     if (frame.receiver === frame.sender) {
       world.push(world.now + 1, frame.drawKey, {
-        kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: 0, left: world.now, admitted: true,
+        kind: 'frame',
+        frame,
+        connection: withoutConnection,
+        order: 0,
+        blobBytes: 0,
+        left: world.now,
+        admitted: true,
       });
     } else if (frame.transport === 'datagram') {
       if (world.proxying?.serves(frame.from, frame.to) === true) this.refuse(frame, 'proxyRefused'); // As Tor, it carries no datagrams.
@@ -112,10 +138,17 @@ export class Network implements TransportPort {
     }
     const direct = event.connection === withoutConnection;
     const connection = direct ? undefined : connections.under(frame);
-    if (connection === undefined ? !event.admitted && this.#datagrams.isCut(frame) : !this.#streams.passes(connection, event)) return;
+    if (
+      connection === undefined
+        ? !event.admitted && this.#datagrams.isCut(frame)
+        : !this.#streams.passes(connection, event)
+    )
+      return;
     if (!event.admitted) {
       const { now } = world;
-      world.devices?.of(frame.receiver!)?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
+      world.devices
+        ?.of(frame.receiver!)
+        ?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
       const entered = links.enter(frame, event.blobBytes, now);
       const at = connection === undefined ? entered : inTurn(connection, frame, entered);
       if (at > now) return world.push(at, frame.drawKey, admitted(event));
@@ -165,7 +198,9 @@ export class Network implements TransportPort {
       if (!cut) {
         this.#breaks.announceClose(connection);
         this.#streams.scheduleResume(connection);
-      } else for (const node of [connection.a, connection.b]) if (viewOf(connection, node)) this.#breaks.watchSilence(connection, node);
+      } else
+        for (const node of [connection.a, connection.b])
+          if (viewOf(connection, node)) this.#breaks.watchSilence(connection, node);
     }
   }
 
@@ -179,9 +214,13 @@ export class Network implements TransportPort {
     this.#parts.world.floods?.stopped(node);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
-    const { world: { proxying }, connections } = this.#parts;
+    const {
+      world: { proxying },
+      connections,
+    } = this.#parts;
     if (proxying?.node !== node) return;
-    for (const connection of connections.where(({ a, b }) => proxying.carries(a, b))) this.#breaks.proxyStopped(connection, node, how);
+    for (const connection of connections.where(({ a, b }) => proxying.carries(a, b)))
+      this.#breaks.proxyStopped(connection, node, how);
     this.cutsChanged();
   }
 
@@ -225,9 +264,16 @@ export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
   if (arrival === 'lost') return true;
   const { at, isHeard, altered } = arrival;
   if (isHeard && !keepsOrder(parts, frame, at)) return false;
-  const brought = altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered), isChecked: false };
+  const brought =
+    altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered), isChecked: false };
   world.push(at, frame.drawKey, {
-    kind: 'frame', frame: brought, connection: byRecording, order: 0, blobBytes: 0, left: world.now, admitted: true,
+    kind: 'frame',
+    frame: brought,
+    connection: byRecording,
+    order: 0,
+    blobBytes: 0,
+    left: world.now,
+    admitted: true,
   });
   return true;
 }

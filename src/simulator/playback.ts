@@ -1,10 +1,10 @@
 /**
  * Plays the recording of a live run to a simulated world.
  *
- * Each request of an actor is answered at the recorded time, with the recorded clock and dice, while the incarnations involved
- * match the recording. Requests that are missing from the recording or differ from it follow the scenario's model. Requests
- * recorded as unanswered wait until the recording of that incarnation ends. The only state is which incarnations started as
- * recorded, and the counts.
+ * Each request of an actor is answered at the recorded time, with the recorded clock and dice, while the incarnations
+ * involved match the recording. Requests that are missing from the recording or differ from it follow the scenario's
+ * model. Requests recorded as unanswered wait until the recording of that incarnation ends. The only state is which
+ * incarnations started as recorded, and the counts.
  */
 import type { Frame } from '../host/frames.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -12,9 +12,17 @@ import type { InputEvent, Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
+import {
+  isFrame,
+  sourceOfEvent,
+  sourceOfFrame,
+  sourceOfTimer,
+  type RecordedInput,
+  type RecordedLife,
+  type Recording,
+  type UnheardInput,
+} from './recording.ts';
 import type { Pending } from './timeline.ts';
-import { isFrame, sourceOfEvent, sourceOfFrame, sourceOfTimer } from './recording.ts';
-import type { RecordedInput, RecordedLife, Recording, UnheardInput } from './recording.ts';
 
 /** How much of a recording happened again. */
 export interface Recreation {
@@ -33,7 +41,9 @@ export interface PlayedNode {
   readonly hosted: { readonly incarnation: number };
 }
 
-/** When a frame arrives by the recording; a lost one never does. One that no node received there comes after its end. */
+/**
+ * When a frame arrives by the recording; a lost one never does. One that no node received there comes after its end.
+ */
 export type Arrival = { readonly at: Micros; readonly isHeard: boolean; readonly altered?: Message } | 'lost';
 
 interface KnownLife extends RecordedLife {
@@ -87,7 +97,10 @@ export class Playback {
     return this.#lives.get(`${node}#0`)?.start;
   }
 
-  /** The records that come back damaged to an incarnation that begins now; undefined where it does not begin as recorded. */
+  /**
+   * The records that come back damaged to an incarnation that begins now; undefined where it does not begin as
+   * recorded.
+   */
   damagedAt(node: NodeId, incarnation: number, now: Micros): readonly string[] | undefined {
     const life = this.#lives.get(`${node}#${incarnation}`);
     return life?.start === now ? life.damaged : undefined;

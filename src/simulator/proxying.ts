@@ -1,7 +1,9 @@
 /**
- * A simulated proxy: every connection of its clients, in either direction, leads through its node, as with Tor and an onion service.
+ * A simulated proxy: every connection of its clients, in either direction, leads through its node, as with Tor and an
+ * onion service.
  *
- * Such a connection has the latency of both legs. It stalls while a leg is partitioned or the proxy is paused, and ends with the proxy.
+ * Such a connection has the latency of both legs. It stalls while a leg is partitioned or the proxy is paused, and ends
+ * with the proxy.
  */
 import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -75,7 +77,12 @@ export class Proxying {
 
   arrived({ frame: { from, to, kind }, left }: FrameEvent): void {
     if (!this.serves(from, to)) return;
-    this.#parts.recorder.observe(to, 'world-frame-routed', { from, kind, sentAt: left, isDirect: !this.carries(from, to) }, true);
+    this.#parts.recorder.observe(
+      to,
+      'world-frame-routed',
+      { from, kind, sentAt: left, isDirect: !this.carries(from, to) },
+      true,
+    );
   }
 
   save(): Value {

@@ -1,8 +1,8 @@
 /**
  * A short-range radio: it decides which nodes are linked, and drains their batteries.
  *
- * At every step it moves the devices, ends the links that cannot go on, and lets each scanning device open one. Datagrams cross
- * only these links; their latency, loss, bandwidth and size are the network's.
+ * At every step it moves the devices, ends the links that cannot go on, and lets each scanning device open one.
+ * Datagrams cross only these links; their latency, loss, bandwidth and size are the network's.
  */
 import type { RadioEnvironment } from '../faults/environment.ts';
 import type { Frame } from '../host/frames.ts';
@@ -14,8 +14,7 @@ import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { Devices } from './devices.ts';
 import type { Intake } from './intake.ts';
-import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from './movement.ts';
-import type { Leg, Point } from './movement.ts';
+import { firstLeg, Grid, nextLeg, positionOn, squaredDistance, type Leg, type Point } from './movement.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
@@ -97,10 +96,18 @@ export class Radio {
   }
 
   #move(index: number): Point {
-    const { timeline: { now }, chance, byIndex } = this.#parts;
+    const {
+      timeline: { now },
+      chance,
+      byIndex,
+    } = this.#parts;
     const device = this.#devices[index]!;
     while (device.leg.arriveAt <= now) {
-      device.leg = nextLeg(this.#environment, device.leg, numberedKey(chance.named(`${byIndex[index]!.id} leg`), device.leg.number));
+      device.leg = nextLeg(
+        this.#environment,
+        device.leg,
+        numberedKey(chance.named(`${byIndex[index]!.id} leg`), device.leg.number),
+      );
     }
     return positionOn(device.leg, now);
   }
@@ -128,7 +135,10 @@ export class Radio {
       const reason = isOpener ? this.#whyLinkEnds(index, peer, points) : '';
       if (reason === '') continue;
       recorder.observe(byIndex[index]!.id, 'world-radio-unlinked', { peer: byIndex[peer]!.id, reason }, true);
-      for (const [own, other] of [[index, peer], [peer, index]] as const) {
+      for (const [own, other] of [
+        [index, peer],
+        [peer, index],
+      ] as const) {
         const wasHeld = this.#holds(own, other);
         this.#devices[own]!.ends = this.#devices[own]!.ends.filter((end) => end.peer !== other);
         if (wasHeld) this.#inform(own, other, { type: 'linkDown', peer: byIndex[other]!.id, reason });
@@ -158,13 +168,24 @@ export class Radio {
     if (!this.#scans(index) || !hasRoom(index) || ends.filter(({ isOpener }) => isOpener).length >= opensMax) return;
     const found = grid.near(index).filter((other) => hasRoom(other) && ends.every(({ peer }) => peer !== other));
     if (found.length === 0) return;
-    const peer = found[Math.floor(drawUniform(numberedKey(chance.named(`${id} scan`), timeline.now), purposes.selection) * found.length)]!;
+    const peer =
+      found[
+        Math.floor(
+          drawUniform(numberedKey(chance.named(`${id} scan`), timeline.now), purposes.selection) * found.length,
+        )
+      ]!;
     const fault = this.#parts.cutBy(id, byIndex[peer]!.id);
     if (fault !== '') return recorder.hit(fault, 'cut', id);
-    const pairs = [[index, peer], [peer, index]] as const;
+    const pairs = [
+      [index, peer],
+      [peer, index],
+    ] as const;
     for (const [own, other] of pairs) {
       const device = this.#devices[own]!;
-      device.ends = [...device.ends, { peer: other, incarnation: byIndex[own]!.hosted.incarnation, isOpener: own === index }];
+      device.ends = [
+        ...device.ends,
+        { peer: other, incarnation: byIndex[own]!.hosted.incarnation, isOpener: own === index },
+      ];
     }
     recorder.observe(id, 'world-radio-linked', { peer: byIndex[peer]!.id }, true);
     for (const [own, other] of pairs) this.#inform(own, other, { type: 'linkUp', peer: byIndex[other]!.id });
@@ -173,7 +194,11 @@ export class Radio {
   #inform(index: number, peer: number, event: InputEvent): void {
     const { byIndex, chance, intake, timeline } = this.#parts;
     const node = byIndex[index]!;
-    intake.inform(node, event, chance.ofNode(node.id, node.hosted.incarnation, `link ${byIndex[peer]!.id} ${event.type}`, timeline.now));
+    intake.inform(
+      node,
+      event,
+      chance.ofNode(node.id, node.hosted.incarnation, `link ${byIndex[peer]!.id} ${event.type}`, timeline.now),
+    );
   }
 
   save(): Value {

@@ -1,18 +1,17 @@
 /**
- * Replays the host events of live nodes in a re-created run: restored records, link changes and refused frames. No actor requests
- * these events, so the recording gives their times.
+ * Replays the host events of live nodes in a re-created run: restored records, link changes and refused frames. No
+ * actor requests these events, so the recording gives their times.
  */
 import type { InputEvent } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Chance } from './chance.ts';
-import type { SimEvent } from './timeline.ts';
 import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
 import { peerOfEvent } from './recording.ts';
 import type { SimNode } from './sim-node.ts';
-import type { Timeline } from './timeline.ts';
+import type { SimEvent, Timeline } from './timeline.ts';
 
 export interface ToldParts {
   readonly playback: Playback;
@@ -35,7 +34,10 @@ export class RecordedEvents {
     const { timeline, chance, playback } = this.#parts;
     const { incarnation } = node.hosted;
     const told = { kind: 'told', node: node.id, incarnation } as const;
-    timeline.push(playback.momentOf(node, restored.type, 0, timeline.now, timeline.now), key, { ...told, event: restored });
+    timeline.push(playback.momentOf(node, restored.type, 0, timeline.now, timeline.now), key, {
+      ...told,
+      event: restored,
+    });
     for (const [index, { at, event }] of playback.toldTo(node).entries()) {
       timeline.push(at, chance.ofNode(node.id, incarnation, 'told', index), { ...told, event });
     }

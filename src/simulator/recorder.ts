@@ -6,17 +6,15 @@
  * of its sending and its arrival.
  */
 import type { Strike } from '../faults/faults.ts';
-import type { Frame } from '../host/frames.ts';
-import { frameIdentityText, messageEvent } from '../host/frames.ts';
+import { frameIdentityText, messageEvent, type Frame } from '../host/frames.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
-import { encodedText, major, putEncoded, putHead, putNumber } from '../kernel/canonical-items.ts';
-import type { EncodedText } from '../kernel/canonical-items.ts';
+import { encodedText, major, putEncoded, putHead, putNumber, type EncodedText } from '../kernel/canonical-items.ts';
 import type { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, Stamp } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { withoutNotes } from '../kernel/notes.ts';
 import { NameTable } from '../kernel/name-table.ts';
+import { withoutNotes } from '../kernel/notes.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -38,7 +36,10 @@ export interface TraceSink {
   readonly format: 2 | 3;
   /** The number that the next trace record gets. */
   readonly sequence: number;
-  /** Begins a record, whose canonical value is written into what is returned until `close`. `frame` is the number of its frame. */
+  /**
+   * Begins a record, whose canonical value is written into what is returned until `close`. `frame` is the number of its
+   * frame.
+   */
   open(kind: number, at: Micros, node: number, frame?: number): CanonicalWriter;
   close(): void;
 }
@@ -84,7 +85,9 @@ export interface Counters {
   readonly corruptions?: ReadonlyMap<string, Micros>;
 }
 
-/** What happens to signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities). */
+/**
+ * What happens to signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities).
+ */
 export type SignaturesInTrace = 'kept' | 'follow from the seed';
 
 /** A node as records name it. */
@@ -132,7 +135,12 @@ export class Recorder {
   /** The trace number of the latest input: what its step does is caused by it. */
   #lastInput = 0;
 
-  constructor(watcher: Watcher, nodes: readonly { id: NodeId; role: string }[], signatures: SignaturesInTrace, clock: { now: Micros }) {
+  constructor(
+    watcher: Watcher,
+    nodes: readonly { id: NodeId; role: string }[],
+    signatures: SignaturesInTrace,
+    clock: { now: Micros },
+  ) {
     this.#watcher = watcher;
     this.#trace = watcher.trace;
     this.#witness = watcher.witness;
@@ -161,7 +169,10 @@ export class Recorder {
     return this.#watcher.watches(kind);
   }
 
-  /** An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its number. */
+  /**
+   * An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its
+   * number.
+   */
   input(node: RecordedNode, given: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
     const { type } = given.event;
     const input = bytes === undefined && type === 'computed' ? tracedResult(given) : given;
@@ -181,7 +192,10 @@ export class Recorder {
   arrival(node: RecordedNode, frame: Frame, stamp: Stamp, signed: SignedFrame | undefined): number {
     const record = this.#trace.open(this.#trace.kinds.input, this.#clock.now, node.index, frame.number);
     const end = this.#putPeer(record, putStamp(record, signed === undefined ? 5 : 6, stamp), frame.from, frame.sender!);
-    record.end = record.putBytes(signed === undefined ? end : putNumber(record.numbers, end, frame.incarnation), frame.bytes);
+    record.end = record.putBytes(
+      signed === undefined ? end : putNumber(record.numbers, end, frame.incarnation),
+      frame.bytes,
+    );
     this.counters.messages += 1;
     const sequence = this.#closeInput(node, frame.kind, frame.cause);
     const { at, mono, dice } = stamp;
@@ -205,7 +219,11 @@ export class Recorder {
 
   /** What is before a message in the record of its arrival; run/traced-input reads it. */
   #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
-    const { from, session, signed } = input.event as InputEvent & { from: NodeId; session?: string; signed?: SignedFrame };
+    const { from, session, signed } = input.event as InputEvent & {
+      from: NodeId;
+      session?: string;
+      signed?: SignedFrame;
+    };
     const elements = session !== undefined ? 6 : signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6;
     record.endAt(this.#putPeer(record, putStamp(record, elements, input), from, sender ?? this.nodeOf(from).index));
     if (session !== undefined) return record.spelledOut(session);
@@ -234,7 +252,12 @@ export class Recorder {
     const { plain, to } = frame;
     frame.number = this.#trace.sequence;
     this.counters.charge(frame.kind, frame.sizeBytes);
-    const at = this.#putPeer(record, putVerb(record, plain === undefined ? 3 : 4, sendWord), to, frame.receiver ?? this.nodeOf(to).index);
+    const at = this.#putPeer(
+      record,
+      putVerb(record, plain === undefined ? 3 : 4, sendWord),
+      to,
+      frame.receiver ?? this.nodeOf(to).index,
+    );
     record.end = record.putBytes(at, plain === undefined ? frame.bytes : plain.bytes);
     if (plain !== undefined) record.spelledOut(plain.session);
   }
@@ -264,7 +287,11 @@ export class Recorder {
   fate(frame: Frame, fate: string): void {
     const trace = this.#trace;
     const identity = frameIdentityText(frame);
-    trace.open(trace.kinds.frameFate, this.#clock.now, this.nodeOf(frame.to).index, frame.number).array(2).text(fate).spelledOut(identity);
+    trace
+      .open(trace.kinds.frameFate, this.#clock.now, this.nodeOf(frame.to).index, frame.number)
+      .array(2)
+      .text(fate)
+      .spelledOut(identity);
     trace.close();
     this.#witness?.fate(this.#clock.now, frame, fate);
     this.#observeIfWatched(frame.from, 'world-frame-fate', { fate, frame: identity });
@@ -285,7 +312,11 @@ export class Recorder {
     const { faultHits, corruptions } = this.counters;
     if (what === 'corrupt' && !corruptions.has(fault)) corruptions.set(fault, this.#clock.now);
     faultHits.set(fault, (faultHits.get(fault) ?? 0) + 1);
-    this.#trace.open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index).array(2).text(fault).text(what);
+    this.#trace
+      .open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index)
+      .array(2)
+      .text(fault)
+      .text(what);
     this.#trace.close();
     this.#witness?.hit(this.#clock.now, node, fault, what, frame);
     this.#observeIfWatched(node, 'world-fault-hit', { fault, what });
@@ -301,7 +332,13 @@ export class Recorder {
   }
 
   /** The same; `hash` is given the canonical bytes of kind and data. */
-  observeBy({ id, index, role }: RecordedNode, kind: string, data: ValueMap, honest: boolean, hash: ShortHash | undefined): void {
+  observeBy(
+    { id, index, role }: RecordedNode,
+    kind: string,
+    data: ValueMap,
+    honest: boolean,
+    hash: ShortHash | undefined,
+  ): void {
     const at = this.#clock.now;
     const record = this.#trace.open(this.#trace.kinds.observation, at, index);
     const { length: before } = record;
@@ -317,7 +354,12 @@ export class Recorder {
     const table = (map: ReadonlyMap<string, number>): Value => [...map].map(([name, count]) => ({ name, count }));
     const { inputs, messages, bytesByKind, rejected, faultHits } = this.counters;
     return {
-      inputs, messages, bytesByKind: table(bytesByKind), rejected: table(rejected), faultHits: table(faultHits), lastInput: this.#lastInput,
+      inputs,
+      messages,
+      bytesByKind: table(bytesByKind),
+      rejected: table(rejected),
+      faultHits: table(faultHits),
+      lastInput: this.#lastInput,
       corruptions: table(this.counters.corruptions),
     };
   }
@@ -338,7 +380,9 @@ export class Recorder {
   }
 }
 
-/** A command other than `arm` as readers of a trace get it. The inputs of acts are left out: a fold gives them again. */
+/**
+ * A command other than `arm` as readers of a trace get it. The inputs of acts are left out: a fold gives them again.
+ */
 export function tracedCommand(command: StepCommand): Value {
   if (command.type === 'vault') return { type: 'vault', acts: command.calls.map(({ act }) => act) };
   if (command.type !== 'send') return command as unknown as Value;
@@ -353,7 +397,14 @@ function putStamp(record: CanonicalWriter, elements: number, { at, mono, dice }:
   const { numbers, end } = record;
   numbers.setUint8(end, arrayOf + elements);
   // Nearly all stamps have two times of four bytes and dice of eight.
-  if (at > 0xffff && mono > 0xffff && (at | 0) === at && (mono | 0) === mono && typeof dice === 'number' && dice > 0xffff_ffff) {
+  if (
+    at > 0xffff &&
+    mono > 0xffff &&
+    (at | 0) === at &&
+    (mono | 0) === mono &&
+    typeof dice === 'number' &&
+    dice > 0xffff_ffff
+  ) {
     numbers.setUint8(end + 1, 0x1a);
     numbers.setInt32(end + 2, at);
     numbers.setUint8(end + 6, 0x1a);

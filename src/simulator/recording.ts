@@ -2,9 +2,9 @@
  * What the simulator needs of a live run to lead its nodes through the same inputs: when each was given, by whose
  * clock, with which dice.
  *
- * Inputs are known by what causes them: a frame by its identity, a timer by id and generation, the answer of a
- * save or a task by its names and how often this incarnation had asked for it. What no actor asks for (links, refusals) is
- * kept as it was. Everything is plain data.
+ * Inputs are known by what causes them: a frame by its identity, a timer by id and generation, the answer of a save or
+ * a task by its names and how often this incarnation had asked for it. What no actor asks for (links, refusals) is kept
+ * as it was. Everything is plain data.
  */
 import { frameIdentityText } from '../host/frames.ts';
 import { decode } from '../kernel/codec.ts';
@@ -62,12 +62,15 @@ export const recordingName = '/recording';
 /** The recording that some bytes hold; undefined where they hold none of this version. */
 export function decodeRecording(bytes: Uint8Array): Recording | undefined {
   const value = decode(bytes) as unknown as Partial<Recording> | undefined;
-  return value?.format === 1 && Array.isArray(value.lives) && Array.isArray(value.lost) ? (value as Recording) : undefined;
+  return value?.format === 1 && Array.isArray(value.lives) && Array.isArray(value.lost)
+    ? (value as Recording)
+    : undefined;
 }
 
 const framePrefix = 'frame ';
 
-export const sourceOfFrame = (frame: Parameters<typeof frameIdentityText>[0]): string => `${framePrefix}${frameIdentityText(frame)}`;
+export const sourceOfFrame = (frame: Parameters<typeof frameIdentityText>[0]): string =>
+  `${framePrefix}${frameIdentityText(frame)}`;
 export const isFrame = ({ source }: { readonly source: string }): boolean => source.startsWith(framePrefix);
 export const sourceOfTimer = (id: string, generation: number): string => `timer ${id} ${generation}`;
 export const sourceOfSave = (key: string, ticket: string): string => `save ${key} ${ticket}`;
@@ -82,5 +85,9 @@ export function sourceOfEvent(event: InputEvent): string {
 
 /** Whom an event of the node's own host is about; undefined where it is about the node itself. */
 export function peerOfEvent({ type, peer, to }: InputEvent): NodeId | undefined {
-  return type === 'linkUp' || type === 'linkDown' ? (peer as NodeId) : type === 'sendRefused' ? (to as NodeId) : undefined;
+  return type === 'linkUp' || type === 'linkDown'
+    ? (peer as NodeId)
+    : type === 'sendRefused'
+      ? (to as NodeId)
+      : undefined;
 }

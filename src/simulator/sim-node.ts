@@ -9,18 +9,15 @@
 import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
-import { messageEvent, proofOf } from '../host/frames.ts';
-import type { Frame, Vocabulary } from '../host/frames.ts';
-import { HostedNode } from '../host/node.ts';
-import type { NodeSpecification } from '../host/node.ts';
+import { messageEvent, proofOf, type Frame, type Vocabulary } from '../host/frames.ts';
+import { HostedNode, type NodeSpecification } from '../host/node.ts';
 import { OccurrenceCounter } from '../host/occurrences.ts';
 import type { HostPorts, ObserverPort, TimerPort } from '../host/ports.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
 import type { Timer } from '../host/timers.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, RecordCommand, RejectCommand, Stamp } from '../kernel/contract.ts';
-import { numberedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
@@ -28,12 +25,11 @@ import { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
 import type { Chance } from './chance.ts';
-import type { Pending, SavedEvent } from './timeline.ts';
 import type { RecordedNode, Recorder } from './recorder.ts';
-import { SimVault } from './sim-vault.ts';
-import type { VaultSurroundings } from './sim-vault.ts';
+import { SimVault, type VaultSurroundings } from './sim-vault.ts';
 import type { Standstill } from './standstill.ts';
 import type { Disk } from './storage.ts';
+import type { Pending, SavedEvent } from './timeline.ts';
 import type { SimTimers, TimerSlot } from './timers.ts';
 
 /** `waiting` has not started yet, `dark` lost power, `closed` lost its process, `left` shut down gracefully. */
@@ -67,7 +63,15 @@ export interface NodeSurroundings {
 export type InForce<Effect> = ReadonlyMap<string, Effect>;
 
 const noFaults: InForce<never> = new Map<string, never>();
-const soundDisk = { tornWrites: false, bitRot: 0, full: false, lyingSync: false, reorder: false, slowFactor: 1, stall: false };
+const soundDisk = {
+  tornWrites: false,
+  bitRot: 0,
+  full: false,
+  lyingSync: false,
+  reorder: false,
+  slowFactor: 1,
+  stall: false,
+};
 
 const inForce = <Effect>(entries: readonly (readonly [string, Effect])[]): InForce<Effect> =>
   entries.length === 0 ? noFaults : new Map(entries);
@@ -77,7 +81,9 @@ export function withFault<Effect>(faults: InForce<Effect>, id: string, effect: E
   return inForce(effect === null ? [...faults].filter(([other]) => other !== id) : [...faults, [id, effect]]);
 }
 
-/** Derives the draws of a vault's answer from those of the input before it; frames use other numbers (network-parts). */
+/**
+ * Derives the draws of a vault's answer from those of the input before it; frames use other numbers (network-parts).
+ */
 const answerBranch = 6;
 
 const observationHash = new ShortHash();
@@ -127,7 +133,16 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const secrets = usesVault(specification)
       ? new SimVault(id, role, disk, world.chance.standing(`${id} vault`), world.vaults)
       : undefined;
-    const ports = { transport: secrets ?? transport, store, compute, blobs, signer, timers: this, observer: this, vault: secrets?.vault };
+    const ports = {
+      transport: secrets ?? transport,
+      store,
+      compute,
+      blobs,
+      signer,
+      timers: this,
+      observer: this,
+      vault: secrets?.vault,
+    };
     this.secrets = secrets;
     this.id = id;
     this.index = index;
@@ -157,7 +172,9 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Whether a chart of it is in a state, or has a tag, of this name. */
   isIn(state: string): boolean {
-    return this.hosted.charts.some((chart) => chart.hasTag(state) || chart._nodes.some((stateNode) => stateNode.key === state));
+    return this.hosted.charts.some(
+      (chart) => chart.hasTag(state) || chart._nodes.some((stateNode) => stateNode.key === state),
+    );
   }
 
   get paused(): boolean {
@@ -196,7 +213,9 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Ids of the disk faults in force for which something holds. */
   diskFaultsThat(holds: (fault: DiskFault) => boolean): string[] {
-    return this.diskFaults === noFaults ? [] : [...this.diskFaults].filter(([, fault]) => holds(fault)).map(([id]) => id);
+    return this.diskFaults === noFaults
+      ? []
+      : [...this.diskFaults].filter(([, fault]) => holds(fault)).map(([id]) => id);
   }
 
   get mailboxSize(): number {
@@ -262,10 +281,20 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     if (recorded !== undefined) this.clock.set(now, recorded);
     this.#frame = frame;
     this.#cause = pending.kind === 'timer' ? pending.cause : (frame?.cause ?? null);
-    this.#step(event, pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey, now, serviceUs, frame?.bytes, recorded);
+    this.#step(
+      event,
+      pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey,
+      now,
+      serviceUs,
+      frame?.bytes,
+      recorded,
+    );
   }
 
-  /** Handles a checked frame at a plain node, as most inputs are. It makes no object but the event: 0.96 of the ring's time. */
+  /**
+   * Handles a checked frame at a plain node, as most inputs are. It makes no object but the event: 0.96 of the ring's
+   * time.
+   */
   receive(frame: Frame, now: Micros, serviceUs: Micros): void {
     const { chance, recorder, floods, standstill } = this.#world;
     const { kind: type, from, message } = frame;
@@ -273,7 +302,8 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const at = this.clock.wall(now);
     const mono = this.clock.mono(now);
     const dice = chance.dice(frame.drawKey);
-    const event = signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
+    const event =
+      signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
     this.#beginStep(now, serviceUs);
     floods?.handled(frame);
     standstill?.inputOfType(this.index, type);
@@ -410,10 +440,21 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   load(saved: Value): void {
     const state = saved as unknown as {
-      hosted: Value; clock: Value; disk: Value; uses: Value; status: NodeStatus; pausedBy: [string, true][];
-      slowedBy: [string, number][]; diskFaults: [string, DiskFault][]; computeFaults: [string, ComputeFault][];
-      stalledSaves: StalledSave[]; busyUntil: Micros; wakePending: boolean; mailbox: Pending[];
-      secrets?: Value; latest?: { key: DrawKey; step: number };
+      hosted: Value;
+      clock: Value;
+      disk: Value;
+      uses: Value;
+      status: NodeStatus;
+      pausedBy: [string, true][];
+      slowedBy: [string, number][];
+      diskFaults: [string, DiskFault][];
+      computeFaults: [string, ComputeFault][];
+      stalledSaves: StalledSave[];
+      busyUntil: Micros;
+      wakePending: boolean;
+      mailbox: Pending[];
+      secrets?: Value;
+      latest?: { key: DrawKey; step: number };
     };
     this.secrets?.load(state.secrets!);
     this.#latest = state.latest ?? null;

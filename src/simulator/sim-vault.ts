@@ -1,21 +1,20 @@
 /**
  * The seeded vault of a simulated node. INSECURE: its entropy follows from the run's seed.
  *
- * A live vault replaces one file atomically. Here that file is one record of the node's disk, which holds only the number of the
- * write, so that every disk fault applies to it. After a crash the vault undoes the writes that the disk did not keep.
+ * A live vault replaces one file atomically. Here that file is one record of the node's disk, which holds only the
+ * number of the write, so that every disk fault applies to it. After a crash the vault undoes the writes that the disk
+ * did not keep.
  */
 import type { Primitives } from '../crypto/primitives.ts';
 import { scenarioSignatures } from '../crypto/scenario-keys.ts';
-import { Vault } from '../crypto/vault.ts';
-import type { Undo, VaultCode, VaultEntry } from '../crypto/vault.ts';
+import { Vault, type Undo, type VaultCode, type VaultEntry } from '../crypto/vault.ts';
 import type { MarkedSecret } from '../faults/attacker.ts';
 import type { Frame } from '../host/frames.ts';
 import type { Peer, TransportPort } from '../host/ports.ts';
 import { seededBytes } from '../host/vault-ports.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
-import { numberedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
 import { vaultRecord } from '../kernel/vault.ts';
@@ -47,7 +46,12 @@ interface State {
   marked: MarkedSecret[];
 }
 
-const copyOf = (state: State): State => ({ ...state, undoable: [...state.undoable], held: [...state.held], marked: [...state.marked] });
+const copyOf = (state: State): State => ({
+  ...state,
+  undoable: [...state.undoable],
+  held: [...state.held],
+  marked: [...state.marked],
+});
 
 /** It is also its node's transport port, so that it can hold frames back. */
 export class SimVault implements TransportPort {
@@ -63,7 +67,9 @@ export class SimVault implements TransportPort {
     this.#disk = disk;
     this.#world = world;
     this.vault = new Vault(code, {
-      primitives, blobs, pure,
+      primitives,
+      blobs,
+      pure,
       signatures: scenarioSignatures(primitives, node),
       random: (bytes) => seededBytes(numberedKey(entropy, (this.#state.draws += 1)), bytes),
       markSecret: (name, bytes) => void (keepsMarks && this.#state.marked.push({ name, bytes })),

@@ -1,16 +1,16 @@
 /**
  * Detects a stalled run: nothing new has happened for a configured time.
  *
- * Stuck nodes keep sending heartbeats, requests and replies, so a stalled run is never quiet, but it repeats itself. Two things
- * count as progress in any system. One is an observation that its node has not made with the same data. The other is an input of a
- * kind that is new to its node, such as another state's time-out or the result of another kind of save or task. The sender and
- * contents of a message are ignored, since heartbeats have payloads.
+ * Stuck nodes keep sending heartbeats, requests and replies, so a stalled run is never quiet, but it repeats itself.
+ * Two things count as progress in any system. One is an observation that its node has not made with the same data. The
+ * other is an input of a kind that is new to its node, such as another state's time-out or the result of another kind
+ * of save or task. The sender and contents of a message are ignored, since heartbeats have payloads.
  *
- * A run is not stalled while something that takes the configured time is pending (a frame on a slow link, a task, a long
- * time-out), or while a fault or start is scheduled.
+ * A run is not stalled while something that takes the configured time is pending (a frame on a slow link, a task, a
+ * long time-out), or while a fault or start is scheduled.
  *
- * User-defined roles may work for longer than that in short, similar steps without observations, so each new state of their nodes
- * also counts as progress.
+ * User-defined roles may work for longer than that in short, similar steps without observations, so each new state of
+ * their nodes also counts as progress.
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
@@ -18,8 +18,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText, ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { SimEvent } from './timeline.ts';
-import type { Timeline } from './timeline.ts';
+import type { SimEvent, Timeline } from './timeline.ts';
 
 /** Checks per configured period; an event queued between two checks counts as queued at the later one. */
 const looksPerLimit = 16;
@@ -28,7 +27,12 @@ const observationsMax = 4_096;
 const kindsPerNodeMax = 1_024;
 
 /** These events always count as progress, however soon they are due. */
-const changesOfTheWorld: ReadonlySet<SimEvent['kind']> = new Set(['faultBegin', 'faultEnd', 'start', 'reseed'] as const);
+const changesOfTheWorld: ReadonlySet<SimEvent['kind']> = new Set([
+  'faultBegin',
+  'faultEnd',
+  'start',
+  'reseed',
+] as const);
 
 /** Hashes of observations in a table with open addressing, at most half full; a Set would keep each as an object. */
 class SeenHashes {
@@ -185,13 +189,22 @@ export class Standstill {
 
   save(): Value {
     const inputs = this.#inputs.map((kinds) => [...kinds]);
-    return { inputs, observations: this.#observations.save(), newsAt: this.#newsAt, lookAt: this.#lookAt, marks: this.#marks };
+    return {
+      inputs,
+      observations: this.#observations.save(),
+      newsAt: this.#newsAt,
+      lookAt: this.#lookAt,
+      marks: this.#marks,
+    };
   }
 
   load(saved: Value): void {
     const { inputs, observations, newsAt, lookAt, marks } = saved as unknown as {
-      inputs: (string | number)[][]; observations: number[];
-      newsAt: Micros; lookAt: Micros; marks: { at: Micros; sequence: number }[];
+      inputs: (string | number)[][];
+      observations: number[];
+      newsAt: Micros;
+      lookAt: Micros;
+      marks: { at: Micros; sequence: number }[];
     };
     this.#inputs = inputs.map((kinds) => new Set(kinds));
     this.#seenTypes = [];

@@ -7,18 +7,17 @@
  * built-in invariant can tell it from a bug.
  */
 import type { FromBackup } from '../faults/backups.ts';
-import type { DiskFault } from '../faults/faults.ts';
 import type { DiskEnvironment } from '../faults/environment.ts';
+import type { DiskFault } from '../faults/faults.ts';
 import { assert } from '../kernel/assert.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
-import { childKey, drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { childKey, drawUniform, numberedKey, purposes, type DrawKey } from '../kernel/draws.ts';
+import { compareText } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Stored } from '../kernel/recovery.ts';
 import type { Micros } from '../kernel/time.ts';
-import { compareText } from '../kernel/ids.ts';
 import { vaultRecord } from '../kernel/vault.ts';
 
 interface StoredRecord {
@@ -104,7 +103,9 @@ export class Disk {
     let bytes = this.#usedBytes + sizeBytes - (this.#records.get(key)?.sizeBytes ?? 0);
     for (const save of this.#unsettled) bytes += save.sizeBytes;
     if (bytes > this.#environment.bytesMax) return 'diskFull';
-    return this.#liveRecords + this.#unsettled.length >= limits.recordsPerNodeMax && !this.#isLive(key) ? 'tooManyRecords' : '';
+    return this.#liveRecords + this.#unsettled.length >= limits.recordsPerNodeMax && !this.#isLive(key)
+      ? 'tooManyRecords'
+      : '';
   }
 
   /** The value of a key that no crash can undo. */
@@ -147,9 +148,9 @@ export class Disk {
   }
 
   /**
-   * A crash: some unsettled saves reach the disk, the rest are gone. Returns how many were at stake,
-   * which keys were torn, and for each acknowledged save that is gone the fault that had lied. `savesKept` says how many
-   * reach the disk where a recording knows it.
+   * A crash: some unsettled saves reach the disk, the rest are gone. Returns how many were at stake, which keys were
+   * torn, and for each acknowledged save that is gone the fault that had lied. `savesKept` says how many reach the disk
+   * where a recording knows it.
    */
   crash(key: DrawKey, fault: DiskFault, savesKept?: number): { atStake: number; tornKeys: string[]; lies: string[] } {
     const unsettled = this.#unsettled;
@@ -159,7 +160,8 @@ export class Disk {
     const tornKeys: string[] = [];
     const lies: string[] = [];
     for (const [index, save] of unsettled.entries()) {
-      const kept = fault.reorder === true ? drawUniform(numberedKey(key, save.revision), purposes.diskPrefix) < 0.5 : index < cut;
+      const kept =
+        fault.reorder === true ? drawUniform(numberedKey(key, save.revision), purposes.diskPrefix) < 0.5 : index < cut;
       if (kept) {
         this.#settle(save);
       } else if (save.acknowledged) {
@@ -180,12 +182,15 @@ export class Disk {
     this.#damaged.add(key);
   }
 
-  /** What a new incarnation reads back. Bit rot strikes here, key by key: by chance, or those that a recording names. */
+  /**
+   * What a new incarnation reads back. Bit rot strikes here, key by key: by chance, or those that a recording names.
+   */
   recover(key: DrawKey, fault: DiskFault, rotting?: readonly string[]): Recovery & { rotten: readonly string[] } {
     const rotten: string[] = [];
     for (const name of [...this.#records.keys()].sort(compareText)) {
       if (!this.#isLive(name)) continue; // of a removed record there is nothing left to rot
-      const rots = rotting?.includes(name) ?? drawUniform(childKey(key, name), purposes.diskDamage) < (fault.bitRot ?? 0);
+      const rots =
+        rotting?.includes(name) ?? drawUniform(childKey(key, name), purposes.diskDamage) < (fault.bitRot ?? 0);
       if (rots) {
         this.#tear(name);
         rotten.push(name);
@@ -262,7 +267,9 @@ export class Disk {
       backups: Disk['backups'];
       fromBackup: FromBackup | null;
     };
-    this.#records = new Map(state.records.map(({ key, value, revision, sizeBytes }) => [key, { value, revision, sizeBytes }]));
+    this.#records = new Map(
+      state.records.map(({ key, value, revision, sizeBytes }) => [key, { value, revision, sizeBytes }]),
+    );
     this.#unsettled = [...state.unsettled];
     this.#damaged = new Set(state.damaged);
     this.#lost = new Set(state.lost);

@@ -1,3 +1,5 @@
+import { alter } from '../faults/alter.ts';
+import { judgeFrame, lossOf, type Judgement } from '../faults/rules.ts';
 /**
  * Streams: frames in order over a connection, as libp2p carries them over TCP.
  *
@@ -6,21 +8,25 @@
  * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
  */
 import type { Frame } from '../host/frames.ts';
-import { judgeFrame, lossOf } from '../faults/rules.ts';
-import type { Judgement } from '../faults/rules.ts';
 import { pow } from '../kernel/arithmetic.ts';
-import { drawUniform, purposes, runLength } from '../kernel/draws.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';
-import { limits } from '../kernel/limits.ts';
+import { drawUniform, purposes, runLength } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
-import { alter } from '../faults/alter.ts';
 import type { Breaks } from './breaks.ts';
-import { carriedBlobsMax, channelOf, directionOf, viewOf } from './connections.ts';
-import type { CarriedBlob, Channel, Connection, Direction } from './connections.ts';
+import {
+  carriedBlobsMax,
+  channelOf,
+  directionOf,
+  viewOf,
+  type CarriedBlob,
+  type Channel,
+  type Connection,
+  type Direction,
+} from './connections.ts';
+import { leaveSender, refuse, type NetworkParts } from './network-parts.ts';
 import type { FrameEvent } from './timeline.ts';
-import { leaveSender, refuse } from './network-parts.ts';
-import type { NetworkParts } from './network-parts.ts';
 
 /** What a frame names, as its direction has to carry it. */
 interface BlobsToCarry {
@@ -113,7 +119,13 @@ export class Streams {
     this.#launch(connection, direction, channel, verdict.kind === 'tamper' ? alter(frame) : frame, judgement);
   }
 
-  #launch(connection: Connection, direction: Direction, channel: Channel, frame: Frame, { delayUs, named }: Judgement): void {
+  #launch(
+    connection: Connection,
+    direction: Direction,
+    channel: Channel,
+    frame: Frame,
+    { delayUs, named }: Judgement,
+  ): void {
     const { world, links, environment } = this.#parts;
     direction.sent += 1;
     const { fresh, blobBytes, before } = frame.blobBytes === 0 ? noBlobs : blobsToCarry(direction, frame);
@@ -121,7 +133,8 @@ export class Streams {
     const left = leaveSender(this.#parts, frame, blobBytes);
     // A named frame that is late holds up what is behind it, as one that is retransmitted does.
     const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);
-    const travel = links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
+    const travel =
+      links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
     let words = left.words + travel + wait;
     if (wait > environment.stallLimitUs) {
       const giveUpAt = left.words + environment.stallLimitUs;
@@ -140,7 +153,13 @@ export class Streams {
     const wholeLeft = Math.max(left.whole, before.left);
     if (fresh.length > 0) noteCarried(direction, fresh, wholeLeft, arrival);
     world.push(arrival, frame.drawKey, {
-      kind: 'frame', frame, connection: connection.number, order: direction.sent, blobBytes, left: wholeLeft, admitted: false,
+      kind: 'frame',
+      frame,
+      connection: connection.number,
+      order: direction.sent,
+      blobBytes,
+      left: wholeLeft,
+      admitted: false,
     });
   }
 

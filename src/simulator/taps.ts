@@ -1,9 +1,9 @@
 /**
  * The frames that adversaries overhear: those that their declared tap covers, at the moment when they are sent.
  *
- * A tap also hears frames that are lost on the way, and delays nothing. What it heard is an input of the
- * adversary like any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame
- * when it arrives, so it misses lost ones.
+ * A tap also hears frames that are lost on the way, and delays nothing. What it heard is an input of the adversary like
+ * any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame when it
+ * arrives, so it misses lost ones.
  */
 import type { Sighting, Tap, Wrapping } from '../actors/adversaries/define.ts';
 import type { Frame } from '../host/frames.ts';
@@ -27,8 +27,10 @@ export class Taps {
 
   constructor(nodes: readonly NodeSpecification[], timeline: Timeline) {
     this.#timeline = timeline;
-    const withTap = (...taps: readonly Tap[]): Listener[] => nodes.flatMap(({ id, wrapping }) =>
-      (wrapping !== undefined && taps.includes(wrapping.definition.tap) ? [listenerOf(id, wrapping)] : []));
+    const withTap = (...taps: readonly Tap[]): Listener[] =>
+      nodes.flatMap(({ id, wrapping }) =>
+        wrapping !== undefined && taps.includes(wrapping.definition.tap) ? [listenerOf(id, wrapping)] : [],
+      );
     this.#listeners = withTap('colluders', 'allHonest');
     this.#ofTraffic = withTap('traffic');
   }
@@ -58,7 +60,11 @@ export class Taps {
       if (!kinds.has(frame.kind) || frame.from === node || senders?.has(frame.from) === false) continue;
       const { from, to, message } = frame;
       const key = childKey(frame.drawKey, `tap ${node}`);
-      this.#timeline.push(this.#timeline.now, key, { kind: 'overheard', node, event: { type: 'overheard', from, to, message } });
+      this.#timeline.push(this.#timeline.now, key, {
+        kind: 'overheard',
+        node,
+        event: { type: 'overheard', from, to, message },
+      });
     }
   }
 }

@@ -3,11 +3,9 @@ import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
-import { drawWord, purposes } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { EventQueue } from '../kernel/queue.ts';
-import type { Queued } from '../kernel/queue.ts';
+import { EventQueue, type Queued } from '../kernel/queue.ts';
 import type { Micros } from '../kernel/time.ts';
 
 const drawTie = (key: DrawKey): number => drawWord(key, purposes.tie);
@@ -36,7 +34,8 @@ export class Timeline {
 
   /** Queues an event; ties at one moment are broken by a draw about `key`, its identity. Returns its slot. */
   push(at: Micros, key: DrawKey, event: SimEvent): number {
-    if (at < this.#now) throw new InvariantViolation(`an event is queued for ${at} µs, which is before ${this.#now} µs`);
+    if (at < this.#now)
+      throw new InvariantViolation(`an event is queued for ${at} µs, which is before ${this.#now} µs`);
     return this.#queue.push(at, key, event);
   }
 
@@ -89,7 +88,11 @@ export class Timeline {
   }
 
   load(saved: Value): void {
-    const { now, sequence, entries } = saved as unknown as { now: Micros; sequence: number; entries: Queued<SimEvent>[] };
+    const { now, sequence, entries } = saved as unknown as {
+      now: Micros;
+      sequence: number;
+      entries: Queued<SimEvent>[];
+    };
     this.#now = now;
     this.#queue.restore(entries, sequence);
   }
@@ -151,18 +154,40 @@ export type SimEvent =
   | { readonly kind: 'start'; readonly node: NodeId; readonly incarnation: number }
   | TimerEvent
   | {
-      readonly kind: 'computed'; readonly node: NodeId; readonly incarnation: number; readonly task: string; readonly key: string;
+      readonly kind: 'computed';
+      readonly node: NodeId;
+      readonly incarnation: number;
+      readonly task: string;
+      readonly key: string;
       /** Set once heat has made the task take longer. */
       readonly isThrottled?: true;
     }
   | SavedEvent
-  | { readonly kind: 'connect'; readonly a: NodeId; readonly b: NodeId; readonly attempt: number; readonly last: boolean }
+  | {
+      readonly kind: 'connect';
+      readonly a: NodeId;
+      readonly b: NodeId;
+      readonly attempt: number;
+      readonly last: boolean;
+    }
   | ViewDownEvent
   /** What stalled in a partition on its way between the two is retransmitted. */
   | { readonly kind: 'resume'; readonly from: NodeId; readonly to: NodeId; readonly connection: number }
   /** A sender has retransmitted one frame for as long as a stream may stall. */
-  | { readonly kind: 'giveUp'; readonly from: NodeId; readonly to: NodeId; readonly connection: number; readonly order: number }
-  | { readonly kind: 'keepAlive'; readonly node: NodeId; readonly peer: NodeId; readonly connection: number; readonly cutSince: number }
+  | {
+      readonly kind: 'giveUp';
+      readonly from: NodeId;
+      readonly to: NodeId;
+      readonly connection: number;
+      readonly order: number;
+    }
+  | {
+      readonly kind: 'keepAlive';
+      readonly node: NodeId;
+      readonly peer: NodeId;
+      readonly connection: number;
+      readonly cutSince: number;
+    }
   | { readonly kind: 'faultBegin'; readonly fault: string }
   | { readonly kind: 'faultEnd'; readonly fault: string }
   | { readonly kind: 'attacker'; readonly fault: string }
@@ -179,5 +204,11 @@ export type SimEvent =
 /** An input that a node has yet to handle. */
 export type Pending =
   | { readonly kind: 'message'; readonly frame: Frame }
-  | { readonly kind: 'timer'; readonly id: string; readonly generation: number; readonly drawKey: DrawKey; readonly cause: number }
+  | {
+      readonly kind: 'timer';
+      readonly id: string;
+      readonly generation: number;
+      readonly drawKey: DrawKey;
+      readonly cause: number;
+    }
   | { readonly kind: 'host'; readonly event: InputEvent; readonly drawKey: DrawKey };

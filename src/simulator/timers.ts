@@ -6,17 +6,15 @@
  * that never fall due.
  */
 import type { Timer } from '../host/timers.ts';
-import { numberedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import type { TimerEvent } from './timeline.ts';
 import type { Intake } from './intake.ts';
 import type { Playback } from './playback.ts';
 import type { Recorder } from './recorder.ts';
 import { sourceOfTimer } from './recording.ts';
 import type { SimNode } from './sim-node.ts';
-import type { Timeline } from './timeline.ts';
+import type { TimerEvent, Timeline } from './timeline.ts';
 
 export interface SimTimersParts {
   readonly timeline: Timeline;
@@ -38,7 +36,8 @@ export interface TimerSlot {
   key: DrawKey | undefined;
 }
 
-const slotOf = ({ timerSlots }: SimNode, id: string): TimerSlot => timerSlots.get(id) ?? timerSlots.add(id, { slot: none, key: undefined });
+const slotOf = ({ timerSlots }: SimNode, id: string): TimerSlot =>
+  timerSlots.get(id) ?? timerSlots.add(id, { slot: none, key: undefined });
 
 export class SimTimers {
   readonly #parts: SimTimersParts;
@@ -53,7 +52,11 @@ export class SimTimers {
     const due = timeline.now + node.clock.untilCounted(delayUs);
     const at = playback?.momentOf(node, sourceOfTimer(id, generation), 0, timeline.now, due) ?? due;
     const entry = slotOf(node, id);
-    const key = numberedKey((entry.key ??= chance.named(`${node.id} timer ${id}`)), node.hosted.incarnation, generation);
+    const key = numberedKey(
+      (entry.key ??= chance.named(`${node.id} timer ${id}`)),
+      node.hosted.incarnation,
+      generation,
+    );
     if (entry.slot !== none) timeline.take(entry.slot);
     entry.slot = timeline.push(at, key, { kind: 'timer', node: node.index, id, generation, cause: recorder.lastInput });
   }

@@ -1,24 +1,24 @@
 /** What a simulated world is made of. */
 import type { Primitives } from '../crypto/primitives.ts';
+import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { Environment } from '../faults/environment.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { Recording } from './recording.ts';
 import type { Watcher } from './recorder.ts';
+import type { Recording } from './recording.ts';
 
 /** The form in which a receiver gets a message. The choice does not affect results. */
 export type WireForm = 'objects' | 'bytes';
 
 /**
- * Where a run leaves a start that it shares with others. From `atUs` on new draws come from this seed, faults are scheduled, and
- * observations trigger faults. Only faults that are timed earlier or name a frame belong to the start; worlds that agree in
- * those may load what another one saved before `atUs`.
+ * Where a run leaves a start that it shares with others. From `atUs` on new draws come from this seed, faults are
+ * scheduled, and observations trigger faults. Only faults that are timed earlier or name a frame belong to the start;
+ * worlds that agree in those may load what another one saved before `atUs`.
  */
 export interface Branch {
   readonly atUs: Micros;
@@ -49,7 +49,9 @@ export interface SimWorldOptions {
   readonly watcher: Watcher;
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
-  /** How long a run that waits for nodes to finish may make no progress (standstill.ts); null or omitted for no limit. */
+  /**
+   * How long a run that waits for nodes to finish may make no progress (standstill.ts); null or omitted for no limit.
+   */
   readonly stalledAfterUs?: Micros | null | undefined;
   /** Names of user-defined roles; their state changes count as progress. */
   readonly ownRoles?: ReadonlySet<string> | undefined;

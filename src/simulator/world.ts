@@ -15,40 +15,32 @@ import type { Job } from '../host/task-runner.ts';
 import { installTripwires } from '../host/tripwires.ts';
 import { blobsForActs } from '../host/vault-ports.ts';
 import { assert } from '../kernel/assert.ts';
-import { decode, encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
-import { seedKey } from '../kernel/draws.ts';
-import type { DrawKey } from '../kernel/draws.ts';
-import { compareNodeIds } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { seedKey, type DrawKey } from '../kernel/draws.ts';
+import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import { Attackers, hasAttacker } from './attackers.ts';
 import { Chance } from './chance.ts';
-import { checkpointOf, restoreCheckpoint } from './checkpoint.ts';
-import type { WorldParts } from './checkpoint.ts';
+import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
 import { Floods } from './floods.ts';
-import type { SimEvent } from './timeline.ts';
+import { Intake } from './intake.ts';
 import { Lifecycle } from './lifecycle.ts';
-import { Network } from './network.ts';
 import { NetworkWorld } from './network-parts.ts';
-import { Playback } from './playback.ts';
-import type { Recreation } from './playback.ts';
+import { Network } from './network.ts';
+import { Playback, type Recreation } from './playback.ts';
 import { Proxying } from './proxying.ts';
 import { Radio } from './radio.ts';
-import { Recorder } from './recorder.ts';
-import type { Counters } from './recorder.ts';
-import { Intake } from './intake.ts';
-import { SimNode } from './sim-node.ts';
-import type { NodeSurroundings } from './sim-node.ts';
+import { RecordedEvents } from './recorded-events.ts';
+import { Recorder, type Counters } from './recorder.ts';
+import { SimNode, type NodeSurroundings } from './sim-node.ts';
 import { Standstill } from './standstill.ts';
 import { Disk } from './storage.ts';
 import { Taps } from './taps.ts';
-import { Timeline } from './timeline.ts';
+import { Timeline, type SimEvent } from './timeline.ts';
 import { SimTimers } from './timers.ts';
-import { RecordedEvents } from './recorded-events.ts';
 import type { SimWorldOptions } from './world-options.ts';
 
 /** Where `advance` stopped. */
@@ -99,29 +91,75 @@ export class SimWorld {
     const [playback, chance, compute] = [this.#playback, this.#chance, this.#compute];
     const { serviceUs } = options.environment.device;
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
-    const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire: options.wire, onFinished, playback }));
+    const intake = (this.#intake = new Intake({
+      timeline,
+      byIndex,
+      recorder,
+      serviceUs,
+      wire: options.wire,
+      onFinished,
+      playback,
+    }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
     const powerOff = (node: NodeId): void => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined);
     // The devices of a re-created run were real, and its recording has their readings.
     const groups = playback === undefined ? options.environment.devices : undefined;
     const ids = index.map(({ id }) => id);
-    const devices = (this.#devices = groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff }));
+    const devices = (this.#devices =
+      groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff }));
     // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
     this.#lifecycle = new Lifecycle({
-      timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback, devices,
+      timeline,
+      chance,
+      nodes,
+      compute,
+      recorder,
+      intake,
+      timers,
+      serviceUs,
+      playback,
+      devices,
       network: { nodeStopped: (node, how) => this.#network.nodeStopped(node, how) },
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
     });
-    this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
+    this.#faults = new FaultEngine(
+      this.#faultWorld(),
+      options.faults,
+      seedKey((options.branch ?? options).seed, options.salt),
+    );
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
-    const radio = (this.#radio = options.environment.radio && new Radio(options.environment.radio, {
-      timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy: (a, b) => this.#faults.cutBy(a, b),
-    }));
+    const radio = (this.#radio =
+      options.environment.radio &&
+      new Radio(options.environment.radio, {
+        timeline,
+        chance,
+        byIndex,
+        recorder,
+        intake,
+        devices,
+        powerOff,
+        cutBy: (a, b) => this.#faults.cutBy(a, b),
+      }));
     const floods = (this.#floods = this.#makeFloods());
     const around = new NetworkWorld({
-      timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio, devices, floods,
+      timeline,
+      nodes,
+      recorder,
+      intake,
+      faults: this.#faults,
+      playback,
+      proxying: this.#proxying,
+      radio,
+      devices,
+      floods,
     });
-    this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
+    this.#network = new Network(
+      around,
+      options.environment.network,
+      chance,
+      specifications.length,
+      new Taps(specifications, timeline),
+    );
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
     const forActs = { primitives: options.primitives ?? standInPrimitives, blobs: blobsForActs(options.blobs) };
@@ -136,8 +174,13 @@ export class SimWorld {
     const { faults, environment } = this.#options;
     if (!faults.some(({ effect }) => effect.kind === 'flood')) return undefined;
     return new Floods({
-      timeline: this.#timeline, chance: this.#chance, nodes: this.#nodes, recorder: this.#recorder, intake: this.#intake,
-      links: () => this.#network.links, isGuarded: environment.network.isGuarded !== false,
+      timeline: this.#timeline,
+      chance: this.#chance,
+      nodes: this.#nodes,
+      recorder: this.#recorder,
+      intake: this.#intake,
+      links: () => this.#network.links,
+      isGuarded: environment.network.isGuarded !== false,
     });
   }
 
@@ -159,13 +202,17 @@ export class SimWorld {
     }
   }
 
-  #addNodes(specifications: readonly NodeSpecification[], forActs: Pick<NodeSurroundings['vaults'], 'primitives' | 'blobs'>): void {
+  #addNodes(
+    specifications: readonly NodeSpecification[],
+    forActs: Pick<NodeSurroundings['vaults'], 'primitives' | 'blobs'>,
+  ): void {
     const { blobs, signer, pure, environment } = this.#options;
     const attackers = this.#attackers;
     const transport = attackers ?? this.#network;
     const store: NodeSurroundings['vaults']['store'] = (id, command) => this.#lifecycle.store(this.#node(id), command);
     const surroundings: NodeSurroundings = {
-      attackers, floods: this.#floods,
+      attackers,
+      floods: this.#floods,
       vaults: { ...forActs, pure, transport, store, keepsMarks: attackers !== undefined },
       ports: {
         blobs,
@@ -174,7 +221,12 @@ export class SimWorld {
         store: { save: store },
         compute: { compute: (id, command) => this.#lifecycle.compute(this.#node(id), command) },
       },
-      pure, chance: this.#chance, recorder: this.#recorder, timers: this.#timers, standstill: this.#standstill, triggers: this,
+      pure,
+      chance: this.#chance,
+      recorder: this.#recorder,
+      timers: this.#timers,
+      standstill: this.#standstill,
+      triggers: this,
     };
     for (const specification of specifications) {
       const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
@@ -191,7 +243,11 @@ export class SimWorld {
     let at = 0;
     for (const node of this.#nodes.values()) {
       const startAt = this.#playback?.startOf(node.id) ?? at;
-      this.#timeline.push(startAt, this.#chance.ofNode(node.id, 0, 'start', 0), { kind: 'start', node: node.id, incarnation: 0 });
+      this.#timeline.push(startAt, this.#chance.ofNode(node.id, 0, 'start', 0), {
+        kind: 'start',
+        node: node.id,
+        incarnation: 0,
+      });
       at += this.#options.environment.startStaggerUs;
     }
     for (const { atUs, salt } of this.#options.reseed) {
@@ -231,7 +287,9 @@ export class SimWorld {
       return result;
     };
     return {
-      get now() { return timeline.now; },
+      get now() {
+        return timeline.now;
+      },
       schedule: (at, fault, kind) => timeline.push(at, this.#chance.named(`fault ${fault} ${kind}`), { kind, fault }),
       ...ports,
       pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
@@ -266,7 +324,8 @@ export class SimWorld {
       if (this.#branchAt !== undefined && (this.nextAt ?? Infinity) >= this.#branchAt) this.#branch();
       const at = this.#timeline.nextAt;
       // Live nodes may have been given something after the end that the run had awaited.
-      if (this.#concluded() && (at ?? Infinity) > (this.#playback?.lastInputAt ?? -1)) return { kind: 'done', why: 'concluded' };
+      if (this.#concluded() && (at ?? Infinity) > (this.#playback?.lastInputAt ?? -1))
+        return { kind: 'done', why: 'concluded' };
       if (this.#recorder.counters.inputs >= eventsMax) return { kind: 'done', why: 'events' };
       if (at === undefined) return { kind: 'done', why: 'quiet' };
       if (at > virtualTimeMaxUs) {
@@ -274,7 +333,8 @@ export class SimWorld {
         return { kind: 'done', why: 'virtualTime' };
       }
       // Faults that could end a standstill are queued at the branch.
-      if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true) return { kind: 'done', why: 'stalled' };
+      if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true)
+        return { kind: 'done', why: 'stalled' };
       const event = this.#timeline.peek()!;
       const { kind } = event;
       const job = kind === 'computed' ? this.#jobToAwait(event) : undefined;

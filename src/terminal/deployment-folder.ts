@@ -8,13 +8,12 @@ import { join, relative, resolve, sep } from 'node:path';
 import { gitIgnoreName } from '../platform/git-ignore.ts';
 import { orRefuse } from '../platform/refused.ts';
 import { createFile, isDraft } from '../platform/whole-file.ts';
-import { loadScenario } from '../scenario/load.ts';
-import type { Loaded } from '../scenario/load.ts';
+import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
 import { CommandRefused } from './command-refused.ts';
+import { recordName } from './deployment-record.ts';
 import { exitCodes } from './exit-codes.ts';
 import type { DeployFlags, Surroundings } from './surroundings.ts';
-import { recordName } from './deployment-record.ts';
 
 /** Reads a scenario with the files that its containers will have; refuses scenarios that need others. */
 export async function loadForDeployment(
@@ -49,7 +48,9 @@ export function imageOf({ image }: DeployFlags, otherwise: string): string {
 /** Refuses a folder that contains anything other than a deployment. */
 export function refuseForeignFolder(folder: string): void {
   if (!existsSync(folder)) return;
-  const names = orRefuse('read', folder, () => readdirSync(folder)).filter((name) => name !== gitIgnoreName && !isDraft(name));
+  const names = orRefuse('read', folder, () => readdirSync(folder)).filter(
+    (name) => name !== gitIgnoreName && !isDraft(name),
+  );
   if (names.length === 0 || [recordName, 'Dockerfile', 'keys'].some((name) => names.includes(name))) return;
   throw new CommandRefused(`${folder} holds something else (${names[0]}): name a folder of its own`);
 }
@@ -65,14 +66,20 @@ export function isOwnRepository(): boolean {
   try {
     return (JSON.parse(readFileSync('package.json', 'utf8')) as { readonly name?: unknown }).name === 'orrery';
   } catch {
-    const need = 'the working folder has no package.json, and a deployment runs the Orrery that is installed in this folder';
-    throw new CommandRefused(`${need}: go to the folder of your project, or make one with \`orrery init\` and install its packages`);
+    const need =
+      'the working folder has no package.json, and a deployment runs the Orrery that is installed in this folder';
+    throw new CommandRefused(
+      `${need}: go to the folder of your project, or make one with \`orrery init\` and install its packages`,
+    );
   }
 }
 
 /** Prints what was written, and where to continue. */
 export function reportDeployment(
-  fileCount: number, words: readonly string[], { target, out }: DeployFlags, { terminal }: Surroundings,
+  fileCount: number,
+  words: readonly string[],
+  { target, out }: DeployFlags,
+  { terminal }: Surroundings,
 ): number {
   for (const line of words) terminal.words(line);
   terminal.words(`${join(out, 'README.txt')} says what to do with the files.`);

@@ -8,15 +8,14 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import { decide, digestOf, textOf, Version, versionOf } from '../deploy/edited-files.ts';
-import type { Content } from '../deploy/edited-files.ts';
+import { decide, digestOf, textOf, Version, versionOf, type Content } from '../deploy/edited-files.ts';
 import { withKeptSettings } from '../deploy/kept-settings.ts';
 import { KeyHistory } from '../deploy/site-keys.ts';
 import { counted, printable } from '../kernel/plain-words.ts';
+import { tokenFile } from '../live/service/key-files.ts';
 import { keepFileOutOfGit } from '../platform/git-ignore.ts';
 import { orRefuse } from '../platform/refused.ts';
 import { createFile, replaceFile } from '../platform/whole-file.ts';
-import { tokenFile } from '../live/service/key-files.ts';
 import { CommandRefused } from './command-refused.ts';
 
 export const recordName = '.orrery-deploy.json';
@@ -43,8 +42,9 @@ const readmeStart = /^A (?:live network|hunt) of /mu;
 /** The roster of the containers, and those of the machines. */
 export function rosterNamesIn(folder: string): string[] {
   const machines = existsSync(folder) ? readdirSync(folder) : [];
-  return ['roster.json', ...machines.map((machine) => `${machine}/roster.json`)]
-    .filter((name) => existsSync(join(folder, name)));
+  return ['roster.json', ...machines.map((machine) => `${machine}/roster.json`)].filter((name) =>
+    existsSync(join(folder, name)),
+  );
 }
 
 export function readRecord(folder: string): DeploymentRecord {
@@ -91,9 +91,8 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
   if (found === undefined) return change;
   const versions = record.files[name] ?? [];
   if (versions.length === 0 && record.hasUnrecordedFiles && looksGenerated(name, found, wanted)) {
-    const merged = typeof wanted === 'string'
-      ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found))
-      : undefined;
+    const merged =
+      typeof wanted === 'string' ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found)) : undefined;
     return { ...change, content: merged?.files.get(name) ?? wanted, isUnrecorded: true };
   }
   const decision = decide(name, found, wanted, versions);
@@ -103,7 +102,7 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
 
 const conflictsNamedMax = 5;
 const andOthers = ({ length }: readonly unknown[]): string =>
-  (length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`);
+  length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`;
 
 function changesOf(folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>): Change[] {
   const outcomes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
@@ -116,7 +115,10 @@ function changesOf(folder: string, record: DeploymentRecord, files: ReadonlyMap<
 
 /** Writes the files, and gives lines for the user. `writeSecrets` runs first, once no conflict can stop the command. */
 export function changeFolder(
-  folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>, writeSecrets: () => void = () => {},
+  folder: string,
+  record: DeploymentRecord,
+  files: ReadonlyMap<string, Content>,
+  writeSecrets: () => void = () => {},
 ): string[] {
   const changes = changesOf(folder, record, files);
   const [during, after] = [{ ...record.files }, { ...record.files }];
@@ -139,7 +141,10 @@ export function changeFolder(
     replaceFile(join(folder, name), content, options);
   }
   save(after);
-  const edited = Map.groupBy(changes.filter(({ kept }) => kept.length > 0), ({ kept }) => printable(kept.join(', ')));
+  const edited = Map.groupBy(
+    changes.filter(({ kept }) => kept.length > 0),
+    ({ kept }) => printable(kept.join(', ')),
+  );
   const lines = [...edited].map(([kept, all]) => `Kept ${kept} in ${join(folder, all[0]!.name)}${andOthers(all)}.`);
   if (copies.length === 0) return lines;
   const kept = `What was replaced is in ${copies[0]}${andOthers(copies)}: repeat any edits of yours.`;

@@ -5,5 +5,7 @@ export type Example = readonly [purpose: string, command: `orrery ${string}`];
 
 /** The text for `command.addHelpText('after', …)`. */
 export function examples(first: Example, second: Example): string {
-  return ['', 'Examples:', ...[first, second].flatMap(([purpose, command]) => [`  # ${purpose}`, `  ${command}`])].join('\n');
+  return ['', 'Examples:', ...[first, second].flatMap(([purpose, command]) => [`  # ${purpose}`, `  ${command}`])].join(
+    '\n',
+  );
 }

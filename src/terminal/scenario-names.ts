@@ -3,8 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { printable, truncated } from '../kernel/plain-words.ts';
-import { findScenarios, shippedFolder } from '../scenario/find-scenarios.ts';
-import type { FoundScenario } from '../scenario/find-scenarios.ts';
+import { findScenarios, shippedFolder, type FoundScenario } from '../scenario/find-scenarios.ts';
 import { nearestWord } from '../scenario/nearest-word.ts';
 import { CommandRefused } from './command-refused.ts';
 import type { Terminal } from './terminal.ts';
@@ -23,7 +22,9 @@ export function shownPath(path: string): string {
 export function orShippedExample(file: string): string {
   if (!file.startsWith('examples/') || existsSync(file)) return file;
   // An installed package has the examples among its code, and the repository has them beside it.
-  const shipped = ['..', '../..'].map((up) => join(fileURLToPath(new URL(up, import.meta.url)), file)).find((path) => existsSync(path));
+  const shipped = ['..', '../..']
+    .map((up) => join(fileURLToPath(new URL(up, import.meta.url)), file))
+    .find((path) => existsSync(path));
   return shipped === undefined ? file : shownPath(shipped);
 }
 
@@ -59,7 +60,9 @@ export function scenarioRows(scenarios: readonly KnownScenario[], columns: numbe
 
 /** Outputs of `shrink`, which must not make the scenario that they came from ambiguous. */
 function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScenario[] {
-  const written = scenarios.filter(({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk(?:\.unfinished)?\.ya?ml$/u.test(file));
+  const written = scenarios.filter(
+    ({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk(?:\.unfinished)?\.ya?ml$/u.test(file),
+  );
   return written.length > 0 ? written : scenarios;
 }
 
@@ -68,15 +71,20 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
   const own = withoutShrunk(await ownScenarios());
   if (own.length === 1) return own[0]!.file;
   if (own.length === 0) {
-    throw new CommandRefused('this folder has no scenario: "npx orrery init" creates one, and "npx orrery list" shows the shipped ones');
+    throw new CommandRefused(
+      'this folder has no scenario: "npx orrery init" creates one, and "npx orrery list" shows the shipped ones',
+    );
   }
   const rows = scenarioRows(own, terminal.screen?.columns());
-  throw new CommandRefused([`this folder has ${own.length} scenarios:`, ...rows, `Choose one: npx orrery ${verb} NAME`].join('\n'));
+  throw new CommandRefused(
+    [`this folder has ${own.length} scenarios:`, ...rows, `Choose one: npx orrery ${verb} NAME`].join('\n'),
+  );
 }
 
 /**
- * The file that an argument means. A path stays as it is. A name is that of a file or of the scenario in it, first in the working
- * folder and then among the shipped ones. Throws `CommandRefused` for an ambiguous name, and for an unknown one unless `mayBeRun`.
+ * The file that an argument means. A path stays as it is. A name is that of a file or of the scenario in it, first in
+ * the working folder and then among the shipped ones. Throws `CommandRefused` for an ambiguous name, and for an unknown
+ * one unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   if (!/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument)) return argument;
@@ -91,7 +99,10 @@ export async function scenarioFile(argument: string, mayBeRun: boolean = false):
     throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
   }
   if (there !== undefined || mayBeRun) return argument;
-  const nearest = nearestWord(argument, (await knownScenarios()).map(({ name }) => name));
+  const nearest = nearestWord(
+    argument,
+    (await knownScenarios()).map(({ name }) => name),
+  );
   const advice = nearest === undefined ? '"npx orrery list" shows the names' : `did you mean "${nearest}"?`;
   throw new CommandRefused(`${argument} does not exist, and no scenario has that name; ${advice}`);
 }

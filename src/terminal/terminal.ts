@@ -71,8 +71,15 @@ function handleSignal(signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP', interrupt: () => 
     if (!wasReceived) {
       wasReceived = true;
       interrupt();
-      // A busy process receives signals late, so a signal counts as a second one only after a full turn of the event loop.
-      setTimeout(() => setImmediate(() => { mayEnd = signal !== 'SIGHUP'; }), sameSignalMs).unref();
+      // A busy process receives signals late, so a signal counts as a second one only after a full turn of the event
+      // loop.
+      setTimeout(
+        () =>
+          setImmediate(() => {
+            mayEnd = signal !== 'SIGHUP';
+          }),
+        sameSignalMs,
+      ).unref();
     } else if (mayEnd) {
       process.off(signal, onSignal);
       process.kill(process.pid, signal);

@@ -1,42 +1,37 @@
+import type { RoleDefinition } from '../actors/define.ts';
+import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 /**
  * Runs one actor inside a test, without a network: the test gives inputs and reads commands.
  *
- * The actor is hosted as in every world (host/node): messages are checked, timers have their generations,
- * signed kinds are signed, and each input is stepped twice to find state outside of the snapshot. Time stands
- * still until the test moves it; saves and tasks wait until the test answers them. The inputs can be printed
- * as lines to paste (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
+ * The actor is hosted as in every world (host/node): messages are checked, timers have their generations, signed kinds
+ * are signed, and each input is stepped twice to find state outside of the snapshot. Time stands still until the test
+ * moves it; saves and tasks wait until the test answers them. The inputs can be printed as lines to paste
+ * (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
-import { scenarioSignatures } from '../crypto/scenario-keys.ts';
-import { usesVault, Vault } from '../crypto/vault.ts';
-import type { VaultEntry } from '../crypto/vault.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import { usesVault, Vault, type VaultEntry } from '../crypto/vault.ts';
+import { decodeMessage, messageEvent } from '../host/frames.ts';
 import { HostedNode } from '../host/node.ts';
-import { beginOperation } from '../host/operations.ts';
-import type { OperationOutcome } from '../host/operations.ts';
-import { blobsForActs, seededBytes } from '../host/vault-ports.ts';
+import { KeyCounts } from '../host/occurrences.ts';
+import { beginOperation, type OperationOutcome } from '../host/operations.ts';
 import { persistSnapshot } from '../host/step.ts';
 import type { Snapshot, StepCommand } from '../host/stepper/stepper.ts';
 import type { Timer } from '../host/timers.ts';
+import { blobsForActs, seededBytes } from '../host/vault-ports.ts';
 import { assert } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
-import { decode, encode } from '../kernel/codec.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
+import { toHex } from '../kernel/bytes.ts';
+import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { ComputeCommand, HostEvent, InputEvent, Message, RecordCommand, SaveCommand } from '../kernel/contract.ts';
 import { childKey, drawDice, numberedKey, seedKey } from '../kernel/draws.ts';
-import { makeNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { toHex } from '../kernel/bytes.ts';
-import { decodeMessage, messageEvent } from '../host/frames.ts';
-import { KeyCounts } from '../host/occurrences.ts';
-import { bytesToSign } from '../protocols/signed-frames.ts';
+import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
+import { bytesToSign } from '../protocols/signed-frames.ts';
 import { AskedPorts } from './asked-ports.ts';
-import { configurationFor } from './configuration.ts';
-import type { Surroundings } from './configuration.ts';
+import { configurationFor, type Surroundings } from './configuration.ts';
 import { InputScript } from './input-script.ts';
 
 export interface HarnessOptions extends Surroundings {
@@ -84,7 +79,12 @@ export class ActorHarness {
     const config = configurationFor(role, options, { blobs: this.blobs, publicKeyOf });
     this.#vault = usesVault({ role, config }) ? this.#makeVault() : undefined;
     this.#asked = new AskedPorts(this.blobs, this.#identities, this.#vault);
-    this.#node = new HostedNode({ id: this.self, role, config, isOwn: true }, this.#asked.ports, seedKey(this.#seed, 0), true);
+    this.#node = new HostedNode(
+      { id: this.self, role, config, isOwn: true },
+      this.#asked.ports,
+      seedKey(this.#seed, 0),
+      true,
+    );
     this.#script = new InputScript(role.name, options);
     this.#begin();
   }
@@ -93,7 +93,9 @@ export class ActorHarness {
     const entropy = childKey(seedKey(this.#seed, 0), `${this.self} vault`);
     let draws = 0;
     return new Vault(this.role, {
-      primitives: primitivesNode, blobs: blobsForActs(this.blobs), pure: true,
+      primitives: primitivesNode,
+      blobs: blobsForActs(this.blobs),
+      pure: true,
       signatures: scenarioSignatures(primitivesNode, this.self),
       random: (bytes) => seededBytes(numberedKey(entropy, (draws += 1)), bytes),
       write: () => this.#vaultFailure,
@@ -134,10 +136,13 @@ export class ActorHarness {
     const received = decodeMessage(bytes);
     assert(received !== undefined, 'a message must be an object with a kind');
     const frame = { from, incarnation: 0, to: this.self, message: received, bytes };
-    const definition = this.role.protocols.flatMap(({ messages }) => messages).find(({ kind }) => kind === message.kind);
-    const proof = definition?.signed === true
-      ? { signature: toHex(this.#identities.signerOf(from).sign(bytesToSign(frame, bytes))) }
-      : {};
+    const definition = this.role.protocols
+      .flatMap(({ messages }) => messages)
+      .find(({ kind }) => kind === message.kind);
+    const proof =
+      definition?.signed === true
+        ? { signature: toHex(this.#identities.signerOf(from).sign(bytesToSign(frame, bytes))) }
+        : {};
     const refusal = this.#node.refusalOf({ ...frame, ...proof });
     if (refusal !== undefined) {
       this.#asked.commands = [];
@@ -154,7 +159,10 @@ export class ActorHarness {
   operate(name: string, input: ValueMap = {}, privateFields: readonly string[] = []): this {
     this.#script.add('operate', name, input, privateFields);
     this.#operations += 1;
-    this.#give(beginOperation(this.#vault, { id: String(this.#operations), name, input, privateFields }), `operation ${name}`);
+    this.#give(
+      beginOperation(this.#vault, { id: String(this.#operations), name, input, privateFields }),
+      `operation ${name}`,
+    );
     return this;
   }
 
@@ -172,12 +180,18 @@ export class ActorHarness {
     return this;
   }
 
-  /** Fires the armed timer of this name, or whose id contains it: the clock moves to its due time, and other timers stay armed. */
+  /**
+   * Fires the armed timer of this name, or whose id contains it: the clock moves to its due time, and other timers stay
+   * armed.
+   */
   fire(name: string): this {
     this.#script.add('fire', name);
     const named = this.timers.filter(({ id }) => id.startsWith(`xstate.after.${name}.`));
     const found = named.length > 0 ? named : this.timers.filter(({ id }) => id.includes(name));
-    assert(found.length === 1, () => `${found.length} armed timers are called "${name}"; armed are ${this.#timerNames()}`);
+    assert(
+      found.length === 1,
+      () => `${found.length} armed timers are called "${name}"; armed are ${this.#timerNames()}`,
+    );
     this.#fire(found[0]!);
     return this;
   }
@@ -266,13 +280,19 @@ export class ActorHarness {
 
   /** Messages of the latest input, with their receivers. */
   get sent(): readonly { readonly to: NodeId; readonly message: Message }[] {
-    return this.#asked.commands.flatMap((command) => (command.type === 'send' ? [{ to: command.to, message: command.message }] : []));
+    return this.#asked.commands.flatMap((command) =>
+      command.type === 'send' ? [{ to: command.to, message: command.message }] : [],
+    );
   }
 
-  /** The same as they travel, for another harness to `hear`: a `Sealed` in place of each that was sent under a session. */
+  /**
+   * The same as they travel, for another harness to `hear`: a `Sealed` in place of each that was sent under a session.
+   */
   get wire(): readonly { readonly to: NodeId; readonly message: Message }[] {
     const { commands, onWire } = this.#asked;
-    return commands.flatMap((one) => (one.type === 'send' && onWire.has(one) ? [{ to: one.to, message: onWire.get(one)! }] : []));
+    return commands.flatMap((one) =>
+      one.type === 'send' && onWire.has(one) ? [{ to: one.to, message: onWire.get(one)! }] : [],
+    );
   }
 
   /** How each operation has ended, in the order of `operate`; undefined while it has not. */
@@ -287,7 +307,9 @@ export class ActorHarness {
 
   /** Observations of the latest input. */
   get observed(): readonly Pick<RecordCommand, 'kind' | 'data'>[] {
-    return this.#asked.commands.flatMap((command) => (command.type === 'record' ? [{ kind: command.kind, data: command.data }] : []));
+    return this.#asked.commands.flatMap((command) =>
+      command.type === 'record' ? [{ kind: command.kind, data: command.data }] : [],
+    );
   }
 
   /** The former name of `observed`. */

@@ -1,8 +1,8 @@
 /**
  * The ports of an actor under test. They record its commands and carry out none of them.
  *
- * The test answers the commands (actor-harness.ts). Only signatures and the vault are real, with keys that follow from the
- * seed.
+ * The test answers the commands (actor-harness.ts). Only signatures and the vault are real, with keys that follow from
+ * the seed.
  */
 import type { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { Vault } from '../crypto/vault.ts';
@@ -28,17 +28,35 @@ export class AskedPorts {
   constructor(blobs: BlobStore, identities: SimulatedIdentities, vault?: Vault) {
     this.ports = {
       vault,
-      owner: { answered: (id, outcome) => { this.outcomes.set(id, outcome); } },
+      owner: {
+        answered: (id, outcome) => {
+          this.outcomes.set(id, outcome);
+        },
+      },
       transport: {
-        send: ({ message }) => { this.onWire.set(this.commands.at(-1)!, message); },
-        refuse: (frame, reason) => { this.refusals.push(`${frame.kind} to ${frame.to}: ${reason}`); },
+        send: ({ message }) => {
+          this.onWire.set(this.commands.at(-1)!, message);
+        },
+        refuse: (frame, reason) => {
+          this.refusals.push(`${frame.kind} to ${frame.to}: ${reason}`);
+        },
       },
       timers: { arm: () => {}, cancel: () => {} },
-      store: { save: (_, command) => { this.saves.push(command); } },
-      compute: { compute: (_, command) => { this.tasks.push(command); } },
+      store: {
+        save: (_, command) => {
+          this.saves.push(command);
+        },
+      },
+      compute: {
+        compute: (_, command) => {
+          this.tasks.push(command);
+        },
+      },
       observer: {
         input: () => 0,
-        command: (_, command) => { this.commands.push(command.type === 'send' ? { ...command } : command); },
+        command: (_, command) => {
+          this.commands.push(command.type === 'send' ? { ...command } : command);
+        },
         record: (_, command) => this.commands.push(command) > 0,
         reject: () => {},
         acted: () => {},

@@ -9,8 +9,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { makeNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { withoutModules } from '../protocols/define.ts';
 import { configurationOf, keysOf } from '../scenario/prepare.ts';
@@ -28,17 +27,24 @@ export function configurationFor(
   { nodes = { [role.name]: 1 }, sections = {} }: Surroundings,
   { blobs, publicKeyOf }: { readonly blobs: BlobStore; readonly publicKeyOf: (node: NodeId) => Uint8Array },
 ): ValueMap {
-  const ids = Object.fromEntries(Object.entries(nodes).map(([name, count]): [string, readonly NodeId[]] =>
-    [name, Array.from({ length: count }, (_, index) => makeNodeId(name, index))]));
+  const ids = Object.fromEntries(
+    Object.entries(nodes).map(([name, count]): [string, readonly NodeId[]] => [
+      name,
+      Array.from({ length: count }, (_, index) => makeNodeId(name, index)),
+    ]),
+  );
   const prepared: Record<string, ValueMap> = {};
   const definitions = [...role.protocols, role].flatMap(({ section }) => (section === undefined ? [] : [section]));
   for (const { key, schema, prepare, files } of definitions) {
     const decoded = Schema.decodeUnknownSync(schema)(sections[key] ?? {}, { onExcessProperty: 'error' }) as ValueMap;
     const wanted = files?.(decoded) ?? [];
-    const asks = () => `the section "${key}" asks for data files (${wanted.join(', ')}), which no actor under test is given`;
+    const asks = () =>
+      `the section "${key}" asks for data files (${wanted.join(', ')}), which no actor under test is given`;
     assert(wanted.length === 0, asks);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
-    prepared[key] = prepare?.(decoded, { files: new Map(), counts: nodes, gunzip: gunzipData, write, module: withoutModules }) ?? decoded;
+    prepared[key] =
+      prepare?.(decoded, { files: new Map(), counts: nodes, gunzip: gunzipData, write, module: withoutModules }) ??
+      decoded;
   }
   const known = definitions.map(({ key }) => key);
   const foreign = Object.keys(sections).find((key) => !known.includes(key));

@@ -12,7 +12,9 @@ function load(): typeof FastCheck {
     const manifest = require.resolve('fast-check/package.json');
     return require(join(dirname(manifest), require(manifest).module));
   } catch (cause) {
-    throw new Error('this helper of orrery/testing needs fast-check: run `npm install --save-dev fast-check`', { cause });
+    throw new Error('this helper of orrery/testing needs fast-check: run `npm install --save-dev fast-check`', {
+      cause,
+    });
   }
 }
 

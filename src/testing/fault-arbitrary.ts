@@ -7,17 +7,25 @@
  */
 import type * as FastCheck from 'fast-check';
 import { assert } from '../kernel/assert.ts';
-import { inIdOrder, makeNodeId } from '../kernel/ids.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import { vocabularyOf } from '../scenario/registry.ts';
-import type { Registry } from '../scenario/registry.ts';
+import { inIdOrder, makeNodeId, type NodeId } from '../kernel/ids.ts';
+import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { fc } from './fast-check.ts';
 
 /** One fault in the form of a scenario file. */
 export type FaultInWords = { readonly id: string } & Readonly<Record<string, unknown>>;
 
-export const drawnFaultKinds = ['kill', 'powerOff', 'pause', 'slow', 'partition', 'gate', 'link', 'disk', 'clock'] as const;
+export const drawnFaultKinds = [
+  'kill',
+  'powerOff',
+  'pause',
+  'slow',
+  'partition',
+  'gate',
+  'link',
+  'disk',
+  'clock',
+] as const;
 export type DrawnFaultKind = (typeof drawnFaultKinds)[number];
 
 export interface FaultChoice {
@@ -44,15 +52,19 @@ export function faultsOf(
   const present = Object.entries(scenario.nodes).filter(([, indices]) => indices.length > 0);
   const everybody = present.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
   const nodes = inIdOrder(choice.nodes ?? everybody);
-  const vocabulary = vocabularyOf(registry, present.map(([role]) => role));
+  const vocabulary = vocabularyOf(
+    registry,
+    present.map(([role]) => role),
+  );
   const kinds = choice.kinds ?? drawnFaultKinds.filter((kind) => nodes.length > 1 || !betweenNodes.has(kind));
   assert(nodes.length > 0 && kinds.length > 0, 'generating faults needs at least one node and one kind of fault');
   const latestMs = Math.max(1, Math.min(untilMs, Math.floor(scenario.virtualTimeMaxUs / 1_000) - 1));
   const drawing = new FaultDrawing(nodes, vocabulary, Math.max(1, lastingMsMax));
   const moment = fc.integer({ min: 1, max: latestMs }).map((ms) => ({ at: `${ms}ms` }));
   const fault = fc.tuple(moment, fc.oneof(...kinds.map((kind) => drawing[kind]())));
-  return fc.array(fault, { maxLength: countMax }).map((list) =>
-    list.map(([at, words], index) => ({ id: `drawn-${index}`, ...at, ...words, drawn: true })));
+  return fc
+    .array(fault, { maxLength: countMax })
+    .map((list) => list.map(([at, words], index) => ({ id: `drawn-${index}`, ...at, ...words, drawn: true })));
 }
 
 const betweenNodes: ReadonlySet<DrawnFaultKind> = new Set(['partition', 'gate', 'link']);
@@ -75,7 +87,8 @@ class FaultDrawing implements Record<DrawnFaultKind, () => FastCheck.Arbitrary<W
 
   /** Two different nodes. */
   get #ends(): FastCheck.Arbitrary<{ readonly from: Words; readonly to: Words }> {
-    return fc.shuffledSubarray([...this.#nodes], { minLength: 2, maxLength: 2 })
+    return fc
+      .shuffledSubarray([...this.#nodes], { minLength: 2, maxLength: 2 })
       .map(([from, to]) => ({ from: { id: from }, to: { id: to } }));
   }
 
@@ -112,7 +125,8 @@ class FaultDrawing implements Record<DrawnFaultKind, () => FastCheck.Arbitrary<W
     const link = fc.constantFrom(undefined, ...spoken).chain((protocol) => {
       const protocols = protocol === undefined ? spoken : [protocol];
       const kinds = protocol?.messages.map(({ kind }) => kind) ?? [];
-      const messages = kinds.length === 0 ? fc.constant({}) : fc.constantFrom(...kinds).map((kind) => ({ messages: [kind] }));
+      const messages =
+        kinds.length === 0 ? fc.constant({}) : fc.constantFrom(...kinds).map((kind) => ({ messages: [kind] }));
       const troubles = troublesOf(new Set(protocols.map(({ transport }) => transport)));
       return fc.tuple(this.#ends, troubles, messages).map(([ends, trouble, of]) => ({ ...ends, ...trouble, ...of }));
     });
@@ -131,7 +145,10 @@ class FaultDrawing implements Record<DrawnFaultKind, () => FastCheck.Arbitrary<W
 
   /** A wall clock that jumps; timers do not depend on it. */
   clock(): FastCheck.Arbitrary<Words> {
-    const jump = fc.integer({ min: -60_000, max: 60_000 }).filter((ms) => ms !== 0).map((ms) => `${ms}ms`);
+    const jump = fc
+      .integer({ min: -60_000, max: 60_000 })
+      .filter((ms) => ms !== 0)
+      .map((ms) => `${ms}ms`);
     return fc.record({ clock: fc.record({ nodes: this.#node, jump }) });
   }
 }

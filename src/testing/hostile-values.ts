@@ -86,8 +86,10 @@ function nearMaps(ast: SchemaAST.Objects): AnyValue[] {
   const right = arbitraryOfPart(ast) as FastCheck.Arbitrary<ValueMap>;
   const fields = ast.propertySignatures.filter(({ type }) => type._tag !== 'Literal');
   const without = ast.propertySignatures.map(({ name }) =>
-    right.map((map) => Object.fromEntries(Object.entries(map).filter(([key]) => key !== name))));
+    right.map((map) => Object.fromEntries(Object.entries(map).filter(([key]) => key !== name))),
+  );
   const nearly = fields.map(({ name, type }) =>
-    fc.tuple(right, nearMissesOf(type)).map(([map, miss]): ValueMap => ({ ...map, [String(name)]: miss })));
+    fc.tuple(right, nearMissesOf(type)).map(([map, miss]): ValueMap => ({ ...map, [String(name)]: miss })),
+  );
   return [...without, ...nearly, right.map((map) => ({ ...map, unknownField: true }))];
 }

@@ -10,17 +10,16 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import { builtinRoles } from '../actors/registry.ts';
-import { counted, printable, shellWord } from '../kernel/plain-words.ts';
-import { toHex } from '../kernel/bytes.ts';
-import { withRolesSeenFrom } from '../scenario/load.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { toYaml } from '../scenario/write.ts';
-import { sha256Node } from '../platform/sha256.ts';
-import { shrinkScenario } from '../analysis/shrink/shrink.ts';
-import type { Shrunk } from '../analysis/shrink/shrink.ts';
+import { shrinkScenario, type Shrunk } from '../analysis/shrink/shrink.ts';
 import { storyOf, withStory } from '../analysis/shrink/story.ts';
 import { tell } from '../analysis/shrink/tell.ts';
 import { ShrinkingCut } from '../analysis/shrink/trials.ts';
+import { toHex } from '../kernel/bytes.ts';
+import { counted, printable, shellWord } from '../kernel/plain-words.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { withRolesSeenFrom } from '../scenario/load.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { toYaml } from '../scenario/write.ts';
 import type { ScenarioRun } from './run-scenario.ts';
 import type { ScenarioFailed } from './scenario-property.ts';
 
@@ -46,7 +45,9 @@ export async function keepFailure(failure: ScenarioFailed, options: KeepOptions)
   const inUse = givenRoles.filter(({ name }) => run.scenario.nodes[name] !== undefined);
   const notes = [
     ...inUse.map(({ name }) => noteOnRole(name, run.scenario.roles[name])),
-    ...(cause === undefined ? [] : ['This file does not include the assertions that the test makes beyond the verdict.']),
+    ...(cause === undefined
+      ? []
+      : ['This file does not include the assertions that the test makes beyond the verdict.']),
   ];
   const shrunk = cause === undefined && options.shrinkMsMax > 0 ? await smaller(run, options.shrinkMsMax) : undefined;
   const scenario = shrunk === undefined ? run.scenario : withStory(shrunk);
@@ -55,7 +56,11 @@ export async function keepFailure(failure: ScenarioFailed, options: KeepOptions)
   const seen = withRolesSeenFrom(scenario, run.file, folder, run.files);
   mkdirSync(folder, { recursive: true });
   if (shrunk !== undefined) {
-    const origin = { line: `the property test, ${options.again}`, scenario: run.scenario.name, seed: run.scenario.seed };
+    const origin = {
+      line: `the property test, ${options.again}`,
+      scenario: run.scenario.name,
+      seed: run.scenario.seed,
+    };
     writeFileSync(path, tell(seen, run.registry, [...storyOf(shrunk, origin, relative('.', path)), ...notes]));
   } else {
     const story = [failure.message, `Found by a property test; ${options.again}.`, `Run it with: ${command}`, ...notes];

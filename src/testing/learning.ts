@@ -8,6 +8,8 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
  * machine cannot run it.
  */
 export async function startLearning({ nodes }: ResolvedScenario, { roles }: Registry): Promise<void> {
-  const computes = Object.entries(nodes).some(([role, indices]) => indices.length > 0 && (roles.get(role)?.tasks.length ?? 0) > 0);
+  const computes = Object.entries(nodes).some(
+    ([role, indices]) => indices.length > 0 && (roles.get(role)?.tasks.length ?? 0) > 0,
+  );
   if (computes) await startBackendOnNode();
 }

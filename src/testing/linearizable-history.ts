@@ -5,8 +5,12 @@
  * run's observations into one. The search itself is in checker/linearizability; this file adds the time
  * limit.
  */
-import { linearize } from '../checker/linearizability.ts';
-import type { HistoricOperation, Linearization, SequentialSpecification } from '../checker/linearizability.ts';
+import {
+  linearize,
+  type HistoricOperation,
+  type Linearization,
+  type SequentialSpecification,
+} from '../checker/linearizability.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { callUser, warnOnce } from '../kernel/user-calls.ts';
@@ -87,7 +91,10 @@ function operationsOf<Operation, Result>(
       continue;
     }
     // Undefined marks a pending operation, so a return without a value would be read as no return.
-    assert(event.result !== undefined, () => `${client} was given undefined: use null for an operation without a result`);
+    assert(
+      event.result !== undefined,
+      () => `${client} was given undefined: use null for an operation without a result`,
+    );
     Object.assign(own, { result: event.result, to: at });
   }
   const happened = all.filter((operation) => !failed.has(operation));
@@ -99,8 +106,11 @@ function operationsOf<Operation, Result>(
  * The direct predecessors of each operation in real time: those that had returned when it began, without the
  * ones that precede another of them. Operations are in the order of their beginnings.
  */
-function directPredecessors(operations: readonly Pick<Timed<unknown, unknown>, 'from' | 'to'>[]): readonly (readonly number[])[] {
-  const byReturn = [...operations.keys()].filter((index) => operations[index]!.to < Infinity)
+function directPredecessors(
+  operations: readonly Pick<Timed<unknown, unknown>, 'from' | 'to'>[],
+): readonly (readonly number[])[] {
+  const byReturn = [...operations.keys()]
+    .filter((index) => operations[index]!.to < Infinity)
     .sort((a, b) => operations[a]!.to - operations[b]!.to);
   let returned = 0;
   let latestBeginning = -1;
@@ -117,7 +127,9 @@ function directPredecessors(operations: readonly Pick<Timed<unknown, unknown>, '
 }
 
 /** The event that an observation stands for, if any. */
-export type HistoryReader<Operation, Result> = (observation: Observation) => HistoryEvent<Operation, Result> | undefined;
+export type HistoryReader<Operation, Result> = (
+  observation: Observation,
+) => HistoryEvent<Operation, Result> | undefined;
 
 /**
  * The history in a run's observations, which are in the order of time. It omits observations of adversaries.

@@ -24,7 +24,10 @@ export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice =
   return fc.oneof(...chosen(protocol, choice).map((definition) => messagesOfKind(definition, choice.fields ?? {})));
 }
 
-function messagesOfKind(definition: MessageDefinition, fields: NonNullable<MessageChoice['fields']>): FastCheck.Arbitrary<Message> {
+function messagesOfKind(
+  definition: MessageDefinition,
+  fields: NonNullable<MessageChoice['fields']>,
+): FastCheck.Arbitrary<Message> {
   const derived = valuesOf(definition.schema) as unknown as FastCheck.Arbitrary<Message>;
   const own = Object.entries(fields).filter(([name]) => definition.fields.has(name));
   if (own.length === 0) return derived;
@@ -37,18 +40,26 @@ function messagesOfKind(definition: MessageDefinition, fields: NonNullable<Messa
 }
 
 /** Messages with the protocol's kinds that it does not allow. */
-export function hostileMessagesOf(protocol: ProtocolDefinition, choice: Pick<MessageChoice, 'kinds'> = {}): FastCheck.Arbitrary<Message> {
-  return fc.oneof(...chosen(protocol, choice).map((definition) => {
-    const near = nearMissesOf(definition.schema.ast) as FastCheck.Arbitrary<unknown>;
-    return near.filter((value): value is Message => hasKind(value, definition.kind) && !definition.accepts(value));
-  }));
+export function hostileMessagesOf(
+  protocol: ProtocolDefinition,
+  choice: Pick<MessageChoice, 'kinds'> = {},
+): FastCheck.Arbitrary<Message> {
+  return fc.oneof(
+    ...chosen(protocol, choice).map((definition) => {
+      const near = nearMissesOf(definition.schema.ast) as FastCheck.Arbitrary<unknown>;
+      return near.filter((value): value is Message => hasKind(value, definition.kind) && !definition.accepts(value));
+    }),
+  );
 }
 
 /** A frame without a kind is not a message: worlds drop it before any node handles it. */
 const hasKind = (value: unknown, kind: string): boolean =>
   typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === kind;
 
-function chosen({ name, messages }: ProtocolDefinition, { kinds }: Pick<MessageChoice, 'kinds'>): readonly MessageDefinition[] {
+function chosen(
+  { name, messages }: ProtocolDefinition,
+  { kinds }: Pick<MessageChoice, 'kinds'>,
+): readonly MessageDefinition[] {
   const wanted = kinds === undefined ? messages : messages.filter(({ kind }) => kinds.includes(kind));
   const none = () => `the protocol ${name} has no such message; it has ${messages.map(({ kind }) => kind).join(', ')}`;
   assert(wanted.length > 0, none);

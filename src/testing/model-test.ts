@@ -51,7 +51,8 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
     if (this.#step.possible === undefined) return true;
     const what = `\`possible\` of the step "${this.#step.words}"`;
     const isPossible = callUser(what, () => this.#step.possible?.(model));
-    if (isPossible === undefined) warnOnce('`possible` of a step returned undefined, which counts as true: return true or false');
+    if (isPossible === undefined)
+      warnOnce('`possible` of a step returned undefined, which counts as true: return true or false');
     return isPossible ?? true;
   }
 
@@ -69,7 +70,10 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
 const replayComment = / ?\/\*replayPath="([^"]*)"\*\/$/u;
 
 /** Runs drawn sequences of steps, and throws with the shortest one at which model and actor disagree. */
-export function modelTest<Model extends object>(options: ModelTestOptions<Model>, parameters: FastCheck.Parameters<unknown> = {}): void {
+export function modelTest<Model extends object>(
+  options: ModelTestOptions<Model>,
+  parameters: FastCheck.Parameters<unknown> = {},
+): void {
   const { steps, agree, stepsMax = 40, replayPath } = options;
   const both = steps.map((drawn) => drawn.map((step) => new StepCommand(step, agree)));
   const commands = fc.commands(both, { maxCommands: stepsMax, ...(replayPath === undefined ? {} : { replayPath }) });
@@ -77,9 +81,13 @@ export function modelTest<Model extends object>(options: ModelTestOptions<Model>
     const run = runOf(sequence, options);
     if (run.error !== undefined) throw run.error;
   });
-  const details = fc.check(property, parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>);
+  const details = fc.check(
+    property,
+    parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>,
+  );
   if (!details.failed) return;
-  if (details.counterexample === null) throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
+  if (details.counterexample === null)
+    throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
   // The counterexample is run once more to get its inputs; an actor is a fold, so they are the same.
   const { actor, error } = runOf(details.counterexample[0], options);
   const found = error ?? details.errorInstance;
@@ -91,7 +99,9 @@ export function modelTest<Model extends object>(options: ModelTestOptions<Model>
       `steps: ${steppedThrough.replace(replayComment, '')}`,
       actor === undefined ? '' : `inputs:\n${actor.script}`,
       `${replayWords(details)}, with replayPath: ${JSON.stringify(taken)} among the options`,
-    ].filter((part) => part !== '').join('\n'),
+    ]
+      .filter((part) => part !== '')
+      .join('\n'),
     { cause: found },
   );
 }

@@ -12,18 +12,17 @@ import type { Finding, VerdictClass } from '../judge/verdict.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
+import { installNodeTripwires } from '../platform/tripwires.ts';
 import { SectionRefused } from '../protocols/define.ts';
+import type { Execution } from '../run/execute.ts';
+import { trialEnd, TrialRunner } from '../run/trial.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
-import type { Execution } from '../run/execute.ts';
-import { loadScenario, readText } from '../scenario/load.ts';
-import type { Loaded } from '../scenario/load.ts';
+import { loadScenario, readText, type Loaded } from '../scenario/load.ts';
 import type { Change } from '../scenario/overrides.ts';
 import { problemText } from '../scenario/problems.ts';
 import { openScenario } from '../scenario/resolve.ts';
 import { nodeAt, parseSource, plainValue } from '../scenario/source.ts';
-import { trialEnd, TrialRunner } from '../run/trial.ts';
-import { installNodeTripwires } from '../platform/tripwires.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { FaultInWords } from './fault-arbitrary.ts';
 import { startLearning } from './learning.ts';
@@ -111,7 +110,19 @@ export async function runScenario(source: ScenarioSource, options: RunOptions = 
   const { measures } = execution.outcome;
   const { trace } = execution.hashes;
   const { files } = data;
-  return { ...trialEnd(execution), scenario, registry, file, files, observations, trace, faultHits, sometimes, measures, execution };
+  return {
+    ...trialEnd(execution),
+    scenario,
+    registry,
+    file,
+    files,
+    observations,
+    trace,
+    faultHits,
+    sometimes,
+    measures,
+    execution,
+  };
 }
 
 /** Reads and resolves a scenario without running it. Throws `ScenarioRefused`. */
@@ -127,7 +138,10 @@ export async function scenarioOf(source: ScenarioSource, options: ScenarioOption
 }
 
 /** The text of a scenario and the path of its file. An object is written as JSON, which is YAML too. */
-async function textOf(source: ScenarioSource, folder: string): Promise<{ readonly file: string; readonly text: string }> {
+async function textOf(
+  source: ScenarioSource,
+  folder: string,
+): Promise<{ readonly file: string; readonly text: string }> {
   if (typeof source !== 'string') return { file: join(folder, 'scenario.yaml'), text: JSON.stringify(source, null, 1) };
   if (source.includes('\n')) return { file: join(folder, 'scenario.yaml'), text: source };
   const read = await readText(source);
@@ -139,7 +153,12 @@ async function textOf(source: ScenarioSource, folder: string): Promise<{ readonl
  * The override that appends faults to those of the scenario; none where there are none, or where the text is
  * not valid.
  */
-function withFaults(text: string, file: string, overrides: readonly string[], faults: readonly FaultInWords[]): readonly Change[] {
+function withFaults(
+  text: string,
+  file: string,
+  overrides: readonly string[],
+  faults: readonly FaultInWords[],
+): readonly Change[] {
   const opened = openScenario(text, file, overrides);
   if (faults.length === 0 || opened.kind === 'refused') return [];
   const own = nodeAt(opened.root, ['faults']);

@@ -8,12 +8,10 @@
 import type * as FastCheck from 'fast-check';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { fc } from './fast-check.ts';
-import { faultsOf } from './fault-arbitrary.ts';
-import type { FaultChoice, FaultInWords } from './fault-arbitrary.ts';
+import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepFailure } from './kept-failure.ts';
 import { replayWords } from './replay-words.ts';
-import { runScenario, scenarioOf } from './run-scenario.ts';
-import type { RunOptions, ScenarioRun, ScenarioSource } from './run-scenario.ts';
+import { runScenario, scenarioOf, type RunOptions, type ScenarioRun, type ScenarioSource } from './run-scenario.ts';
 
 /** The drawn values of one run. */
 export type ScenarioCase = {
@@ -81,7 +79,9 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCh
 }
 
 /** The property itself, for other runners of fast-check; `assertScenario` also writes the scenario of a failure. */
-export async function scenarioProperty(options: ScenarioPropertyOptions): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
+export async function scenarioProperty(
+  options: ScenarioPropertyOptions,
+): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
   return fc.asyncProperty(await casesOf(options), async (drawn) => {
     await runCase(options, drawn);
   });
@@ -98,9 +98,11 @@ export async function assertScenario(
   const details = await fc.check(await scenarioProperty(options), parameters);
   if (!details.failed) return;
   const [smallest] = details.counterexample ?? [];
-  if (smallest === undefined) throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
+  if (smallest === undefined)
+    throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
   const failure = await failureOf(options, smallest);
-  if (failure === undefined) throw new Error('the failing case passes when it is run again: the test keeps state between its runs');
+  if (failure === undefined)
+    throw new Error('the failing case passes when it is run again: the test keeps state between its runs');
   if (!(failure instanceof ScenarioFailed)) throw failure;
   const again = replayWords(details);
   const { keepIn: folder = 'orrery-failures', shrinkMsMax = shrinkMsDefault, roles: givenRoles = [] } = options;
@@ -124,14 +126,19 @@ async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): P
   const [first] = run.findings;
   if (!accepted.includes(run.verdict)) {
     const property = first === undefined || first.property === '' ? '' : `"${first.property}": `;
-    throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}: ${property}${first?.message ?? 'nothing was found'}`, run);
+    throw new ScenarioFailed(
+      `${run.scenario.name} ends in ${run.verdict}: ${property}${first?.message ?? 'nothing was found'}`,
+      run,
+    );
   }
   try {
     const answer: unknown = await require?.(run);
     if (answer === false) throw new Error('`require` returned false');
   } catch (error) {
     const words = error instanceof Error ? error.message : String(error);
-    throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}, and is not as required: ${words}`, run, { cause: error });
+    throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}, and is not as required: ${words}`, run, {
+      cause: error,
+    });
   }
 }
 

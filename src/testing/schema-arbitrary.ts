@@ -118,7 +118,9 @@ class Compiler {
   /** Elements in their order; optional ones are omitted from the end. */
   #arrays(ast: SchemaAST.Arrays): Anything {
     const isOptional = (element: SchemaAST.AST): boolean => element.context?.isOptional === true;
-    const required = fc.tuple(...ast.elements.filter((element) => !isOptional(element)).map((element) => this.compile(element)));
+    const required = fc.tuple(
+      ...ast.elements.filter((element) => !isOptional(element)).map((element) => this.compile(element)),
+    );
     const optional = fc.tuple(...ast.elements.filter(isOptional).map((element) => this.compile(element)));
     const [repeated, ...last] = ast.rest;
     const fixed = ast.elements.length + last.length;
@@ -129,15 +131,20 @@ class Compiler {
     };
     const middle = repeated === undefined ? fc.constant([]) : this.#list(repeated, bounds);
     const end = fc.tuple(...last.map((element) => this.compile(element)));
-    return fc.tuple(required, optional, fc.nat(optionalCount(ast)), middle, end).map(([first, maybe, kept, many, rest]) => {
-      // Nothing may follow an optional element that is left out.
-      const all = kept === maybe.length;
-      return [...first, ...maybe.slice(0, kept), ...(all ? [...many, ...rest] : [])] as unknown[];
-    });
+    return fc
+      .tuple(required, optional, fc.nat(optionalCount(ast)), middle, end)
+      .map(([first, maybe, kept, many, rest]) => {
+        // Nothing may follow an optional element that is left out.
+        const all = kept === maybe.length;
+        return [...first, ...maybe.slice(0, kept), ...(all ? [...many, ...rest] : [])] as unknown[];
+      });
   }
 
   /** A list; one whose items may recurse is mostly short, and empty at the greatest depth. */
-  #list(item: SchemaAST.AST, bounds: { readonly minLength: number; readonly maxLength?: number }): FastCheck.Arbitrary<unknown[]> {
+  #list(
+    item: SchemaAST.AST,
+    bounds: { readonly minLength: number; readonly maxLength?: number },
+  ): FastCheck.Arbitrary<unknown[]> {
     if (!leadsDeeper(item) || bounds.minLength > 0) return fc.array(this.compile(item), bounds);
     const short = fc.array(this.compile(item), { maxLength: Math.min(branchesMax, bounds.maxLength ?? branchesMax) });
     return fc.oneof(this.#depth, fc.constant<unknown[]>([]), short);
@@ -148,10 +155,14 @@ class Compiler {
       const value = this.compile(type);
       return [name, type.context?.isOptional === true ? fc.oneof(this.#depth, fc.constant(absent), value) : value];
     });
-    const named = fc.record(Object.fromEntries(fields) as Record<string, Anything>, { noNullPrototype: true })
+    const named = fc
+      .record(Object.fromEntries(fields) as Record<string, Anything>, { noNullPrototype: true })
       .map((drawn) => Object.fromEntries(Object.entries(drawn).filter(([, value]) => value !== absent)));
     const others = ast.indexSignatures.map(({ parameter, type }) =>
-      fc.dictionary(this.compile(parameter) as FastCheck.Arbitrary<string>, this.compile(type), { noNullPrototype: true }));
+      fc.dictionary(this.compile(parameter) as FastCheck.Arbitrary<string>, this.compile(type), {
+        noNullPrototype: true,
+      }),
+    );
     if (others.length === 0) return named;
     return fc.tuple(named, ...others).map(([own, ...more]) => Object.assign({}, ...more, own) as unknown);
   }
@@ -175,7 +186,8 @@ class Compiler {
   }
 }
 
-const optionalCount = ({ elements }: SchemaAST.Arrays): number => elements.filter(({ context }) => context?.isOptional === true).length;
+const optionalCount = ({ elements }: SchemaAST.Arrays): number =>
+  elements.filter(({ context }) => context?.isOptional === true).length;
 
 /** Whether a schema contains itself. */
 function leadsDeeper(ast: SchemaAST.AST): boolean {
@@ -237,9 +249,12 @@ function passing(drawn: Anything, passes: (value: unknown) => boolean, ast: Sche
     }
     refusals += 1;
     const of = String(ast.annotations?.['identifier'] ?? ast._tag);
-    assert(refusals < refusalsMax, () =>
-      `a check of the schema ${of} refused ${refusalsMax} drawn values in a row: describe what it accepts in its annotation ` +
-      'arbitraryConstraint, or give an arbitrary for that field');
+    assert(
+      refusals < refusalsMax,
+      () =>
+        `a check of the schema ${of} refused ${refusalsMax} drawn values in a row: describe what it accepts in its annotation ` +
+        'arbitraryConstraint, or give an arbitrary for that field',
+    );
     return false;
   });
 }

@@ -55,11 +55,16 @@ function stricter(a: Bound | undefined, b: Bound | undefined, which: 'greater' |
   return (which === 'greater') === a > b ? a : b;
 }
 
-const largest = (a: number | undefined, b: number | undefined) => (a === undefined || b === undefined ? (a ?? b) : Math.max(a, b));
-const smallest = (a: number | undefined, b: number | undefined) => (a === undefined || b === undefined ? (a ?? b) : Math.min(a, b));
+const largest = (a: number | undefined, b: number | undefined) =>
+  a === undefined || b === undefined ? (a ?? b) : Math.max(a, b);
+const smallest = (a: number | undefined, b: number | undefined) =>
+  a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
 
 /** The whole numbers that satisfy the constraints, both ends included. */
-export function integerRange({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: ValueConstraints): { min: number; max: number } {
+export function integerRange({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: ValueConstraints): {
+  min: number;
+  max: number;
+} {
   const min = minimum === undefined ? Number.MIN_SAFE_INTEGER : Math.ceil(minimum as number);
   const max = maximum === undefined ? Number.MAX_SAFE_INTEGER : Math.floor(maximum as number);
   return {

@@ -17,10 +17,24 @@ const lossAndRepeats = { losses: 1, duplications: 0, firings: 2 };
 describe('every order of a small ring', () => {
   it.each([
     // Without losses and repeats only the order of restorations and deliveries is open.
-    { nodes: 2, budgets: { losses: 0, duplications: 0, firings: 0 }, uniqueStates: 16, transitions: 26, depth: 6, concluded: 4 },
+    {
+      nodes: 2,
+      budgets: { losses: 0, duplications: 0, firings: 0 },
+      uniqueStates: 16,
+      transitions: 26,
+      depth: 6,
+      concluded: 4,
+    },
     { nodes: 2, budgets: lossAndRepeats, uniqueStates: 536, transitions: 2_030, depth: 12, concluded: 206 },
     { nodes: 3, budgets: lossAndRepeats, uniqueStates: 5_340, transitions: 26_144, depth: 15, concluded: 1_836 },
-    { nodes: 2, budgets: { ...lossAndRepeats, duplications: 1 }, uniqueStates: 2_128, transitions: 10_956, depth: 13, concluded: 928 },
+    {
+      nodes: 2,
+      budgets: { ...lossAndRepeats, duplications: 1 },
+      uniqueStates: 2_128,
+      transitions: 10_956,
+      depth: 13,
+      concluded: 928,
+    },
   ])('of $nodes nodes with budgets $budgets takes each hop once', ({ nodes, budgets, ...counts }) => {
     expect(explore(ringNodes({ nodes, ...oneToken }), budgets)).toEqual(counts);
   });

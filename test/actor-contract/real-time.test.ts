@@ -3,10 +3,17 @@
  * and the same snapshots, byte for byte.
  */
 import { describe, expect, it, vi } from 'vitest';
-import { act, compute, defineRole, roleSetup, save, send } from '../../src/actors/define.ts';
-import type { RoleDefinition, RoleEvent } from '../../src/actors/define.ts';
-import { encodeCommands, foldIncarnation } from '../../src/host/fold.ts';
-import type { FoldedStep, Incarnation } from '../../src/host/fold.ts';
+import {
+  act,
+  compute,
+  defineRole,
+  roleSetup,
+  save,
+  send,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
+import { encodeCommands, foldIncarnation, type FoldedStep, type Incarnation } from '../../src/host/fold.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import type { Value } from '../../src/kernel/codec.ts';
@@ -131,7 +138,9 @@ describe('a node that computes, saves and starts again', () => {
         },
         looking: { always: [{ guard: 'isFour', target: 'done' }, { target: 'doubling' }] },
         doubling: {
-          entry: act<Kept, RoleEvent>(({ context }) => ({ commands: [compute('test/double', 'only', { number: context.number })] })),
+          entry: act<Kept, RoleEvent>(({ context }) => ({
+            commands: [compute('test/double', 'only', { number: context.number })],
+          })),
           on: {
             computed: {
               target: 'saving',
@@ -149,7 +158,13 @@ describe('a node that computes, saves and starts again', () => {
     });
 
   const doubler = defineRole({
-    name: 'doubler', about: 'Doubles a number in each life.', machine: chart, protocols: [], knows: [], tasks: [double], concludes: true,
+    name: 'doubler',
+    about: 'Doubles a number in each life.',
+    machine: chart,
+    protocols: [],
+    knows: [],
+    tasks: [double],
+    concludes: true,
   });
 
   it('finds in each life what the one before saved, and all its lives fold', async () => {

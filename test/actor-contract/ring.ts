@@ -14,7 +14,10 @@ export interface Ring {
 }
 
 /** The specifications of a ring; a planted role may stand in for the honest member. */
-export function ringNodes({ nodes, tokens, laps, repeatAfterUs }: Ring, member: RoleDefinition = ringMember): NodeSpecification[] {
+export function ringNodes(
+  { nodes, tokens, laps, repeatAfterUs }: Ring,
+  member: RoleDefinition = ringMember,
+): NodeSpecification[] {
   const starter = makeNodeId('ring-starter', 0);
   const members = Array.from({ length: nodes - 1 }, (_, index) => makeNodeId('ring-member', index));
   const config = {

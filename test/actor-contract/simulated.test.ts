@@ -3,24 +3,22 @@
  * its checkpoint, directly and through the JSON of a run folder.
  */
 import { describe, expect, it } from 'vitest';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { Fold } from '../../src/host/fold.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
-import { decode, encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { decode, encode, type Value } from '../../src/kernel/codec.ts';
 import type { Input } from '../../src/kernel/contract.ts';
-import { inIdOrder } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../src/kernel/ids.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
-import { firstUnfoldedRecord } from '../../src/run/fold-trace.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { firstUnfoldedRecord } from '../../src/run/fold-trace.ts';
 import { SimWorld } from '../../src/simulator/world.ts';
 import { readerOf } from '../support/memory-trace.ts';
 import { signerOf } from '../support/signatures.ts';
-import { ringNodes } from './ring.ts';
 import { wideArea } from '../support/simulate.ts';
+import { ringNodes } from './ring.ts';
 
 const nodes = ringNodes({ nodes: 4, tokens: 2, laps: 3, repeatAfterUs: 200_000 });
 const environment = { ...wideArea, network: { ...wideArea.network, loss: 0.1, duplicate: 0.05, reorder: 0.05 } };
@@ -48,8 +46,20 @@ function simulateRing(): FinishedRing {
     onSegment: ({ chain, bytes }) => chain === 'trace' && segments.push(bytes.slice()),
   });
   const world = new SimWorld({
-    seed: 3, salt: 0, nodes, environment, faults: [], reseed: [], tasks: new Map(), runner: new InlineRunner(blobs), blobs, pinned: [],
-    virtualTimeMaxUs: 600_000_000, eventsMax: 100_000, pure: true, signer: signerOf(3),
+    seed: 3,
+    salt: 0,
+    nodes,
+    environment,
+    faults: [],
+    reseed: [],
+    tasks: new Map(),
+    runner: new InlineRunner(blobs),
+    blobs,
+    pinned: [],
+    virtualTimeMaxUs: 600_000_000,
+    eventsMax: 100_000,
+    pure: true,
+    signer: signerOf(3),
     watcher: {
       trace: writer,
       observe: () => {},
@@ -62,8 +72,10 @@ function simulateRing(): FinishedRing {
   const saved = decode(world.checkpoint()) as unknown as { nodes: { id: NodeId; state: Value }[] };
   writer.finish();
   const snapshots = Object.fromEntries(
-    saved.nodes.map(({ id, state }) => [id, snapshotIn(state)] as const)
-      .filter(([, snapshot]) => snapshot !== null).map(([id, snapshot]) => [id, toHex(encode(snapshot))]),
+    saved.nodes
+      .map(({ id, state }) => [id, snapshotIn(state)] as const)
+      .filter(([, snapshot]) => snapshot !== null)
+      .map(([id, snapshot]) => [id, toHex(encode(snapshot))]),
   );
   return { journal, trace: concatBytes(writer.fileHead('trace'), ...segments), snapshots };
 }

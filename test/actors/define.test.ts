@@ -1,9 +1,19 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { assign, createActor, emit, enqueueActions, setup } from 'xstate';
-import type { AnyStateMachine } from 'xstate';
-import { act, compute, defineRole, record, reject, roleSetup, save, send, stampOf } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../../src/actors/define.ts';
+import { assign, createActor, emit, enqueueActions, setup, type AnyStateMachine } from 'xstate';
+import {
+  act,
+  compute,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  save,
+  send,
+  stampOf,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import { persistSnapshot, step } from '../../src/host/step.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
@@ -19,33 +29,47 @@ const decide = ({ context, event }: { context: Sum; event: Numbered }) => {
   return { context: { sum: context.sum + event.number, last: event.number }, commands };
 };
 const states = (actions: unknown) => ({
-  id: 'adder', context: { sum: 0, last: 0 }, initial: 'low',
+  id: 'adder',
+  context: { sum: 0, last: 0 },
+  initial: 'low',
   states: {
     low: { on: { add: { actions } }, always: { guard: 'isHigh', target: 'high' } },
     high: { entry: actions, on: { add: { actions } }, tags: ['high'] },
   },
 });
 const guards = { isHigh: ({ context }: { context: Sum }) => context.sum > 20 };
-const byAct = roleOf(setup({ guards } as never).createMachine(states(act<Sum, Numbered>(decide)) as never) as unknown as AnyStateMachine);
-const byXstate = roleOf(setup({ guards } as never).createMachine(states(enqueueActions(({ context, event, enqueue }) => {
-  const effects = decide({ context, event } as never);
-  if (effects.context !== undefined) enqueue(assign(effects.context));
-  for (const command of effects.commands ?? []) enqueue(emit(command as never));
-})) as never) as unknown as AnyStateMachine);
+const byAct = roleOf(
+  setup({ guards } as never).createMachine(states(act<Sum, Numbered>(decide)) as never) as unknown as AnyStateMachine,
+);
+const byXstate = roleOf(
+  setup({ guards } as never).createMachine(
+    states(
+      enqueueActions(({ context, event, enqueue }) => {
+        const effects = decide({ context, event } as never);
+        if (effects.context !== undefined) enqueue(assign(effects.context));
+        for (const command of effects.commands ?? []) enqueue(emit(command as never));
+      }),
+    ) as never,
+  ) as unknown as AnyStateMachine,
+);
 
 describe('act', () => {
   it('does what assign and emit of xstate do', () => {
-    fc.assert(fc.property(fc.array(fc.integer({ min: -3, max: 9 }), { maxLength: 12 }), (numbers) => {
-      let [one, other] = [startedSnapshot(byAct), startedSnapshot(byXstate)];
-      for (const number of numbers) {
-        const input = inputOf({ type: 'add', number });
-        const [left, right] = [step(byAct, 'planted-00', one, input), step(byXstate, 'planted-00', other, input)];
-        expect(left.commands).toEqual(right.commands);
-        expect(encode(persistSnapshot(byAct, left.snapshot))).toEqual(encode(persistSnapshot(byXstate, right.snapshot)));
-        expect([...left.snapshot.tags]).toEqual([...right.snapshot.tags]);
-        [one, other] = [left.snapshot, right.snapshot];
-      }
-    }));
+    fc.assert(
+      fc.property(fc.array(fc.integer({ min: -3, max: 9 }), { maxLength: 12 }), (numbers) => {
+        let [one, other] = [startedSnapshot(byAct), startedSnapshot(byXstate)];
+        for (const number of numbers) {
+          const input = inputOf({ type: 'add', number });
+          const [left, right] = [step(byAct, 'planted-00', one, input), step(byXstate, 'planted-00', other, input)];
+          expect(left.commands).toEqual(right.commands);
+          expect(encode(persistSnapshot(byAct, left.snapshot))).toEqual(
+            encode(persistSnapshot(byXstate, right.snapshot)),
+          );
+          expect([...left.snapshot.tags]).toEqual([...right.snapshot.tags]);
+          [one, other] = [left.snapshot, right.snapshot];
+        }
+      }),
+    );
   });
 
   it('leaves the context of the snapshot before as it was', () => {
@@ -57,7 +81,9 @@ describe('act', () => {
   it('takes a whole context as it is', () => {
     const whole = { sum: 7, last: 7 };
     const on = { add: { actions: act(() => ({ wholeContext: whole })) } };
-    const role = roleOf(setup({}).createMachine({ context: { sum: 0, last: 0 }, on } as never) as unknown as AnyStateMachine);
+    const role = roleOf(
+      setup({}).createMachine({ context: { sum: 0, last: 0 }, on } as never) as unknown as AnyStateMachine,
+    );
     expect(step(role, 'planted-00', startedSnapshot(role), inputOf({ type: 'add' })).snapshot.context).toBe(whole);
   });
 
@@ -97,17 +123,28 @@ describe('the stamp of an event', () => {
 
 describe('a role', () => {
   const machine = roleSetup<object, RoleEvent>().createMachine({ context: {} });
-  const speaking = (name: string) => defineProtocol({
-    name, about: '', version: 1, transport: 'stream', tolerates: { crash: '', byzantine: '' },
-    messages: [defineMessage('Hello', {})], records: {}, invariants: [], phrases: [], measures: [],
-  });
+  const speaking = (name: string) =>
+    defineProtocol({
+      name,
+      about: '',
+      version: 1,
+      transport: 'stream',
+      tolerates: { crash: '', byzantine: '' },
+      messages: [defineMessage('Hello', {})],
+      records: {},
+      invariants: [],
+      phrases: [],
+      measures: [],
+    });
 
   it.each(['Worker', 'worker_one', '-worker', 'worker-', '7up', ''])('is not called "%s"', (name) => {
     expect(() => roleOf(machine, { name })).toThrow('is not in lower-case with dashes');
   });
 
   it('speaks no two protocols with one message kind', () => {
-    expect(() => roleOf(machine, { protocols: [speaking('one'), speaking('two')] })).toThrow('define the same message kind');
+    expect(() => roleOf(machine, { protocols: [speaking('one'), speaking('two')] })).toThrow(
+      'define the same message kind',
+    );
     expect(roleOf(machine, { protocols: [speaking('one')] }).protocols).toHaveLength(1);
   });
 

@@ -10,11 +10,14 @@ describe('a timer that is off', () => {
     ['a period', periodMs(null)],
     ['a part of a period', periodMs(null, 4)],
     ['a repetition', retryDelayMs(null, 3, 12_345)],
-  ])('falls due after the end of every run, by the fastest clock as well, and real timers can count it: %s', (_, delayMs) => {
-    // The rate error of a clock stays below 1,000,000 ppm, so no clock runs at double speed.
-    expect((delayMs * 1_000) / 2).toBeGreaterThan(limits.virtualTimeUsMax);
-    expect(delayMs).toBeLessThanOrEqual(realTimerMsMax);
-  });
+  ])(
+    'falls due after the end of every run, by the fastest clock as well, and real timers can count it: %s',
+    (_, delayMs) => {
+      // The rate error of a clock stays below 1,000,000 ppm, so no clock runs at double speed.
+      expect((delayMs * 1_000) / 2).toBeGreaterThan(limits.virtualTimeUsMax);
+      expect(delayMs).toBeLessThanOrEqual(realTimerMsMax);
+    },
+  );
 });
 
 describe('a timer that is on', () => {

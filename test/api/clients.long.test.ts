@@ -1,4 +1,6 @@
-/** Real processes: each release's clients against the other's node, and the examples of the manual against a validator. */
+/**
+ * Real processes: each release's clients against the other's node, and the examples of the manual against a validator.
+ */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NodeClient } from '../../src/live/client/node-client.ts';
 import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
+import { textIn } from '../../tools/contracts/descriptions.ts';
 import { launcher } from '../end-to-end/orrery-process.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -14,7 +17,6 @@ import { freePorts, freeRange } from '../support/ports.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { textIn } from '../../tools/contracts/descriptions.ts';
 import { needsPython, outputOf, runPython } from './python.ts';
 
 const token = 'the-token-of-this-test';
@@ -23,7 +25,9 @@ const launcherOf = (release: string): string => join(release, 'bin', 'orrery.mjs
 const runModule = (text: string): Promise<string> => outputOf(process.execPath, '--input-type=module', '-e', text);
 
 function startNode(program: string, configuration: string): void {
-  const child = spawn(process.execPath, [program, 'node', '--config', configuration], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const child = spawn(process.execPath, [program, 'node', '--config', configuration], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
 }
 
@@ -34,16 +38,23 @@ async function idleClient(program: string): Promise<string> {
   const { folder } = await writeLiveNetwork(temporaryFolder(), { settings });
   writeFileSync(join(folder, 'token'), token, { mode: 0o600 });
   startNode(program, join(folder, 'client-00.yaml'));
-  await vi.waitFor(async () => expect((await new NodeClient(`http://${control}`).status()).phase).toBe('resting'), patiently);
+  await vi.waitFor(
+    async () => expect((await new NodeClient(`http://${control}`).status()).phase).toBe('resting'),
+    patiently,
+  );
   return `http://${control}`;
 }
 
-it('the clients of the previous release work with today\'s node', async (context) => {
+it("the clients of the previous release work with today's node", async (context) => {
   const release = previousRelease(context);
   const address = await idleClient(launcher);
-  expect(await outputOf(process.execPath, launcherOf(release), 'status', address)).toMatch(/^client-00 +client +resting/u);
+  expect(await outputOf(process.execPath, launcherOf(release), 'status', address)).toMatch(
+    /^client-00 +client +resting/u,
+  );
   // That release had no client library. This is the one that Effect derives from its contract.
-  writeFileSync(join(release, 'ask.mjs'), `
+  writeFileSync(
+    join(release, 'ask.mjs'),
+    `
 import * as Effect from 'effect/Effect';
 import * as FetchHttpClient from 'effect/http/FetchHttpClient';
 import * as HttpClient from 'effect/http/HttpClient';
@@ -61,15 +72,22 @@ const answers = Effect.gen(function* () {
   });
 });
 console.log(JSON.stringify(await Effect.runPromise(Effect.provide(answers, FetchHttpClient.layer))));
-`);
+`,
+  );
   expect(JSON.parse(await outputOf(process.execPath, join(release, 'ask.mjs')))).toMatchObject({
-    health: { checks: expect.any(Array) }, status: { node: 'client-00' }, peers: { peers: expect.any(Array) },
-    training: { phase: 'unknown' }, metrics: expect.stringContaining('orrery_node_info'), description: { openapi: '3.1.0' },
-    refused: { _tag: 'Unauthorized' }, started: { accuracy: null }, stopped: { accuracy: null },
+    health: { checks: expect.any(Array) },
+    status: { node: 'client-00' },
+    peers: { peers: expect.any(Array) },
+    training: { phase: 'unknown' },
+    metrics: expect.stringContaining('orrery_node_info'),
+    description: { openapi: '3.1.0' },
+    refused: { _tag: 'Unauthorized' },
+    started: { accuracy: null },
+    stopped: { accuracy: null },
   });
 });
 
-it.for(['the previous release', 'today'])('today\'s clients work with a node of %s', async (age, context) => {
+it.for(['the previous release', 'today'])("today's clients work with a node of %s", async (age, context) => {
   needsPython(context);
   const address = await idleClient(age === 'today' ? launcher : launcherOf(previousRelease(context)));
   const status = await orreryHere(['status', address], { folder: temporaryFolder() });
@@ -85,7 +103,9 @@ it.for(['the previous release', 'today'])('today\'s clients work with a node of 
   const lacking = { name: 'Refused', status: age === 'today' ? 404 : 413, mayHaveBeenDone: false };
   await expect(node.call('chain.status', {})).rejects.toMatchObject(lacking);
 
-  expect(JSON.parse(await runPython(`
+  expect(
+    JSON.parse(
+      await runPython(`
 import json
 from orrery_client import NodeClient, Refused
 def refusal(call):
@@ -99,7 +119,9 @@ print(json.dumps([
     node.health()["checks"][0]["passes"], refusal(NodeClient("${address}").start_training),
     node.start_training()["accuracy"],
 ]))
-`))).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', null]);
+`),
+    ),
+  ).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', null]);
   await vi.waitFor(async () => expect((await node.status()).phase).toBe('living'), patiently);
   expect(await node.startTraining()).toMatchObject({ accuracy: null });
   expect(await node.stopTraining()).toMatchObject({ accuracy: null });
@@ -116,14 +138,18 @@ it('the examples of the manual print what their comments say, and both clients r
   const read = readControlAddresses(join(folder, 'chain'));
   if (read.kind === 'refused') throw new Error(read.words);
   const { address, configuration } = read.nodes.find(({ node }) => node === 'validator-00')!;
-  writeFileSync(configuration!, `${readFileSync(configuration!, 'utf8').replace(/^logLevel:.*$/mu, '')}\nlogLevel: error\n`);
+  writeFileSync(
+    configuration!,
+    `${readFileSync(configuration!, 'utf8').replace(/^logLevel:.*$/mu, '')}\nlogLevel: error\n`,
+  );
   startNode(launcher, configuration!);
   const node = new NodeClient(address);
   const first = await vi.waitFor(() => node.call('chain.block', { height: 1 }), patiently);
 
   const page = textIn('docs/operate/node-api.md').replaceAll('http://127.0.0.1:4002', address);
   const exampleIn = (language: string): string => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
-  const promisedBy = (example: string): string => Array.from(example.matchAll(/ {2}(?:\/\/|#) (.*\n)/gu), ([, line]) => line).join('');
+  const promisedBy = (example: string): string =>
+    Array.from(example.matchAll(/ {2}(?:\/\/|#) (.*\n)/gu), ([, line]) => line).join('');
   const entry = pathToFileURL(join(repositoryRoot, 'src', 'live', 'client', 'node-client.ts')).href;
   expect(await runModule(exampleIn('ts').replace('orrery/client', entry))).toBe(promisedBy(exampleIn('ts')));
   expect(await runPython(exampleIn('python'))).toBe(promisedBy(exampleIn('python')));
@@ -135,6 +161,7 @@ it('the examples of the manual print what their comments say, and both clients r
   const { height } = await node.call('chain.status', {});
   const { certificate } = await vi.waitFor(() => node.call('chain.block', { height }), patiently);
   const signatures = `print(NodeClient("${address}").chain_block(height=${height})["certificate"]["signatures"][0].hex())`;
-  expect(await runPython(`from orrery_client import NodeClient\n${signatures}`))
-    .toBe(`${Buffer.from(certificate!.signatures[0]!).toString('hex')}\n`);
+  expect(await runPython(`from orrery_client import NodeClient\n${signatures}`)).toBe(
+    `${Buffer.from(certificate!.signatures[0]!).toString('hex')}\n`,
+  );
 });

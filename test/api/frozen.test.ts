@@ -4,8 +4,7 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { refusalStatuses } from '../../src/kernel/admission.ts';
 import { fromHex, toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { ValueMap } from '../../src/kernel/codec.ts';
+import { encode, type ValueMap } from '../../src/kernel/codec.ts';
 import { shippedOperations, NodeClient } from '../../src/live/client/node-client.ts';
 import { describeValues } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf, jsonToValue } from '../../src/platform/json-value.ts';
@@ -23,7 +22,10 @@ it('the code breaks nothing that is frozen, and the frozen files, the Python cli
   const { files, refusals } = updatedFiles({});
   expect(refusals).toEqual([]);
   expect(Object.keys(files)).toHaveLength(5);
-  expect(Object.keys(files).filter((file) => files[file] !== textIn(file)), 'run `npm run freeze`').toEqual([]);
+  expect(
+    Object.keys(files).filter((file) => files[file] !== textIn(file)),
+    'run `npm run freeze`',
+  ).toEqual([]);
 });
 
 describe('the comparison', () => {
@@ -42,7 +44,9 @@ describe('the comparison', () => {
     expect(refused).toEqual({ files: {}, refusals: ['POST /v1/proxy/set: it is gone'] });
     const { files } = updatedFiles({ descriptions: { [nodeApiFile]: planted(additions['an optional input']!) } });
     expect(files[nodeApiFile]).toContain('"depth"');
-    expect(Object.values(files).join('')).toContain('def chain_block(self, *, height: int, depth: Optional[int] = None)');
+    expect(Object.values(files).join('')).toContain(
+      'def chain_block(self, *, height: int, depth: Optional[int] = None)',
+    );
   });
 });
 
@@ -59,23 +63,37 @@ describe('the description', () => {
 
   it('takes the bytes that the node takes: by their length, and an amount only from 2^53 on', () => {
     const ofAnyLength = Array.from({ length: 99 }, (_, length) => new Uint8Array(length).fill(1));
-    const aroundPowers = Array.from({ length: 256 }, (_, bits) => 1n << BigInt(bits)).flatMap((power) => [power - 1n, power])
+    const aroundPowers = Array.from({ length: 256 }, (_, bits) => 1n << BigInt(bits))
+      .flatMap((power) => [power - 1n, power])
       .map((amount) => fromHex(amount.toString(16).padStart(64, '0')));
     const values: ValueMap[] = [{}, ...[...ofAnyLength, ...aroundPowers].map((field) => ({ field }))];
     for (const field of [AmountSchema, SignatureSchema, Schema.optionalKey(SignatureSchema), Schema.Uint8Array]) {
       const input = Schema.Struct({ field });
-      const [isDescribed, isTaken] = [new Ajv2020().compile(describeValues({ input }).schemas['input']!), Schema.is(input)];
+      const [isDescribed, isTaken] = [
+        new Ajv2020().compile(describeValues({ input }).schemas['input']!),
+        Schema.is(input),
+      ];
       expect(values.filter((value) => isDescribed(jsonOf(value)) !== isTaken(value))).toEqual([]);
     }
   });
 
   it('has the operations of the TypeScript client, and each other request is a method of it and a row of the manual', () => {
-    const namesOf = (some: typeof requests): string[] => some.map(({ operationId }) => operationId!.replace(/^\w+\./u, ''));
-    const [operations, others] = [requests.filter((one) => 'x-roles' in one), requests.filter((one) => !('x-roles' in one))];
+    const namesOf = (some: typeof requests): string[] =>
+      some.map(({ operationId }) => operationId!.replace(/^\w+\./u, ''));
+    const [operations, others] = [
+      requests.filter((one) => 'x-roles' in one),
+      requests.filter((one) => !('x-roles' in one)),
+    ];
     expect(namesOf(operations).sort()).toEqual(Object.keys(shippedOperations).sort());
     expect(namesOf(others).filter((name) => !(name in NodeClient.prototype))).toEqual([]);
-    const rows = others.map((one) => `| \`${one.method.toUpperCase()} ${one.path}\` | \`${namesOf([one])[0]}\` | ${one.summary} |`);
-    expect(textIn('docs/operate/node-api.md').split('\n').filter((line) => /^\| `[A-Z]+ \//u.test(line))).toEqual(rows);
+    const rows = others.map(
+      (one) => `| \`${one.method.toUpperCase()} ${one.path}\` | \`${namesOf([one])[0]}\` | ${one.summary} |`,
+    );
+    expect(
+      textIn('docs/operate/node-api.md')
+        .split('\n')
+        .filter((line) => /^\| `[A-Z]+ \//u.test(line)),
+    ).toEqual(rows);
   });
 });
 
@@ -87,7 +105,11 @@ describe('events', () => {
 
   it('the golden value of every version follows its schema, and encodes to its golden bytes', () => {
     const ajv = new Ajv2020({ validateSchema: false, code: { optimize: false } });
-    for (const { name, schema, golden: { data, bytes } } of versions) {
+    for (const {
+      name,
+      schema,
+      golden: { data, bytes },
+    } of versions) {
       expect(ajv.validate(schema, data), name).toBe(true);
       expect(toHex(encode(jsonToValue(JSON.stringify(data))!)), name).toBe(bytes);
     }
@@ -97,14 +119,20 @@ describe('events', () => {
   });
 
   it('a changed schema is refused without a new version, and so is a removed event', () => {
-    expect(extendCatalogue(versions, changed, [], 'c0ffee').refusals).toEqual([expect.stringContaining('--new-version job-ended')]);
+    expect(extendCatalogue(versions, changed, [], 'c0ffee').refusals).toEqual([
+      expect.stringContaining('--new-version job-ended'),
+    ]);
     const fewer = kinds.filter((kind) => kind !== ended);
-    expect(extendCatalogue(versions, fewer, [], 'c0ffee').refusals).toEqual(['no protocol has a schema of the event job-ended']);
+    expect(extendCatalogue(versions, fewer, [], 'c0ffee').refusals).toEqual([
+      'no protocol has a schema of the event job-ended',
+    ]);
   });
 
   it('a new version leaves the earlier ones as they are', () => {
     const added = { name: 'job-ended', version: latestOf(versions, 'job-ended')!.version + 1, since: 'c0ffee' };
-    expect(extendCatalogue(versions, changed, ['job-ended'], 'c0ffee'))
-      .toEqual({ refusals: [], versions: [...versions, expect.objectContaining(added)] });
+    expect(extendCatalogue(versions, changed, ['job-ended'], 'c0ffee')).toEqual({
+      refusals: [],
+      versions: [...versions, expect.objectContaining(added)],
+    });
   });
 });

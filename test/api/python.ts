@@ -8,7 +8,8 @@ import { repositoryRoot } from '../tidy/sources.ts';
 export const python = process.env['ORRERY_PYTHON'] ?? 'python3';
 export const pythonClient = join(repositoryRoot, 'sdk', 'python', 'client');
 
-export const outputOf = async (program: string, ...words: string[]): Promise<string> => (await promisify(execFile)(program, words)).stdout;
+export const outputOf = async (program: string, ...words: string[]): Promise<string> =>
+  (await promisify(execFile)(program, words)).stdout;
 
 export function needsPython({ skip }: Pick<TestContext, 'skip'>, module = 'json'): void {
   const { status } = spawnSync(python, ['-c', `import importlib.util as u; assert u.find_spec("${module}")`]);

@@ -3,8 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { build } from 'esbuild';
-import type { BuildOptions } from 'esbuild';
+import { build, type BuildOptions } from 'esbuild';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 /** What the page keeps for tests to call. */
@@ -15,8 +14,14 @@ globalThis.simulator = new BrowserSimulator(new Worker('/worker.js', { type: 'mo
 
 async function bundled(entry: Pick<BuildOptions, 'entryPoints' | 'stdin'>): Promise<string> {
   const { outputFiles } = await build({
-    ...entry, absWorkingDir: repositoryRoot, write: false, logLevel: 'error',
-    bundle: true, platform: 'browser', format: 'esm', target: 'es2024',
+    ...entry,
+    absWorkingDir: repositoryRoot,
+    write: false,
+    logLevel: 'error',
+    bundle: true,
+    platform: 'browser',
+    format: 'esm',
+    target: 'es2024',
   });
   return outputFiles[0]!.text;
 }
@@ -31,7 +36,8 @@ export async function serveSimulatorPage(): Promise<{ readonly address: string; 
   ]);
   // esbuild leaves the addresses of the tiny model as they are.
   const tiny = join(repositoryRoot, 'models', 'tiny');
-  for (const name of readdirSync(tiny)) files.set(`/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
+  for (const name of readdirSync(tiny))
+    files.set(`/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
   const server = createServer(({ url }, response) => {
     const file = files.get(url ?? '');
     if (file === undefined) return void response.writeHead(404).end();

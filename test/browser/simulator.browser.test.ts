@@ -1,8 +1,8 @@
 /** The same scenario in Chromium and in Node, training included: the same trace, the same model, the same words. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { BrowserSimulator } from '../../src/browser/simulator.ts';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
+import type { BrowserSimulator } from '../../src/browser/simulator.ts';
 import { smallText } from '../end-to-end/scenario-files.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { record, storm, withoutReport } from '../report/recorded-runs.ts';
@@ -48,21 +48,25 @@ interface Heard {
 
 /** Runs a scenario in the page; `interrupted` ends it at its first round. */
 function simulated(scenario: string, interrupted = false): Promise<Heard> {
-  return page.evaluate(async ([text, isInterrupted]) => {
-    const { simulator } = globalThis as unknown as { readonly simulator: BrowserSimulator };
-    const interruption = new AbortController();
-    const [rounds, nodesUp] = [[] as (number | null)[], [] as number[]];
-    const end = await simulator.run({
-      scenario: text, replayLine: 'npx orrery run storm.yaml --seed 1',
-      signal: interruption.signal,
-      onProgress: (progress) => {
-        rounds.push(progress.round);
-        nodesUp.push(progress.nodesUp);
-        if (isInterrupted && progress.round !== null) interruption.abort();
-      },
-    });
-    return { end, rounds, nodesUp };
-  }, [scenario, interrupted] as const);
+  return page.evaluate(
+    async ([text, isInterrupted]) => {
+      const { simulator } = globalThis as unknown as { readonly simulator: BrowserSimulator };
+      const interruption = new AbortController();
+      const [rounds, nodesUp] = [[] as (number | null)[], [] as number[]];
+      const end = await simulator.run({
+        scenario: text,
+        replayLine: 'npx orrery run storm.yaml --seed 1',
+        signal: interruption.signal,
+        onProgress: (progress) => {
+          rounds.push(progress.round);
+          nodesUp.push(progress.nodesUp);
+          if (isInterrupted && progress.round !== null) interruption.abort();
+        },
+      });
+      return { end, rounds, nodesUp };
+    },
+    [scenario, interrupted] as const,
+  );
 }
 
 describe.skipIf(chromiumPath === undefined)('the simulator in a browser (needs Chromium)', () => {
@@ -87,10 +91,26 @@ describe.skipIf(chromiumPath === undefined)('the simulator in a browser (needs C
   });
 
   it.each([
-    ['a word that is wrong', ['rounds', 'runds'], 'scenario.yaml:4:26: training.runds: unknown key "runds"; did you mean "rounds"?'],
-    ['a data set in a file', ['model: bowl', 'dataset: mnist-60k, model: mlp'], 'it reads files, which a browser does not have'],
-    ['a role in a file', ['nodes:', 'roles: { echo: ./echo.ts }\nnodes:'], 'it takes roles from files, which a browser does not have'],
-    ['live nodes', ['expect:', 'world: tcp\nexpect:'], 'its nodes run in the world tcp, and a browser has no such network'],
+    [
+      'a word that is wrong',
+      ['rounds', 'runds'],
+      'scenario.yaml:4:26: training.runds: unknown key "runds"; did you mean "rounds"?',
+    ],
+    [
+      'a data set in a file',
+      ['model: bowl', 'dataset: mnist-60k, model: mlp'],
+      'it reads files, which a browser does not have',
+    ],
+    [
+      'a role in a file',
+      ['nodes:', 'roles: { echo: ./echo.ts }\nnodes:'],
+      'it takes roles from files, which a browser does not have',
+    ],
+    [
+      'live nodes',
+      ['expect:', 'world: tcp\nexpect:'],
+      'its nodes run in the world tcp, and a browser has no such network',
+    ],
   ] as const)('refuses %s in words', async (_, [right, wrong], message) => {
     expect((await simulated(smallText.replace(right, wrong))).end).toEqual({ kind: 'refused', messages: [message] });
   });

@@ -31,7 +31,9 @@ describe.each(sampled(canaries, Math.ceil(canaries.length / 2)))('$name', (canar
   });
 
   test('has a healthy twin that passes the same hunt', async () => {
-    const hunt = await orrery(['hunt', path, '--seeds', seeds, '--quiet', '--set', canary.healthy], { folder: temporaryFolder() });
+    const hunt = await orrery(['hunt', path, '--seeds', seeds, '--quiet', '--set', canary.healthy], {
+      folder: temporaryFolder(),
+    });
     expect(hunt.stdout).toMatch(/^hunt=clean /mu);
     expect(hunt.exitCode, hunt.stderr).toBe(0);
   });

@@ -6,8 +6,8 @@ import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert, describe, expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { resolverOfSeeds } from '../../src/scenario/resolve.ts';
 import { canaries, canaryPath } from '../support/canaries.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
@@ -19,7 +19,9 @@ const runner = new TrialRunner();
 async function endOf(file: string, seed: number, overrides: readonly string[]): Promise<readonly [string, string]> {
   const loaded = await loadScenario({ file, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  const { verdict, findings } = trialEnd(await runner.execute(loaded.scenario, { registry: loaded.registry, files: new Map() }));
+  const { verdict, findings } = trialEnd(
+    await runner.execute(loaded.scenario, { registry: loaded.registry, files: new Map() }),
+  );
   return [verdict, findings[0]?.property ?? ''];
 }
 
@@ -44,13 +46,19 @@ describe.each(canaries)('$name', (canary) => {
   });
 
   test('is found within as many seeds by a warm hunt', async () => {
-    const loaded = await loadScenario({ file: canaryPath(canary), overrides: ['warm={ until: 500ms, starts: 2, cold: 0% }'], systems });
+    const loaded = await loadScenario({
+      file: canaryPath(canary),
+      overrides: ['warm={ until: 500ms, starts: 2, cold: 0% }'],
+      systems,
+    });
     assert(loaded.kind === 'loaded');
     const [resolve, files] = [resolverOfSeeds(loaded.root, loaded.registry), new Map<string, Uint8Array>()];
     for (const seed of seedsFrom(1, budget)) {
       const run = resolve(seed);
       assert(run.kind === 'resolved' && run.scenario.warm !== undefined);
-      const { verdict, findings } = trialEnd(await runner.execute(run.scenario, { registry: loaded.registry, files, quick: true }));
+      const { verdict, findings } = trialEnd(
+        await runner.execute(run.scenario, { registry: loaded.registry, files, quick: true }),
+      );
       // The first two seeds simulate the starts; only runs that restore one count.
       if (verdict === 'pass' || seed <= 2) continue;
       expect([verdict, findings[0]!.property]).toEqual([canary.verdict, canary.property]);
@@ -62,7 +70,9 @@ describe.each(canaries)('$name', (canary) => {
   test('fails in the same way in the small scenario that was made of it and kept, and is mended there, too', async () => {
     const found = join(dirname(canaryPath(canary)), 'found.yaml');
     expect(await endOf(found, 1, [])).toEqual([canary.verdict, canary.property]);
-    expect(await endOf(found, 1, [canary.healthy])).not.toContain(canary.property === '' ? canary.verdict : canary.property);
+    expect(await endOf(found, 1, [canary.healthy])).not.toContain(
+      canary.property === '' ? canary.verdict : canary.property,
+    );
   });
 
   test.each(seedsFrom(1, healthySeeds))('has a healthy twin that passes seed %i', async (seed) => {

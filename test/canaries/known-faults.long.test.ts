@@ -19,13 +19,22 @@ async function firstFailure(planted: string): ReturnType<typeof runWith> {
   return expect.unreachable(`${planted} was not found by ${seeds.length} seeds`);
 }
 
-const mended = (scenario: ResolvedScenario): ResolvedScenario =>
-  ({ ...scenario, sections: { ...scenario.sections, knownFaults: { ...scenario.sections['knownFaults'], planted: 'none' } } });
+const mended = (scenario: ResolvedScenario): ResolvedScenario => ({
+  ...scenario,
+  sections: { ...scenario.sections, knownFaults: { ...scenario.sections['knownFaults'], planted: 'none' } },
+});
 
 test.each(Object.entries(knownFaults))('%s is found and shrunk as "%s"', async (planted, property) => {
   const { scenario, registry, verdict, findings } = await firstFailure(planted);
   expect([verdict, findings[0]!.property]).toEqual(['fail', property]);
-  const shrunk = await shrinkScenario({ scenario, registry, files: new Map(), interrupted: never, timeOver: never, onProgress() {} });
+  const shrunk = await shrinkScenario({
+    scenario,
+    registry,
+    files: new Map(),
+    interrupted: never,
+    timeOver: never,
+    onProgress() {},
+  });
   assert(shrunk.kind === 'shrunk');
   expect([shrunk.finding.property, shrunk.cut]).toEqual([property, null]);
   expect(shrunk.after.nodes).toBeLessThanOrEqual(2);
@@ -36,7 +45,9 @@ test.each(Object.entries(knownFaults))('%s is found and shrunk as "%s"', async (
     expect(sizeOf(shrunk.scenario, ...names), names.join()).toBeLessThan(sizeOf(scenario, ...names));
   }
   expect(sizeOf(shrunk.scenario, 'blocks')).toBeLessThanOrEqual(Math.ceil(findings[0]!.at / blockUs));
-  expect((await endOf(mended(shrunk.scenario), registry)).findings.filter((finding) => finding.class !== 'vacuous')).toEqual([]);
+  expect(
+    (await endOf(mended(shrunk.scenario), registry)).findings.filter((finding) => finding.class !== 'vacuous'),
+  ).toEqual([]);
 });
 
 test('the sound system passes the same hunt, in which each of the thirty properties applies', async () => {
@@ -53,7 +64,16 @@ test('the sound rules pass the exhaustive check', () => {
   expect(checkMarket({})).toEqual({ outcome: 'pass', broken: undefined, path: undefined });
 });
 
-const shortest = [['P1', 2], ['P2', 7], ['P3', 10], ['P4', 8], ['P5', 3], ['P6', 8], ['P7', 7], ['P8', 8]] as const;
+const shortest = [
+  ['P1', 2],
+  ['P2', 7],
+  ['P3', 10],
+  ['P4', 8],
+  ['P5', 3],
+  ['P6', 8],
+  ['P7', 7],
+  ['P8', 8],
+] as const;
 
 test.each(shortest)('the checker finds %s in %i steps', (plant, steps) => {
   const { broken, path } = checkMarket({ plant, steps: 1, failures: 1 });

@@ -10,7 +10,9 @@ test('thirty faults can be planted, and each has a property of its own', () => {
 });
 
 test('the manual names the property that finds each fault', () => {
-  const rows = readFileSync(new URL('../../docs/guides/known-faults.md', import.meta.url), 'utf8').matchAll(/^\| ([PB]\d+) \|.*\| (.*) \|$/gmu);
+  const rows = readFileSync(new URL('../../docs/guides/known-faults.md', import.meta.url), 'utf8').matchAll(
+    /^\| ([PB]\d+) \|.*\| (.*) \|$/gmu,
+  );
   expect(Object.fromEntries(Array.from(rows, ([, name, property]) => [name, property]))).toEqual(knownFaults);
 });
 
@@ -21,6 +23,8 @@ test('one seed passes with the sound system, and fails with a plant', async () =
 
 test('the checker gives the shortest way to a commitment by another account', () => {
   expect(checkMarket({ plant: 'P5' })).toEqual({
-    outcome: 'fail', broken: knownFaults.P5, path: ['sponsor: fund', 'cheater: accept', 'sponsor: commit without step 0'],
+    outcome: 'fail',
+    broken: knownFaults.P5,
+    path: ['sponsor: fund', 'cheater: accept', 'sponsor: commit without step 0'],
   });
 });

@@ -14,6 +14,10 @@ describe('two-phase commit at length', () => {
   ] as const)('visits its states %s', (_, Explorer, managers, symmetry, unique, generated) => {
     const exploration = new Explorer(twoPhaseCommit.build({ managers }), { ...wholeExploration, symmetry });
     while (!exploration.advance(100_000));
-    expect([exploration.visited.count, exploration.generated, exploration.end]).toEqual([unique, generated, 'complete']);
+    expect([exploration.visited.count, exploration.generated, exploration.end]).toEqual([
+      unique,
+      generated,
+      'complete',
+    ]);
   });
 });

@@ -22,17 +22,19 @@ const word = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 
 describe('words', () => {
   it('come back as they were written, and are ordered as lists', () => {
-    fc.assert(fc.property(fc.array(word), fc.array(word), (one, other) => {
-      const writer = written(one);
-      const reader = new WordReader();
-      reader.open(writer.words, 0, writer.length);
-      expect(one.map(() => reader.word())).toEqual(one);
-      expect(() => reader.word()).toThrow('more words');
-      const differing = one.findIndex((value, index) => value !== other[index]);
-      const isLonger = differing >= other.length || (differing >= 0 && one[differing]! > other[differing]!);
-      const order = one.join() === other.join() ? 0 : isLonger ? 1 : -1;
-      expect(Math.sign(compareWords(writer, written(other)))).toBe(order);
-    }));
+    fc.assert(
+      fc.property(fc.array(word), fc.array(word), (one, other) => {
+        const writer = written(one);
+        const reader = new WordReader();
+        reader.open(writer.words, 0, writer.length);
+        expect(one.map(() => reader.word())).toEqual(one);
+        expect(() => reader.word()).toThrow('more words');
+        const differing = one.findIndex((value, index) => value !== other[index]);
+        const isLonger = differing >= other.length || (differing >= 0 && one[differing]! > other[differing]!);
+        const order = one.join() === other.join() ? 0 : isLonger ? 1 : -1;
+        expect(Math.sign(compareWords(writer, written(other)))).toBe(order);
+      }),
+    );
   });
 
   it('hold whole numbers of 32 bits and refuse what would lose some', () => {
@@ -49,7 +51,9 @@ describe('words', () => {
       for (const list of lists) writer.bytes(Uint8Array.from(list));
       return writer.words.subarray(0, writer.length).join();
     };
-    expect(new Set([wordsOf([1]), wordsOf([1, 0]), wordsOf([1], []), wordsOf([], [1]), wordsOf([1, 2, 3, 4, 5])]).size).toBe(5);
+    expect(
+      new Set([wordsOf([1]), wordsOf([1, 0]), wordsOf([1], []), wordsOf([], [1]), wordsOf([1, 2, 3, 4, 5])]).size,
+    ).toBe(5);
   });
 });
 
@@ -103,25 +107,28 @@ describe('the hash', () => {
 describe('visited states', () => {
   it('are found by both halves of their fingerprints, with what led to them', () => {
     const halves = fc.tuple(fc.integer({ min: 0, max: 7 }), fc.integer({ min: -2, max: 2 }));
-    fc.assert(fc.property(fc.array(halves, { maxLength: 60 }), (list) => {
-      const visited = new VisitedStates();
-      const numbers = new Map<string, number>();
-      for (const [step, [low, high]] of list.entries()) {
-        const known = numbers.get(`${low},${high}`);
-        expect(visited.find(low, high)).toBe(known ?? -1);
-        expect(visited.add(low, high, step - 5, step)).toBe(known === undefined ? numbers.size : -1);
-        if (known !== undefined) continue;
-        expect([visited.parentOf(numbers.size), visited.actionOf(numbers.size)]).toEqual([step - 5, step]);
-        numbers.set(`${low},${high}`, numbers.size);
-      }
-      expect(visited.count).toBe(numbers.size);
-    }));
+    fc.assert(
+      fc.property(fc.array(halves, { maxLength: 60 }), (list) => {
+        const visited = new VisitedStates();
+        const numbers = new Map<string, number>();
+        for (const [step, [low, high]] of list.entries()) {
+          const known = numbers.get(`${low},${high}`);
+          expect(visited.find(low, high)).toBe(known ?? -1);
+          expect(visited.add(low, high, step - 5, step)).toBe(known === undefined ? numbers.size : -1);
+          if (known !== undefined) continue;
+          expect([visited.parentOf(numbers.size), visited.actionOf(numbers.size)]).toEqual([step - 5, step]);
+          numbers.set(`${low},${high}`, numbers.size);
+        }
+        expect(visited.count).toBe(numbers.size);
+      }),
+    );
   });
 
   it('take 14 bytes and a slot each, however many there are', () => {
     const visited = new VisitedStates();
     const count = 200_000;
-    for (let number = 0; number < count; number += 1) visited.add(Math.imul(number, 0x9e3779b1), number, number - 1, number & 0xffff);
+    for (let number = 0; number < count; number += 1)
+      visited.add(Math.imul(number, 0x9e3779b1), number, number - 1, number & 0xffff);
     expect(visited.count).toBe(count);
     for (const number of [0, 1, 4_095, 4_096, 199_999]) {
       expect(visited.find(Math.imul(number, 0x9e3779b1), number)).toBe(number);
@@ -135,7 +142,13 @@ describe('visited states', () => {
 describe('fingerprints', () => {
   it('are taken of canonical bytes where a model writes no words, whatever the order of keys', () => {
     const model: Model<object, never> = {
-      name: 'objects', about: 'Plain values.', init: () => [{}], actions: () => [], next: () => null, properties: [], actionText: () => '',
+      name: 'objects',
+      about: 'Plain values.',
+      init: () => [{}],
+      actions: () => [],
+      next: () => null,
+      properties: [],
+      actionText: () => '',
     };
     const fingerprints = new Fingerprints(model, false);
     const of = (state: object, tag?: number): string => {

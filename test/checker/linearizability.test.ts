@@ -1,12 +1,26 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { linearize } from '../../src/checker/linearizability.ts';
-import type { HistoricOperation, Linearization, SequentialSpecification } from '../../src/checker/linearizability.ts';
 import {
-  anyRegisterHistory, beganToWrite, historyOf, put, queueSpecification, registerSpecification, registersSpecification,
-  took, wasRead, wrote,
+  linearize,
+  type HistoricOperation,
+  type Linearization,
+  type SequentialSpecification,
+} from '../../src/checker/linearizability.ts';
+import {
+  anyRegisterHistory,
+  beganToWrite,
+  historyOf,
+  put,
+  queueSpecification,
+  registerSpecification,
+  registersSpecification,
+  took,
+  wasRead,
+  wrote,
+  type Access,
+  type QueueAccess,
+  type TimedOperation,
 } from '../support/timed-history.ts';
-import type { Access, QueueAccess, TimedOperation } from '../support/timed-history.ts';
 
 const stepsMax = 100_000;
 const ofRegister = (timed: readonly TimedOperation<Access, number>[]) =>
@@ -23,13 +37,22 @@ describe('histories of registers', () => {
   });
 
   it('may show a write before it returned', () => {
-    expect(ofRegister([wrote(1, 0, 10), wasRead(1, 2, 4), wasRead(1, 5, 6)])).toEqual({ verdict: 'linearizable', order: [0, 1, 2] });
-    expect(ofRegister([wrote(1, 0, 10), wasRead(0, 2, 4), wasRead(1, 5, 6)])).toEqual({ verdict: 'linearizable', order: [1, 0, 2] });
+    expect(ofRegister([wrote(1, 0, 10), wasRead(1, 2, 4), wasRead(1, 5, 6)])).toEqual({
+      verdict: 'linearizable',
+      order: [0, 1, 2],
+    });
+    expect(ofRegister([wrote(1, 0, 10), wasRead(0, 2, 4), wasRead(1, 5, 6)])).toEqual({
+      verdict: 'linearizable',
+      order: [1, 0, 2],
+    });
   });
 
   it('may not go back from the new value to the old one (Lamport 1986: regular, not atomic)', () => {
     expect(ofRegister([wrote(1, 0, 10), wasRead(1, 2, 4), wasRead(0, 5, 6)])).toEqual({
-      verdict: 'not-linearizable', object: '', longest: [0, 1], refused: [{ index: 2, expected: 1 }],
+      verdict: 'not-linearizable',
+      object: '',
+      longest: [0, 1],
+      refused: [{ index: 2, expected: 1 }],
     });
   });
 
@@ -42,7 +65,10 @@ describe('histories of registers', () => {
   it('may show a pending write, late or never, but not take it back', () => {
     const pending = beganToWrite(7, 0);
     expect(ofRegister([pending])).toEqual({ verdict: 'linearizable', order: [] });
-    expect(ofRegister([pending, wasRead(0, 1, 2), wasRead(7, 3, 4)])).toEqual({ verdict: 'linearizable', order: [1, 0, 2] });
+    expect(ofRegister([pending, wasRead(0, 1, 2), wasRead(7, 3, 4)])).toEqual({
+      verdict: 'linearizable',
+      order: [1, 0, 2],
+    });
     expect(ofRegister([pending, wasRead(7, 1, 2), wasRead(0, 3, 4)]).verdict).toBe('not-linearizable');
   });
 
@@ -71,8 +97,13 @@ describe('histories of queues', () => {
 
 describe('the search', () => {
   it('names the object without an order, and how far its history goes', () => {
-    expect(ofRegisters([wrote(1, 0, 1, 'x'), wrote(3, 2, 3, 'y'), wasRead(1, 4, 5, 'x'), wasRead(0, 6, 7, 'y')])).toEqual({
-      verdict: 'not-linearizable', object: 'y', longest: [1], refused: [{ index: 3, expected: 3 }],
+    expect(
+      ofRegisters([wrote(1, 0, 1, 'x'), wrote(3, 2, 3, 'y'), wasRead(1, 4, 5, 'x'), wasRead(0, 6, 7, 'y')]),
+    ).toEqual({
+      verdict: 'not-linearizable',
+      object: 'y',
+      longest: [1],
+      refused: [{ index: 3, expected: 3 }],
     });
   });
 
@@ -81,7 +112,10 @@ describe('the search', () => {
     const hard = { ...registerSpecification, operations: historyOf([...writes, wasRead(99, 0, 100)]) };
     expect(linearize({ ...hard, stepsMax }).verdict).toBe('not-linearizable');
     expect(linearize({ ...hard, stepsMax: 20 })).toEqual({ verdict: 'unknown', because: 'no answer within 20 steps' });
-    expect(linearize({ ...hard, stepsMax, stopped: () => true })).toEqual({ verdict: 'unknown', because: 'the time limit was reached' });
+    expect(linearize({ ...hard, stepsMax, stopped: () => true })).toEqual({
+      verdict: 'unknown',
+      because: 'the time limit was reached',
+    });
   });
 
   it('remembers what it tried: n concurrent writes cost n · 2^n steps and not n!', () => {
@@ -98,7 +132,9 @@ describe('the search', () => {
     });
     const operations = timed.map(({ operation, result }, index) => ({
       // Whoever returned before, but for what follows from those through others.
-      operation, result, after: Array.from({ length: 21 }, (_, back) => index - 21 - back).filter((other) => other >= 0),
+      operation,
+      result,
+      after: Array.from({ length: 21 }, (_, back) => index - 21 - back).filter((other) => other >= 0),
     })) as HistoricOperation<Access, number>[];
     const found = linearize({ ...registersSpecification, operations, stepsMax: 20_000 });
     expect(found.verdict === 'linearizable' && explains(found.order, operations)).toBe(true);
@@ -106,11 +142,22 @@ describe('the search', () => {
 
   it('refuses what contradicts itself', () => {
     const one = { operation: { register: 'x' }, result: 0 };
-    const search = (operations: HistoricOperation<Access, number>[]) => () => linearize({ ...registerSpecification, operations, stepsMax });
-    expect(search([{ ...one, after: [1] }, { ...one, after: [0] }])).toThrow(/no cycle/u);
+    const search = (operations: HistoricOperation<Access, number>[]) => () =>
+      linearize({ ...registerSpecification, operations, stepsMax });
+    expect(
+      search([
+        { ...one, after: [1] },
+        { ...one, after: [0] },
+      ]),
+    ).toThrow(/no cycle/u);
     expect(search([{ ...one, after: [5] }])).toThrow(/had returned/u);
-    expect(search([{ ...one, after: [] }, { operation: one.operation, result: undefined, after: [] }, { ...one, after: [1] }]))
-      .toThrow(/had returned/u);
+    expect(
+      search([
+        { ...one, after: [] },
+        { operation: one.operation, result: undefined, after: [] },
+        { ...one, after: [1] },
+      ]),
+    ).toThrow(/had returned/u);
   });
 });
 
@@ -127,20 +174,23 @@ describe('every answer', () => {
   it('is that of brute force over all orders', () => {
     let linearizable = 0;
     let refuted = 0;
-    fc.assert(fc.property(anyRegisterHistory(6), (timed) => {
-      const operations = historyOf(timed);
-      const expected = bruteForce(operations, twoRegisters);
-      for (const found of [
-        linearize({ ...twoRegisters, operations, stepsMax }),
-        linearize({ ...registersSpecification, operations, stepsMax }),
-        linearize({ ...registersSpecification, operations: withDirectOnly(operations), stepsMax }),
-      ]) {
-        expect(found.verdict).toBe(expected ? 'linearizable' : 'not-linearizable');
-        expect(isBackedUp(found, operations)).toBe(true);
-      }
-      if (expected) linearizable += 1;
-      else refuted += 1;
-    }), { numRuns: 500 });
+    fc.assert(
+      fc.property(anyRegisterHistory(6), (timed) => {
+        const operations = historyOf(timed);
+        const expected = bruteForce(operations, twoRegisters);
+        for (const found of [
+          linearize({ ...twoRegisters, operations, stepsMax }),
+          linearize({ ...registersSpecification, operations, stepsMax }),
+          linearize({ ...registersSpecification, operations: withDirectOnly(operations), stepsMax }),
+        ]) {
+          expect(found.verdict).toBe(expected ? 'linearizable' : 'not-linearizable');
+          expect(isBackedUp(found, operations)).toBe(true);
+        }
+        if (expected) linearizable += 1;
+        else refuted += 1;
+      }),
+      { numRuns: 500 },
+    );
     // Neither answer is so rare that the comparison would say nothing about it.
     expect(Math.min(linearizable, refuted)).toBeGreaterThan(50);
   });
@@ -158,9 +208,12 @@ const twoRegisters: SequentialSpecification<Readonly<Record<string, number>>, Ac
 };
 
 /** The same history, where what follows through others is left out of the lists. */
-function withDirectOnly(operations: readonly HistoricOperation<Access, number>[]): readonly HistoricOperation<Access, number>[] {
+function withDirectOnly(
+  operations: readonly HistoricOperation<Access, number>[],
+): readonly HistoricOperation<Access, number>[] {
   return operations.map((one) => ({
-    ...one, after: one.after.filter((index) => !one.after.some((other) => operations[other]!.after.includes(index))),
+    ...one,
+    after: one.after.filter((index) => !one.after.some((other) => operations[other]!.after.includes(index))),
   }));
 }
 
@@ -187,7 +240,8 @@ function explains(order: readonly number[], operations: readonly HistoricOperati
   for (const index of order) {
     const { operation, result, after } = operations[index]!;
     const next = twoRegisters.apply(state, operation);
-    if (placed.has(index) || (result !== undefined && result !== next.result) || !after.every((one) => placed.has(one))) return false;
+    if (placed.has(index) || (result !== undefined && result !== next.result) || !after.every((one) => placed.has(one)))
+      return false;
     placed.add(index);
     state = next.state;
   }
@@ -200,8 +254,11 @@ function isBackedUp(found: Linearization<number>, operations: readonly HistoricO
   if (found.verdict === 'linearizable') return explains(found.order, operations);
   let state = twoRegisters.start;
   for (const index of found.longest) state = twoRegisters.apply(state, operations[index]!.operation).state;
-  return found.refused.length > 0 && found.refused.every(({ index, expected }) => {
-    const { operation, result } = operations[index]!;
-    return result !== expected && twoRegisters.apply(state, operation).result === expected;
-  });
+  return (
+    found.refused.length > 0 &&
+    found.refused.every(({ index, expected }) => {
+      const { operation, result } = operations[index]!;
+      return result !== expected && twoRegisters.apply(state, operation).result === expected;
+    })
+  );
 }

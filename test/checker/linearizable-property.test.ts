@@ -8,18 +8,21 @@ import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 
 type Operation = { readonly kind: 'write'; readonly value: string } | { readonly kind: 'read' };
 
-const promised = (stepsMax: number) => linearizableProperty<string | null, Operation, string | null>({
-  name: 'linearizable',
-  stepsMax,
-  specification: {
-    start: null,
-    apply: (held, operation) => (operation.kind === 'write' ? { state: operation.value, result: null } : { state: held, result: held }),
-    key: String,
-  },
-});
+const promised = (stepsMax: number) =>
+  linearizableProperty<string | null, Operation, string | null>({
+    name: 'linearizable',
+    stepsMax,
+    specification: {
+      start: null,
+      apply: (held, operation) =>
+        operation.kind === 'write' ? { state: operation.value, result: null } : { state: held, result: held },
+      key: String,
+    },
+  });
 
 function observationOf(words: string): { readonly kind: string; readonly data: ValueMap } {
-  if (words.startsWith('=')) return { kind: operationReturned, data: { result: words === '=null' ? null : words.slice(1) } };
+  if (words.startsWith('='))
+    return { kind: operationReturned, data: { result: words === '=null' ? null : words.slice(1) } };
   const operation: Value = words === 'r' ? { kind: 'read' } : { kind: 'write', value: words.slice(1) };
   return { kind: operationInvoked, data: { operation } };
 }
@@ -52,7 +55,11 @@ describe('a history', () => {
     ['misses a write that had returned', '0 w1, 0 =null, 1 r, 1 =null', '1 =null'],
     ['reads backwards in time', '0 w1, 1 r, 1 =1, 2 r, 2 =null', '2 =null'],
     ['sees its own write no more', '0 w1, 0 =null, 0 r, 0 =null', '0 =null'],
-    ['sees in a later life what an earlier one had seen overwritten', '0 w1, 0 =null, 1 w2, 1 =null, 0 r, 0 r, 0 =1', '0 =1'],
+    [
+      'sees in a later life what an earlier one had seen overwritten',
+      '0 w1, 0 =null, 1 w2, 1 =null, 0 r, 0 r, 0 =1',
+      '0 =1',
+    ],
   ])('that %s is found', (_, history, at) => {
     expect(brokenAt(history)).toBe(at);
   });

@@ -1,13 +1,11 @@
 /** What is promised `eventually`, against the definition: a path that ends or circles without it. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { LivenessSearch } from '../../src/checker/liveness.ts';
-import type { BrokenPromise } from '../../src/checker/liveness.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
+import { LivenessSearch, type BrokenPromise } from '../../src/checker/liveness.ts';
 import type { Model } from '../../src/checker/model.ts';
 import { followPath } from '../../src/checker/path.ts';
-import { graphModel, graphs } from '../support/small-models.ts';
-import type { Graph } from '../support/small-models.ts';
+import { graphModel, graphs, type Graph } from '../support/small-models.ts';
 
 function judge<State>(model: Model<State, number>, heldStatesMax = 1_000): LivenessSearch<State, number> {
   const circles = new LivenessSearch(model, { ...wholeExploration, heldStatesMax });
@@ -15,7 +13,9 @@ function judge<State>(model: Model<State, number>, heldStatesMax = 1_000): Liven
   return circles;
 }
 
-/** Whether some path from the first state avoids `marked` and either ends or is longer than any path without a circle. */
+/**
+ * Whether some path from the first state avoids `marked` and either ends or is longer than any path without a circle.
+ */
 function canAvoid(graph: Graph, marked: ReadonlySet<number>): boolean {
   let reached = new Set(marked.has(0) ? [] : [0]);
   for (let step = 0; step <= graph.length; step += 1) {
@@ -28,7 +28,10 @@ function canAvoid(graph: Graph, marked: ReadonlySet<number>): boolean {
 
 /** Whether the path of a broken promise is one of the model, avoids `marked`, and ends or closes its circle. */
 function isAvoiding(
-  graph: Graph, marked: ReadonlySet<number>, model: Model<number, number>, { path: numbers, circleFrom }: BrokenPromise,
+  graph: Graph,
+  marked: ReadonlySet<number>,
+  model: Model<number, number>,
+  { path: numbers, circleFrom }: BrokenPromise,
 ): boolean {
   const path = followPath(model, numbers);
   if ('refused' in path) return false;
@@ -42,28 +45,42 @@ const someStates = fc.array(fc.nat(11), { maxLength: 7 });
 
 describe('circles', () => {
   it('finds a path that avoids what is promised exactly when there is one', () => {
-    fc.assert(fc.property(graphs(12), someStates, fc.integer({ min: 1, max: 4 }), (graph, list, held) => {
-      const marked = new Set(list);
-      const model = graphModel(graph, 'eventually', marked);
-      const { broken, end } = judge(model, held);
-      expect({ isBroken: broken.length > 0, end }).toEqual(
-        canAvoid(graph, marked) ? { isBroken: true, end: 'violation' } : { isBroken: false, end: 'complete' });
-      expect(broken.filter((promise) => !isAvoiding(graph, marked, model, promise))).toEqual([]);
-    }), { numRuns: 200 });
+    fc.assert(
+      fc.property(graphs(12), someStates, fc.integer({ min: 1, max: 4 }), (graph, list, held) => {
+        const marked = new Set(list);
+        const model = graphModel(graph, 'eventually', marked);
+        const { broken, end } = judge(model, held);
+        expect({ isBroken: broken.length > 0, end }).toEqual(
+          canAvoid(graph, marked) ? { isBroken: true, end: 'violation' } : { isBroken: false, end: 'complete' },
+        );
+        expect(broken.filter((promise) => !isAvoiding(graph, marked, model, promise))).toEqual([]);
+      }),
+      { numRuns: 200 },
+    );
   });
 
   it('tells apart ways to one state on which different promises were met', () => {
-    fc.assert(fc.property(graphs(12), someStates, someStates, (graph, some, others) => {
-      const promises = new Map([['some', new Set(some)], ['others', new Set(others)]]);
-      const model: Model<number, number> = {
-        ...graphModel(graph, 'eventually', new Set()),
-        properties: [...promises].map(([name, marked]) => ({ name, kind: 'eventually', holds: (state) => marked.has(state) })),
-      };
-      const circles = new LivenessSearch(model, { ...wholeExploration, stopAtViolation: false });
-      while (!circles.advance(100));
-      const broken = [...promises].filter(([, marked]) => canAvoid(graph, marked)).map(([name]) => name);
-      expect(circles.broken.map(({ property }) => property).sort()).toEqual(broken.sort());
-    }), { numRuns: 200 });
+    fc.assert(
+      fc.property(graphs(12), someStates, someStates, (graph, some, others) => {
+        const promises = new Map([
+          ['some', new Set(some)],
+          ['others', new Set(others)],
+        ]);
+        const model: Model<number, number> = {
+          ...graphModel(graph, 'eventually', new Set()),
+          properties: [...promises].map(([name, marked]) => ({
+            name,
+            kind: 'eventually',
+            holds: (state) => marked.has(state),
+          })),
+        };
+        const circles = new LivenessSearch(model, { ...wholeExploration, stopAtViolation: false });
+        while (!circles.advance(100));
+        const broken = [...promises].filter(([, marked]) => canAvoid(graph, marked)).map(([name]) => name);
+        expect(circles.broken.map(({ property }) => property).sort()).toEqual(broken.sort());
+      }),
+      { numRuns: 200 },
+    );
   });
 
   it('takes an edge from a state to itself for a circle, and one that changes nothing for none', () => {
@@ -74,7 +91,10 @@ describe('circles', () => {
   });
 
   it('calls nothing the end of a path that a bound cut off', () => {
-    const circles = new LivenessSearch(graphModel([[1], [2], [3], []], 'eventually', new Set([3])), { ...wholeExploration, depthMax: 2 });
+    const circles = new LivenessSearch(graphModel([[1], [2], [3], []], 'eventually', new Set([3])), {
+      ...wholeExploration,
+      depthMax: 2,
+    });
     while (!circles.advance(100));
     expect({ broken: circles.broken, end: circles.end }).toEqual({ broken: [], end: 'depth-bound' });
   });

@@ -1,8 +1,8 @@
 /** Whole checks: verdicts of each kind of property, bounds, crashes, and what is refused. */
 import { describe, expect, it } from 'vitest';
 import { wholeExploration } from '../../src/checker/exploration.ts';
-import type { Model } from '../../src/checker/model.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
+import type { Model } from '../../src/checker/model.ts';
 import { judgePath } from '../../src/checker/path-verdicts.ts';
 import { followPath, pathNumbers, pathText } from '../../src/checker/path.ts';
 import { randomWalk } from '../../src/checker/random-walk.ts';
@@ -23,14 +23,25 @@ const token: Model<number, 'on' | 'off'> = {
   ],
 };
 
-const withProperties = (...names: readonly string[]): typeof token => (
-  { ...token, properties: token.properties.filter(({ name }) => names.includes(name)) });
+const withProperties = (...names: readonly string[]): typeof token => ({
+  ...token,
+  properties: token.properties.filter(({ name }) => names.includes(name)),
+});
 
-function check<State>(model: Model<State, unknown>, options: Partial<typeof wholeExploration> = {}, order: 'bfs' | 'dfs' = 'bfs') {
+function check<State>(
+  model: Model<State, unknown>,
+  options: Partial<typeof wholeExploration> = {},
+  order: 'bfs' | 'dfs' = 'bfs',
+) {
   const whole = new ModelCheck(model, order, { ...wholeExploration, ...options });
   while (!whole.advance(2));
-  const verdicts = whole.verdicts().map(({ property, verdict, path, circleFrom, because }) => (
-    { property, verdict, path: path === null ? null : pathText(path), circleFrom, because }));
+  const verdicts = whole.verdicts().map(({ property, verdict, path, circleFrom, because }) => ({
+    property,
+    verdict,
+    path: path === null ? null : pathText(path),
+    circleFrom,
+    because,
+  }));
   return { outcome: whole.outcome(), verdicts, whole };
 }
 
@@ -49,33 +60,55 @@ describe('a check', () => {
     const { outcome, verdicts } = check(withProperties('falls off'), {}, order);
     expect({ outcome, verdicts }).toEqual({
       outcome: 'fail',
-      verdicts: [{
-        property: 'falls off', verdict: 'fails', path: '0/0/0/0/0/0', circleFrom: 0,
-        because: 'after step 0 the path can repeat a cycle forever, and it never comes true',
-      }],
+      verdicts: [
+        {
+          property: 'falls off',
+          verdict: 'fails',
+          path: '0/0/0/0/0/0',
+          circleFrom: 0,
+          because: 'after step 0 the path can repeat a cycle forever, and it never comes true',
+        },
+      ],
     });
   });
 
   it('passes when everything was visited, and fails for a witness that is nowhere', () => {
     expect(check(withProperties('comes to four')).outcome).toBe('pass');
-    const nowhere: typeof token = { ...token, properties: [{ name: 'seven', kind: 'sometimes', holds: (state) => state === 7 }] };
+    const nowhere: typeof token = {
+      ...token,
+      properties: [{ name: 'seven', kind: 'sometimes', holds: (state) => state === 7 }],
+    };
     const { outcome, verdicts } = check(nowhere);
-    expect([outcome, verdicts[0]?.verdict, verdicts[0]?.because]).toEqual(['fail', 'fails', 'it holds in no reachable state']);
+    expect([outcome, verdicts[0]?.verdict, verdicts[0]?.because]).toEqual([
+      'fail',
+      'fails',
+      'it holds in no reachable state',
+    ]);
   });
 
   it('is bounded when a bound leaves something open, and says of nothing that it holds', () => {
-    const never: typeof token = { ...token, properties: [{ name: 'below ten', kind: 'always', holds: (state) => state < 10 }] };
+    const never: typeof token = {
+      ...token,
+      properties: [{ name: 'below ten', kind: 'always', holds: (state) => state < 10 }],
+    };
     expect(check(never, { statesMax: 3 })).toMatchObject({ outcome: 'bounded', verdicts: [{ verdict: 'open' }] });
     expect(check(never, { depthMax: 2 })).toMatchObject({ outcome: 'bounded', verdicts: [{ verdict: 'open' }] });
     expect(check(never, { depthMax: 9 })).toMatchObject({ outcome: 'pass', verdicts: [{ verdict: 'holds' }] });
-    expect(check(withProperties('falls off'), { depthMax: 2 })).toMatchObject({ outcome: 'bounded', verdicts: [{ verdict: 'open' }] });
+    expect(check(withProperties('falls off'), { depthMax: 2 })).toMatchObject({
+      outcome: 'bounded',
+      verdicts: [{ verdict: 'open' }],
+    });
   });
 
   it('tells where a model threw', () => {
-    const broken: typeof token = { ...token, properties: [], next: (state, action) => {
-      if (state === 3) throw new RangeError('three is too much');
-      return token.next(state, action);
-    } };
+    const broken: typeof token = {
+      ...token,
+      properties: [],
+      next: (state, action) => {
+        if (state === 3) throw new RangeError('three is too much');
+        return token.next(state, action);
+      },
+    };
     for (const order of ['bfs', 'dfs'] as const) {
       const { whole } = check(broken, {}, order);
       expect(String(whole.crash?.error)).toBe('RangeError: three is too much');
@@ -97,10 +130,30 @@ describe('refusals', () => {
     ['symmetry that is not declared', token, { ...wish, symmetry: true }, /declares no symmetry/u],
     ['a reduction that is not declared', token, { ...wish, reduction: true }, /declares no reduction/u],
     ['symmetry with a promise', promising, { ...wish, symmetry: true }, /"falls off".*leave out --symmetry/u],
-    ['a reduction with a promise', promising, { ...wish, reduction: true }, /"falls off" is never met: leave out --reduction/u],
-    ['a reduction with a bound on the depth', declared, { ...wish, reduction: true, hasDepthMax: true }, /longer paths/u],
-    ['a reduction with bounds of the model', { ...declared, within: () => true }, { ...wish, reduction: true }, /may leave the bounds/u],
-    ['a bound on the depth of paths taken one at a time', declared, { ...wish, order: 'dfs', hasDepthMax: true }, /use --order bfs/u],
+    [
+      'a reduction with a promise',
+      promising,
+      { ...wish, reduction: true },
+      /"falls off" is never met: leave out --reduction/u,
+    ],
+    [
+      'a reduction with a bound on the depth',
+      declared,
+      { ...wish, reduction: true, hasDepthMax: true },
+      /longer paths/u,
+    ],
+    [
+      'a reduction with bounds of the model',
+      { ...declared, within: () => true },
+      { ...wish, reduction: true },
+      /may leave the bounds/u,
+    ],
+    [
+      'a bound on the depth of paths taken one at a time',
+      declared,
+      { ...wish, order: 'dfs', hasDepthMax: true },
+      /use --order bfs/u,
+    ],
   ] as const)('name %s', (_, model, wished, words) => {
     const reasons = refusalsOf(model, wished);
     expect(reasons.filter((reason) => words.test(reason))).toHaveLength(1);
@@ -124,9 +177,13 @@ describe('paths', () => {
     ]);
     expect(followPath(token, [1])).toEqual({ refused: 'there is no initial state 1: token has 1' });
     expect(followPath(token, [0, 3])).toEqual({ refused: 'there is no action 3 at step 1: the state has 1' });
-    expect([pathNumbers('/0/3/1'), pathNumbers('0/3/1/'), pathNumbers('/'), pathNumbers('0//1'), pathNumbers('a')]).toEqual([
-      [0, 3, 1], [0, 3, 1], [], null, null,
-    ]);
+    expect([
+      pathNumbers('/0/3/1'),
+      pathNumbers('0/3/1/'),
+      pathNumbers('/'),
+      pathNumbers('0//1'),
+      pathNumbers('a'),
+    ]).toEqual([[0, 3, 1], [0, 3, 1], [], null, null]);
   });
 
   it('of one seed are one path, a longer one beginning with the shorter', () => {

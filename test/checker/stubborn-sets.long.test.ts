@@ -5,11 +5,17 @@ import { DepthFirst } from '../../src/checker/depth-first.ts';
 import { holdBoth, holdReduction } from '../support/reduced-programs.ts';
 
 describe('stubborn sets of ten thousand programs', () => {
-  it.each([['breadth-first', BreadthFirst], ['depth-first', DepthFirst]] as const)('keep every verdict, %s', (_, Order) => {
+  it.each([
+    ['breadth-first', BreadthFirst],
+    ['depth-first', DepthFirst],
+  ] as const)('keep every verdict, %s', (_, Order) => {
     expect(holdReduction(Order, 5_000)).toBeGreaterThan(0);
   });
 
-  it.each([['breadth-first', BreadthFirst], ['depth-first', DepthFirst]] as const)('and with symmetry, %s', (_, Order) => {
+  it.each([
+    ['breadth-first', BreadthFirst],
+    ['depth-first', DepthFirst],
+  ] as const)('and with symmetry, %s', (_, Order) => {
     expect(holdBoth(Order, 1_000)).toBeGreaterThan(0);
   });
 });

@@ -6,24 +6,29 @@ import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { DepthFirst } from '../../src/checker/depth-first.ts';
 import { reductionMistake } from '../../src/checker/reduction-check.ts';
 import { exploreAll, findingsOf, holdBoth, holdReduction } from '../support/reduced-programs.ts';
-import { programModel, programs } from '../support/small-models.ts';
-import type { Program } from '../support/small-models.ts';
+import { programModel, programs, type Program } from '../support/small-models.ts';
 
 describe('stubborn sets', () => {
-  it.each([['breadth-first', BreadthFirst], ['depth-first', DepthFirst]] as const)(
-    'keep every verdict and every state without successors, %s', (_, Order) => {
-      expect(holdReduction(Order, 250)).toBeGreaterThan(0);
-    });
+  it.each([
+    ['breadth-first', BreadthFirst],
+    ['depth-first', DepthFirst],
+  ] as const)('keep every verdict and every state without successors, %s', (_, Order) => {
+    expect(holdReduction(Order, 250)).toBeGreaterThan(0);
+  });
 
-  it.each([['breadth-first', BreadthFirst], ['depth-first', DepthFirst]] as const)(
-    'keep every verdict together with symmetry, %s', (_, Order) => {
-      expect(holdBoth(Order, 60)).toBeGreaterThan(0);
-    });
+  it.each([
+    ['breadth-first', BreadthFirst],
+    ['depth-first', DepthFirst],
+  ] as const)('keep every verdict together with symmetry, %s', (_, Order) => {
+    expect(holdBoth(Order, 60)).toBeGreaterThan(0);
+  });
 
   it('does not put off for ever what a property waits for', () => {
     // One process runs in a circle that nobody sees; two others could each take a step that the property sees.
     const program: Program = {
-      processes: 3, isFine: true, isAimed: false,
+      processes: 3,
+      isFine: true,
+      isAimed: false,
       lines: [
         { process: 0, from: 0, to: 1, guard: null, effect: null },
         { process: 0, from: 1, to: 0, guard: null, effect: null },
@@ -50,9 +55,12 @@ describe('trying a reduction on samples', () => {
   const sample = { walks: 20, stepsMax: 20, seed: 1 };
 
   it('finds nothing in footprints that follow from a text', () => {
-    fc.assert(fc.property(programs, (program) => {
-      expect(reductionMistake(programModel(program), sample)).toBeNull();
-    }), { numRuns: 60 });
+    fc.assert(
+      fc.property(programs, (program) => {
+        expect(reductionMistake(programModel(program), sample)).toBeNull();
+      }),
+      { numRuns: 60 },
+    );
     expect(reductionMistake(twoPhaseCommit.build({ managers: 3 }), sample)).toBeNull();
   });
 
@@ -61,10 +69,16 @@ describe('trying a reduction on samples', () => {
   const { groups } = reduction;
 
   it.each([
-    ['a read that is not declared', { groups: groups.map((group) => ({ ...group, reads: [] })) }, /disables the other/u],
+    [
+      'a read that is not declared',
+      { groups: groups.map((group) => ({ ...group, reads: [] })) },
+      /disables the other/u,
+    ],
     [
       'a write that is not declared',
-      { groups: groups.map((group) => ({ ...group, writes: group.writes.filter((name) => !name.startsWith('stage')) })) },
+      {
+        groups: groups.map((group) => ({ ...group, writes: group.writes.filter((name) => !name.startsWith('stage')) })),
+      },
       /disables the other|different states/u,
     ],
     ['a group that awaits nothing', { awaits: () => [] }, /makes .* possible/u],

@@ -4,21 +4,30 @@ import { describe, expect, it } from 'vitest';
 import twoPhaseCommit from '../../examples/two-phase-commit.ts';
 import { Fingerprints } from '../../src/checker/fingerprint.ts';
 import type { Model, Symmetry } from '../../src/checker/model.ts';
-import { Renamings } from '../../src/checker/symmetry.ts';
 import { symmetryMistake } from '../../src/checker/symmetry-check.ts';
+import { Renamings } from '../../src/checker/symmetry.ts';
 
 /** Who points at whom, among five nodes of which the first two and the last three are interchangeable. */
 type Pointers = readonly number[];
 
-const groups = [[0, 1], [2, 3, 4]];
+const groups = [
+  [0, 1],
+  [2, 3, 4],
+];
 const pointers = fc.array(fc.nat(4), { minLength: 5, maxLength: 5 });
 
 function pointerModel(symmetry: Partial<Symmetry<Pointers>>): Model<Pointers, never> {
   return {
-    name: 'pointers', about: 'Nodes that point at nodes.', init: () => [[0, 0, 0, 0, 0]], actions: () => [], next: () => null,
-    properties: [], actionText: () => '',
+    name: 'pointers',
+    about: 'Nodes that point at nodes.',
+    init: () => [[0, 0, 0, 0, 0]],
+    actions: () => [],
+    next: () => null,
+    properties: [],
+    actionText: () => '',
     symmetry: {
-      nodes: 5, groups,
+      nodes: 5,
+      groups,
       renamed: (state, { newNumberOf }) => {
         const renamed = [...state];
         for (const [node, target] of state.entries()) renamed[newNumberOf[node]!] = newNumberOf[target]!;
@@ -32,8 +41,19 @@ function pointerModel(symmetry: Partial<Symmetry<Pointers>>): Model<Pointers, ne
 /** How often a node is pointed at, which does not depend on names. */
 const look = (state: Pointers, node: number): number => state.filter((target) => target === node).length;
 
-const allRenamings = [[0, 1], [1, 0]].flatMap((front) =>
-  [[2, 3, 4], [2, 4, 3], [3, 2, 4], [3, 4, 2], [4, 2, 3], [4, 3, 2]].map((back) => [...front, ...back]));
+const allRenamings = [
+  [0, 1],
+  [1, 0],
+].flatMap((front) =>
+  [
+    [2, 3, 4],
+    [2, 4, 3],
+    [3, 2, 4],
+    [3, 4, 2],
+    [4, 2, 3],
+    [4, 3, 2],
+  ].map((back) => [...front, ...back]),
+);
 
 describe('canonical words', () => {
   it.each([
@@ -47,17 +67,26 @@ describe('canonical words', () => {
       fingerprints.take(state);
       return [...fingerprints.words.words.subarray(0, fingerprints.words.length)].join(' ');
     };
-    fc.assert(fc.property(pointers, pointers, fc.nat(allRenamings.length - 1), (state, other, chosen) => {
-      const orbit = allRenamings.map((numbers) => model.symmetry!.renamed(state, renamings.of(numbers)));
-      expect(text(orbit[chosen]!)).toBe(text(state));
-      const isRenamed = orbit.some((renamed) => renamed.join() === other.join());
-      expect(text(other) === text(state)).toBe(isRenamed);
-    }));
+    fc.assert(
+      fc.property(pointers, pointers, fc.nat(allRenamings.length - 1), (state, other, chosen) => {
+        const orbit = allRenamings.map((numbers) => model.symmetry!.renamed(state, renamings.of(numbers)));
+        expect(text(orbit[chosen]!)).toBe(text(state));
+        const isRenamed = orbit.some((renamed) => renamed.join() === other.join());
+        expect(text(other) === text(state)).toBe(isRenamed);
+      }),
+    );
   });
 
   it('number renamings as permutations in order, the one that changes nothing first', () => {
     const renamings = new Renamings(3);
-    const orders = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
+    const orders = [
+      [0, 1, 2],
+      [0, 2, 1],
+      [1, 0, 2],
+      [1, 2, 0],
+      [2, 0, 1],
+      [2, 1, 0],
+    ];
     expect(orders.map((numbers) => renamings.of(numbers).index)).toEqual([0, 1, 2, 3, 4, 5]);
   });
 });
@@ -78,7 +107,11 @@ describe('trying a symmetry on samples', () => {
       /look|canonical|follow/u,
     ],
     ['a look that sees names', { look: (_state, node) => node }, /the look of node/u],
-    ['quick words that are others', { fingerprintRenamed: (_state, _renaming, words) => words.word(1) }, /fingerprintRenamed/u],
+    [
+      'quick words that are others',
+      { fingerprintRenamed: (_state, _renaming, words) => words.word(1) },
+      /fingerprintRenamed/u,
+    ],
   ] satisfies readonly (readonly [string, Partial<typeof symmetry>, RegExp])[])('finds %s', (_, planted, words) => {
     expect(symmetryMistake({ ...model, symmetry: { ...symmetry, ...planted } }, sample)).toMatch(words);
   });

@@ -18,7 +18,8 @@ test('shrink takes the failure of a hunt of the explorer, and names its timer', 
   const { hunt } = await client.json<Hunt>('hunts', { method: 'POST', body: { file: 'counting.yaml', seeds: '7' } });
   await expect.poll(() => client.json(`hunts/${hunt}`), patiently).toMatchObject({ state: 'ended' });
   const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
-  for (const name of ['latest-failure', `recent/${hunt}`]) expect(JSON.parse(read(`hunts/${name}.json`))).toMatchObject({ format: 1 });
+  for (const name of ['latest-failure', `recent/${hunt}`])
+    expect(JSON.parse(read(`hunts/${name}.json`))).toMatchObject({ format: 1 });
   const { stderr } = await orreryHere(['shrink', '--out', 'small.yaml'], { folder });
   expect(stderr).toMatch(/counting.yaml --seed 7.*timer pause of pausing/su);
   expect(stderr + read('small.yaml')).not.toContain('xstate');
@@ -28,7 +29,10 @@ test('a hunt names timers, and keeps its exit code if its summary cannot be stor
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'hunts'));
   writeFileSync(join(folder, 'hunts/recent'), '');
-  const { exitCode, stdout, stderr } = await orreryHere(['hunt', writeCountingRole(folder, 'Date.now()'), '--seeds', '1'], { folder });
+  const { exitCode, stdout, stderr } = await orreryHere(
+    ['hunt', writeCountingRole(folder, 'Date.now()'), '--seeds', '1'],
+    { folder },
+  );
   expect(exitCode).toBe(20);
   expect(stdout).toContain('timer pause of pausing');
   expect(stdout).not.toContain('xstate');
@@ -38,6 +42,15 @@ test('a hunt names timers, and keeps its exit code if its summary cannot be stor
 test('an existing folder `hunts` can take the results', async () => {
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'hunts'));
-  const words = ['hunt', writeCountingRole(folder, 'Date.now()'), '--seeds', '1', '--ledger', 'own.sqlite', '--out', 'hunts'];
+  const words = [
+    'hunt',
+    writeCountingRole(folder, 'Date.now()'),
+    '--seeds',
+    '1',
+    '--ledger',
+    'own.sqlite',
+    '--out',
+    'hunts',
+  ];
   expect(await orreryHere(words, { folder })).toMatchObject({ exitCode: 20 });
 });

@@ -87,11 +87,17 @@ describe('orrery check', () => {
       'check=fail model=counter unique=4 states=4 depth=3 wall=0.000',
     ]);
     expect(readFileSync(join(out, 'counterexamples/small/path.txt'), 'utf8')).toContain(replay);
-    expect(JSON.parse(readFileSync(join(out, 'check.json'), 'utf8'))).toMatchObject({ check: 'fail', unique: 4, parameters: { limit: 3 } });
+    expect(JSON.parse(readFileSync(join(out, 'check.json'), 'utf8'))).toMatchObject({
+      check: 'fail',
+      unique: 4,
+      parameters: { limit: 3 },
+    });
     const again = await orrery(['run', file, '--path', '0/0/0/0']);
     expect(again.exitCode).toBe(20);
     expect(again.results).toContain('always     small: FAILS after step 3: 3 is not');
-    expect(again.results.at(-1)).toBe('verdict=fail scenario=counter seed=1 world=model trace=- id=- events=3 virtual=0.000000 wall=0.000');
+    expect(again.results.at(-1)).toBe(
+      'verdict=fail scenario=counter seed=1 world=model trace=- id=- events=3 virtual=0.000000 wall=0.000',
+    );
     expect((await orrery(['check', file, '--out', out, '--set', 'limit=20'])).exitCode).toBe(0);
     expect(readdirSync(out)).toEqual(['check.json']);
     expect((await orrery(['check', file, '--out', folder])).exitCode).toBe(2);
@@ -99,9 +105,12 @@ describe('orrery check', () => {
 
   it('writes a scenario where the model can tell one, and says so where it cannot', async () => {
     const folder = temporaryFolder();
-    const file = counterFile(folder, `scenarioOf: (path, property, modelImport) => (limit === 3
+    const file = counterFile(
+      folder,
+      `scenarioOf: (path, property, modelImport) => (limit === 3
       ? { files: new Map([['scenario.yaml', path.steps.length + ' steps to ' + property + ' of ' + modelImport]]) }
-      : { refused: 'counting has no world' }),`);
+      : { refused: 'counting has no world' }),`,
+    );
     const out = join(folder, 'checked');
     const told = await orrery(['check', file, '--out', out, '--quiet']);
     const scenario = join(out, 'counterexamples/small/scenario.yaml');
@@ -116,15 +125,32 @@ describe('orrery check', () => {
     const { exitCode, results } = await orrery(['check', counterFile(temporaryFolder()), '--json', '--quiet']);
     expect([exitCode, results.length]).toEqual([20, 1]);
     expect(JSON.parse(results[0]!)).toMatchObject({
-      check: 'fail', model: 'counter', order: 'bfs', symmetry: false, reduction: false, unique: 4, states: 4, depth: 3,
-      properties: [{ name: 'small', kind: 'always', verdict: 'fails', because: '3 is not', path: { numbers: '0/0/0/0' } }],
+      check: 'fail',
+      model: 'counter',
+      order: 'bfs',
+      symmetry: false,
+      reduction: false,
+      unique: 4,
+      states: 4,
+      depth: 3,
+      properties: [
+        { name: 'small', kind: 'always', verdict: 'fails', because: '3 is not', path: { numbers: '0/0/0/0' } },
+      ],
     });
   });
 
   it('ends with 21 where the model throws, and says where', async () => {
-    const { exitCode, results } = await orrery(['check', counterFile(temporaryFolder()), '--set', 'loud=true', '--quiet']);
+    const { exitCode, results } = await orrery([
+      'check',
+      counterFile(temporaryFolder()),
+      '--set',
+      'loud=true',
+      '--quiet',
+    ]);
     expect(exitCode).toBe(21);
-    expect(results).toContainEqual(expect.stringMatching(/^The model threw: Error: too loud at counter.ts:.*, in `\w+` of/u));
+    expect(results).toContainEqual(
+      expect.stringMatching(/^The model threw: Error: too loud at counter.ts:.*, in `\w+` of/u),
+    );
     expect(results).toContain('  3  add one  →  count: 2 → 3');
     expect(results.at(-1)).toMatch(/^check=crash model=counter unique=4 /u);
   });
@@ -134,17 +160,23 @@ describe('orrery check', () => {
     expect(await orrery(['check', throwing, '--quiet'])).toMatchObject({
       exitCode: 21,
       results: [
-        '', expect.stringMatching(/^The model threw: Error: no words .* in `describe` of the model$/u),
+        '',
+        expect.stringMatching(/^The model threw: Error: no words .* in `describe` of the model$/u),
         expect.stringMatching(/^check=crash model=counter unique=4 /u),
       ],
     });
-    let fickle = 'next: (state) => { globalThis.asked = (globalThis.asked ?? 0) + 1; return globalThis.asked > 6 ? null : state + 1; },';
+    let fickle =
+      'next: (state) => { globalThis.asked = (globalThis.asked ?? 0) + 1; return globalThis.asked > 6 ? null : state + 1; },';
     fickle = (await orrery(['check', counterFile(temporaryFolder(), fickle), '--quiet'])).results.join('\n');
     expect(fickle).toContain('counter is not deterministic');
   });
 
   it.each([
-    ['a parameter that there is not', ['--set', 'limits=4'], 'the model has no parameter "limits"; did you mean "limit"?'],
+    [
+      'a parameter that there is not',
+      ['--set', 'limits=4'],
+      'the model has no parameter "limits"; did you mean "limit"?',
+    ],
     ['a number out of its range', ['--set', 'limit=21'], 'limit is a whole number from 1 to 20'],
     ['a switch that is neither', ['--set', 'loud=maybe'], 'loud is true or false'],
     ['a word that is not listed', ['--set', 'way=round'], 'way is one of up, down'],
@@ -163,10 +195,15 @@ describe('orrery check', () => {
     writeFileSync(join(folder, 'broken.ts'), 'throw new Error("at once");');
     const words = async (...argv: string[]): Promise<string> => {
       const ended = await orrery(['check', ...argv]);
-      expect([ended.exitCode, ended.results]).toEqual([2, ['check=invalid model=- unique=0 states=0 depth=0 wall=0.000']]);
+      expect([ended.exitCode, ended.results]).toEqual([
+        2,
+        ['check=invalid model=- unique=0 states=0 depth=0 wall=0.000'],
+      ]);
       return ended.words.join('\n');
     };
-    expect(await words(join(folder, 'other.ts'))).toContain('has no model: its default export must come from defineModel');
+    expect(await words(join(folder, 'other.ts'))).toContain(
+      'has no model: its default export must come from defineModel',
+    );
     expect(await words(join(folder, 'broken.ts'))).toContain('cannot be imported: at once');
     expect(await words(join(folder, 'missing.ts'))).toContain('does not exist');
     expect(await words(example, '--symetry')).toContain('did you mean --symmetry?');
@@ -193,7 +230,9 @@ describe('orrery run of a model', () => {
     expect(other.results).not.toEqual(first.results);
     expect(first.exitCode).toBe(0);
     expect(first.words).toEqual([`Again: npx orrery run ${example} --seed 7 --steps 8`]);
-    expect(first.results.at(-1)).toMatch(/^verdict=pass scenario=two-phase-commit seed=7 world=model trace=- id=- events=8 /u);
+    expect(first.results.at(-1)).toMatch(
+      /^verdict=pass scenario=two-phase-commit seed=7 world=model trace=- id=- events=8 /u,
+    );
     const path = first.results.find((line) => line.startsWith('path '))!.slice('path '.length);
     const byPath = await orrery(['run', example, '--path', path]);
     expect(byPath.results.slice(0, -1)).toEqual(first.results.slice(0, -1));
@@ -202,7 +241,11 @@ describe('orrery run of a model', () => {
   it('prints one line of JSON when asked', async () => {
     const { results } = await orrery(['run', example, '--path', '0/0', '--json']);
     expect(results).toHaveLength(1);
-    expect(JSON.parse(results[0]!)).toMatchObject({ verdict: 'pass', model: 'two-phase-commit', path: { numbers: '0/0' } });
+    expect(JSON.parse(results[0]!)).toMatchObject({
+      verdict: 'pass',
+      model: 'two-phase-commit',
+      path: { numbers: '0/0' },
+    });
   });
 
   it.each([
@@ -233,11 +276,20 @@ describe('orrery ui', () => {
         results.push(line);
         interruption.abort();
       },
-      bytes: async () => {}, words: () => {}, nowMs: () => 0, environment: {}, interrupted: interruption.signal,
+      bytes: async () => {},
+      words: () => {},
+      nowMs: () => 0,
+      environment: {},
+      interrupted: interruption.signal,
     };
-    const exitCode = await walkModel(example, { set: ['managers=2'], port: 0 }, { terminal, engine: async () => new RecordingEngine() });
+    const exitCode = await walkModel(
+      example,
+      { set: ['managers=2'], port: 0 },
+      { terminal, engine: async () => new RecordingEngine() },
+    );
     expect({ exitCode, results }).toEqual({
-      exitCode: 0, results: [expect.stringMatching(/^ui=http:\/\/127\.0\.0\.1:\d+\/ model=two-phase-commit$/u)],
+      exitCode: 0,
+      results: [expect.stringMatching(/^ui=http:\/\/127\.0\.0\.1:\d+\/ model=two-phase-commit$/u)],
     });
   });
 

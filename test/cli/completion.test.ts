@@ -59,20 +59,33 @@ async function prepared(shell: string) {
   return { cwd, env: { HOME: home, PATH: process.env['PATH'], TERM: 'xterm' } };
 }
 
-const shells = [['bash', '--norc'], ['zsh', '-f']] as const;
+const shells = [
+  ['bash', '--norc'],
+  ['zsh', '-f'],
+] as const;
 it.for(shells)('Tab in a terminal of %s gives a file where one is meant', async ([shell, flag], context) => {
   const [terminal, program] = [programOrSkip(context, 'script'), programOrSkip(context, shell)];
   const options = await prepared(shell);
   const start = ['source ~/script', 'orrery() { local IFS="|"; echo "$*" >> ~/got; }'];
   const input = [...start, ...typed.map(([line]) => `orrery ${line}\t`), 'exit 0', ''].join('\n');
-  outputOf(terminal, ['--quiet', '--command', `${program} ${flag} -i`, '/dev/null'], { ...options, input, timeout: 300_000 });
-  expect(readFileSync(join(options.env.HOME, 'got'), 'utf8').trimEnd().split('\n')).toEqual(typed.map(([, words]) => words));
+  outputOf(terminal, ['--quiet', '--command', `${program} ${flag} -i`, '/dev/null'], {
+    ...options,
+    input,
+    timeout: 300_000,
+  });
+  expect(readFileSync(join(options.env.HOME, 'got'), 'utf8').trimEnd().split('\n')).toEqual(
+    typed.map(([, words]) => words),
+  );
 });
 
 it('fish offers a file where one is meant', async (context) => {
   const fish = programOrSkip(context, 'fish');
   const asked = typed.map(([line]) => `complete -C 'orrery ${line}' | string split -f1 \\t | string join ,`);
-  const offers = outputOf(fish, ['--no-config', '-c', ['source ~/script', ...asked, 'true'].join('\n')], await prepared('fish'));
+  const offers = outputOf(
+    fish,
+    ['--no-config', '-c', ['source ~/script', ...asked, 'true'].join('\n')],
+    await prepared('fish'),
+  );
   expect(offers.trimEnd().split('\n')).toEqual(typed.map(([, words]) => words.split('|').at(-1)));
 });
 

@@ -1,10 +1,10 @@
 /** A command line for tests: what it printed, and an engine that executes nothing. */
 import { main } from '../../src/cli/main.ts';
-import type { Engine } from '../../src/terminal/engine.ts';
 import { invalidVerdict } from '../../src/cli/verdict-line.ts';
-import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
+import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
+import type { Engine } from '../../src/terminal/engine.ts';
 import { roles } from '../scenario/roles.ts';
 import { systemsOf } from '../support/systems-of.ts';
 
@@ -40,7 +40,12 @@ export class RecordingEngine implements Engine {
     if (this.error !== undefined) throw this.error;
     this.asked.push({ scenario, options });
     options.onProgress({
-      virtualUs: 1_500_000, events: 41_250, wallSeconds: 0.5, round: 5, rounds: 20, measures: { accuracy: 0.5 },
+      virtualUs: 1_500_000,
+      events: 41_250,
+      wallSeconds: 0.5,
+      round: 5,
+      rounds: 20,
+      measures: { accuracy: 0.5 },
       standing: () => ({ nodesUp: 5, activeFaults: [] }),
     });
     return this.#result(scenario, options.replayLine);

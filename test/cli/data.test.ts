@@ -23,10 +23,13 @@ describe('data list', () => {
     expect((await orrery(['data', 'list'])).words).toEqual([expect.stringContaining('no folder')]);
   });
 
-  it.skipIf(process.env['ORRERY_DATA'] === undefined)('knows published files (needs files of ORRERY_DATA)', async () => {
-    const { results } = await orrery(['data', 'list'], undefined, { ORRERY_DATA: process.env['ORRERY_DATA'] });
-    expect(results.join('\n')).toMatch(/ {2}there {4}/u);
-  });
+  it.skipIf(process.env['ORRERY_DATA'] === undefined)(
+    'knows published files (needs files of ORRERY_DATA)',
+    async () => {
+      const { results } = await orrery(['data', 'list'], undefined, { ORRERY_DATA: process.env['ORRERY_DATA'] });
+      expect(results.join('\n')).toMatch(/ {2}there {4}/u);
+    },
+  );
 });
 
 describe('data fetch', () => {
@@ -37,7 +40,9 @@ describe('data fetch', () => {
     const folder = join(temporaryFolder(), 'new');
     const ended = await orrery(['data', 'fetch', 'breast-cancer', '--from', server.url, '--to', folder]);
     expect(ended).toMatchObject({ exitCode: 2, results: [] });
-    expect(ended.words).toEqual([expect.stringMatching(/^orrery: http:.*breast_cancer\.xy is not the published file and was deleted/u)]);
+    expect(ended.words).toEqual([
+      expect.stringMatching(/^orrery: http:.*breast_cancer\.xy is not the published file and was deleted/u),
+    ]);
     expect(existsSync(join(folder, 'breast_cancer.xy'))).toBe(false);
     expect(existsSync(join(folder, 'breast_cancer.xy.part'))).toBe(false);
   });
@@ -45,8 +50,13 @@ describe('data fetch', () => {
   it('fills the folder of the cache, and says what a server refuses', async () => {
     const server = await serve(status(404));
     const cache = temporaryFolder();
-    const ended = await orrery(['data', 'fetch', 'breast-cancer', '--from', `${server.url}/`], undefined, { XDG_CACHE_HOME: cache });
-    expect(ended).toMatchObject({ exitCode: 2, words: [`orrery: ${server.url}/breast_cancer.xy: the server answered 404 Not Found`] });
+    const ended = await orrery(['data', 'fetch', 'breast-cancer', '--from', `${server.url}/`], undefined, {
+      XDG_CACHE_HOME: cache,
+    });
+    expect(ended).toMatchObject({
+      exitCode: 2,
+      words: [`orrery: ${server.url}/breast_cancer.xy: the server answered 404 Not Found`],
+    });
     expect(existsSync(join(cache, 'orrery', 'data'))).toBe(true);
   });
 
@@ -78,8 +88,14 @@ describe('data fetch', () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'data'));
     const fetch = () => orrery(['data', 'fetch', 'breast-cancer', '--from', server.url, '--to', join(folder, 'data')]);
-    expect(await fetch()).toMatchObject({ exitCode: 0, results: [`fetched ${join(folder, 'data', 'breast_cancer.xy')}`] });
-    expect(await fetch()).toMatchObject({ exitCode: 0, results: [`there already ${join(folder, 'data', 'breast_cancer.xy')}`] });
+    expect(await fetch()).toMatchObject({
+      exitCode: 0,
+      results: [`fetched ${join(folder, 'data', 'breast_cancer.xy')}`],
+    });
+    expect(await fetch()).toMatchObject({
+      exitCode: 0,
+      results: [`there already ${join(folder, 'data', 'breast_cancer.xy')}`],
+    });
     expect(server.asked).toEqual(['whole']);
     expect(new Uint8Array(readFileSync(join(folder, 'data', 'breast_cancer.xy')))).toEqual(bytes);
   });
@@ -103,10 +119,22 @@ describe('data show', () => {
       'Classes (training + testing): even 20 + 5, odd 20 + 5',
     ]);
     expect(results[0]).toBe('worker\tsamples\teven\todd');
-    expect(results.slice(1).map((line) => line.split('\t').slice(1)).sort()).toEqual([
-      ['10', '0', '10'], ['10', '0', '10'], ['10', '10', '0'], ['10', '10', '0'],
+    expect(
+      results
+        .slice(1)
+        .map((line) => line.split('\t').slice(1))
+        .sort(),
+    ).toEqual([
+      ['10', '0', '10'],
+      ['10', '0', '10'],
+      ['10', '10', '0'],
+      ['10', '10', '0'],
     ]);
-    for (const flags of [['--partition', 'dirichlet', '--alpha', '0.1'], ['--partition', 'similarity', '--gamma', '0.5'], []]) {
+    for (const flags of [
+      ['--partition', 'dirichlet', '--alpha', '0.1'],
+      ['--partition', 'similarity', '--gamma', '0.5'],
+      [],
+    ]) {
       const shares = (await show(...flags)).results.slice(1).map((line) => Number(line.split('\t')[1]));
       expect(shares.reduce((sum, samples) => sum + samples, 0)).toBe(40);
     }
@@ -121,10 +149,23 @@ describe('data show', () => {
     const { exitCode, results } = await orrery(['data', 'show', join(folder, 'größe.CSV'), ...flags, '--json']);
     expect(exitCode).toBe(0);
     expect(JSON.parse(results[0]!)).toMatchObject({
-      dataset: 'csv:größe.CSV', shape: [1, 1, 4],
-      classes: [{ name: '0', training: 8, testing: 2 }, { name: '1', training: 8, testing: 2 }],
-      reading: { label: 'wild', features: [{ column: 'legs', texts: ['0', '1', '2'] }, { column: 'tail', kind: 'number' }] },
-      shares: [{ worker: 'worker-00', samples: 8 }, { worker: 'worker-01', samples: 8 }],
+      dataset: 'csv:größe.CSV',
+      shape: [1, 1, 4],
+      classes: [
+        { name: '0', training: 8, testing: 2 },
+        { name: '1', training: 8, testing: 2 },
+      ],
+      reading: {
+        label: 'wild',
+        features: [
+          { column: 'legs', texts: ['0', '1', '2'] },
+          { column: 'tail', kind: 'number' },
+        ],
+      },
+      shares: [
+        { worker: 'worker-00', samples: 8 },
+        { worker: 'worker-01', samples: 8 },
+      ],
     });
   });
 
@@ -132,7 +173,10 @@ describe('data show', () => {
     [['mnits'], 'orrery: there is no data set "mnits" (did you mean mnist?)'],
     [['mnist'], 'orrery: mnist needs the data file t10k-images-idx3-ubyte.gz, and no data folder is set'],
     [['digits', '--workers', '0'], 'orrery: --workers is a whole number from 1 to 100000, not 0'],
-    [['digits', '--partition', 'dirichlet', '--alpha', '0'], 'orrery: --alpha is a number from 0.001 to 1000000, not 0'],
+    [
+      ['digits', '--partition', 'dirichlet', '--alpha', '0'],
+      'orrery: --alpha is a number from 0.001 to 1000000, not 0',
+    ],
     [['digits', '--partition', 'similarity', '--gamma', 'x'], 'orrery: --gamma is a number from 0 to 1, not x'],
     [['digits', '--partition', 'shards'], 'Allowed choices are iid, dirichlet, similarity, sorted, column, files.'],
   ])('%j is one message and exit code 2', async (argv, message) => {

@@ -1,4 +1,6 @@
-/** `orrery deploy` of live networks as a user meets it: keys that stay, no secret anywhere else, and refusals in words. */
+/**
+ * `orrery deploy` of live networks as a user meets it: keys that stay, no secret anywhere else, and refusals in words.
+ */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -17,8 +19,13 @@ const deploy = (target: string, out: string, ...words: string[]) =>
 
 /** What stands in the key files, by name: the line of base64 in PEM, and the token. */
 function secretsIn(out: string): Map<string, string> {
-  const textOf = (name: string): string => readFileSync(join(out, 'keys', name), 'utf8').replaceAll(/^---.*$|\s/gmu, '');
-  return new Map(readdirSync(join(out, 'keys')).filter((name) => name !== '.gitignore').map((name) => [name, textOf(name)]));
+  const textOf = (name: string): string =>
+    readFileSync(join(out, 'keys', name), 'utf8').replaceAll(/^---.*$|\s/gmu, '');
+  return new Map(
+    readdirSync(join(out, 'keys'))
+      .filter((name) => name !== '.gitignore')
+      .map((name) => [name, textOf(name)]),
+  );
 }
 
 describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) => {
@@ -27,13 +34,18 @@ describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) =
     const { exitCode, words } = await deploy(target, out, '--set', 'nodes.worker=7');
     expect({ exitCode, words: words.slice(-2) }).toEqual({
       exitCode: 0,
-      words: [`${out}/keys has the keys of 17 nodes, 17 of them new.`, `${out}/README.txt says what to do with the files.`],
+      words: [
+        `${out}/keys has the keys of 17 nodes, 17 of them new.`,
+        `${out}/README.txt says what to do with the files.`,
+      ],
     });
     const secrets = secretsIn(out);
     expect(secrets.size).toBe(18);
     for (const name of secrets.keys()) expect(statSync(join(out, 'keys', name)).mode & 0o777).toBe(0o600);
     expect(readFileSync(join(out, '.gitignore'), 'utf8')).toMatch(/^\*\.pem\n\*\.token$/mu);
-    expect(readFileSync(join(out, 'Dockerfile.dockerignore'), 'utf8')).toMatch(/^\*\*\/\*\.pem$[^]*^\*\*\/\*\.token$/mu);
+    expect(readFileSync(join(out, 'Dockerfile.dockerignore'), 'utf8')).toMatch(
+      /^\*\*\/\*\.pem$[^]*^\*\*\/\*\.token$/mu,
+    );
     const files = readdirSync(out).filter((name) => name !== 'keys');
     for (const name of files) expectNoSecret(readFileSync(join(out, name), 'utf8'), [...secrets.values()]);
     expect(parse(readFileSync(join(out, 'node.yaml'), 'utf8'))).toMatchObject({ set: ['nodes.worker=7'] });
@@ -43,7 +55,9 @@ describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) =
     const out = join(temporaryFolder(), 'network');
     await deploy(target, out, '--set', 'nodes.worker=7');
     const before = secretsIn(out);
-    expect((await deploy(target, out, '--set', 'nodes.worker=9')).words.join()).toContain('the keys of 19 nodes, 2 of them new');
+    expect((await deploy(target, out, '--set', 'nodes.worker=9')).words.join()).toContain(
+      'the keys of 19 nodes, 2 of them new',
+    );
     const after = secretsIn(out);
     expect(after.size).toBe(before.size + 2);
     for (const [name, secret] of before) expect(after.get(name)).toBe(secret);
@@ -59,7 +73,10 @@ describe('orrery deploy of a live network', () => {
   ])('says for %s where the data files of %s go', async (target, dataset, line) => {
     const folder = temporaryFolder();
     const [file, out] = [join(folder, 'own.yaml'), join(folder, 'network')];
-    writeFileSync(file, `name: own\nnodes: { swarm-peer: 2 }\nswarm: { dataset: ${dataset} }\nexpect: [{ sometimes: round-evaluated }]\n`);
+    writeFileSync(
+      file,
+      `name: own\nnodes: { swarm-peer: 2 }\nswarm: { dataset: ${dataset} }\nexpect: [{ sometimes: round-evaluated }]\n`,
+    );
     const { words } = await orrery(['deploy', file, '--target', target, '--out', out], engine);
     expect(words.join('\n')).toMatch(line);
     expect(readFileSync(join(out, 'README.txt'), 'utf8')).toMatch(line);
@@ -81,7 +98,8 @@ describe('orrery deploy of a live network', () => {
     await refused(hunt, 'kubernetes-job', '--control-port', '1');
     await refused('is not a quantity such as 512Mi or 1Gi', 'compose', '--memory', '4');
     await refused('leaves no port for the last client, which would have 65536', 'compose', '--control-port', '65535');
-    const gap = 'the numbers of client have a gap (0, 2), and a StatefulSet needs consecutive numbers: use --set nodes.client=2';
+    const gap =
+      'the numbers of client have a gap (0, 2), and a StatefulSet needs consecutive numbers: use --set nodes.client=2';
     await refused(gap, 'kubernetes', '--set', 'nodes.client=[0, 2]');
     await refused('is invalid and cannot be deployed', 'compose', '--set', 'nodes.nobody=3');
     const two = await orrery(['deploy', scenario, 'scenarios/calm.yaml', '--target', 'compose', '--out', out], engine);
@@ -113,8 +131,10 @@ describe('orrery deploy of a live network', () => {
 
   it('says what to do outside a project', async () => {
     const words = ['deploy', resolve(scenario), '--target', 'systemd', '--out', 'net'];
-    expect(await orreryHere(words, { folder: temporaryFolder() }))
-      .toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/no package\.json, and a deployment runs .*orrery init/u) });
+    expect(await orreryHere(words, { folder: temporaryFolder() })).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringMatching(/no package\.json, and a deployment runs .*orrery init/u),
+    });
   });
 
   it('finds the roles of a scenario where the image has them', async () => {

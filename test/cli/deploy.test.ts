@@ -4,15 +4,15 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Job } from 'kubernetes-models/batch/v1';
 import { Command } from 'commander';
+import { Job } from 'kubernetes-models/batch/v1';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../src/actors/systems.ts';
 import { addHunt } from '../../src/cli/hunt-command.ts';
 import { addHuntWorker } from '../../src/cli/hunt-worker-command.ts';
-import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { objectName } from '../../src/deploy/kubernetes-target.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 
@@ -47,26 +47,56 @@ function expectUnderstood(words: readonly string[]): void {
   const program = new Command('orrery').exitOverride();
   const surroundings = {} as Surroundings;
   for (const add of [addHunt, addHuntWorker]) add(program, surroundings, () => {});
-  for (const verb of program.commands) verb.exitOverride().configureOutput({ writeErr: () => {} }).action(() => {});
+  for (const verb of program.commands)
+    verb
+      .exitOverride()
+      .configureOutput({ writeErr: () => {} })
+      .action(() => {});
   expect(() => program.parse([...words], { from: 'user' })).not.toThrow();
 }
 
 describe('orrery deploy --target kubernetes-job', () => {
   it('writes a coordinator and workers that share a queue by a Secret', async () => {
     const out = join(temporaryFolder(), 'cluster');
-    const words = ['--seeds', '1..10000', '--queue-secret', 'orrery-queue/address', '--parallelism', '8', '--set', 'network.loss=1%'];
+    const words = [
+      '--seeds',
+      '1..10000',
+      '--queue-secret',
+      'orrery-queue/address',
+      '--parallelism',
+      '8',
+      '--set',
+      'network.loss=1%',
+    ];
     const { exitCode, results } = await deploy(out, ...words);
     expect({ exitCode, results }).toEqual({ exitCode: 0, results: [`deploy=kubernetes-job out=${out} files=5`] });
-    expect(readdirSync(out).sort())
-      .toEqual(['.orrery-deploy.json', 'Dockerfile', 'Dockerfile.dockerignore', 'README.txt', 'coordinator.yaml', 'workers.yaml']);
+    expect(readdirSync(out).sort()).toEqual([
+      '.orrery-deploy.json',
+      'Dockerfile',
+      'Dockerfile.dockerignore',
+      'README.txt',
+      'coordinator.yaml',
+      'workers.yaml',
+    ]);
     const workers = jobIn(out, 'workers.yaml');
-    expect(workers.spec).toMatchObject({ completionMode: 'Indexed', completions: 8, parallelism: 8, backoffLimitPerIndex: 5 });
+    expect(workers.spec).toMatchObject({
+      completionMode: 'Indexed',
+      completions: 8,
+      parallelism: 8,
+      backoffLimitPerIndex: 5,
+    });
     const coordinator = jobIn(out, 'coordinator.yaml');
     for (const job of [workers, coordinator]) {
       const [container] = job.spec.template.spec.containers;
-      expect(container.env[0]).toEqual({ name: 'ORRERY_QUEUE', valueFrom: { secretKeyRef: { name: 'orrery-queue', key: 'address' } } });
+      expect(container.env[0]).toEqual({
+        name: 'ORRERY_QUEUE',
+        valueFrom: { secretKeyRef: { name: 'orrery-queue', key: 'address' } },
+      });
       expectUnderstood(container.args);
-      expect(container).toMatchObject({ securityContext: { readOnlyRootFilesystem: true }, resources: { limits: { memory: '4Gi' } } });
+      expect(container).toMatchObject({
+        securityContext: { readOnlyRootFilesystem: true },
+        resources: { limits: { memory: '4Gi' } },
+      });
     }
     const huntWords = coordinator.spec.template.spec.containers[0].args;
     expect(huntWords.slice(0, 6)).toEqual(['hunt', scenario, '--seeds', '1..10000', '--set', 'network.loss=1%']);

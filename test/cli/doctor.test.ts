@@ -31,7 +31,10 @@ describe('doctor', () => {
     expect(checkNode('20.19.0')).toMatchObject({ state: 'missing', words: '20.19.0; 24 or later is needed' });
     writeFileSync(join(folder, 'file'), '');
     expect(await checkRunsFolder(join(folder, 'file'))).toMatchObject({ state: 'missing' });
-    expect(await checkDataFolders({ ORRERY_DATA: join(folder, 'absent') })).toMatchObject([{ state: 'missing' }, { state: 'absent' }]);
+    expect(await checkDataFolders({ ORRERY_DATA: join(folder, 'absent') })).toMatchObject([
+      { state: 'missing' },
+      { state: 'absent' },
+    ]);
   });
 
   it('knows data files by their checksums', async () => {
@@ -57,11 +60,14 @@ describe('doctor', () => {
     ]);
   });
 
-  it.skipIf(process.env['ORRERY_DATA'] === undefined)('recognises the published files (needs files of ORRERY_DATA)', async () => {
-    const checks = await checkDataFolders({ ORRERY_DATA: process.env['ORRERY_DATA'] });
-    expect(checks.map(({ state }) => state)).not.toContain('missing');
-    expect(checks.filter(({ words }) => words === 'as published').length).toBeGreaterThan(0);
-  });
+  it.skipIf(process.env['ORRERY_DATA'] === undefined)(
+    'recognises the published files (needs files of ORRERY_DATA)',
+    async () => {
+      const checks = await checkDataFolders({ ORRERY_DATA: process.env['ORRERY_DATA'] });
+      expect(checks.map(({ state }) => state)).not.toContain('missing');
+      expect(checks.filter(({ words }) => words === 'as published').length).toBeGreaterThan(0);
+    },
+  );
 
   it('lists what scenarios may say', async () => {
     const { results } = await orrery(['doctor', '--properties']);
@@ -76,6 +82,9 @@ describe('doctor', () => {
     expect(await orrery(['doctor', '--schema', file])).toMatchObject({ exitCode: 0, results: [] });
     expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(JSON.parse(printed.results.join('\n')));
     const refused = await orrery(['doctor', '--schema', join(file, 'x.json')]);
-    expect(refused).toMatchObject({ exitCode: 2, words: [expect.stringMatching(/^orrery: cannot write .* is a file$/u)] });
+    expect(refused).toMatchObject({
+      exitCode: 2,
+      words: [expect.stringMatching(/^orrery: cannot write .* is a file$/u)],
+    });
   });
 });

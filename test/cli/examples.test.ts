@@ -8,7 +8,8 @@ import { orrery } from './console.ts';
 
 const newProgram = (): Command => createProgram({} as Surroundings, () => {});
 const commandsOf = (command: Command): Command[] => [command, ...command.commands.flatMap(commandsOf)];
-const pathOf = (command: Command): string[] => (command.parent === null ? [] : [...pathOf(command.parent), command.name()]);
+const pathOf = (command: Command): string[] =>
+  command.parent === null ? [] : [...pathOf(command.parent), command.name()];
 
 /** The verb that a line selects. Throws for a wrong verb, flag, value or number of arguments. */
 function verbOf(line: string): string[] {
@@ -18,24 +19,38 @@ function verbOf(line: string): string[] {
     command.exitOverride().configureOutput({ writeErr: () => {} });
     if (command.commands.length === 0) command.action(() => void (selected = pathOf(command)));
   }
-  program.parse(line.split(' | ')[0]!.match(/"[^"]*"|\S+/gu)!.slice(1), { from: 'user' });
+  program.parse(
+    line
+      .split(' | ')[0]!
+      .match(/"[^"]*"|\S+/gu)!
+      .slice(1),
+    { from: 'user' },
+  );
   return selected;
 }
 
-test.each(commandsOf(newProgram()).map((command) => [pathOf(command)]))('the help of %j ends with two valid examples', async (path) => {
-  const { results } = await orrery([...path, '--help']);
-  const lines = /\n\nExamples:\n {2}# .+\n {2}(orrery .+)\n {2}# .+\n {2}(orrery .+)$/u.exec(results.join('\n'))?.slice(1) ?? [];
-  expect(new Set(lines).size).toBe(2);
-  for (const line of lines) expect(verbOf(line).slice(0, path.length)).toEqual(path);
-});
+test.each(commandsOf(newProgram()).map((command) => [pathOf(command)]))(
+  'the help of %j ends with two valid examples',
+  async (path) => {
+    const { results } = await orrery([...path, '--help']);
+    const lines =
+      /\n\nExamples:\n {2}# .+\n {2}(orrery .+)\n {2}# .+\n {2}(orrery .+)$/u.exec(results.join('\n'))?.slice(1) ?? [];
+    expect(new Set(lines).size).toBe(2);
+    for (const line of lines) expect(verbOf(line).slice(0, path.length)).toEqual(path);
+  },
+);
 
 test('the commands in the manual of runs are valid, and a wrong one would be noticed', () => {
-  const lines = readFileSync(new URL('../../docs/guides/runs.md', import.meta.url), 'utf8').match(/(?<=^npx )orrery [^#\n]+/gmu)!;
+  const lines = readFileSync(new URL('../../docs/guides/runs.md', import.meta.url), 'utf8').match(
+    /(?<=^npx )orrery [^#\n]+/gmu,
+  )!;
   for (const line of lines) expect(verbOf(line)).not.toEqual([]);
   expect(() => verbOf('orrery run --wacth')).toThrow('unknown option');
 });
 
 test('--version prints the version of the package', async () => {
-  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string };
+  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
+    version: string;
+  };
   expect(await orrery(['--version'])).toEqual({ exitCode: 0, results: [version], words: [] });
 });

@@ -11,20 +11,34 @@ it('writes each format into a file or to standard output, and refuses in words w
   const place = temporaryFolder();
   const { folder } = await record(storm, ['training.dimensions=8'], withoutReport, place);
   const out = join(place, 'made', 'storm.jsonl');
-  expect(await orrery(['export', folder, '--format', 'jsonl', '--out', out], engine)).toEqual({ exitCode: 0, results: [out], words: [] });
+  expect(await orrery(['export', folder, '--format', 'jsonl', '--out', out], engine)).toEqual({
+    exitCode: 0,
+    results: [out],
+    words: [],
+  });
   const printed = await orrery(['export', folder, '--format', 'jsonl', '--out', '-'], engine);
   expect(printed).toMatchObject({ exitCode: 0, words: [] });
   expect(printed.results.join('')).toBe(readFileSync(out, 'latin1'));
   for (const format of ['perfetto', 'shiviz', 'otel']) {
     const file = join(place, format);
-    expect(await orrery(['export', folder, '--format', format, '--out', file], engine)).toMatchObject({ exitCode: 0, results: [file] });
+    expect(await orrery(['export', folder, '--format', format, '--out', file], engine)).toMatchObject({
+      exitCode: 0,
+      results: [file],
+    });
   }
 
   const spoilt: readonly [string, (copy: string) => void, RegExp][] = [
-    ['truncated', (copy) => truncateSync(join(copy, 'trace'), 100_000), /trace: it is truncated: 100000 bytes of \d+$/u],
+    [
+      'truncated',
+      (copy) => truncateSync(join(copy, 'trace'), 100_000),
+      /trace: it is truncated: 100000 bytes of \d+$/u,
+    ],
     ['half copied', (copy) => rmSync(join(copy, 'observations')), /is not a whole run: observations is missing$/u],
-    ['of another version', (copy) => changeByte(join(copy, 'trace'), 'format', 1),
-      /the trace has format 1; this version reads formats 2 and 3; open it with /u],
+    [
+      'of another version',
+      (copy) => changeByte(join(copy, 'trace'), 'format', 1),
+      /the trace has format 1; this version reads formats 2 and 3; open it with /u,
+    ],
     ['edited', (copy) => changeByte(join(copy, 'trace'), 'digits', 0x44, 2_000), /contradicts its table of segments/u],
     ['no run', (copy) => rmSync(join(copy, 'verdict.json')), /is not a run: it has no verdict.json$/u],
   ];
@@ -36,7 +50,9 @@ it('writes each format into a file or to standard output, and refuses in words w
     expect({ name, ...refused }).toEqual({ name, exitCode: 2, results: [], words: [expect.stringMatching(words)] });
   }
   cpSync(folder, join(place, 'going-on.tmp'), { recursive: true });
-  expect((await orrery(['export', join(place, 'going-on.tmp')], engine)).words[0]).toContain('belongs to a run that never ended');
+  expect((await orrery(['export', join(place, 'going-on.tmp')], engine)).words[0]).toContain(
+    'belongs to a run that never ended',
+  );
   expect(readdirSync(place)).not.toContain('never');
 });
 
@@ -50,13 +66,18 @@ function changeByte(file: string, text: string, value: number, behind = 0): void
 it('exports a run that was interrupted as far as it came, and says so', async () => {
   const place = temporaryFolder();
   const interruption = new AbortController();
-  const { folder } = await record(storm, [], {
-    ...withoutReport,
-    signal: interruption.signal,
-    onProgress: ({ events }) => {
-      if (events > 0) interruption.abort();
+  const { folder } = await record(
+    storm,
+    [],
+    {
+      ...withoutReport,
+      signal: interruption.signal,
+      onProgress: ({ events }) => {
+        if (events > 0) interruption.abort();
+      },
     },
-  }, place);
+    place,
+  );
   const out = join(place, 'log');
   const { exitCode, results, words } = await orrery(['export', folder, '--format', 'shiviz', '--out', out], engine);
   expect({ exitCode, results }).toEqual({ exitCode: 0, results: [out] });

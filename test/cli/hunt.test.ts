@@ -1,13 +1,13 @@
 /** `orrery hunt` as a user meets it: what is printed, what is written, how it ends. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { DatabaseSync } from 'node:sqlite';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { huntProgressLine } from '../../src/cli/hunt-session.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { huntProgressLine } from '../../src/cli/hunt-session.ts';
 import { mischief, writeScenario } from '../analysis/hunt/hunts.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 
 const engine = Object.assign(new RecordingEngine(), { systems });
@@ -29,14 +29,21 @@ describe('orrery hunt', () => {
       `      npx orrery shrink ${file} --seed 4 --set mischief.ticks=2`,
     ]);
     expect(results).toContain('  kinds of faults:');
-    expect(results.at(-1)).toMatch(/^hunt=found scenario=mischief runs=2 known=0 failed=2 distinct=1 virtual=\d+\.\d{6} wall=\d+\.\d{3}$/u);
+    expect(results.at(-1)).toMatch(
+      /^hunt=found scenario=mischief runs=2 known=0 failed=2 distinct=1 virtual=\d+\.\d{6} wall=\d+\.\d{3}$/u,
+    );
     expect(readdirSync(out).sort()).toEqual(['failures.csv', 'hunt.json', 'runs.csv']);
     expect(readFileSync(join(out, 'runs.csv'), 'utf8').split('\r\n')[1]).toMatch(/^mischief,4,crash,/u);
     const again = await orrery([...argv, '--json'], engine);
     expect(again.exitCode).toBe(20);
     expect(again.results).toHaveLength(1);
     expect(JSON.parse(again.results[0]!)).toMatchObject({
-      hunt: 'found', runs: 2, known: 2, failed: 2, distinct: 1, repeated: 0,
+      hunt: 'found',
+      runs: 2,
+      known: 2,
+      failed: 2,
+      distinct: 1,
+      repeated: 0,
       scenarios: [{ name: 'mischief', failures: [{ verdict: 'crash', firstSeed: 4, runs: 2 }] }],
     });
   });
@@ -54,7 +61,9 @@ describe('orrery hunt', () => {
     expect(await said('--minutes', '0')).toMatch(/0 minutes allow no run/u);
     expect(await said('--jobs', 'all')).toMatch(/jobs are a whole number/u);
     expect(await said('--out', folder)).toMatch(/holds .*, which is no part of a hunt; it stays as it is$/u);
-    expect(await said('--set', 'chaos.until=soon')).toMatch(/--set chaos\.until=soon: chaos\.until: expected a duration/u);
+    expect(await said('--set', 'chaos.until=soon')).toMatch(
+      /--set chaos\.until=soon: chaos\.until: expected a duration/u,
+    );
     const wrong = await orrery(['hunt', join(folder, 'none.yaml'), '--ledger', path], engine);
     const nothing = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 virtual=0.000000 wall=0.000';
     expect(wrong).toMatchObject({ exitCode: 2, results: [nothing] });
@@ -82,15 +91,26 @@ describe('orrery hunt', () => {
 
 describe('the progress of a hunt', () => {
   const progress = {
-    done: 370, all: 1_000, known: 12, repeated: 0, repeats: 0, failed: new Map([['fail', 2], ['lost', 1]] as const),
-    virtualUs: 22_320_000_000, wallSeconds: 35.8,
+    done: 370,
+    all: 1_000,
+    known: 12,
+    repeated: 0,
+    repeats: 0,
+    failed: new Map([
+      ['fail', 2],
+      ['lost', 1],
+    ] as const),
+    virtualUs: 22_320_000_000,
+    wallSeconds: 35.8,
   } as const;
 
   it('has pace, virtual hours, failures by class and the time that is left', () => {
-    expect(huntProgressLine(progress, 63))
-      .toBe('370 of 1000 runs · 12 cached · 10 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 63 s left');
+    expect(huntProgressLine(progress, 63)).toBe(
+      '370 of 1000 runs · 12 cached · 10 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 63 s left',
+    );
     expect(huntProgressLine({ ...progress, done: 12, failed: new Map() })).toBe('12 of 1000 runs · 12 cached');
-    expect(huntProgressLine({ ...progress, done: 1_000, failed: new Map(), repeated: 3, repeats: 9 }))
-      .toBe('1000 of 1000 runs · 12 cached · 6.2 virtual hours · no failure · 3 of 9 repeated');
+    expect(huntProgressLine({ ...progress, done: 1_000, failed: new Map(), repeated: 3, repeats: 9 })).toBe(
+      '1000 of 1000 runs · 12 cached · 6.2 virtual hours · no failure · 3 of 9 repeated',
+    );
   });
 });

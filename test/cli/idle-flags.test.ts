@@ -44,6 +44,9 @@ test.each([
 test('the warning goes to standard error, and the command gives the same result', async () => {
   const folder = temporaryFolder();
   const plain = await orreryHere(['privacy', 'inventory'], { folder });
-  expect(await orreryHere(['privacy', 'inventory', '--set', 'a=1'], { folder }))
-    .toMatchObject({ exitCode: 0, stdout: plain.stdout, stderr: 'warning: --set has no effect without a scenario.\n' });
+  expect(await orreryHere(['privacy', 'inventory', '--set', 'a=1'], { folder })).toMatchObject({
+    exitCode: 0,
+    stdout: plain.stdout,
+    stderr: 'warning: --set has no effect without a scenario.\n',
+  });
 });

@@ -14,7 +14,10 @@ const init = (folder: string, ...words: string[]) => orreryHere(['init', ...word
 
 function project(manifest: object | string = installed): string {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'package.json'), typeof manifest === 'string' ? manifest : JSON.stringify(manifest, null, '\t'));
+  writeFileSync(
+    join(folder, 'package.json'),
+    typeof manifest === 'string' ? manifest : JSON.stringify(manifest, null, '\t'),
+  );
   return folder;
 }
 
@@ -24,7 +27,9 @@ test.each(templateNames)('the template %s is complete, and its bug changes only 
   expect(stdout).toBe(`init=done template=${template} written=11 kept=0\n`);
   expect((await init(buggy, '--template', template, '--with-bug')).exitCode).toBe(0);
   const paths = Array.from(stderr.matchAll(/created +(\S+)/gu), ([, path]) => path!);
-  expect(paths).toEqual(expect.arrayContaining(['.gitignore', '.github/workflows/orrery.yml', '.vscode/launch.json', 'tsconfig.json']));
+  expect(paths).toEqual(
+    expect.arrayContaining(['.gitignore', '.github/workflows/orrery.yml', '.vscode/launch.json', 'tsconfig.json']),
+  );
   expect(paths.filter((path) => read(plain, path) !== read(buggy, path))).toEqual([expect.stringMatching(/^src\//u)]);
   expect(paths.filter((path) => /__[A-Z]+__/u.test(read(plain, path)))).toEqual([]);
   expect(read(plain, 'README.md').trimEnd().split('\n')).toHaveLength(10);
@@ -40,7 +45,13 @@ test('the package.json of npm install is completed', async () => {
 });
 
 test('no file, link or value is overwritten', async () => {
-  const own = { ...installed, name: 'mine', type: 'module', scripts: { test: 'vitest' }, devDependencies: { typescript: '5' } };
+  const own = {
+    ...installed,
+    name: 'mine',
+    type: 'module',
+    scripts: { test: 'vitest' },
+    devDependencies: { typescript: '5' },
+  };
   const folder = project(own);
   writeFileSync(join(folder, 'README.md'), 'mine');
   symlinkSync('elsewhere.json', join(folder, 'tsconfig.json'));
@@ -74,7 +85,10 @@ test.each([
 ])('a project in a new folder gets Orrery from %s too', async (orrery, expected) => {
   const folder = project({ devDependencies: { orrery } });
   expect((await init(folder, 'My Net')).stderr).toContain("cd 'My Net'");
-  expect(JSON.parse(read(folder, 'My Net', 'package.json'))).toMatchObject({ name: 'my-net', devDependencies: { orrery: expected } });
+  expect(JSON.parse(read(folder, 'My Net', 'package.json'))).toMatchObject({
+    name: 'my-net',
+    devDependencies: { orrery: expected },
+  });
 });
 
 test('a checkout names itself, a package names its source, and a global install is refused', async () => {
@@ -83,7 +97,9 @@ test('a checkout names itself, a package names its source, and a global install 
   const { orrery } = JSON.parse(read(folder, 'new', 'package.json')).devDependencies;
   expect(resolve(folder, 'new', orrery.slice('file:'.length))).toBe(repositoryRoot);
   expect(read(folder, 'new', '.npmrc')).toContain('install-links=true');
-  expect(installationFor(folder, join(project(), 'node_modules', 'orrery')).specifier).toMatch(/^file:\.\.\/[^/]+\/orrery-0\.1\.0\.tgz$/u);
+  expect(installationFor(folder, join(project(), 'node_modules', 'orrery')).specifier).toMatch(
+    /^file:\.\.\/[^/]+\/orrery-0\.1\.0\.tgz$/u,
+  );
   const global = join(folder, 'lib', 'node_modules', 'orrery');
   mkdirSync(global, { recursive: true });
   expect(() => installationFor(folder, global)).toThrow('Run "npm install" with its tarball or git URL');

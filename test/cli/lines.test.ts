@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { readingLines } from '../../src/cli/paced-lines.ts';
 import { pasteLine } from '../../src/cli/paste-line.ts';
 import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
 import { shellWord } from '../../src/kernel/plain-words.ts';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Terminal } from '../../src/terminal/terminal.ts';
 
 const progress = {
@@ -20,8 +20,12 @@ const progress = {
 
 describe('progress', () => {
   it('is a plain line', () => {
-    expect(progressLine(progress)).toBe('round 5 of 20 · accuracy 0.873 · loss 0.250 · virtual 31.3 s · 1,041,250 events · 2.0 s');
-    expect(progressLine({ ...progress, round: null, rounds: null, events: 7, measures: {} })).toBe('virtual 31.3 s · 7 events · 2.0 s');
+    expect(progressLine(progress)).toBe(
+      'round 5 of 20 · accuracy 0.873 · loss 0.250 · virtual 31.3 s · 1,041,250 events · 2.0 s',
+    );
+    expect(progressLine({ ...progress, round: null, rounds: null, events: 7, measures: {} })).toBe(
+      'virtual 31.3 s · 7 events · 2.0 s',
+    );
   });
 
   it('of a trace that is read twice shows after a second how far each reading is', () => {
@@ -29,7 +33,13 @@ describe('progress', () => {
     const lines: string[] = [];
     const terminal = { nowMs: () => now, words: (line: string) => void lines.push(line) } as unknown as Terminal;
     const show = readingLines(terminal, ['checked', 'exported']);
-    for (const [at, share] of [[10, 0], [600, 0.4], [1_200, 0.99], [1_900, 0.01], [2_300, 0.256]] as const) {
+    for (const [at, share] of [
+      [10, 0],
+      [600, 0.4],
+      [1_200, 0.99],
+      [1_900, 0.01],
+      [2_300, 0.256],
+    ] as const) {
       now = at;
       show(share);
     }
@@ -76,10 +86,14 @@ describe('the line to paste', () => {
   });
 
   it('is read back by a shell as it was meant', () => {
-    const word = fc.string({ unit: 'binary-ascii', maxLength: 30 }).filter((text) => !text.includes('\0') && text !== '');
+    const word = fc
+      .string({ unit: 'binary-ascii', maxLength: 30 })
+      .filter((text) => !text.includes('\0') && text !== '');
     fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), (words) => {
-        const read = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`], { encoding: 'utf8' });
+        const read = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`], {
+          encoding: 'utf8',
+        });
         expect(read.split('\0').slice(0, -1)).toEqual(words);
       }),
       { numRuns: 20 },

@@ -16,7 +16,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-const invalidLine = /^verdict=invalid scenario=\S+ seed=\d+ world=\w+ (?:trace|journal)=- id=- events=0 virtual=0\.000000 wall=0\.000$/u;
+const invalidLine =
+  /^verdict=invalid scenario=\S+ seed=\d+ world=\w+ (?:trace|journal)=- id=- events=0 virtual=0\.000000 wall=0\.000$/u;
 
 const usageLine = /^verdict=invalid scenario=- seed=1 world=sim trace=- id=- events=0 virtual=0\.000000 wall=0\.000$/u;
 
@@ -39,7 +40,11 @@ describe('usage', () => {
     const { results } = await orrery(['run', 'a.yaml', '--seed', '7', '--twcie', '--json']);
     expect(results).toHaveLength(1);
     expect(JSON.parse(results[0]!)).toMatchObject({
-      verdict: 'invalid', scenario: '-', seed: 7, trace: '-', replay: 'npx orrery run a.yaml --seed 7 --twcie --json',
+      verdict: 'invalid',
+      scenario: '-',
+      seed: 7,
+      trace: '-',
+      replay: 'npx orrery run a.yaml --seed 7 --twcie --json',
       findings: [{ class: 'invalid', message: expect.stringContaining("unknown option '--twcie'") as unknown }],
     });
     expect((await orrery(['run', 'a.yaml', '--seed', '-1'])).results).toEqual([expect.stringMatching(usageLine)]);
@@ -67,14 +72,21 @@ describe('usage', () => {
 describe('run', () => {
   it('executes the resolved scenario and ends with the verdict line', async () => {
     const engine = new RecordingEngine();
-    const ended = await orrery(['run', file, '--seed', '7', '--set', 'faults.massacre.kill.worker=10', '--out', 'here'], engine);
+    const ended = await orrery(
+      ['run', file, '--seed', '7', '--set', 'faults.massacre.kill.worker=10', '--out', 'here'],
+      engine,
+    );
     expect(ended.exitCode).toBe(0);
     expect(ended.results).toEqual([
       `verdict=pass scenario=base seed=7 world=sim trace=${'a'.repeat(64)} id=0123456789ab events=41250 virtual=31.250000 wall=2.000`,
     ]);
     expect(engine.asked[0]).toMatchObject({
       scenario: { seed: 7, faults: [{ effect: { who: { nodes: { length: 10 } } } }] },
-      options: { folder: 'here', twice: false, replayLine: `npx orrery run ${file} --seed 7 --set faults.massacre.kill.worker=10` },
+      options: {
+        folder: 'here',
+        twice: false,
+        replayLine: `npx orrery run ${file} --seed 7 --set faults.massacre.kill.worker=10`,
+      },
     });
     expect(ended.words).toEqual([
       'Running base with seed 7: 46 nodes, 1 fault.',
@@ -144,7 +156,10 @@ describe('run', () => {
   it('operating errors of the engine are words without a stack', async () => {
     const engine = new RecordingEngine();
     engine.error = new FolderRefused('cannot write /proc/x: permission is denied', '/proc/x');
-    expect(await orrery(['run', file], engine)).toMatchObject({ exitCode: 2, results: [expect.stringMatching(invalidLine)] });
+    expect(await orrery(['run', file], engine)).toMatchObject({
+      exitCode: 2,
+      results: [expect.stringMatching(invalidLine)],
+    });
     engine.error = new SectionRefused('the dataset is corrupt', ['training', 'dataset']);
     const ended = await orrery(['run', file], engine);
     expect(ended.exitCode).toBe(2);

@@ -6,8 +6,28 @@ import { readNodeConfiguration } from '../../src/live/service/node-configuration
 import type { NodeFlags } from '../../src/live/service/node-layers.ts';
 
 it('every flag reaches the configuration under the name of its key', async () => {
-  const words = ['--id', 'worker-03', '--scenario', 'calm.yaml', '--roster', 'roster.json', '--log-level', 'debug', '--seed', '7'];
-  const repeated = ['--set', 'network.loss=1%', '--set', 'seed=2', '--bootstrap', '/dns4/a/tcp/1', '--bootstrap', '/dns4/b/tcp/1'];
+  const words = [
+    '--id',
+    'worker-03',
+    '--scenario',
+    'calm.yaml',
+    '--roster',
+    'roster.json',
+    '--log-level',
+    'debug',
+    '--seed',
+    '7',
+  ];
+  const repeated = [
+    '--set',
+    'network.loss=1%',
+    '--set',
+    'seed=2',
+    '--bootstrap',
+    '/dns4/a/tcp/1',
+    '--bootstrap',
+    '/dns4/b/tcp/1',
+  ];
   const verb = addNodeOptions(new Command('node'));
   verb.parse([...words, ...repeated, '--control', 'off'], { from: 'user' });
   const read = await readNodeConfiguration({ flags: verb.opts<NodeFlags>(), environment: {}, hostname: 'laptop' });

@@ -1,7 +1,6 @@
 /** `orrery node` where it cannot begin: one sentence for each thing that a person can mend, and exit code 2. */
 import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -35,28 +34,44 @@ describe('a node says what is wrong, where, and what to do', () => {
   it('of a port that somebody has', async () => {
     const port = await takenPort();
     const words = await refusalOf(nothing, ['--listen', `/ip4/127.0.0.1/tcp/${port}`]);
-    expect(words).toContain(`cannot listen on port ${port} of 127.0.0.1: the port is in use; stop the process that uses it, or`);
+    expect(words).toContain(
+      `cannot listen on port ${port} of 127.0.0.1: the port is in use; stop the process that uses it, or`,
+    );
   });
 
   it('of the port of its control server, and of a token that others may read', async () => {
     const port = await takenPort();
     const words = await refusalOf(nothing, ['--control', `127.0.0.1:${port}`]);
-    expect(words).toContain(`cannot serve status and metrics at 127.0.0.1:${port}: the port is in use; stop the process that uses it, or`);
+    expect(words).toContain(
+      `cannot serve status and metrics at 127.0.0.1:${port}: the port is in use; stop the process that uses it, or`,
+    );
     const file = join(temporaryFolder(), 'token');
     writeFileSync(file, 'a-token-that-nobody-guesses', { mode: 0o644 });
-    expect(await refusalOf(nothing, ['--token-file', file])).toMatch(/holds a secret, but others may use it \(mode 644\): run chmod 600/u);
+    expect(await refusalOf(nothing, ['--token-file', file])).toMatch(
+      /holds a secret, but others may use it \(mode 644\): run chmod 600/u,
+    );
   });
 
   it('of a key file that is missing, or that of another node', async () => {
     const missing = await refusalOf((_, own) => rmSync(join(own, 'identity.pem')));
-    expect(missing).toMatch(/identity\.pem is missing, but others know the node by the public key [\da-f]{64}: restore the file/u);
-    const foreign = await refusalOf((folder, own) => copyFileSync(join(folder, 'keys', 'worker-01.pem'), join(own, 'identity.pem')));
-    expect(foreign).toMatch(/has the public key [\da-f]{64}, but others know this node by [\da-f]{64}; nothing was changed/u);
+    expect(missing).toMatch(
+      /identity\.pem is missing, but others know the node by the public key [\da-f]{64}: restore the file/u,
+    );
+    const foreign = await refusalOf((folder, own) =>
+      copyFileSync(join(folder, 'keys', 'worker-01.pem'), join(own, 'identity.pem')),
+    );
+    expect(foreign).toMatch(
+      /has the public key [\da-f]{64}, but others know this node by [\da-f]{64}; nothing was changed/u,
+    );
   });
 
   it('of records that are damaged, or of a later Orrery', async () => {
-    const damaged = await refusalOf((_, own) => writeFileSync(join(own, 'records.sqlite'), 'not a database at all'.repeat(500)));
-    expect(damaged).toMatch(/records\.sqlite is damaged \(.+\); it stays as it is: restore it from a backup, or move it away/u);
+    const damaged = await refusalOf((_, own) =>
+      writeFileSync(join(own, 'records.sqlite'), 'not a database at all'.repeat(500)),
+    );
+    expect(damaged).toMatch(
+      /records\.sqlite is damaged \(.+\); it stays as it is: restore it from a backup, or move it away/u,
+    );
     const newer = await refusalOf((_, own) => {
       const file = join(own, 'records.sqlite');
       copyFileSync('test/live/node/storage/records-version-1.sqlite', file);
@@ -69,7 +84,9 @@ describe('a node says what is wrong, where, and what to do', () => {
   });
 
   it('of a bootstrap address that is none, or that of a stranger', async () => {
-    expect(await refusalOf(nothing, ['--bootstrap', '10.0.0.1:4001'])).toMatch(/^--bootstrap: .*an address over TCP such as/u);
+    expect(await refusalOf(nothing, ['--bootstrap', '10.0.0.1:4001'])).toMatch(
+      /^--bootstrap: .*an address over TCP such as/u,
+    );
     const peer = '12D3KooWQpJiqX9W7vRh4CnoAU7Vx27ye5uzjRD6bx6bSzRbTnZd';
     const stranger = await refusalOf(nothing, ['--bootstrap', `/ip4/10.0.0.1/tcp/4001/p2p/${peer}`]);
     expect(stranger).toMatch(/belongs to no node of .*roster\.json: correct it, or leave it out$/u);
@@ -93,17 +110,37 @@ describe('a node says what is wrong, where, and what to do', () => {
   });
 });
 
-it.each([false, true])('a node logs and journals what its role observes, unless the role is confidential (%s)', async (confidential) => {
-  const folder = temporaryFolder();
-  writeCountingNode(folder, '`planted-${context.said}`');
-  const role = join(folder, 'counting.ts');
-  writeFileSync(role, readFileSync(role, 'utf8').replace('concludes: true,', `concludes: true, confidential: ${confidential},`));
-  const { exitCode, results, words } = await orrery(['node', '--config', join(folder, 'counting-00.yaml'), '--log-level', 'info']);
-  const journals = globSync(join(folder, 'nodes', '*', 'journal', '*')).map((file) => readFileSync(file, 'latin1'));
-  expect({ exitCode, journals: journals.length }).toEqual({ exitCode: 0, journals: 1 });
-  expect([[...results, ...words].join('\n'), ...journals].map((text) => text.includes('planted-'))).toEqual([!confidential, !confidential]);
-});
+it.each([false, true])(
+  'a node logs and journals what its role observes, unless the role is confidential (%s)',
+  async (confidential) => {
+    const folder = temporaryFolder();
+    writeCountingNode(folder, '`planted-${context.said}`');
+    const role = join(folder, 'counting.ts');
+    writeFileSync(
+      role,
+      readFileSync(role, 'utf8').replace('concludes: true,', `concludes: true, confidential: ${confidential},`),
+    );
+    const { exitCode, results, words } = await orrery([
+      'node',
+      '--config',
+      join(folder, 'counting-00.yaml'),
+      '--log-level',
+      'info',
+    ]);
+    const journals = globSync(join(folder, 'nodes', '*', 'journal', '*')).map((file) => readFileSync(file, 'latin1'));
+    expect({ exitCode, journals: journals.length }).toEqual({ exitCode: 0, journals: 1 });
+    expect([[...results, ...words].join('\n'), ...journals].map((text) => text.includes('planted-'))).toEqual([
+      !confidential,
+      !confidential,
+    ]);
+  },
+);
 
 it('mixes and their clients are confidential', () => {
-  expect(mixnet.roles.filter(({ confidential }) => confidential).map(({ name }) => name).toSorted()).toEqual(['mix', 'mix-client']);
+  expect(
+    mixnet.roles
+      .filter(({ confidential }) => confidential)
+      .map(({ name }) => name)
+      .toSorted(),
+  ).toEqual(['mix', 'mix-client']);
 });

@@ -12,7 +12,10 @@ describe('orrery report', () => {
     const place = temporaryFolder();
     const { folder } = await record(storm, ['training.dimensions=8'], withoutReport, place);
     const out = join(place, 'page.html');
-    const one = await orrery(['report', folder, '--out', out, '--svg', join(place, 'svg'), '--csv', join(place, 'csv')], engine);
+    const one = await orrery(
+      ['report', folder, '--out', out, '--svg', join(place, 'svg'), '--csv', join(place, 'csv')],
+      engine,
+    );
     expect(one).toMatchObject({ exitCode: 0, words: [] });
     expect(one.results[0]).toBe(out);
     expect(one.results.every((path) => existsSync(path))).toBe(true);
@@ -32,8 +35,11 @@ describe('orrery report', () => {
     ['two runs without --compare', ['a', 'b'], 'orrery: two runs were given; add --compare to compare them'],
     ['one run with --compare', ['a', '--compare'], 'orrery: --compare requires two runs, but one was given'],
     ['three runs', ['a', 'b', 'c', '--compare'], 'orrery: report takes one run, or two with --compare'],
-    ['pictures of a comparison', ['a', 'b', '--compare', '--svg', 'x'],
-      'orrery: --svg and --csv require a single run; a comparison is a page'],
+    [
+      'pictures of a comparison',
+      ['a', 'b', '--compare', '--svg', 'x'],
+      'orrery: --svg and --csv require a single run; a comparison is a page',
+    ],
   ])('refuses %s in words', async (_, parameters, words) => {
     expect(await orrery(['report', ...parameters], engine)).toEqual({ exitCode: 2, results: [], words: [words] });
   });
@@ -42,7 +48,10 @@ describe('orrery report', () => {
     const place = temporaryFolder();
     mkdirSync(join(place, 'empty'));
     const none = await orrery(['report', join(place, 'empty')], engine);
-    expect(none).toMatchObject({ exitCode: 2, words: [`orrery: ${join(place, 'empty')} is not a run: it has no verdict.json`] });
+    expect(none).toMatchObject({
+      exitCode: 2,
+      words: [`orrery: ${join(place, 'empty')} is not a run: it has no verdict.json`],
+    });
   });
 
   it('refuses to compare a run that was cut short', async () => {

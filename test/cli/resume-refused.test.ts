@@ -11,7 +11,10 @@ async function refusalOf(nodes: object, ...flags: string[]): Promise<string> {
   const file = join(folder, 'ways.yaml');
   writeFileSync(join(folder, 'model.safetensors'), '');
   writeFileSync(file, JSON.stringify({ name: 'ways', draws: 2, nodes, expect: [{ sometimes: 'round-evaluated' }] }));
-  const { exitCode, words } = await orrery(['run', file, '--resume', folder, '--out', join(folder, 'out'), ...flags], engine);
+  const { exitCode, words } = await orrery(
+    ['run', file, '--resume', folder, '--out', join(folder, 'out'), ...flags],
+    engine,
+  );
   expect(exitCode).toBe(2);
   expect(words.join('\n')).not.toContain('earlier-run');
   return words.join('\n');
@@ -22,7 +25,9 @@ it.each([
   ['asynchronous', { 'parameter-server': 1, 'async-worker': 3 }],
   ['gossip-averaging', { 'gossip-learner': 3 }],
 ])('says how %s starts from an earlier model', async (key, nodes) => {
-  expect(await refusalOf(nodes)).toMatch(new RegExp(`--resume cannot continue ways.*"start: model.safetensors" under ${key}`, 'u'));
+  expect(await refusalOf(nodes)).toMatch(
+    new RegExp(`--resume cannot continue ways.*"start: model.safetensors" under ${key}`, 'u'),
+  );
 });
 
 it('names the mistakes of the scenario first', async () => {

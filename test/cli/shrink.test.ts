@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { engine as builtInEngine } from '../../src/cli/built-in-engine.ts';
 import { shrinkProgressLine } from '../../src/cli/shrink-progress.ts';
 import { keeper, ticker } from '../support/keeper-and-tickers.ts';
+import { systemsOf } from '../support/systems-of.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
-import { systemsOf } from '../support/systems-of.ts';
 
 const engine = { ...builtInEngine, systems: systemsOf([keeper, ticker]) };
 const sign = (node: string): string => `{ node: ${node}, symptom: life }`;
@@ -41,14 +41,17 @@ function written(text = smallBug): { folder: string; file: string; out: string }
 const lastLine = /^shrink=(\w+) scenario=(\S+) faults=(\d+\.\.\d+) nodes=(\d+\.\.\d+) tries=(\d+) wall=\d+\.\d{3}$/u;
 
 /** The last line without what differs from machine to machine. */
-const endOf = ({ results }: { results: readonly string[] }): readonly string[] => lastLine.exec(results.at(-1)!)?.slice(1, 5) ?? results;
+const endOf = ({ results }: { results: readonly string[] }): readonly string[] =>
+  lastLine.exec(results.at(-1)!)?.slice(1, 5) ?? results;
 
 describe('orrery shrink', () => {
   it('writes the smallest scenario that fails in the same way, with its story, and the file fails by name', async () => {
     const { file, out } = written();
     const ended = await orrery(['shrink', file, '--seed', '4', '--out', out], engine);
     expect([ended.exitCode, endOf(ended)]).toEqual([0, ['minimal', 'small-bug', '3..2', '5..3']]);
-    expect(ended.words.at(-5)).toMatch(/^It fails as fail "the keeper is not fooled" at keeper, ticker after .*: a late word fooled/u);
+    expect(ended.words.at(-5)).toMatch(
+      /^It fails as fail "the keeper is not fooled" at keeper, ticker after .*: a late word fooled/u,
+    );
     expect(ended.words.slice(-4)).toEqual([
       '6 removals tried, none fails the same way: 6 pass.',
       '3 faults and 5 nodes became 2 faults and 3 nodes.',
@@ -69,7 +72,10 @@ describe('orrery shrink', () => {
     ]);
     expect(text).toContain(`There: npx orrery run ${file} --seed 4`);
     expect(text).not.toContain('drawn');
-    const again = await orrery(['run', out, '--quiet', '--no-report', '--json', '--out', join(out, '..', 'run')], engine);
+    const again = await orrery(
+      ['run', out, '--quiet', '--no-report', '--json', '--out', join(out, '..', 'run')],
+      engine,
+    );
     expect(again.exitCode).toBe(20);
     const findings = [{ class: 'fail', property: 'the keeper is not fooled' }];
     expect(JSON.parse(again.results[0]!)).toMatchObject({ verdict: 'fail', findings });
@@ -82,21 +88,26 @@ describe('orrery shrink', () => {
     // As `latest` does, the link leads to another run later; what is written names the run itself.
     symlinkSync(run, join(folder, 'newest'));
     const ended = await orrery(['shrink', join(folder, 'newest'), '--quiet', '--json'], engine);
-    expect([ended.exitCode, JSON.parse(ended.results[0]!)]).toMatchObject([0, {
-      shrink: 'minimal',
-      before: { faults: 3, nodes: 5 },
-      after: { faults: 2, nodes: 3 },
-      file: `${run}.shrunk.yaml`,
-      removals: { same: 0, pass: 6 },
-    }]);
+    expect([ended.exitCode, JSON.parse(ended.results[0]!)]).toMatchObject([
+      0,
+      {
+        shrink: 'minimal',
+        before: { faults: 3, nodes: 5 },
+        after: { faults: 2, nodes: 3 },
+        file: `${run}.shrunk.yaml`,
+        removals: { same: 0, pass: 6 },
+      },
+    ]);
     expect(readFileSync(`${run}.shrunk.yaml`, 'utf8')).toContain(`There: npx orrery replay ${run}\n`);
     expect(readdirSync(folder).sort()).toEqual(['newest', 'run', 'run.shrunk.yaml', 'small-bug.yaml']);
     const resolved = join(run, 'scenario.resolved.yaml');
     writeFileSync(resolved, readFileSync(resolved, 'utf8').replace('delay: 137ms', 'delay: 1ms'));
     const changed = await orrery(['shrink', run, '--quiet'], engine);
     expect([changed.exitCode, endOf(changed)]).toEqual([24, ['unreproduced', 'small-bug', '0..0', '0..0']]);
-    expect(changed.words[0]).toBe('orrery: the recorded failure does not reproduce. ' +
-      'It was fail "the keeper is not fooled": a late word fooled the keeper; now the run passes');
+    expect(changed.words[0]).toBe(
+      'orrery: the recorded failure does not reproduce. ' +
+        'It was fail "the keeper is not fooled": a late word fooled the keeper; now the run passes',
+    );
     expect(changed.words[1]).toMatch(/^The reason: .*the headers differ at scenario\.faults/u);
   });
 
@@ -121,11 +132,17 @@ describe('orrery shrink', () => {
   it('keeps the scenario that it is given, and leaves nothing where it cannot write', async () => {
     const { folder, file } = written();
     const over = await orrery(['shrink', file, '--seed', '4', '--quiet', '--out', file], engine);
-    expect([over.exitCode, over.words[0]]).toMatchObject([2, expect.stringContaining('is the scenario that is to be shrunk')]);
+    expect([over.exitCode, over.words[0]]).toMatchObject([
+      2,
+      expect.stringContaining('is the scenario that is to be shrunk'),
+    ]);
     expect(readFileSync(file, 'utf8')).toBe(smallBug);
     mkdirSync(join(folder, 'taken'));
     const refused = await orrery(['shrink', file, '--seed', '4', '--quiet', '--out', join(folder, 'taken')], engine);
-    expect([refused.exitCode, refused.words[0]]).toMatchObject([2, expect.stringMatching(/^orrery: cannot write .*taken: /u)]);
+    expect([refused.exitCode, refused.words[0]]).toMatchObject([
+      2,
+      expect.stringMatching(/^orrery: cannot write .*taken: /u),
+    ]);
     expect(readdirSync(folder).sort()).toEqual(['small-bug.yaml', 'taken']);
   });
 
@@ -133,12 +150,15 @@ describe('orrery shrink', () => {
     const { file, folder } = written();
     const ended = await orrery(['shrink', file, '--quiet', '--minutes', '0.00001'], engine);
     expect([ended.exitCode, endOf(ended)]).toEqual([25, ['bounded', 'small-bug', '0..0', '0..0']]);
-    expect(ended.words).toEqual(['orrery: the time limit passed before the failure was reproduced: increase --minutes']);
+    expect(ended.words).toEqual([
+      'orrery: the time limit passed before the failure was reproduced: increase --minutes',
+    ]);
     expect(readdirSync(folder)).toEqual(['small-bug.yaml']);
   });
 });
 
 it('progress says how small it is and what is looked at', () => {
-  expect(shrinkProgressLine({ pass: 'which nodes matter', size: { faults: 1, nodes: 21 }, tries: 73 }))
-    .toBe('1 fault · 21 nodes · 73 tries · looking at which nodes matter');
+  expect(shrinkProgressLine({ pass: 'which nodes matter', size: { faults: 1, nodes: 21 }, tries: 73 })).toBe(
+    '1 fault · 21 nodes · 73 tries · looking at which nodes matter',
+  );
 });

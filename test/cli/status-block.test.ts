@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import xterm from '@xterm/headless';
 import { expect, it } from 'vitest';
 import { ProgressWriter } from '../../src/cli/progress.ts';
-import type { Terminal } from '../../src/terminal/terminal.ts';
 import type { RunProgress } from '../../src/run/result.ts';
+import type { Terminal } from '../../src/terminal/terminal.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const columns = 60;
@@ -29,7 +29,12 @@ function watchedRun(hasColours: boolean) {
   const at = (seconds: number, round: number, activeFaults: readonly string[]): void => {
     now = seconds * 1_000;
     const progress: RunProgress = {
-      virtualUs: seconds * 3_000_000, events: seconds * 2_000, wallSeconds: seconds, round, rounds: 9, measures: { accuracy: 0.5 },
+      virtualUs: seconds * 3_000_000,
+      events: seconds * 2_000,
+      wallSeconds: seconds,
+      round,
+      rounds: 9,
+      measures: { accuracy: 0.5 },
       standing: () => ({ nodesUp: 44, activeFaults }),
     };
     writer.show(progress);
@@ -56,8 +61,10 @@ it('keeps a few lines up to date, and whatever else is said stands above them', 
   writer.end();
   writer.words('The run is in runs/storm/1.');
   expect(await seen()).toEqual([
-    'Running storm.', 'The report could not be written.',
-    'round 5 of 9 · accuracy 0.500', '6,020 events · 2,000 a second · virtual 9.0 s · 3.0 s',
+    'Running storm.',
+    'The report could not be written.',
+    'round 5 of 9 · accuracy 0.500',
+    '6,020 events · 2,000 a second · virtual 9.0 s · 3.0 s',
     'The run is in runs/storm/1.',
   ]);
 });
@@ -73,21 +80,28 @@ it('has colours only where they are wanted', () => {
 // script(1) runs a command on a pseudo terminal; it comes with Debian and macOS, with other flags there.
 const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
 
-it.skipIf(!hasScript)('is drawn by orrery run on a real terminal, and by none with --quiet (needs script of util-linux)', async () => {
-  const program = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
-  const scenario = fileURLToPath(new URL('../../examples/ring/lossy-ring.yaml', import.meta.url));
-  const onTerminal = (flags: string) => {
-    const command = `stty cols ${columns}; '${process.execPath}' '${program}' run '${scenario}' --no-report ${flags}`;
-    const environment = { ...process.env, TERM: 'xterm', NO_COLOR: '1' };
-    return spawnSync('script', ['-qec', command, '/dev/null'], { cwd: temporaryFolder(), encoding: 'utf8', env: environment }).stdout;
-  };
-  const written = onTerminal('');
-  // Dim is the style of most lines, where there are colours.
-  expect(written).not.toContain('\u001B[2m');
-  const lines = await seenAfter(written);
-  expect(written).toContain(' nodes up · ');
-  expect(lines.filter((line) => / nodes up · /u.test(line))).toEqual([]);
-  expect(lines.filter((line) => / events · .*virtual /u.test(line))).toHaveLength(1);
-  expect(lines.join('')).toContain('verdict=pass');
-  expect(onTerminal('--quiet').trimEnd().split('\n')).toEqual([expect.stringMatching(/^verdict=pass /u)]);
-});
+it.skipIf(!hasScript)(
+  'is drawn by orrery run on a real terminal, and by none with --quiet (needs script of util-linux)',
+  async () => {
+    const program = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
+    const scenario = fileURLToPath(new URL('../../examples/ring/lossy-ring.yaml', import.meta.url));
+    const onTerminal = (flags: string) => {
+      const command = `stty cols ${columns}; '${process.execPath}' '${program}' run '${scenario}' --no-report ${flags}`;
+      const environment = { ...process.env, TERM: 'xterm', NO_COLOR: '1' };
+      return spawnSync('script', ['-qec', command, '/dev/null'], {
+        cwd: temporaryFolder(),
+        encoding: 'utf8',
+        env: environment,
+      }).stdout;
+    };
+    const written = onTerminal('');
+    // Dim is the style of most lines, where there are colours.
+    expect(written).not.toContain('\u001B[2m');
+    const lines = await seenAfter(written);
+    expect(written).toContain(' nodes up · ');
+    expect(lines.filter((line) => / nodes up · /u.test(line))).toEqual([]);
+    expect(lines.filter((line) => / events · .*virtual /u.test(line))).toHaveLength(1);
+    expect(lines.join('')).toContain('verdict=pass');
+    expect(onTerminal('--quiet').trimEnd().split('\n')).toEqual([expect.stringMatching(/^verdict=pass /u)]);
+  },
+);

@@ -1,7 +1,6 @@
 /** `orrery status`: a line for each node that answers, and words for each that does not. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -14,8 +13,19 @@ import { orrery } from './console.ts';
 const token = 'a-token-that-nobody-guesses';
 
 const answer = {
-  node: 'worker-03', role: 'worker', scenario: 'calm', run: '0123456789ab', phase: 'living', life: 0, states: ['training'],
-  round: 3, peersConnected: 4, mailbox: 0, lastStep: new Date().toISOString(), addresses: [], reachable: true,
+  node: 'worker-03',
+  role: 'worker',
+  scenario: 'calm',
+  run: '0123456789ab',
+  phase: 'living',
+  life: 0,
+  states: ['training'],
+  round: 3,
+  peersConnected: 4,
+  mailbox: 0,
+  lastStep: new Date().toISOString(),
+  addresses: [],
+  reachable: true,
 };
 
 /** A control server that answers whoever shows the token. */
@@ -53,9 +63,11 @@ it('asks the nodes of a deployment, with its token', async () => {
   writeFileSync(join(folder, '127.0.0.1', 'worker-03', 'node.yaml'), JSON.stringify(words));
   const shown = await orrery(['status', folder]);
   expect(shown).toMatchObject({ exitCode: 0, words: [] });
-  expect(shown.results).toEqual([expect.stringMatching(
-    /^worker-03 +worker +living \(training\) +round 3 +4 peers +0 inputs waiting +last step \d+\.\d s ago$/u,
-  )]);
+  expect(shown.results).toEqual([
+    expect.stringMatching(
+      /^worker-03 +worker +living \(training\) +round 3 +4 peers +0 inputs waiting +last step \d+\.\d s ago$/u,
+    ),
+  ]);
   expect(JSON.parse((await orrery(['status', '--json', folder])).results[0]!)).toEqual(answer);
 
   writeFileSync(join(folder, 'compose.yaml'), `services: { client-00: { ports: ["${address}:7070"] }, worker-00: {} }`);
@@ -75,7 +87,10 @@ it('tells nodes that have finished from those that do not answer, and names both
   const nodes = { 'client-00': 'finished', 'client-01': 'crashed', 'worker-00': undefined } as const;
   for (const [id, how] of Object.entries(nodes)) {
     mkdirSync(join(folder, id));
-    writeFileSync(join(folder, id, 'node.yaml'), JSON.stringify({ id, roster: '../roster.json', control: nobody, data: 'data' }));
+    writeFileSync(
+      join(folder, id, 'node.yaml'),
+      JSON.stringify({ id, roster: '../roster.json', control: nobody, data: 'data' }),
+    );
     const journal = beginJournal(join(folder, id, 'data'), 0, false);
     journal.append({ entry: 'rejected', reason: 'late' });
     if (how !== undefined) journal.append({ entry: 'end', how, words: how === 'crashed' ? 'its disk is full' : '' });
@@ -83,17 +98,29 @@ it('tells nodes that have finished from those that do not answer, and names both
   }
   const shown = await orrery(['status', folder]);
   expect(shown.results.map((line) => line.split(/ {2,}/u))).toEqual([
-    ['client-00', 'client', 'finished'], ['client-01', 'client', 'crashed: its disk is full'],
+    ['client-00', 'client', 'finished'],
+    ['client-01', 'client', 'crashed: its disk is full'],
   ]);
   expect(shown).toMatchObject({ exitCode: 20, words: [`worker-00 at http://${nobody} does not answer: ECONNREFUSED`] });
   const { exitCode, results } = await orrery(['status', '--json', join(folder, 'client-00')]);
-  expect({ exitCode, said: results.map((line) => JSON.parse(line)) })
-    .toEqual({ exitCode: 0, said: [{ node: 'client-00', role: 'client', phase: 'finished', words: '' }] });
+  expect({ exitCode, said: results.map((line) => JSON.parse(line)) }).toEqual({
+    exitCode: 0,
+    said: [{ node: 'client-00', role: 'client', phase: 'finished', words: '' }],
+  });
 });
 
 it('says how to reach the nodes of a cluster, and shows nobody here their token', async () => {
   const folder = join(temporaryFolder(), 'calm');
-  const deploy = ['deploy', 'scenarios/calm.yaml', '--target', 'kubernetes', '--image', 'registry.example.org/node:1', '--out', folder];
+  const deploy = [
+    'deploy',
+    'scenarios/calm.yaml',
+    '--target',
+    'kubernetes',
+    '--image',
+    'registry.example.org/node:1',
+    '--out',
+    folder,
+  ];
   expect(await orrery(deploy, engine)).toMatchObject({ exitCode: 0 });
   const { exitCode, words } = await orrery(['status', folder]);
   expect(exitCode).toBe(2);
@@ -105,15 +132,23 @@ it('names whoever does not answer, or wants to see a token', async () => {
   const nobody = `127.0.0.1:${await freePort()}`;
   const { exitCode, results, words } = await orrery(['status', nobody, address]);
   expect({ exitCode, results, words }).toEqual({
-    exitCode: 20, results: [], words: [
-      `http://${nobody} does not answer: ECONNREFUSED`, `http://${address} requires a token: give its file with --token-file`,
+    exitCode: 20,
+    results: [],
+    words: [
+      `http://${nobody} does not answer: ECONNREFUSED`,
+      `http://${address} requires a token: give its file with --token-file`,
     ],
   });
   expect(await orrery(['status', 'nowhere'])).toEqual({
-    exitCode: 2, results: [], words: ['orrery: nowhere is neither an address such as 127.0.0.1:7070 nor the folder of a deployment'],
+    exitCode: 2,
+    results: [],
+    words: ['orrery: nowhere is neither an address such as 127.0.0.1:7070 nor the folder of a deployment'],
   });
   expect(await orrery(['status', '127.0.0.256:7070'])).toMatchObject({ exitCode: 2 });
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'node.yaml'), 'roster: roster.yaml\nid: worker-00\ncontrol: 127.0.0.256:7070\n');
-  expect(await orrery(['status', folder])).toMatchObject({ exitCode: 20, words: [expect.stringContaining('has a malformed address')] });
+  expect(await orrery(['status', folder])).toMatchObject({
+    exitCode: 20,
+    words: [expect.stringContaining('has a malformed address')],
+  });
 });

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { studyProgressLine } from '../../src/cli/study-session.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
 import { smallStudy, writeStudy } from '../analysis/study/studies.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 
 const engine = Object.assign(new RecordingEngine(), { systems });
@@ -13,7 +13,9 @@ const engine = Object.assign(new RecordingEngine(), { systems });
 /** Everything in a folder, by name. */
 function filesOf(folder: string): Record<string, string> {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8', withFileTypes: false });
-  return Object.fromEntries(names.filter((name) => name.includes('.')).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+  return Object.fromEntries(
+    names.filter((name) => name.includes('.')).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  );
 }
 
 describe('orrery study', () => {
@@ -23,7 +25,10 @@ describe('orrery study', () => {
     const charts = [{ chart: 'study-bars', x: 'deed', y: 'last-tick' }];
     const file = writeStudy(folder, { ...smallStudy, axes, charts, small: { axes: { deed: ['none'] } } });
     const ask = (out: string, ...words: string[]) =>
-      orrery(['study', file, '--jobs', '1', '--ledger', join(folder, 'ledger.sqlite'), '--out', join(folder, out), ...words], engine);
+      orrery(
+        ['study', file, '--jobs', '1', '--ledger', join(folder, 'ledger.sqlite'), '--out', join(folder, out), ...words],
+        engine,
+      );
     const first = await ask('first');
     expect(first.exitCode).toBe(20);
     expect(first.results).toEqual([
@@ -41,11 +46,20 @@ describe('orrery study', () => {
     expect(small).toMatchObject({ exitCode: 0, words: [] });
     expect(small.results.at(-1)).toMatch(/^study=small-study cells=1 runs=1 failed=0 /u);
     const place = join(folder, 'gallery');
-    const gallery = await orrery(['study', file, '--jobs', '1', '--ledger', join(folder, 'ledger.sqlite'), '--gallery', place], engine);
+    const gallery = await orrery(
+      ['study', file, '--jobs', '1', '--ledger', join(folder, 'ledger.sqlite'), '--gallery', place],
+      engine,
+    );
     expect(gallery.exitCode).toBe(20);
-    expect(readFileSync(join(place, 'index.md'), 'utf8')).toContain('- [small-study](small-study/index.md): A study for tests.');
+    expect(readFileSync(join(place, 'index.md'), 'utf8')).toContain(
+      '- [small-study](small-study/index.md): A study for tests.',
+    );
     expect(Object.keys(filesOf(join(place, 'small-study'))).sort()).toEqual([
-      '1-last-tick.dark.svg', '1-last-tick.svg', 'index.md', 'small.csv', 'table.csv',
+      '1-last-tick.dark.svg',
+      '1-last-tick.svg',
+      'index.md',
+      'small.csv',
+      'table.csv',
     ]);
   });
 
@@ -70,7 +84,9 @@ describe('orrery study', () => {
     expect(await words(right, '--jobs', '0')).toMatch(/jobs are a whole number from 1 to 256/u);
     expect(await words(right, '--seeds', 'many')).toMatch(/^orrery: --seeds many: expected a seed/u);
     expect(await words(right, '--out', folder)).toMatch(/holds .*, which is no part of a study; it stays as it is$/u);
-    expect((await orrery(['study', right, '--ledger', folder], engine)).words[0]).toMatch(/cannot be opened as a ledger/u);
+    expect((await orrery(['study', right, '--ledger', folder], engine)).words[0]).toMatch(
+      /cannot be opened as a ledger/u,
+    );
   });
 
   it('lists what can be measured, with units', async () => {

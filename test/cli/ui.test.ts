@@ -25,9 +25,17 @@ describe('orrery ui', () => {
         tell(line);
         interruption.abort();
       },
-      words: tell, bytes: async () => {}, nowMs: () => 0, environment: {}, interrupted: interruption.signal,
+      words: tell,
+      bytes: async () => {},
+      nowMs: () => 0,
+      environment: {},
+      interrupted: interruption.signal,
     };
-    const exitCode = await explore(folder, { set: [], port: 0 }, { terminal, engine: async () => new RecordingEngine() });
+    const exitCode = await explore(
+      folder,
+      { set: [], port: 0 },
+      { terminal, engine: async () => new RecordingEngine() },
+    );
     expect({ exitCode, told }).toEqual({
       exitCode: 0,
       told: [
@@ -41,7 +49,10 @@ describe('orrery ui', () => {
     const missing = await orrery(['ui', 'runs/no-such-run']);
     expect(missing).toMatchObject({ exitCode: 2, words: ['orrery: runs/no-such-run does not exist'], results: [] });
     const set = await orrery(['ui', 'runs/no-such-run', '--set', 'a=1']);
-    expect(set).toMatchObject({ exitCode: 2, words: ['orrery: --set requires a model file; a run has its own values'] });
+    expect(set).toMatchObject({
+      exitCode: 2,
+      words: ['orrery: --set requires a model file; a run has its own values'],
+    });
   });
 
   it('says that its port is taken, and how to get another one', async () => {

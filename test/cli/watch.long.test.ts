@@ -31,7 +31,10 @@ function startWatching(folder: string) {
       child.kill('SIGINT');
       const { exitCode, stdout } = await end;
       expect(exitCode).toBe(130);
-      return stdout.trim().split('\n').map((line) => (JSON.parse(line) as { verdict: string }).verdict);
+      return stdout
+        .trim()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as { verdict: string }).verdict);
     },
   };
 }
@@ -45,7 +48,9 @@ test('it follows the imports of a role through a missing file, a syntax error an
   expect(await watcher.save('limit.ts', 'export const (')).toContain('cannot be imported');
   await watcher.save('limit.ts', 'export const enough = 1; console.error("looping"); for (;;);', 'looping');
   const changes = await watcher.save('limit.ts', 'export const enough = 0;');
-  expect(changes).toMatch(/Changed: limit\.ts.*verdict: pass → vacuous.*trace: \w+ → \w+\n {2}events: \d+ → \d+ \(-10\)/su);
+  expect(changes).toMatch(
+    /Changed: limit\.ts.*verdict: pass → vacuous.*trace: \w+ → \w+\n {2}events: \d+ → \d+ \(-10\)/su,
+  );
   expect(await watcher.interrupt()).toEqual(['invalid', 'pass', 'invalid', 'vacuous']);
 });
 
@@ -53,7 +58,9 @@ test('it follows a trainer and its data, but not the log that the trainer writes
   const project = new TrainerProject({ trainer: `${planted()} 2>> log.txt` });
   const watcher = startWatching(project.folder);
   await watcher.next();
-  expect(await watcher.save('trainer.mjs', `${project.read('trainer.mjs')};console.error('edited');`)).toContain('Changed: trainer.mjs\n');
+  expect(await watcher.save('trainer.mjs', `${project.read('trainer.mjs')};console.error('edited');`)).toContain(
+    'Changed: trainer.mjs\n',
+  );
   expect(await watcher.save('table.csv', `${project.read('table.csv')}\n1,1,b`)).toContain('Changed: table.csv\n');
   expect(await watcher.interrupt()).toEqual(['pass', 'pass', 'pass']);
   expect(project.leftBehind()).toEqual([]);
@@ -64,8 +71,12 @@ test('it follows the scenario and a model module, and compares measures', async 
   const text = readFileSync(writeScenario(folder), 'utf8');
   const watcher = startWatching(folder);
   await watcher.next();
-  expect(await watcher.save('small.yaml', text.replace('rounds: 4', 'rounds: 3'))).toMatch(/rounds: 4 → 3 \(-1\).*loss: \S+ → /su);
-  expect(await watcher.save('small.yaml', smallText.replace('model: bowl', 'model: ./model.ts'))).toContain('does not exist');
+  expect(await watcher.save('small.yaml', text.replace('rounds: 4', 'rounds: 3'))).toMatch(
+    /rounds: 4 → 3 \(-1\).*loss: \S+ → /su,
+  );
+  expect(await watcher.save('small.yaml', smallText.replace('model: bowl', 'model: ./model.ts'))).toContain(
+    'does not exist',
+  );
   expect(await watcher.save('model.ts', 'throw new Error("the new model");')).toContain('the new model');
   await watcher.interrupt();
 });

@@ -5,8 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import { leaseFile, lentTwice } from '../support/lease-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { orrery } from './console.ts';
-import type { Ended } from './console.ts';
+import { orrery, type Ended } from './console.ts';
 
 const failing = [leaseFile, '--seed', String(lentTwice.seed), '--set', lentTwice.overrides![0]!];
 
@@ -25,7 +24,12 @@ describe('a scenario that fails', () => {
     const ended = await why(...failing, '--svg', picture, '--out', join(folder, 'out'));
     expect(ended.exitCode, ended.words.join('\n')).toBe(0);
     expect(Object.keys(endOf(ended))).toEqual(['why', 'scenario', 'property', 'ancestors', 'shown', 'wall', 'certain']);
-    expect(endOf(ended)).toMatchObject({ why: 'told', scenario: 'lease', property: '"a lease has one borrower"', certain: '-' });
+    expect(endOf(ended)).toMatchObject({
+      why: 'told',
+      scenario: 'lease',
+      property: '"a lease has one borrower"',
+      certain: '-',
+    });
     expect(ended.results.length).toBeLessThanOrEqual(41);
     expect(ended.results.join('\n')).toContain('restored lease (lease=8)');
     expect(readFileSync(picture, 'utf8')).toMatch(/^<svg/u);
@@ -71,8 +75,10 @@ describe('what cannot be told ends with 2', () => {
   it.each([
     ['a run that passes', [leaseFile, '--seed', '1'], /passes/u, 'nothing'],
     [
-      'a property with another name', [...failing, '--property', 'a lease has one borrowers'],
-      /it breaks "a lease has one borrower"/u, 'nothing',
+      'a property with another name',
+      [...failing, '--property', 'a lease has one borrowers'],
+      /it breaks "a lease has one borrower"/u,
+      'nothing',
     ],
     ['no file', ['nowhere.yaml'], /nowhere\.yaml does not exist/u, 'invalid'],
     ['a folder that is no run', [join(leaseFile, '..')], /is not a run/u, 'invalid'],
@@ -84,7 +90,11 @@ describe('what cannot be told ends with 2', () => {
     expect(endOf(ended)['why']).toBe(end);
   });
 
-  it.each([['--depth', '0'], ['--moments', '1.5'], ['--redraws', 'x']])('%s %s', async (flag, value) => {
+  it.each([
+    ['--depth', '0'],
+    ['--moments', '1.5'],
+    ['--redraws', 'x'],
+  ])('%s %s', async (flag, value) => {
     const ended = await why(...failing, flag, value);
     expect({ exitCode: ended.exitCode, lines: ended.results.length }).toEqual({ exitCode: 2, lines: 1 });
     expect(endOf(ended)).toMatchObject({ why: 'invalid', certain: '-' });

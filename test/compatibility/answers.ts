@@ -12,7 +12,12 @@ const run = 'forgetting/1';
 
 /** Requests that change nothing, with their parameters. */
 const requests: readonly (readonly [path: string, parameters?: string])[] = [
-  ['session'], ['runs'], ['scenarios'], ['jobs'], ['runs/:run'], ['runs/:run/scenario'],
+  ['session'],
+  ['runs'],
+  ['scenarios'],
+  ['jobs'],
+  ['runs/:run'],
+  ['runs/:run/scenario'],
   ['runs/:run/events', 'fromUs=0&toUs=1000000&from=0&to=100&limit=10'],
   ['runs/:run/density', 'fromUs=0&toUs=1000000&buckets=10'],
   ['runs/:run/events/97'],
@@ -26,7 +31,11 @@ const requests: readonly (readonly [path: string, parameters?: string])[] = [
 
 /** By request: the keys of its answer, or `bytes`. */
 export async function explorerAnswers(folder: string): Promise<Record<string, string[]>> {
-  const explorer = new Explorer({ engine: { ...engine, runLine: () => '', dataFolder: undefined }, root: folder, version: '0' });
+  const explorer = new Explorer({
+    engine: { ...engine, runLine: () => '', dataFolder: undefined },
+    root: folder,
+    version: '0',
+  });
   const answers: Record<string, string[]> = {};
   try {
     for (const [path, parameters = ''] of requests) {

@@ -16,7 +16,9 @@ function formerly(path: string): string {
 
 it('loads a model that imports a moved module', async () => {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'majority.ts'), `
+  writeFileSync(
+    join(folder, 'majority.ts'),
+    `
 import { defineModel } from '${pathToFileURL(join(repositoryRoot, 'src/checker/model-file.ts')).href}';
 import { majorityOf } from '${formerly('protocols/round-commit/rules.ts')}';
 export default defineModel({
@@ -26,7 +28,8 @@ export default defineModel({
     properties: [{ name: 'a majority of five is three', kind: 'sometimes', holds: (state) => state === 3 }], actionText: (action) => action,
   }),
 });
-`);
+`,
+  );
   const { stdout, stderr, exitCode } = await orrery(['check', 'majority.ts'], { folder });
   expect(stdout, stderr).toContain('check=pass model=majority unique=4');
   expect(exitCode).toBe(0);
@@ -34,12 +37,18 @@ export default defineModel({
 
 it('runs a scenario whose role file imports a moved module', async () => {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'gossiper.ts'), `export { gossiper as default } from '${formerly('actors/gossiper.ts')}';\n`);
-  writeFileSync(join(folder, 'rumours.yaml'), `name: rumours
+  writeFileSync(
+    join(folder, 'gossiper.ts'),
+    `export { gossiper as default } from '${formerly('actors/gossiper.ts')}';\n`,
+  );
+  writeFileSync(
+    join(folder, 'rumours.yaml'),
+    `name: rumours
 roles: { gossiper: ./gossiper.ts }
 nodes: { gossiper: 3 }
 expect: [{ sometimes: a rumour was heard from another }]
-`);
+`,
+  );
   const { stdout, stderr, exitCode } = await orrery(['run', 'rumours.yaml'], { folder });
   expect(stdout, stderr).toContain('verdict=pass scenario=rumours');
   expect(exitCode).toBe(0);

@@ -19,7 +19,10 @@ const commands: readonly (readonly string[])[] = [
   ['hunt', 'hunted.yaml', '--seeds', '1..2', '--jobs', '1'],
 ];
 
-/** By the verb that was asked: the keys of its last line. Names of faults and phrases are among them, those of the stored project. */
+/**
+ * By the verb that was asked: the keys of its last line. Names of faults and phrases are among them, those of the
+ * stored project.
+ */
 export async function jsonAnswers(
   folder: string,
   orrery: (words: readonly string[]) => Promise<Printed>,
@@ -31,6 +34,8 @@ export async function jsonAnswers(
     if (!line.startsWith('{')) throw new Error(`orrery ${command.join(' ')} printed no JSON: ${stdout}${stderr}`);
     answers[`orrery ${command.slice(0, 2).join(' ')} --json`] = keysOfValue(JSON.parse(line));
   }
-  answers['verdict.json'] = keysOfValue(JSON.parse(readFileSync(join(folder, 'runs', 'counting', '1', 'verdict.json'), 'utf8')));
+  answers['verdict.json'] = keysOfValue(
+    JSON.parse(readFileSync(join(folder, 'runs', 'counting', '1', 'verdict.json'), 'utf8')),
+  );
   return answers;
 }

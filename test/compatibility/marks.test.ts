@@ -2,10 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { modelFileOf, parametersOfFile } from '../../src/ml/models/model-file.ts';
-import type { Model } from '../../src/ml/models/models.ts';
-import { parameterCount } from '../../src/ml/models/models.ts';
 import { readRoster } from '../../src/live/service/roster.ts';
+import { modelFileOf, parametersOfFile } from '../../src/ml/models/model-file.ts';
+import { parameterCount, type Model } from '../../src/ml/models/models.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
 
@@ -18,7 +17,9 @@ function change(folder: string, path: string, from: string | RegExp, to: string)
 }
 
 test.each([
-  ['replay', 'runs/counting/1', '--quiet'], ['report', 'runs/counting/1'], ['export', 'runs/counting/1'],
+  ['replay', 'runs/counting/1', '--quiet'],
+  ['report', 'runs/counting/1'],
+  ['export', 'runs/counting/1'],
 ])('%s of a run from before trace format 2 names both formats and the line that runs it again', async (...words) => {
   const folder = storedProject();
   change(folder, 'runs/counting/1/trace.segments', 'segments 2', 'segments 1');
@@ -33,7 +34,10 @@ describe('a file from the future', () => {
     const folder = storedProject();
     change(folder, 'runs/counting/1/verdict.json', '{', '{ "format": 2, "colour": "green",');
     const { exitCode, stderr } = await orreryHere(['report', 'runs/counting/1'], { folder });
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('it has format 2, and this version reads format 1')]);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringContaining('it has format 2, and this version reads format 1'),
+    ]);
   });
 
   test('scenario.resolved.yaml', async () => {
@@ -65,5 +69,7 @@ test('what is written now says its format, where no reader of the first promised
   const folder = storedProject();
   await orreryHere(['run', 'counting.yaml', '--no-report', '--quiet', '--out', 'new'], { folder });
   expect(JSON.parse(readFileSync(join(folder, 'new', 'verdict.json'), 'utf8'))).toMatchObject({ format: 1 });
-  expect(readFileSync(join(folder, 'new', 'scenario.resolved.yaml'), 'utf8')).toMatch(/^# Resolved scenario of Orrery, format 1\n/u);
+  expect(readFileSync(join(folder, 'new', 'scenario.resolved.yaml'), 'utf8')).toMatch(
+    /^# Resolved scenario of Orrery, format 1\n/u,
+  );
 });

@@ -43,11 +43,13 @@ function textOf(value: object, indent: string): string {
 
 /** The lists and names that `others` lacks. */
 export function without(lists: Lists, others: Lists): Lists {
-  return Object.fromEntries(Object.entries(lists).flatMap(([what, names]) => {
-    const known = new Set(others[what]);
-    const left = names.filter((name) => !known.has(name));
-    return what in others && left.length === 0 ? [] : [[what, left]];
-  }));
+  return Object.fromEntries(
+    Object.entries(lists).flatMap(([what, names]) => {
+      const known = new Set(others[what]);
+      const left = names.filter((name) => !known.has(name));
+      return what in others && left.length === 0 ? [] : [[what, left]];
+    }),
+  );
 }
 
 /** Records what a commit offers beyond the other commits. */

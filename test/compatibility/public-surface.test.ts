@@ -10,8 +10,7 @@ import { storedProject } from '../support/stored-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { explorerAnswers } from './answers.ts';
 import { jsonAnswers } from './json-answers.ts';
-import { readPromises, without } from './promises.ts';
-import type { Lists, Promises } from './promises.ts';
+import { readPromises, without, type Lists, type Promises } from './promises.ts';
 import { commandLine, fileWords, importPaths, nodeRequests, vocabulary } from './public-surface.ts';
 import { shipped } from './shipped.ts';
 

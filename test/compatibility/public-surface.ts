@@ -1,6 +1,6 @@
 /**
- * What users can name of this code, as lists of text. promised.json has the same lists of the commits that are promised, made by
- * these functions; public-surface.test.ts compares them.
+ * What users can name of this code, as lists of text. promised.json has the same lists of the commits that are
+ * promised, made by these functions; public-surface.test.ts compares them.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,20 +10,18 @@ import * as Schema from 'effect/Schema';
 import { parseSync } from 'vite';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
-import { exitCodes } from '../../src/terminal/exit-codes.ts';
-import { createProgram } from '../../src/cli/program.ts';
-import type { Surroundings } from '../../src/terminal/surroundings.ts';
-import { nodeKeyNames, variableOf } from '../../src/live/service/node-keys.ts';
-import { createRegistry } from '../../src/scenario/registry.ts';
-import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
 import { studyMeasures } from '../../src/analysis/study/measures/registry.ts';
 import { studySchema } from '../../src/analysis/study/words.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
-import { nameOfReference } from '../../tools/contracts/descriptions.ts';
-import type { Body, OpenApi } from '../../tools/contracts/descriptions.ts';
-import { keysOfSchema } from './keys.ts';
-import type { JsonSchema } from './keys.ts';
+import { nodeKeyNames, variableOf } from '../../src/live/service/node-keys.ts';
 import { workOf } from '../../src/live/service/work.ts';
+import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
+import { nameOfReference, type Body, type OpenApi } from '../../tools/contracts/descriptions.ts';
+import { keysOfSchema, type JsonSchema } from './keys.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -54,7 +52,9 @@ function exportedNames(file: string): string[] {
 
 /** Keys and words of scenario, study and node files. */
 export function fileWords(): Record<string, string[]> {
-  const scenario = scenarioJsonSchema(createRegistry(systems)) as JsonSchema & { readonly $defs?: Record<string, JsonSchema> };
+  const scenario = scenarioJsonSchema(createRegistry(systems)) as JsonSchema & {
+    readonly $defs?: Record<string, JsonSchema>;
+  };
   const study = Schema.toJsonSchemaDocument(studySchema as never, { onExcessProperty: 'error' } as never);
   return {
     'scenario files': keysOfSchema(scenario, scenario.$defs),
@@ -73,7 +73,8 @@ export function vocabulary(): Record<string, string[]> {
     measures: [...registry.measures.keys()].sort(),
     observations: [...registry.records.keys()].sort(),
     adversaries: [...builtinAdversaries.values()]
-      .flatMap(({ name, reads }) => [name, ...Object.keys(reads).map((key) => `${name}: ${key}`)]).sort(),
+      .flatMap(({ name, reads }) => [name, ...Object.keys(reads).map((key) => `${name}: ${key}`)])
+      .sort(),
     'measures of studies': [...studyMeasures(registry).keys()].sort(),
     'files that ship': globSync(['scenarios/*.yaml', 'sims/*.yaml', 'reports/charts/*.json'], { cwd: root }).toSorted(),
   };
@@ -81,28 +82,46 @@ export function vocabulary(): Record<string, string[]> {
 
 /** Verbs with their arguments, flags and choices; exit codes by name. */
 export function commandLine(): Record<string, string[]> {
-  const flags = verbs(createProgram({} as Surroundings, () => {}), 'orrery');
-  return { 'verbs and flags': flags.sort(), 'exit codes': Object.entries(exitCodes).map(([name, code]) => `${name} = ${code}`).sort() };
+  const flags = verbs(
+    createProgram({} as Surroundings, () => {}),
+    'orrery',
+  );
+  return {
+    'verbs and flags': flags.sort(),
+    'exit codes': Object.entries(exitCodes)
+      .map(([name, code]) => `${name} = ${code}`)
+      .sort(),
+  };
 }
 
 function verbs(command: Command, path: string): string[] {
   const flags = command.options.flatMap(({ long, short, required, argChoices = [] }) => [
-    ...[long, short].flatMap((name) => (typeof name !== 'string' ? [] : [`${path} ${name}${required ? ' VALUE' : ''}`])),
+    ...[long, short].flatMap((name) =>
+      typeof name !== 'string' ? [] : [`${path} ${name}${required ? ' VALUE' : ''}`],
+    ),
     ...argChoices.map((choice) => `${path} ${long} ${choice}`),
   ]);
-  const given = command.registeredArguments.map(({ variadic }, place) => `${path} ARGUMENT-${place + 1}${variadic ? '…' : ''}`);
+  const given = command.registeredArguments.map(
+    ({ variadic }, place) => `${path} ARGUMENT-${place + 1}${variadic ? '…' : ''}`,
+  );
   return [path, ...given, ...flags, ...command.commands.flatMap((verb) => verbs(verb, `${path} ${verb.name()}`))];
 }
 
 /** Requests that a live node answers, and the keys of its answers. */
 export function nodeRequests(): Record<string, string[]> {
   const { paths, components } = JSON.parse(JSON.stringify(controlDescription(workOf(systems)))) as OpenApi;
-  const contentOf = ({ $ref, content }: Body) => ($ref ? components.responses[nameOfReference($ref)]!.content : content) ?? {};
-  const lines = Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).flatMap(([method, { responses }]) => {
-    const request = `${method.toUpperCase()} ${path}`;
-    return Object.entries(responses).flatMap(([status, body]) => Object.entries(contentOf(body)).flatMap(([type, { schema }]) => [
-      `${request} → ${status} ${type}`, ...keysOfSchema(schema, components.schemas).map((key) => `${request} → ${status} ${key}`),
-    ]));
-  }));
+  const contentOf = ({ $ref, content }: Body) =>
+    ($ref ? components.responses[nameOfReference($ref)]!.content : content) ?? {};
+  const lines = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).flatMap(([method, { responses }]) => {
+      const request = `${method.toUpperCase()} ${path}`;
+      return Object.entries(responses).flatMap(([status, body]) =>
+        Object.entries(contentOf(body)).flatMap(([type, { schema }]) => [
+          `${request} → ${status} ${type}`,
+          ...keysOfSchema(schema, components.schemas).map((key) => `${request} → ${status} ${key}`),
+        ]),
+      );
+    }),
+  );
   return { 'requests to live nodes': lines.sort() };
 }

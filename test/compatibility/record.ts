@@ -11,8 +11,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Cli from '../../src/cli/main.ts';
 import type * as Answers from './answers.ts';
-import { jsonAnswers } from './json-answers.ts';
-import type { Printed } from './json-answers.ts';
+import { jsonAnswers, type Printed } from './json-answers.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
 import { writePromises } from './promises.ts';
 import type * as Surface from './public-surface.ts';
@@ -25,14 +24,19 @@ const commands: readonly (readonly [words: string, result: string])[] = [
   ['run scenarios/live.yaml --world memory --no-report --out runs/live', 'verdict=pass'],
   ['run scenarios/hasty.yaml --seed 3 --no-report --out runs/hasty', 'verdict=fail'],
   ['run scenarios/sites.yaml --no-report --out runs/sites', 'verdict=pass'],
-  ['run scenarios/sites.yaml --no-report --resume runs/sites --set training.rounds=5 --out runs/resumed', 'verdict=pass'],
+  [
+    'run scenarios/sites.yaml --no-report --resume runs/sites --set training.rounds=5 --out runs/resumed',
+    'verdict=pass',
+  ],
   ['run scenarios/trainer.yaml --no-report --out runs/trainer', 'verdict=pass'],
   ['hunt scenarios/hasty.yaml --seeds 1..6 --jobs 1 --out hunts/found', 'hunt=found'],
   ['study saves.yaml --jobs 1', 'study=saves'],
 ];
 
 const archived = [
-  'runs/{live,hasty,sites,resumed,trainer}', 'hunts', 'studies/**/*.{sqlite,csv,yaml}',
+  'runs/{live,hasty,sites,resumed,trainer}',
+  'hunts',
+  'studies/**/*.{sqlite,csv,yaml}',
   '{market,sponsored}/nodes/{requester,sponsor,light-client}-00/records.sqlite',
 ];
 

@@ -61,7 +61,10 @@ describe('a run folder', () => {
   });
 });
 
-test.each([['hunts', 6], ['studies', 4]])('the ledger of %s gives its %d runs', async (name, count) => {
+test.each([
+  ['hunts', 6],
+  ['studies', 4],
+])('the ledger of %s gives its %d runs', async (name, count) => {
   const file = join(folder, name, 'ledger.sqlite');
   const database = new DatabaseSync(file, { readOnly: true });
   const keys = database.prepare('SELECT code, scenario, seed FROM runs').all() as unknown as RunKey[];

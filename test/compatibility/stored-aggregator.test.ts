@@ -1,4 +1,6 @@
-/** What a live aggregator of commit 9957945 left (stored/aggregator): a checkpoint of round 2, and round 3 in its log. */
+/**
+ * What a live aggregator of commit 9957945 left (stored/aggregator): a checkpoint of round 2, and round 3 in its log.
+ */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { aggregator } from '../../src/actors/learning/aggregator.ts';
@@ -15,12 +17,24 @@ test.each([
   [2, 'cut-shard'],
   [500, 'cut-shards'],
 ])('an aggregator goes on from these records in a training of %d workers', (workers, cut) => {
-  const store = new SqliteRecords(join(storedProject(), 'aggregator', 'records.sqlite'), { bytesMax: limits.diskBytesMax, hasLived: true });
+  const store = new SqliteRecords(join(storedProject(), 'aggregator', 'records.sqlite'), {
+    bytesMax: limits.diskBytesMax,
+    hasLived: true,
+  });
   const { records: revisions, damaged } = store.restore(() => {});
   store.close();
-  const records = Object.fromEntries(Object.entries(revisions).map(([key, stored]) => [key, (stored as ValueMap)['value']!]));
-  const actor = new SteppedAggregator(configurationWith({}, workers, 1), 1).tell({ type: 'restored', records, damaged });
-  expect(actor.context['ledger']).toMatchObject({ round: 2, workers: [{ worker: 'worker-00' }, { worker: 'worker-01' }] });
+  const records = Object.fromEntries(
+    Object.entries(revisions).map(([key, stored]) => [key, (stored as ValueMap)['value']!]),
+  );
+  const actor = new SteppedAggregator(configurationWith({}, workers, 1), 1).tell({
+    type: 'restored',
+    records,
+    damaged,
+  });
+  expect(actor.context['ledger']).toMatchObject({
+    round: 2,
+    workers: [{ worker: 'worker-00' }, { worker: 'worker-01' }],
+  });
   actor.fire('electionWait').save();
   expect(actor.context).toMatchObject({ ledger: { round: 3 }, openRound: 4 });
   expect(actor.began).toContain(cut);

@@ -1,4 +1,7 @@
-/** A run of the cnn that commit 9957945 stored. Its convolutions summed in another order, so it is read and not repeated. */
+/**
+ * A run of the cnn that commit 9957945 stored. Its convolutions summed in another order, so it is read and not
+ * repeated.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

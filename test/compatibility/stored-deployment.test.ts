@@ -41,8 +41,11 @@ test.each(['records', 'backup of format 2'])('the provenance in its %s says what
   }
   project.edit('small.yaml', 'noiseMultiplier: 2', 'noiseMultiplier: 20');
   await project.run(`privacy model small.yaml ${data}`);
-  expect(await jsonOf('privacy artifact small.yaml --model model.safetensors'))
-    .toMatchObject({ private: true, noiseMultiplier: 2, rounds: 1 });
+  expect(await jsonOf('privacy artifact small.yaml --model model.safetensors')).toMatchObject({
+    private: true,
+    noiseMultiplier: 2,
+    rounds: 1,
+  });
 });
 
 test('nodes that have their data load beside the summary of earlier code', async () => {

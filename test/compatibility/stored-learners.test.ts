@@ -15,7 +15,10 @@ import { storedProject } from '../support/stored-project.ts';
 const blobs = new BlobStore(sha256Node);
 
 function recordsOf(role: string): ValueMap {
-  const store = new SqliteRecords(join(storedProject(), 'learners', `${role}.sqlite`), { bytesMax: limits.diskBytesMax, hasLived: true });
+  const store = new SqliteRecords(join(storedProject(), 'learners', `${role}.sqlite`), {
+    bytesMax: limits.diskBytesMax,
+    hasLived: true,
+  });
   const { records } = store.restore((bytes) => blobs.put(bytes));
   store.close();
   return Object.fromEntries(Object.entries(records).map(([key, stored]) => [key, (stored as ValueMap)['value']!]));
@@ -23,16 +26,25 @@ function recordsOf(role: string): ValueMap {
 
 test('the server has its last model, with the two moments of FedAdam', () => {
   expect(serverStateIn(recordsOf('parameter-server'), 2)).toMatchObject({
-    model: { version: 5, weights: { bytes: 32 }, state: { bytes: 64 }, tally: { bytes: 16 } }, entries: [],
+    model: { version: 5, weights: { bytes: 32 }, state: { bytes: 64 }, tally: { bytes: 16 } },
+    entries: [],
   });
 });
 
 test('the worker has its last update, compressed to signs, and its residual', () => {
-  expect(resultIn(recordsOf('async-worker'))).toMatchObject({ update: { bytes: 5 }, ifCounted: { residual: { bytes: 32 } } });
+  expect(resultIn(recordsOf('async-worker'))).toMatchObject({
+    update: { bytes: 5 },
+    ifCounted: { residual: { bytes: 32 } },
+  });
 });
 
 test('the gossip learner goes on from its last model', () => {
-  const section = decodeSection(gossipAveragingSection, { model: 'bowl', dimensions: 8 }, { 'gossip-learner': 3 }, blobs);
+  const section = decodeSection(
+    gossipAveragingSection,
+    { model: 'bowl', dimensions: 8 },
+    { 'gossip-learner': 3 },
+    blobs,
+  );
   const options = gossipOptionsOf({ 'gossip-averaging': section });
   const { learner } = restore(firstLearner(options, 'gossip-learner-00', 2), recordsOf('gossip-learner'));
   expect(learner).toMatchObject({ round: 5, weights: { bytes: 32 } });

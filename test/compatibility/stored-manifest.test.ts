@@ -10,8 +10,15 @@ import { randomLayer } from '../support/random-transformer.ts';
 
 it('a stored manifest names the blobs that its model is packed into', () => {
   const blobs = new BlobStore(sha256Node);
-  const { manifest } = readManifestFile(readFileSync(new URL('stored/small.manifest', import.meta.url)), (bytes) => blobs.put(bytes));
-  const layers = [0, 1, 2, 3, 4].map((layer) => randomLayer(smallShape, 'int8', layer, layer).map((piece) => blobs.put(piece)));
+  const { manifest } = readManifestFile(readFileSync(new URL('stored/small.manifest', import.meta.url)), (bytes) =>
+    blobs.put(bytes),
+  );
+  const layers = [0, 1, 2, 3, 4].map((layer) =>
+    randomLayer(smallShape, 'int8', layer, layer).map((piece) => blobs.put(piece)),
+  );
   expect(spanWeights(manifest, 0, 5)).toEqual({ shape: smallShape, precision: 'int8', from: 0, layers });
-  expect(manifest).toMatchObject({ digest: '954e2bcea009f2362f7517b989fbddfcb46a532d52190dc1e73f2ae7b8016e1c', endTokens: [2] });
+  expect(manifest).toMatchObject({
+    digest: '954e2bcea009f2362f7517b989fbddfcb46a532d52190dc1e73f2ae7b8016e1c',
+    endTokens: [2],
+  });
 });

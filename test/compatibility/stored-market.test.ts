@@ -1,4 +1,7 @@
-/** What a chain with a market and `orrery vm` left (stored/market): blocks with a dispute and a delivery, and the files of a contract. */
+/**
+ * What a chain with a market and `orrery vm` left (stored/market): blocks with a dispute and a delivery, and the files
+ * of a contract.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -11,7 +14,10 @@ import { orreryHere } from '../support/orrery-here.ts';
 const folder = join(import.meta.dirname, 'stored', 'market');
 
 test('the stored blocks of a market lead to the states that their headers name', () => {
-  const stored = decode(new Uint8Array(readFileSync(join(folder, 'blocks.cbor')))) as { ledger: object; blocks: Block[] };
+  const stored = decode(new Uint8Array(readFileSync(join(folder, 'blocks.cbor')))) as {
+    ledger: object;
+    blocks: Block[];
+  };
   let { ledger } = new TestChain(stored.ledger);
   const outcomes = stored.blocks.flatMap((block) => {
     const executed = executeBlock(ledger, block);
@@ -23,7 +29,10 @@ test('the stored blocks of a market lead to the states that their headers name',
 });
 
 test.each([
-  ['step.ovm --input @state.ovt --input i8:[[3,1],[1,4]] --input [[0],[1]] --input 1', 'i16:[[2,-2],[-3,3]]\nvm=halted gas=4236 '],
+  [
+    'step.ovm --input @state.ovt --input i8:[[3,1],[1,4]] --input [[0],[1]] --input 1',
+    'i16:[[2,-2],[-3,3]]\nvm=halted gas=4236 ',
+  ],
   ['fit.ovc', 'i32:[[515],[250]]\nvm=halted gas=1317403 '],
 ])('orrery vm run %s gives the same outputs for the same gas', async (words, start) => {
   expect((await orreryHere(['vm', 'run', ...words.split(' ')], { folder })).stdout).toContain(start);

@@ -17,8 +17,13 @@ test('a stored soak gets its verdict again, also if its last line was cut off', 
   const folder = storedSoak();
   const stored: unknown = JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8'));
   expect((await judgeSoak(folder, systems, undefined)).verdict).toMatchObject(stored as object);
-  writeFileSync(join(folder, 'samples.jsonl'), readFileSync(join(folder, 'samples.jsonl'), 'utf8').split('"ended"')[0]!);
-  expect((await judgeSoak(folder, systems, undefined)).verdict.findings.map(({ message }) => message).join()).toContain('was killed');
+  writeFileSync(
+    join(folder, 'samples.jsonl'),
+    readFileSync(join(folder, 'samples.jsonl'), 'utf8').split('"ended"')[0]!,
+  );
+  expect((await judgeSoak(folder, systems, undefined)).verdict.findings.map(({ message }) => message).join()).toContain(
+    'was killed',
+  );
   appendFileSync(join(folder, 'samples.jsonl'), '\n{}\n');
   await expect(judgeSoak(folder, systems, undefined)).rejects.toThrow(/line \d+ of .* is damaged/u);
 });
@@ -26,8 +31,14 @@ test('a stored soak gets its verdict again, also if its last line was cut off', 
 const nodes = join('networks', 'soak-gossip', 'nodes');
 const journal = join(nodes, 'gossiper-00', 'journal', '0.journal');
 const removed = (path: string): void => rmSync(path, { recursive: true });
-const filled = (text: string) => (path: string): void => writeFileSync(path, text);
-const edited = (from: RegExp, to: string) => (path: string): void => writeFileSync(path, readFileSync(path, 'utf8').replace(from, to));
+const filled =
+  (text: string) =>
+  (path: string): void =>
+    writeFileSync(path, text);
+const edited =
+  (from: RegExp, to: string) =>
+  (path: string): void =>
+    writeFileSync(path, readFileSync(path, 'utf8').replace(from, to));
 function asFolder(path: string): void {
   rmSync(path, { force: true });
   mkdirSync(path);
@@ -45,7 +56,10 @@ test.each<[string, (path: string) => void, string]>([
 ])('a soak with a damaged %s is refused (%#)', async (file, damage, words) => {
   const folder = storedSoak();
   damage(join(folder, file));
-  expect(await orreryHere(['soak', '--judge', folder], { folder })).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
+  expect(await orreryHere(['soak', '--judge', folder], { folder })).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining(words),
+  });
 });
 
 test.each<[string, (path: string) => void]>([
@@ -56,12 +70,18 @@ test.each<[string, (path: string) => void]>([
   damage(join(folder, journal));
   edited(/"ended","at":\d+/u, '"ended","at":2000000000')(join(folder, 'samples.jsonl'));
   const { findings } = (await judgeSoak(folder, systems, undefined)).verdict;
-  expect(findings).toContainEqual({ class: 'inconclusive', network: 'soak-gossip', message: expect.stringContaining(words) });
+  expect(findings).toContainEqual({
+    class: 'inconclusive',
+    network: 'soak-gossip',
+    message: expect.stringContaining(words),
+  });
 });
 
 test('a soak of a later format, and another folder, are refused', async () => {
   const folder = storedSoak();
   writeFileSync(join(folder, 'soak.json'), '{ "format": 2 }');
-  await expect(judgeSoak(folder, systems, undefined)).rejects.toThrow('it has format 2, and this version reads format 1');
+  await expect(judgeSoak(folder, systems, undefined)).rejects.toThrow(
+    'it has format 2, and this version reads format 1',
+  );
   await expect(judgeSoak(temporaryFolder(), systems, undefined)).rejects.toThrow('is not the folder of a soak');
 });

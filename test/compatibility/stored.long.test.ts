@@ -27,7 +27,12 @@ test('the tables of a queue serve as they are', async () => {
   await prepareTables(database);
   const { rows } = await database.run('SELECT code, scenario FROM orrery_hunt.results LIMIT 1');
   const results = await new ResultTable(database).read(rows[0] as { code: string; scenario: string }, [1, 2, 3, 4, 5]);
-  expect(results.map(({ seed, verdict }) => `${seed} ${verdict}`).sort()).toEqual(['1 fail', '2 pass', '3 pass', '4 pass']);
+  expect(results.map(({ seed, verdict }) => `${seed} ${verdict}`).sort()).toEqual([
+    '1 fail',
+    '2 pass',
+    '3 pass',
+    '4 pass',
+  ]);
   await database.close();
 });
 
@@ -46,7 +51,9 @@ test('a node that ran then starts again, as the same node in its next life', asy
 });
 
 test('a training replays, or says how it is run again', async () => {
-  const { stdout, stderr } = await orreryHere(['replay', 'runs/training/1', '--quiet', '--json'], { folder: storedProject() });
+  const { stdout, stderr } = await orreryHere(['replay', 'runs/training/1', '--quiet', '--json'], {
+    folder: storedProject(),
+  });
   const { verdict } = JSON.parse(stdout) as { verdict: string };
   const line = '\n  npx orrery run runs/training/1/scenario.resolved.yaml\n';
   expect(verdict === 'pass' || stderr.includes(line), stderr).toBe(true);

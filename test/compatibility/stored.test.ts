@@ -7,16 +7,15 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/kernel/bytes.ts';
-import { parametersOfFile } from '../../src/ml/models/model-file.ts';
-import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
-import { decodeEntryText } from '../../src/analysis/results/entry.ts';
-import type { RunKey } from '../../src/analysis/results/entry.ts';
+import { decodeEntryText, type RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { readRoster } from '../../src/live/service/roster.ts';
+import { toHex } from '../../src/kernel/bytes.ts';
 import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
 import { journalPath } from '../../src/live/node/storage/journals.ts';
 import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
+import { readRoster } from '../../src/live/service/roster.ts';
+import { parametersOfFile } from '../../src/ml/models/model-file.ts';
+import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
 
@@ -48,26 +47,42 @@ describe('a run folder', () => {
     expect(verdict === stored.verdict || saysWhy, stderr).toBe(true);
   });
 
-  test.each(runs.filter((run) => run !== 'runs/training/1'))('%s runs again from its resolved scenario', async (run) => {
-    const folder = storedProject();
-    const words = ['run', `${run}/scenario.resolved.yaml`, '--world', 'sim', '--no-report', '--quiet', '--out', 'again'];
-    await orreryHere(words, { folder });
-    expect(verdictOf(folder, 'again').verdict).toBe(verdictOf(folder, run).verdict);
-  });
+  test.each(runs.filter((run) => run !== 'runs/training/1'))(
+    '%s runs again from its resolved scenario',
+    async (run) => {
+      const folder = storedProject();
+      const words = [
+        'run',
+        `${run}/scenario.resolved.yaml`,
+        '--world',
+        'sim',
+        '--no-report',
+        '--quiet',
+        '--out',
+        'again',
+      ];
+      await orreryHere(words, { folder });
+      expect(verdictOf(folder, 'again').verdict).toBe(verdictOf(folder, run).verdict);
+    },
+  );
 
   test('whose role has changed is read as before, and a replay names the first difference and the line that runs it again', async () => {
     const folder = storedProject();
     const roles = readFileSync(join(folder, 'counter.ts'), 'utf8');
     writeFileSync(join(folder, 'counter.ts'), roles.replace('total: context.total + 1', 'total: context.total + 2'));
     const { exitCode, stderr } = await orreryHere(['replay', 'runs/counting/1', '--quiet'], { folder });
-    expect(stderr).toMatch(/^INVALID {2}counting, seed 1\nthis run was made by another version of Orrery, its role files or its scenario/u);
+    expect(stderr).toMatch(
+      /^INVALID {2}counting, seed 1\nthis run was made by another version of Orrery, its role files or its scenario/u,
+    );
     expect(stderr).toMatch(/the traces differ from record \d+ on/u);
     expect(stderr).toContain('\n  npx orrery run runs/counting/1/scenario.resolved.yaml\n');
     expect(exitCode).toBe(2);
     expect(await orreryHere(['export', 'runs/counting/1', '--out', '-'], { folder })).toMatchObject({ exitCode: 0 });
     const why = await orreryHere(['why', 'runs/forgetting/1', '--quiet'], { folder });
     expect(why.stderr).toContain('\n  npx orrery why runs/forgetting/1/scenario.resolved.yaml\n');
-    expect(await orreryHere(['why', 'runs/forgetting/1/scenario.resolved.yaml', '--quiet'], { folder })).toMatchObject({ exitCode: 0 });
+    expect(await orreryHere(['why', 'runs/forgetting/1/scenario.resolved.yaml', '--quiet'], { folder })).toMatchObject({
+      exitCode: 0,
+    });
   });
 });
 
@@ -99,7 +114,9 @@ describe('a ledger', () => {
 
   test('is where a study goes on', async () => {
     const folder = storedProject();
-    const { exitCode, stdout } = await orreryHere(['study', 'latency.yaml', '--seeds', '1', '--jobs', '1', '--quiet'], { folder });
+    const { exitCode, stdout } = await orreryHere(['study', 'latency.yaml', '--seeds', '1', '--jobs', '1', '--quiet'], {
+      folder,
+    });
     expect([exitCode, stdout]).toEqual([0, expect.stringContaining('study=latency cells=2 runs=2 failed=0')]);
   });
 });

@@ -2,8 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import type { TestContext } from 'vitest';
+import { expect, test, type TestContext } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { TrainerProject } from '../support/trainer-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -59,7 +58,9 @@ test('a NumPy trainer has complex weights and counters, and is built alike after
 
 test('dp-fedavg keeps the fixed tensors of a NumPy trainer, and says so', async (context) => {
   const project = projectOf(context, 'numpy', numpyScript, { privacy });
-  expect((await project.run()).stderr).toMatch(/warning: training.privacy keeps the first values .* without a kind: "?base"?\./u);
+  expect((await project.run()).stderr).toMatch(
+    /warning: training.privacy keeps the first values .* without a kind: "?base"?\./u,
+  );
   expect(tensorsOf(project)).toMatchObject({ base: [0.5, 0.5], seen: [0] });
   expect(Math.min(...tensorsOf(project)['spread']!)).toBeGreaterThan(0);
 });
@@ -116,7 +117,12 @@ net, given = train.Net(), json.load(sys.stdin)
 load_weights(net, {name: numpy.float32(given[name]).reshape(array.shape) for name, array in weights_of(net).items()})
 print(json.dumps([net.filter[0].imag.item(), net.steps.item()]))`;
   const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python'), PYTHONDONTWRITEBYTECODE: '1' };
-  const loaded = execFileSync(python, ['-c', script], { cwd: project.folder, env, input: JSON.stringify(tensors), encoding: 'utf8' });
+  const loaded = execFileSync(python, ['-c', script], {
+    cwd: project.folder,
+    env,
+    input: JSON.stringify(tensors),
+    encoding: 'utf8',
+  });
   expect(JSON.parse(loaded)).toEqual([tensors['filter']![1], 6]);
 });
 

@@ -2,8 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import type { TestContext } from 'vitest';
+import { expect, test, type TestContext } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { TrainerProject } from '../support/trainer-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -27,7 +26,13 @@ test.for([
   expect(shipped(`scenarios/${name}.yaml`)).toContain(`trainer: python3 ${file},`);
   needs(context, module);
   const scenario = join(repositoryRoot, 'scenarios', `${name}.yaml`);
-  const run = await new TrainerProject().orrery('run', scenario, '--no-report', '--set', `training.trainer=${python} ${file}`);
+  const run = await new TrainerProject().orrery(
+    'run',
+    scenario,
+    '--no-report',
+    '--set',
+    `training.trainer=${python} ${file}`,
+  );
   expect(run.stdout, run.stderr).toContain('verdict=pass');
   expect(run.stderr).not.toContain('A task failed');
 });
@@ -52,7 +57,15 @@ test.for([
 ] as const)('%s comes to the weights of the built-in model with %j', async ([module, words], context) => {
   needs(context, module);
   // With whole batches the order of samples does not matter.
-  const training = { ...words, batch: 100, localEpochs: 5, rate: 0.2, partition: 'sorted', quorum: '100%', start: 'start.safetensors' };
+  const training = {
+    ...words,
+    batch: 100,
+    localEpochs: 5,
+    rate: 0.2,
+    partition: 'sorted',
+    quorum: '100%',
+    start: 'start.safetensors',
+  };
   const builtIn = new TrainerProject({ ...training, trainer: undefined, model: 'softmax' });
   const own = new TrainerProject({ ...training, trainer });
   own.write('train.py', twins[module]);
@@ -68,7 +81,9 @@ test('prints do no harm, mistakes are named, and imported files count as the tra
   needs(context, 'numpy');
   const project = new TrainerProject({ trainer: `"${python}" -m orrery_trainer train.py`, rounds: 3 });
   project.write('size.py', 'SIZE = 300_000');
-  project.write('train.py', `import os, numpy, size
+  project.write(
+    'train.py',
+    `import os, numpy, size
 print('{"orrery": 7}', flush=True)
 from orrery_trainer import serve
 def train(w, job, kept=[]):
@@ -78,43 +93,57 @@ def train(w, job, kept=[]):
     kept.append((w["w"][-1:], float(w["w"][-1])))
     assert all(view[0] == value for view, value in kept), "an array that was kept has changed"
     return {"w": w["w"] + 0.25}, {"loss": 1}
-serve(lambda job: {"w": numpy.zeros(size.SIZE)}, train, lambda w, job: {"loss": 1, "accuracy": w["w"].min()})`);
+serve(lambda job: {"w": numpy.zeros(size.SIZE)}, train, lambda w, job: {"loss": 1, "accuracy": w["w"].min()})`,
+  );
   const run = await project.run();
   expect(run).toMatchObject({ verdict: 'pass', accuracy: 0.75 });
   expect(run.stderr).toContain('in round 1 failed: ZeroDivisionError: division by zero (train.py:7)');
   expect(run.stderr).toContain("train returned the weights ['other'], and the model has ['w']");
   expect(project.read('run/answers/output.log')).toContain('from a library');
-  expect(Object.keys(JSON.parse(project.read('run/answers/opening').split('\n')[0]!).reply.files)).toEqual(['size.py', 'train.py']);
+  expect(Object.keys(JSON.parse(project.read('run/answers/opening').split('\n')[0]!).reply.files)).toEqual([
+    'size.py',
+    'train.py',
+  ]);
 });
 
 test('answers in the forms of Flower are refused with the form that is needed', async (context) => {
   needs(context, 'numpy');
   const project = new TrainerProject({ trainer, rounds: 4 });
-  project.write('train.py', `from orrery_trainer import serve
+  project.write(
+    'train.py',
+    `from orrery_trainer import serve
 def train(w, job):
     wrong = [(w, 36, {}), (w, {"train_loss": 1}), (w, 0.5), (w, {"loss": 1, "accuracy": 85})]
     return wrong[job.round - 1] if job.worker == "worker-01" else (w, {"loss": 1, "f1": 1})
-serve(lambda job: {"w": [0]}, train, lambda w, job: {"loss": 1, "accuracy": 1})`);
+serve(lambda job: {"w": [0]}, train, lambda w, job: {"loss": 1, "accuracy": 1})`,
+  );
   const { stderr } = await project.run();
-  expect(stderr).toMatch(/counts the samples itself.*returned the keys \['train_loss'\].*returned float.*accuracy 85, .*percentage/su);
+  expect(stderr).toMatch(
+    /counts the samples itself.*returned the keys \['train_loss'\].*returned float.*accuracy 85, .*percentage/su,
+  );
   expect(project.read('run/answers/output.log')).toContain("train returned ['f1'], which Orrery does not record");
 });
 
 test('a batch of one sample moves running statistics wherever it does in PyTorch', async (context) => {
   needs(context, 'torch');
   const project = new TrainerProject({ trainer, rounds: 1, batch: 1, rate: 0.001 });
-  project.write('train.py', `from orrery_trainer import serve_torch
+  project.write(
+    'train.py',
+    `from orrery_trainer import serve_torch
 from torch import nn
 def evaluate(net, job):
     return {"loss": 1, "accuracy": net[1].running_var.ne(1).all() and net[3].running_var.eq(1).all()}
 layers = nn.Unflatten(1, (1, 2)), nn.BatchNorm1d(1), nn.Flatten(), nn.BatchNorm1d(2)
-serve_torch(lambda job: nn.Sequential(*layers, nn.Linear(2, 3)), evaluate=evaluate)`);
+serve_torch(lambda job: nn.Sequential(*layers, nn.Linear(2, 3)), evaluate=evaluate)`,
+  );
   expect(await project.run()).toMatchObject({ verdict: 'pass', accuracy: 1 });
 });
 
 test('the project of docs/start/from-flower.md learns, although its shards end with a batch of one sample', async (context) => {
   needs(context, 'torch');
-  const [data, train, scenario] = [...shipped('docs/start/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu)].map(([, text]) => text!);
+  const [data, train, scenario] = [
+    ...shipped('docs/start/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu),
+  ].map(([, text]) => text!);
   const project = new TrainerProject();
   execFileSync(python, ['-c', data!], { cwd: project.folder });
   project.write('train.py', train!);
@@ -135,5 +164,7 @@ test.for(['path', 'git URL'])('pip installs the package by its %s', (way, contex
   const source = way === 'path' ? join(repository, 'sdk/python') : `git+file://${repository}#subdirectory=sdk/python`;
   const offline = ['--no-index', '--no-deps', '--no-build-isolation', '--disable-pip-version-check'];
   execFileSync(python, ['-m', 'pip', 'install', ...offline, '--target', target, source], { stdio: 'pipe' });
-  expect(JSON.parse(execFileSync(python, ['-c', softmax], { cwd: target, input: '', encoding: 'utf8' }))).toMatchObject({ orrery: 1 });
+  expect(JSON.parse(execFileSync(python, ['-c', softmax], { cwd: target, input: '', encoding: 'utf8' }))).toMatchObject(
+    { orrery: 1 },
+  );
 });

@@ -1,18 +1,18 @@
-/** Layers on a real compute thread: the weights cross to it once, and the results are those of the event loop's thread. */
+/**
+ * Layers on a real compute thread: the weights cross to it once, and the results are those of the event loop's thread.
+ */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { act, compute as computeCommand, roleSetup } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, compute as computeCommand, roleSetup, type RoleEvent } from '../../src/actors/define.ts';
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
 import type { FromThread } from '../../src/compute/thread-messages.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import { unconducted, type NodeReport } from '../../src/live/node/host/orders.ts';
+import { beginLife } from '../../src/live/service/life.ts';
 import type { SpanWeights } from '../../src/ml/transformer/manifest.ts';
 import type { ForwardResult, Past, StepResult } from '../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../src/ml/transformer/tasks.ts';
-import { unconducted } from '../../src/live/node/host/orders.ts';
-import type { NodeReport } from '../../src/live/node/host/orders.ts';
-import { beginLife } from '../../src/live/service/life.ts';
 import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../support/layer-steps.ts';
 import { secretOf } from '../support/live-nodes.ts';
 import { memoryNetwork } from '../support/memory-network.ts';
@@ -39,7 +39,7 @@ it('a thread reads each layer once, and again only after its node has given it u
   let past: Past | null = null;
   const step = async (token: number): Promise<void> => {
     const request = stepAfter(past, { tokens: [token] });
-    const [result] = (await compute(here.tasks.forward, forwardInput(span, request)) as ForwardResult).steps;
+    const [result] = ((await compute(here.tasks.forward, forwardInput(span, request))) as ForwardResult).steps;
     expect(result).toEqual(here.step(span, request));
     past = (result as StepResult).past;
   };
@@ -56,19 +56,29 @@ it('a thread reads each layer once, and again only after its node has given it u
 
 type Holder = { span: SpanWeights };
 
-const loading = (span: SpanWeights) => act<Holder, RoleEvent>(() => (
-  { context: { span }, commands: [computeCommand('inference/load', String(span.layers.length), { span })] }));
+const loading = (span: SpanWeights) =>
+  act<Holder, RoleEvent>(() => ({
+    context: { span },
+    commands: [computeCommand('inference/load', String(span.layers.length), { span })],
+  }));
 
 /** Loads two blocks, and then gives up the second. */
-const holder = roleOf(roleSetup<Holder, RoleEvent>().createMachine({
-  context: { span: model.span(1, 3) },
-  initial: 'both',
-  states: {
-    both: { on: { restored: { actions: loading(model.span(1, 3)) }, computed: { target: 'one', actions: loading(model.span(1, 2)) } } },
-    one: { on: { computed: 'done' } },
-    done: { type: 'final' },
-  },
-}));
+const holder = roleOf(
+  roleSetup<Holder, RoleEvent>().createMachine({
+    context: { span: model.span(1, 3) },
+    initial: 'both',
+    states: {
+      both: {
+        on: {
+          restored: { actions: loading(model.span(1, 3)) },
+          computed: { target: 'one', actions: loading(model.span(1, 2)) },
+        },
+      },
+      one: { on: { computed: 'done' } },
+      done: { type: 'final' },
+    },
+  }),
+);
 
 it('a live node frees the blobs of a layer that it has given up, although no new blob comes', async () => {
   const [folder, id, pool] = [temporaryFolder(), 'bootstrap-00', computeThreads(1, [], true)];
@@ -77,15 +87,21 @@ it('a live node frees the blobs of a layer that it has given up, although no new
   const tasks = new Map(inferenceTasks.map((task) => [task.name, task]));
   const weights = model.span(1, 3).layers.flat();
   const ended = Promise.withResolvers<NodeReport>();
-  const life = await beginLife({ ...network, registry: { ...network.registry, tasks } }, {
-    specification: { id, role: holder, config: {} },
-    folder: join(folder, id), keeping: { secret: secretOf(id) }, standing: unconducted, transportOptions: { listen: [] },
-    runnerFor(blobs) {
-      for (const ref of weights) blobs.put(model.blobs.get(ref));
-      return runnersOfOneNode(pool)(blobs);
+  const life = await beginLife(
+    { ...network, registry: { ...network.registry, tasks } },
+    {
+      specification: { id, role: holder, config: {} },
+      folder: join(folder, id),
+      keeping: { secret: secretOf(id) },
+      standing: unconducted,
+      transportOptions: { listen: [] },
+      runnerFor(blobs) {
+        for (const ref of weights) blobs.put(model.blobs.get(ref));
+        return runnersOfOneNode(pool)(blobs);
+      },
+      report: (report) => void (report.kind === 'ended' && ended.resolve(report)),
     },
-    report: (report) => void (report.kind === 'ended' && ended.resolve(report)),
-  });
+  );
   onTestFinished(() => life.folder.close());
   expect(await ended.promise).toMatchObject({ how: 'finished' });
   expect(weights.map((ref) => life.blobs.has(ref))).toEqual([true, false]);

@@ -3,12 +3,15 @@ import { runTask } from '../../src/compute/inline-runner.ts';
 import { ownThreadRunners } from '../../src/compute/own-thread.ts';
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
-import { TaskRefused } from '../../src/kernel/tasks.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskDefinition } from '../../src/kernel/tasks.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
 const servesOneNode: TaskDefinition = {
-  name: 'test/serves-one-node', version: 1, isResident: true, work: () => 0, small: () => true,
+  name: 'test/serves-one-node',
+  version: 1,
+  isResident: true,
+  work: () => 0,
+  small: () => true,
   run: (_, { ownThread }) => ownThread !== undefined,
 };
 

@@ -1,11 +1,10 @@
 /** The pool of compute threads: their number leaves no mark, and the death of one hangs nobody. */
 import { afterEach, describe, expect, test } from 'vitest';
+import { ThreadPool } from '../../src/compute/threads.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { ThreadPool } from '../../src/compute/threads.ts';
 import { doubling, upTo } from '../support/puppet.ts';
-import { simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
 
 const entry = new URL('../support/compute-thread.ts', import.meta.url);
 const pools: ThreadPool[] = [];
@@ -20,14 +19,29 @@ afterEach(async () => {
   await Promise.all(pools.splice(0).map((one) => one.close()));
 });
 
-const begin = (one: ThreadPool, value: number, blobs = new BlobStore(sha256Node)) => one.runner(blobs).begin(doubling, { work: 1, value });
+const begin = (one: ThreadPool, value: number, blobs = new BlobStore(sha256Node)) =>
+  one.runner(blobs).begin(doubling, { work: 1, value });
 
-const parts = Object.fromEntries(upTo(4).map((node) => [`puppet-0${node}`, {
-  lives: [upTo(6).map((index) => ({
-    afterMs: 100 + node,
-    commands: [{ type: 'compute' as const, task: 'test/double', key: `k${index}`, input: { work: 70_000 + node, value: index } }],
-  }))],
-}]));
+const parts = Object.fromEntries(
+  upTo(4).map((node) => [
+    `puppet-0${node}`,
+    {
+      lives: [
+        upTo(6).map((index) => ({
+          afterMs: 100 + node,
+          commands: [
+            {
+              type: 'compute' as const,
+              task: 'test/double',
+              key: `k${index}`,
+              input: { work: 70_000 + node, value: index },
+            },
+          ],
+        })),
+      ],
+    },
+  ]),
+);
 
 async function hashesWith(size: number): Promise<ReturnType<SimulatedRun['hashes']>> {
   const one = pool(size);

@@ -5,9 +5,14 @@ import { TrainerProject } from '../support/trainer-project.ts';
 
 test('the lines of a traceback stay lines, and the message says what to install', async () => {
   const project = new TrainerProject({ trainer: 'cat traceback.txt >&2; exit 1' });
-  project.write('traceback.txt', "Traceback:\r\n\timport numpy\n\u001B[1;35mModuleNotFoundError\u001B[0m: No module named 'numpy'\n");
+  project.write(
+    'traceback.txt',
+    "Traceback:\r\n\timport numpy\n\u001B[1;35mModuleNotFoundError\u001B[0m: No module named 'numpy'\n",
+  );
   const { stderr } = await project.orrery('run', 'small.yaml');
-  expect(stderr).toContain("pip install numpy\n  Traceback:\n      import numpy\n  ModuleNotFoundError: No module named 'numpy'\n");
+  expect(stderr).toContain(
+    "pip install numpy\n  Traceback:\n      import numpy\n  ModuleNotFoundError: No module named 'numpy'\n",
+  );
   expect(stderr).not.toContain('\uFFFD');
 });
 

@@ -1,4 +1,6 @@
-/** A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice. */
+/**
+ * A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice.
+ */
 import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -18,7 +20,10 @@ test('a replay repeats a run without its trainer, and a new run asks the trainer
   expect(second.modelHash).not.toBe(first.modelHash);
   expect(project.read('run/answers/output.log')).toContain('a banner before the greeting');
   appendFileSync(join(project.folder, 'trainer.mjs'), '// changed');
-  expect(JSON.parse((await project.orrery('replay', 'run', '--json')).stdout)).toMatchObject({ verdict: 'pass', trace: second.trace });
+  expect(JSON.parse((await project.orrery('replay', 'run', '--json')).stdout)).toMatchObject({
+    verdict: 'pass',
+    trace: second.trace,
+  });
   expect(project.starts()).toHaveLength(2);
   expect((await project.run()).id).not.toBe(first.id);
   expect(project.leftBehind()).toEqual([]);
@@ -26,9 +31,14 @@ test('a replay repeats a run without its trainer, and a new run asks the trainer
 
 test('death and nonsense are faults of one worker in one round, and are replayed', async () => {
   const misdeeds = {
-    die: 'ended with code 3: out of memory', chatter: 'wrote "epoch 1 of 2" where a line of JSON', refuse: 'failed: no GPU',
-    short: 'answered with 12 bytes, and its 4 weights are 16', nan: 'answered with NaN in w', lossless: 'gave a wrong answer: Missing key',
-    huge: 'answered with "bytes" that is not a whole number', unshared: 'announced 16 bytes in the shared file',
+    die: 'ended with code 3: out of memory',
+    chatter: 'wrote "epoch 1 of 2" where a line of JSON',
+    refuse: 'failed: no GPU',
+    short: 'answered with 12 bytes, and its 4 weights are 16',
+    nan: 'answered with NaN in w',
+    lossless: 'gave a wrong answer: Missing key',
+    huge: 'answered with "bytes" that is not a whole number',
+    unshared: 'announced 16 bytes in the shared file',
   };
   const project = new TrainerProject({ trainer: planted(`4 ${Object.keys(misdeeds).join(' ')}`), rounds: 9 });
   const run = await project.run();
@@ -45,7 +55,10 @@ test('death and nonsense are faults of one worker in one round, and are replayed
 test('a run folder with missing or damaged answers says so, and does not start its command', async () => {
   const project = new TrainerProject({ rounds: 1 });
   await project.run();
-  const answer = join('run/answers', readdirSync('run/answers').find((name) => name.length === 64)!);
+  const answer = join(
+    'run/answers',
+    readdirSync('run/answers').find((name) => name.length === 64)!,
+  );
   const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
   appendFileSync(answer, 'x');
   expect(await replayed()).toContain('is damaged');
@@ -59,7 +72,9 @@ test('a run folder with missing or damaged answers says so, and does not start i
 });
 
 test('a trainer that ignores a term of the strategy is refused', async () => {
-  expect((await new TrainerProject({ strategy: 'fedprox' }).run()).stderr).toContain('did not apply the strategy\'s term "proximal"');
+  expect((await new TrainerProject({ strategy: 'fedprox' }).run()).stderr).toContain(
+    'did not apply the strategy\'s term "proximal"',
+  );
 });
 
 test('a trainer that hangs is ended, and --twice repeats its time-out without it', async () => {
@@ -97,8 +112,13 @@ test('why, report and the explorer need no trainer; shrink starts it when that i
   onTestFinished(() => client.close());
   cpSync(join(project.folder, 'run'), join(client.root, 'runs/small/1'), { recursive: true });
   await client.serve();
-  const { event } = await client.json<{ event: number }>('runs/small%2F1/next?from=100&direction=forward&to=event&node=worker-01');
-  expect(await client.json(`runs/small%2F1/events/${event}`)).toMatchObject({ after: expect.anything(), stateRefusal: null });
+  const { event } = await client.json<{ event: number }>(
+    'runs/small%2F1/next?from=100&direction=forward&to=event&node=worker-01',
+  );
+  expect(await client.json(`runs/small%2F1/events/${event}`)).toMatchObject({
+    after: expect.anything(),
+    stateRefusal: null,
+  });
   expect((await project.orrery('shrink', 'run')).stderr).toContain('ORRERY_TRUST_RUN=1 allows');
   expect(project.starts()).toHaveLength(1);
 
@@ -126,17 +146,23 @@ test('the runs of a hunt share a process, and a study varies the command', async
   await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
 });
 
-test.each([['memory'], ['tcp', '--pack', '5']])('live nodes train in the world %s, and are replayed without it', async (...world) => {
-  const project = new TrainerProject({ roundTimeout: '60s' });
-  expect(await project.run('--world', ...world)).toMatchObject({ verdict: 'pass', rounds: 2, accuracy: 0.5 });
-  const starts = project.starts();
-  expect(await project.orrery('replay', 'run')).toMatchObject({ exitCode: 0 });
-  expect(project.starts()).toEqual(starts);
-  await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
-});
+test.each([['memory'], ['tcp', '--pack', '5']])(
+  'live nodes train in the world %s, and are replayed without it',
+  async (...world) => {
+    const project = new TrainerProject({ roundTimeout: '60s' });
+    expect(await project.run('--world', ...world)).toMatchObject({ verdict: 'pass', rounds: 2, accuracy: 0.5 });
+    const starts = project.starts();
+    expect(await project.orrery('replay', 'run')).toMatchObject({ exitCode: 0 });
+    expect(project.starts()).toEqual(starts);
+    await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
+  },
+);
 
 test('deployed nodes train, each with its own process', async () => {
-  const project = new TrainerProject({ roundTimeout: '60s' }, { nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 } });
+  const project = new TrainerProject(
+    { roundTimeout: '60s' },
+    { nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 } },
+  );
   const scenario = project.read('small.yaml');
   const { nodes } = await writeLiveNetwork(project.folder, { workers: 1 });
   project.write('small.yaml', scenario);
@@ -151,7 +177,11 @@ test('deployed nodes train, each with its own process', async () => {
 });
 
 test('early stopping outlasts a failed evaluation, and remembers its best round', async () => {
-  const words = { rounds: 9, earlyStopping: { metric: 'accuracy', patience: 3 }, selection: { workers: 2, by: 'oort' } };
+  const words = {
+    rounds: 9,
+    earlyStopping: { metric: 'accuracy', patience: 3 },
+    selection: { workers: 2, by: 'oort' },
+  };
   const run = await new TrainerProject({ trainer: planted('4 blind'), ...words }).run();
   expect(run).toMatchObject({ verdict: 'pass', rounds: 4 });
   expect(run.stderr).toContain('failed: no GPU');
@@ -163,6 +193,10 @@ test('each run of a study asks the trainer itself', async () => {
   project.write('seeds.yaml', JSON.stringify({ ...words, axes: { rounds: { path: 'training.rounds', values: [2] } } }));
   const study = await project.orrery('study', 'seeds.yaml', '--jobs', '1');
   expect(study.exitCode, study.stderr).toBe(0);
-  const [head, ...rows] = project.read('studies/seeds/runs.csv').trim().split(/\r?\n/u).map((line) => line.split(','));
+  const [head, ...rows] = project
+    .read('studies/seeds/runs.csv')
+    .trim()
+    .split(/\r?\n/u)
+    .map((line) => line.split(','));
   expect(new Set(rows.map((row) => row[head!.indexOf('loss')])).size).toBe(2);
 });

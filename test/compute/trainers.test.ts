@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { assert, expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { queuedWork, serveWork } from '../../src/analysis/queue/served-work.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
 import { planScenario } from '../../src/analysis/hunt/plan.ts';
+import { queuedWork, serveWork } from '../../src/analysis/queue/served-work.ts';
 import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
+import { TrainerProject } from '../support/trainer-project.ts';
 
 test.each([
   [{ trainer: 'no-such-python train.py' }, /training\.trainer.*ended with code 127.*not found/u],
@@ -21,11 +21,22 @@ test.each([
 test('a worker of a queue starts only the command that its own scenario file names', async () => {
   onTestFinished(stopIdlePrograms);
   const [sender, worker] = [new TrainerProject(), new TrainerProject()];
-  const planned = await planScenario(join(sender.folder, 'small.yaml'), { overrides: [], seeds: [1], systems, dataFolder: undefined });
+  const planned = await planScenario(join(sender.folder, 'small.yaml'), {
+    overrides: [],
+    seeds: [1],
+    systems,
+    dataFolder: undefined,
+  });
   assert(planned.kind === 'planned');
-  const [work, options] = [queuedWork('', planned.scenario, sender.folder), { folder: worker.folder, systems, dataFolder: undefined }];
+  const [work, options] = [
+    queuedWork('', planned.scenario, sender.folder),
+    { folder: worker.folder, systems, dataFolder: undefined },
+  ];
   const other = { ...work, text: work.text.replace('trainer.mjs', 'trainer.mjs 5') };
-  expect(await serveWork(other, 1, options)).toEqual({ kind: 'refused', why: expect.stringContaining('is started only where') });
+  expect(await serveWork(other, 1, options)).toEqual({
+    kind: 'refused',
+    why: expect.stringContaining('is started only where'),
+  });
   expect(worker.starts()).toEqual([]);
   expect(await serveWork(work, 1, options)).toMatchObject({ kind: 'served' });
 });

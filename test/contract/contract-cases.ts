@@ -6,4 +6,7 @@ import { fileURLToPath } from 'node:url';
 const folder = fileURLToPath(new URL('./cases/', import.meta.url));
 
 /** Name and file of each case. */
-export const contractCases = readdirSync(folder).map((file): [string, string] => [file.replace('.yaml', ''), join(folder, file)]);
+export const contractCases = readdirSync(folder).map((file): [string, string] => [
+  file.replace('.yaml', ''),
+  join(folder, file),
+]);

@@ -1,15 +1,15 @@
 /** Calls its numbers. The story is in cries.ts. */
-import { act, defineRole, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { cries, criesProtocol } from './cries.ts';
-import type { Cried } from './cries.ts';
+import { cries, criesProtocol, type Cried } from './cries.ts';
 
 type Context = { readonly listener: NodeId; readonly number: number };
 
 const cry = act<Context, RoleEvent<Cried>>(({ context: { listener, number } }) =>
-  number >= cries ? { context: { number: number + 1 } }
-    : { context: { number: number + 1 }, commands: [send(listener, { kind: 'Cried', number: number + 1 })] });
+  number >= cries
+    ? { context: { number: number + 1 } }
+    : { context: { number: number + 1 }, commands: [send(listener, { kind: 'Cried', number: number + 1 })] },
+);
 
 export default defineRole({
   name: 'crier',
@@ -25,7 +25,10 @@ export default defineRole({
       context: ({ input }) => ({ listener: (input.config['known'] as { listener: NodeId[] }).listener[0]!, number: 0 }),
       initial: 'calling',
       states: {
-        calling: { always: { guard: 'silent', target: 'silent' }, after: { breath: { target: 'calling', reenter: true, actions: cry } } },
+        calling: {
+          always: { guard: 'silent', target: 'silent' },
+          after: { breath: { target: 'calling', reenter: true, actions: cry } },
+        },
         silent: { type: 'final' },
       },
     }),

@@ -2,8 +2,7 @@
  * What datagrams may do that streams do not: vanish, come twice, come altered. A crier calls numbers to a listener
  * and waits for nothing.
  */
-import type { Observation, Outcome, Property } from '../../src/kernel/properties.ts';
-import { irrelevant, satisfied } from '../../src/kernel/properties.ts';
+import { irrelevant, satisfied, type Observation, type Outcome, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 
 export type Cried = { kind: 'Cried'; number: number };
@@ -12,7 +11,10 @@ export type Cried = { kind: 'Cried'; number: number };
 export const cries = 30;
 
 const heard = (name: string, holds: (last: number, number: number) => boolean): Property<{ last: number }> => ({
-  name, kind: 'sometimes', watches: ['cry-heard'], start: () => ({ last: 0 }),
+  name,
+  kind: 'sometimes',
+  watches: ['cry-heard'],
+  start: () => ({ last: 0 }),
   observe(state, { data }: Observation): Outcome {
     const number = Number(data['number']);
     const { last } = state;
@@ -22,7 +24,11 @@ const heard = (name: string, holds: (last: number, number: number) => boolean): 
 });
 
 const refused: Property<null> = {
-  name: 'an altered cry was refused', kind: 'sometimes', watches: ['world-rejected'], start: () => null, observe: () => satisfied,
+  name: 'an altered cry was refused',
+  kind: 'sometimes',
+  watches: ['world-rejected'],
+  start: () => null,
+  observe: () => satisfied,
 };
 
 export const criesProtocol = defineProtocol({

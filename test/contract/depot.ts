@@ -1,8 +1,6 @@
 /** Counts what couriers bring. The story is in parcels.ts. */
-import { act, defineRole, record, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
-import { parcelsProtocol } from './parcels.ts';
-import type { ClosingAsked, ParcelHanded } from './parcels.ts';
+import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
+import { parcelsProtocol, type ClosingAsked, type ParcelHanded } from './parcels.ts';
 
 type Context = { readonly count: number; readonly parcels: readonly number[]; readonly closed: boolean };
 
@@ -10,11 +8,17 @@ const hear = act<Context, RoleEvent<ParcelHanded | ClosingAsked>>(({ context: { 
   if (event.type === 'ParcelHanded') {
     const { number, life } = event.message;
     const known = parcels.includes(number) ? parcels : [...parcels, number];
-    return { context: { parcels: known }, commands: [record('parcel-received', { number, life: `${event.from}#${life}` })] };
+    return {
+      context: { parcels: known },
+      commands: [record('parcel-received', { number, life: `${event.from}#${life}` })],
+    };
   }
   if (event.type !== 'ClosingAsked') return {};
   const counted = closed ? [] : [record('depot-closed', { received: parcels.length, expected: count })];
-  return { context: { closed: true }, commands: [...counted, send(event.from, { kind: 'DepotClosed', attempt: event.message.attempt })] };
+  return {
+    context: { closed: true },
+    commands: [...counted, send(event.from, { kind: 'DepotClosed', attempt: event.message.attempt })],
+  };
 });
 
 export default defineRole({
@@ -24,7 +28,11 @@ export default defineRole({
   knows: [],
   tasks: [],
   machine: roleSetup<Context, RoleEvent<ParcelHanded | ClosingAsked>>().createMachine({
-    context: ({ input }) => ({ count: (input.config['parcels'] as { count: number }).count, parcels: [], closed: false }),
+    context: ({ input }) => ({
+      count: (input.config['parcels'] as { count: number }).count,
+      parcels: [],
+      closed: false,
+    }),
     initial: 'open',
     states: { open: { on: { '*': { actions: hear } } } },
   }),

@@ -1,11 +1,10 @@
 /** Writes down what it hears. The story is in cries.ts. */
-import { act, defineRole, record, roleSetup } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
-import { criesProtocol } from './cries.ts';
-import type { Cried } from './cries.ts';
+import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/actors/define.ts';
+import { criesProtocol, type Cried } from './cries.ts';
 
 const hear = act<object, RoleEvent<Cried>>(({ event }) =>
-  event.type === 'Cried' ? { commands: [record('cry-heard', { number: event.message.number })] } : {});
+  event.type === 'Cried' ? { commands: [record('cry-heard', { number: event.message.number })] } : {},
+);
 
 export default defineRole({
   name: 'listener',

@@ -1,9 +1,7 @@
 /** Talks to itself. The story is in mutters.ts. */
-import { act, defineRole, record, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { firstWords, muttersProtocol, secondWords } from './mutters.ts';
-import type { Muttered } from './mutters.ts';
+import { firstWords, muttersProtocol, secondWords, type Muttered } from './mutters.ts';
 
 type Context = { readonly self: NodeId; readonly first: number };
 
@@ -16,10 +14,15 @@ const hear = act<Context, RoleEvent<Muttered>>(({ context: { self, first }, even
   if (event.type !== 'Muttered') return {};
   const isFirst = event.message.number < firstWords;
   // The simulator hands over what came at one moment in an order of its own.
-  return { context: { first: isFirst ? first + 1 : first }, commands: first === 0 ? words(self, secondWords, firstWords) : [] };
+  return {
+    context: { first: isFirst ? first + 1 : first },
+    commands: first === 0 ? words(self, secondWords, firstWords) : [],
+  };
 });
 
-const conclude = act<Context, RoleEvent<Muttered>>(({ context: { first } }) => ({ commands: [record('mutters-heard', { first })] }));
+const conclude = act<Context, RoleEvent<Muttered>>(({ context: { first } }) => ({
+  commands: [record('mutters-heard', { first })],
+}));
 
 export default defineRole({
   name: 'mutterer',
@@ -28,16 +31,18 @@ export default defineRole({
   knows: [],
   tasks: [],
   concludes: true,
-  machine: roleSetup<Context, RoleEvent<Muttered>>().extend({ delays: { silence: 500 } }).createMachine({
-    context: ({ input }) => ({ self: input.self, first: 0 }),
-    initial: 'waking',
-    states: {
-      waking: { on: { restored: { target: 'muttering', actions: begin } } },
-      muttering: {
-        on: { Muttered: { target: 'muttering', reenter: true, actions: hear } },
-        after: { silence: { target: 'silent', actions: conclude } },
+  machine: roleSetup<Context, RoleEvent<Muttered>>()
+    .extend({ delays: { silence: 500 } })
+    .createMachine({
+      context: ({ input }) => ({ self: input.self, first: 0 }),
+      initial: 'waking',
+      states: {
+        waking: { on: { restored: { target: 'muttering', actions: begin } } },
+        muttering: {
+          on: { Muttered: { target: 'muttering', reenter: true, actions: hear } },
+          after: { silence: { target: 'silent', actions: conclude } },
+        },
+        silent: { type: 'final' },
       },
-      silent: { type: 'final' },
-    },
-  }),
+    }),
 });

@@ -1,11 +1,10 @@
-/**
- * What a mailbox takes, and what becomes of the rest. A mutterer tells itself more in two steps than may wait for it: most at
- * once, and some more when it hears the first word. Peers hardly fill the mailbox of a live node: it reads on in a protocol of
- * theirs when its actor has heard what came before.
- */
-import { irrelevant, satisfied, unmet } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
 import { limits } from '../../src/kernel/limits.ts';
+/**
+ * What a mailbox takes, and what becomes of the rest. A mutterer tells itself more in two steps than may wait for it:
+ * most at once, and some more when it hears the first word. Peers hardly fill the mailbox of a live node: it reads on
+ * in a protocol of theirs when its actor has heard what came before.
+ */
+import { irrelevant, satisfied, unmet, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 
 export type Muttered = { kind: 'Muttered'; number: number };
@@ -15,12 +14,18 @@ export const firstWords = 0.9 * limits.mailboxInputsMax;
 export const secondWords = 0.2 * limits.mailboxInputsMax;
 
 const refused: Property<null> = {
-  name: 'a word found the mailbox full', kind: 'sometimes', watches: ['world-rejected'], start: () => null,
+  name: 'a word found the mailbox full',
+  kind: 'sometimes',
+  watches: ['world-rejected'],
+  start: () => null,
   observe: (_state, { data }) => (data['reason'] === 'mailboxFull' ? satisfied : irrelevant),
 };
 
 const firstHeard: Property<null> = {
-  name: 'every word was heard that came first', kind: 'eventually', watches: ['mutters-heard'], start: () => null,
+  name: 'every word was heard that came first',
+  kind: 'eventually',
+  watches: ['mutters-heard'],
+  start: () => null,
   observe: (_state, { data }) => (Number(data['first']) === firstWords ? satisfied : unmet),
 };
 

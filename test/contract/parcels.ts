@@ -8,8 +8,16 @@
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
-import type { Observation, Outcome, Property } from '../../src/kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../src/kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../src/kernel/properties.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { withDefault } from '../../src/protocols/quantities.ts';
@@ -33,7 +41,10 @@ export const packTask: TaskDefinition = {
 type Received = { last: number; gaps: number };
 
 /** A fold over what the depot receives from each life of the courier. */
-const received = (state: Record<string, Received>, { data }: Observation): { before: Received | undefined; number: number } => {
+const received = (
+  state: Record<string, Received>,
+  { data }: Observation,
+): { before: Received | undefined; number: number } => {
   const life = String(data['life']);
   const before = state[life];
   const number = Number(data['number']);
@@ -43,7 +54,10 @@ const received = (state: Record<string, Received>, { data }: Observation): { bef
 };
 
 const inOrder: Property<Record<string, Received>> = {
-  name: 'parcels of one life arrive in order, and once', kind: 'always', watches: ['parcel-received'], start: () => ({}),
+  name: 'parcels of one life arrive in order, and once',
+  kind: 'always',
+  watches: ['parcel-received'],
+  start: () => ({}),
   observe(state, observation) {
     const { before, number } = received(state, observation);
     if (before === undefined || number > before.last) return satisfied;
@@ -52,7 +66,9 @@ const inOrder: Property<Record<string, Received>> = {
 };
 
 const savedBeforeSent: Property<{ highest: number }> = {
-  name: 'what was handed over had been saved', kind: 'always', watches: ['parcel-received', 'courier-returned'],
+  name: 'what was handed over had been saved',
+  kind: 'always',
+  watches: ['parcel-received', 'courier-returned'],
   start: () => ({ highest: 0 }),
   observe(state, observation) {
     if (observation.kind === 'parcel-received') {
@@ -67,20 +83,33 @@ const savedBeforeSent: Property<{ highest: number }> = {
 };
 
 const neverRings: Property<null> = {
-  name: 'a stopped alarm never rings', kind: 'always', watches: ['alarm-rang', 'parcel-received'], start: () => null,
+  name: 'a stopped alarm never rings',
+  kind: 'always',
+  watches: ['alarm-rang', 'parcel-received'],
+  start: () => null,
   observe(_state, observation) {
     if (observation.kind !== 'alarm-rang') return satisfied;
     return violated('an alarm rang that had been stopped', factOf(observation, 'heard it'));
   },
 };
 
-const seen = (name: string, kind: string, holds: (observation: Observation) => boolean = () => true): Property<null> => ({
-  name, kind: 'sometimes', watches: [kind], start: () => null,
+const seen = (
+  name: string,
+  kind: string,
+  holds: (observation: Observation) => boolean = () => true,
+): Property<null> => ({
+  name,
+  kind: 'sometimes',
+  watches: [kind],
+  start: () => null,
   observe: (_state, observation): Outcome => (holds(observation) ? satisfied : irrelevant),
 });
 
 const allArrive: Property<null> = {
-  name: 'every parcel arrived', kind: 'eventually', watches: ['depot-closed'], start: () => null,
+  name: 'every parcel arrived',
+  kind: 'eventually',
+  watches: ['depot-closed'],
+  start: () => null,
   observe: (_state, { data }) => (data['received'] === data['expected'] ? satisfied : unmet),
 };
 
@@ -96,12 +125,18 @@ export const parcelsProtocol = defineProtocol({
     defineMessage('DepotClosed', { attempt: CountSchema }, ['attempt']),
   ],
   records: {
-    'parcel-received': 'the depot has a parcel', 'courier-returned': 'a courier has read its note', 'alarm-rang': 'a stopped alarm rang',
-    'link-changed': 'a connection came or went', 'note-failed': 'a note could not be saved', 'packing-failed': 'a task failed',
-    'depot-closed': 'the depot has counted its parcels', 'clock-read': 'a courier looked at its clocks',
+    'parcel-received': 'the depot has a parcel',
+    'courier-returned': 'a courier has read its note',
+    'alarm-rang': 'a stopped alarm rang',
+    'link-changed': 'a connection came or went',
+    'note-failed': 'a note could not be saved',
+    'packing-failed': 'a task failed',
+    'depot-closed': 'the depot has counted its parcels',
+    'clock-read': 'a courier looked at its clocks',
   },
   section: {
-    key: 'parcels', about: 'How many parcels there are.',
+    key: 'parcels',
+    about: 'How many parcels there are.',
     schema: Schema.Struct({ count: withDefault(CountSchema, 20) }),
   },
   invariants: [inOrder, savedBeforeSent, neverRings],

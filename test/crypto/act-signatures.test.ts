@@ -6,7 +6,12 @@ import { signerOf } from '../support/signatures.ts';
 
 const signer = signerOf(1);
 const [own, other] = [signaturesOf('worker-00', signer), signaturesOf('worker-01', signer)];
-const frame = bytesToSign({ from: 'worker-00', incarnation: 0, to: 'aggregator-00', message: { kind: 'UpdateClaimed' } });
+const frame = bytesToSign({
+  from: 'worker-00',
+  incarnation: 0,
+  to: 'aggregator-00',
+  message: { kind: 'UpdateClaimed' },
+});
 
 it("an act's signature is valid for its node and its bytes only", () => {
   const signature = own.sign(frame);

@@ -1,13 +1,16 @@
 /** Ed25519 twice, in JavaScript and by OpenSSL: published vectors, equal bytes, equal verdicts. */
 import { createHash, createPublicKey, verify as verifyByOpenSsl } from 'node:crypto';
-import { ed25519 } from '@noble/curves/ed25519.js';
 import { fc } from '@fast-check/vitest';
+import { ed25519 } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { concatBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 
-const schemes = [['JavaScript', ed25519Pure], ['OpenSSL', ed25519Node]] as const;
+const schemes = [
+  ['JavaScript', ed25519Pure],
+  ['OpenSSL', ed25519Node],
+] as const;
 
 /** Both verdicts on a signature; they must be one. */
 function verdict(signature: Uint8Array, bytes: Uint8Array, publicKey: Uint8Array): boolean {
@@ -71,16 +74,22 @@ describe('both implementations', () => {
 
   it('give the same key and signature, and refuse it once any bit of it or of the text is another', () => {
     fc.assert(
-      fc.property(secrets, fc.uint8Array({ minLength: 1, maxLength: 200 }), fc.nat(), fc.nat(7), (secret, bytes, place, bit) => {
-        const [pure, native] = [ed25519Pure.signerOf(secret), ed25519Node.signerOf(secret)];
-        expect(native.publicKey).toEqual(pure.publicKey);
-        const signature = pure.sign(bytes);
-        expect(native.sign(bytes)).toEqual(signature);
-        expect(verdict(signature, bytes, pure.publicKey)).toBe(true);
-        const whole = concatBytes(signature, bytes);
-        whole[place % whole.length]! ^= 1 << bit;
-        expect(verdict(whole.subarray(0, 64), whole.subarray(64), pure.publicKey)).toBe(false);
-      }),
+      fc.property(
+        secrets,
+        fc.uint8Array({ minLength: 1, maxLength: 200 }),
+        fc.nat(),
+        fc.nat(7),
+        (secret, bytes, place, bit) => {
+          const [pure, native] = [ed25519Pure.signerOf(secret), ed25519Node.signerOf(secret)];
+          expect(native.publicKey).toEqual(pure.publicKey);
+          const signature = pure.sign(bytes);
+          expect(native.sign(bytes)).toEqual(signature);
+          expect(verdict(signature, bytes, pure.publicKey)).toBe(true);
+          const whole = concatBytes(signature, bytes);
+          whole[place % whole.length]! ^= 1 << bit;
+          expect(verdict(whole.subarray(0, 64), whole.subarray(64), pure.publicKey)).toBe(false);
+        },
+      ),
       { numRuns: 25 },
     );
   });
@@ -105,14 +114,23 @@ describe('both implementations', () => {
   const order = Point.Fn.ORDER;
   const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x${toHex(bytes.toReversed())}`);
   const bytesOf = (number: bigint): Uint8Array => fromHex(number.toString(16).padStart(64, '0')).toReversed();
-  const sha512 = (...parts: Uint8Array[]): Uint8Array => new Uint8Array(createHash('sha512').update(concatBytes(...parts)).digest());
-  const challenge = (r: Uint8Array, key: Uint8Array, bytes: Uint8Array): bigint => numberOf(sha512(r, key, bytes)) % order;
+  const sha512 = (...parts: Uint8Array[]): Uint8Array =>
+    new Uint8Array(
+      createHash('sha512')
+        .update(concatBytes(...parts))
+        .digest(),
+    );
+  const challenge = (r: Uint8Array, key: Uint8Array, bytes: Uint8Array): bigint =>
+    numberOf(sha512(r, key, bytes)) % order;
   const { scalar } = ed25519.utils.getExtendedPublicKey(secret);
   /** A point of order 8: eight times itself is the neutral point. */
   const torsion = Point.fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a');
-  const openSsl = (key: Uint8Array) => createPublicKey({
-    key: Buffer.from(concatBytes(fromHex('302a300506032b6570032100'), key)), format: 'der', type: 'spki',
-  });
+  const openSsl = (key: Uint8Array) =>
+    createPublicKey({
+      key: Buffer.from(concatBytes(fromHex('302a300506032b6570032100'), key)),
+      format: 'der',
+      type: 'spki',
+    });
 
   it('refuse a number s that is not below the order of the group, which would be a second form of one signature', () => {
     const s = numberOf(signature.subarray(32)) + order;
@@ -141,12 +159,14 @@ describe('both implementations', () => {
   it('refuse a key outside of the prime subgroup, under which OpenSSL takes one signature in eight', () => {
     const key = Point.BASE.multiply(scalar).add(torsion).toBytes();
     const point = Point.BASE.multiply(777n).toBytes();
-    const forgedFor = (bytes: Uint8Array) => concatBytes(point, bytesOf((777n + challenge(point, key, bytes) * scalar) % order));
+    const forgedFor = (bytes: Uint8Array) =>
+      concatBytes(point, bytesOf((777n + challenge(point, key, bytes) * scalar) % order));
     const texts = Array.from({ length: 64 }, (_, index) => Uint8Array.of(index));
     const taken = texts.filter((bytes) => verifyByOpenSsl(null, bytes, openSsl(key), forgedFor(bytes)));
     expect(taken.length).toBeGreaterThan(0);
     expect(taken.length).toBeLessThan(texts.length);
-    for (const bytes of [...taken.slice(0, 4), ...texts.slice(0, 4)]) expect(verdict(forgedFor(bytes), bytes, key)).toBe(false);
+    for (const bytes of [...taken.slice(0, 4), ...texts.slice(0, 4)])
+      expect(verdict(forgedFor(bytes), bytes, key)).toBe(false);
   });
 
   it('refuse a key that is no point of the curve, or not in its shortest form', () => {

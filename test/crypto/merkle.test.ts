@@ -5,7 +5,16 @@ import { merkleTree, verifyMerkleProof } from '../../src/crypto/merkle.ts';
 import { concatBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
 
 /** The reference tree of Certificate Transparency (transparency-dev/merkle, testonly/constants.go). */
-const reference = ['', '00', '10', '2021', '3031', '40414243', '5051525354555657', '606162636465666768696a6b6c6d6e6f'].map(fromHex);
+const reference = [
+  '',
+  '00',
+  '10',
+  '2021',
+  '3031',
+  '40414243',
+  '5051525354555657',
+  '606162636465666768696a6b6c6d6e6f',
+].map(fromHex);
 
 test.each([
   [0, 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'],
@@ -19,16 +28,20 @@ test.each([
 });
 
 test('a proof holds for its leaf in its place only', () => {
-  fc.assert(fc.property(fc.integer({ min: 2, max: 40 }), fc.nat(), (count, pick) => {
-    const leaves = Array.from({ length: count }, (_, index) => Uint8Array.of(index));
-    const tree = merkleTree(sha256, leaves);
-    const proof = tree.proofOf(pick % count);
-    const holds = (change: object, leaf = leaves[proof.index]!) => verifyMerkleProof(sha256, tree.root, leaf, { ...proof, ...change });
-    expect(holds({})).toBe(true);
-    expect(holds({}, Uint8Array.of(99))).toBe(false);
-    for (const index of [(proof.index + 1) % count, -1, count, 0.5]) expect(holds({ index })).toBe(false);
-    for (const siblings of [proof.siblings.slice(0, -1), [...proof.siblings, tree.root]]) expect(holds({ siblings })).toBe(false);
-  }));
+  fc.assert(
+    fc.property(fc.integer({ min: 2, max: 40 }), fc.nat(), (count, pick) => {
+      const leaves = Array.from({ length: count }, (_, index) => Uint8Array.of(index));
+      const tree = merkleTree(sha256, leaves);
+      const proof = tree.proofOf(pick % count);
+      const holds = (change: object, leaf = leaves[proof.index]!) =>
+        verifyMerkleProof(sha256, tree.root, leaf, { ...proof, ...change });
+      expect(holds({})).toBe(true);
+      expect(holds({}, Uint8Array.of(99))).toBe(false);
+      for (const index of [(proof.index + 1) % count, -1, count, 0.5]) expect(holds({ index })).toBe(false);
+      for (const siblings of [proof.siblings.slice(0, -1), [...proof.siblings, tree.root]])
+        expect(holds({ siblings })).toBe(false);
+    }),
+  );
 });
 
 test('neither an inner node as a leaf nor a repeated last leaf gives the same root', () => {

@@ -1,12 +1,16 @@
 /** Noise against the vectors of cacophony, and its sessions over links that lose, repeat and reorder. */
 import { createCipheriv } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { noBytes, nonceEnd } from '../../src/crypto/noise-cipher.ts';
-import type { NoiseCipher } from '../../src/crypto/noise-cipher.ts';
-import { noncesPerKey, openInSession, replayWindow, sealInSession, sessionOf } from '../../src/crypto/noise-session.ts';
-import type { NoiseSession } from '../../src/crypto/noise-session.ts';
-import { isFinished, readMessage, split, startHandshake, writeMessage } from '../../src/crypto/noise.ts';
-import type { Suite } from '../../src/crypto/noise.ts';
+import { noBytes, nonceEnd, type NoiseCipher } from '../../src/crypto/noise-cipher.ts';
+import {
+  noncesPerKey,
+  openInSession,
+  replayWindow,
+  sealInSession,
+  sessionOf,
+  type NoiseSession,
+} from '../../src/crypto/noise-session.ts';
+import { isFinished, readMessage, split, startHandshake, writeMessage, type Suite } from '../../src/crypto/noise.ts';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
@@ -48,9 +52,13 @@ function follow(p: Primitives, vector: Vector): void {
   for (const { state } of ends) expect(toHex(state.h)).toBe(vector['handshake_hash']);
 }
 
-test.skipIf(!published)
-  .each([['OpenSSL', primitivesNode], ['noble', primitivesPure]])('matching vectors hold on %s (needs files of ORRERY_DATA)', (_, p) => {
-  const matching = published!.vectors.filter((one) => /^Noise_(?:XX|XK|IK|X)_25519_\w+_(?:SHA256|BLAKE2s)$/u.test(one.protocol_name));
+test.skipIf(!published).each([
+  ['OpenSSL', primitivesNode],
+  ['noble', primitivesPure],
+])('matching vectors hold on %s (needs files of ORRERY_DATA)', (_, p) => {
+  const matching = published!.vectors.filter((one) =>
+    /^Noise_(?:XX|XK|IK|X)_25519_\w+_(?:SHA256|BLAKE2s)$/u.test(one.protocol_name),
+  );
   expect(matching).toHaveLength(16);
   for (const vector of matching) follow(p, vector);
 });
@@ -74,7 +82,10 @@ function loop(next = 0, cipher: NoiseCipher = 'ChaChaPoly') {
 }
 
 describe('a session', () => {
-  test.each([['ChaChaPoly', 'chacha20-poly1305'], ['AESGCM', 'aes-256-gcm']] as const)('rekeys %s and erases the key', (cipher, name) => {
+  test.each([
+    ['ChaChaPoly', 'chacha20-poly1305'],
+    ['AESGCM', 'aes-256-gcm'],
+  ] as const)('rekeys %s and erases the key', (cipher, name) => {
     const { seal, open, state } = loop(noncesPerKey - 1, cipher);
     const [before, after] = [seal(), seal()];
     const next = toHex(createCipheriv(name, key, fromHex('00000000ffffffffffffffff')).update(new Uint8Array(32)));
@@ -91,7 +102,13 @@ describe('a session', () => {
     expect(() => open(last.with(7, 255))).toThrow('nonceExhausted');
   });
 
-  test.each([[0, 1], [65_519, 1], [65_520, 2], [131_038, 2], [200_000, 4]])('seals %i bytes in %i pieces', (length, pieces) => {
+  test.each([
+    [0, 1],
+    [65_519, 1],
+    [65_520, 2],
+    [131_038, 2],
+    [200_000, 4],
+  ])('seals %i bytes in %i pieces', (length, pieces) => {
     const { seal, open } = loop(noncesPerKey - 1);
     const plaintext = new Uint8Array(length).map((_, index) => index % 251);
     const sealed = seal(plaintext);
@@ -103,7 +120,9 @@ describe('a session', () => {
   test('leaves earlier ciphertexts intact, although they share buffers', () => {
     const { seal, open } = loop();
     const plaintexts = Array.from({ length: 120 }, (_, index) => new Uint8Array(index * 37).fill(index));
-    expect(plaintexts.map((each) => seal(each)).every((sealed, index) => equalBytes(open(sealed), plaintexts[index]!))).toBe(true);
+    expect(
+      plaintexts.map((each) => seal(each)).every((sealed, index) => equalBytes(open(sealed), plaintexts[index]!)),
+    ).toBe(true);
   });
 
   test('refuses pieces that are cut off, swapped or sent alone', () => {

@@ -3,16 +3,23 @@ import { expect, it } from 'vitest';
 import { joinShares, splitSecret } from '../../src/crypto/shamir.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
 
-const sharings = fc.integer({ min: 1, max: 255 }).chain((count) => fc.record({
-  count: fc.constant(count), chosen: fc.shuffledSubarray([...Array(count).keys()], { minLength: 1, maxLength: Math.min(count, 40) }),
-  secret: fc.uint8Array({ maxLength: 8 }), key: fc.uint8Array({ minLength: 32, maxLength: 32 }),
-}));
+const sharings = fc.integer({ min: 1, max: 255 }).chain((count) =>
+  fc.record({
+    count: fc.constant(count),
+    chosen: fc.shuffledSubarray([...Array(count).keys()], { minLength: 1, maxLength: Math.min(count, 40) }),
+    secret: fc.uint8Array({ maxLength: 8 }),
+    key: fc.uint8Array({ minLength: 32, maxLength: 32 }),
+  }),
+);
 
 it('any t shares give the secret', () => {
-  fc.assert(fc.property(sharings, ({ count, chosen, secret, key }) => {
-    const shares = splitSecret(secret, count, chosen.length, (bytes) => standInPrimitives.keystream(key, bytes));
-    expect(joinShares(new Map(chosen.map((index) => [index, shares[index]!])))).toEqual(secret);
-  }), { numRuns: 50 });
+  fc.assert(
+    fc.property(sharings, ({ count, chosen, secret, key }) => {
+      const shares = splitSecret(secret, count, chosen.length, (bytes) => standInPrimitives.keystream(key, bytes));
+      expect(joinShares(new Map(chosen.map((index) => [index, shares[index]!])))).toEqual(secret);
+    }),
+    { numRuns: 50 },
+  );
 });
 
 it('computes in the field of AES: {57} • {83} = {c1} and {57} • {13} = {fe} (FIPS 197 §4.2)', () => {
@@ -33,6 +40,12 @@ it.each([0, 0xa7])('any 2 shares of the byte %i take each pair of values once, i
   }
 });
 
-it.each([[256, 2], [3, 4], [3, 0]])('makes no %i shares of which %i are needed', (count, needed) => {
-  expect(() => splitSecret(Uint8Array.of(1), count, needed, (bytes) => new Uint8Array(bytes))).toThrow('outside 1 to 255');
+it.each([
+  [256, 2],
+  [3, 4],
+  [3, 0],
+])('makes no %i shares of which %i are needed', (count, needed) => {
+  expect(() => splitSecret(Uint8Array.of(1), count, needed, (bytes) => new Uint8Array(bytes))).toThrow(
+    'outside 1 to 255',
+  );
 });

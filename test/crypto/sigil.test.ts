@@ -5,7 +5,9 @@ import { primitivesNode as p } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { readVectors } from '../support/vectors.ts';
 
-const vectors = readVectors('stmf.json') as { private_key: string; encrypted_b64: string; expected_fields: object }[] | undefined;
+const vectors = readVectors('stmf.json') as
+  | { private_key: string; encrypted_b64: string; expected_fields: object }[]
+  | undefined;
 const none = new Uint8Array(0);
 const fromBase64 = (text: string) => Buffer.from(text, 'base64');
 

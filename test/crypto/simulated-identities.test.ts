@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { sha256Pure } from '../../src/crypto/digest.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
-import { sha256Pure } from '../../src/crypto/digest.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { identitiesOf } from '../support/signatures.ts';
@@ -20,7 +20,7 @@ describe('simulated identities', () => {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  it('sign what their own public keys verify, and nobody else\'s', () => {
+  it("sign what their own public keys verify, and nobody else's", () => {
     const identities = identitiesOf(3);
     const text = Uint8Array.of(1, 2, 3);
     const signature = identities.signerOf('worker-00').sign(text);
@@ -32,12 +32,17 @@ describe('simulated identities', () => {
 
   it('are derived once, and show no secret to whoever prints them or turns them into a value', () => {
     const secrets: Uint8Array[] = [];
-    const scheme = { ...ed25519Pure, signerOf: (secret: Uint8Array) => (secrets.push(secret), ed25519Pure.signerOf(secret)) };
+    const scheme = {
+      ...ed25519Pure,
+      signerOf: (secret: Uint8Array) => (secrets.push(secret), ed25519Pure.signerOf(secret)),
+    };
     const identities = new SimulatedIdentities({ seed: 1, sha256: sha256Pure, scheme });
     for (let use = 0; use < 3; use += 1) identities.publicKeyOf('worker-00');
     expect(secrets).toHaveLength(1);
     expect(JSON.stringify(identities)).toBe('{}');
-    expect(JSON.stringify(identities.signerOf('worker-00'))).not.toContain(JSON.stringify([...secrets[0]!]).slice(1, -1));
+    expect(JSON.stringify(identities.signerOf('worker-00'))).not.toContain(
+      JSON.stringify([...secrets[0]!]).slice(1, -1),
+    );
     expect(() => encode(identities as never)).toThrow('only plain objects have a canonical encoding');
   });
 });

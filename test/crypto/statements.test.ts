@@ -1,8 +1,7 @@
 /** A key signs one value for a slot, for ever. */
 import { expect, test } from 'vitest';
 import { defineAct } from '../../src/crypto/acts.ts';
-import { signStatement, verifyStatement } from '../../src/crypto/statements.ts';
-import type { Statement } from '../../src/crypto/statements.ts';
+import { signStatement, verifyStatement, type Statement } from '../../src/crypto/statements.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { fromBigInt } from '../../src/kernel/integers.ts';
 import { openLiveVault } from '../../src/live/node/host/node-vault.ts';
@@ -31,7 +30,8 @@ function signer(folder = temporaryFolder()): (changes?: Parameters<typeof act.ca
 test('a used slot takes only its value, under any handle of the key', () => {
   const sign = signer();
   expect(sign()).toEqual(sign());
-  for (const changes of [{ value: 'no' }, { value: 'no', key: 'copy' }, { slot: 4 }]) expect(sign(changes)).toBe('slotUsed');
+  for (const changes of [{ value: 'no' }, { value: 'no', key: 'copy' }, { slot: 4 }])
+    expect(sign(changes)).toBe('slotUsed');
   for (const changes of [{ domain: 'other', slot: 0 }, { slot: 6 }, { slot: fromBigInt(1n << 60n)! }]) {
     expect(sign(changes)).toEqual(signature);
   }
@@ -46,6 +46,10 @@ test('nothing is signed unless the slot is on the disk', () => {
 test('a signature covers domain, slot and value', () => {
   const [key, signed] = [primitivesNode.verifyingKey(secret), signer()() as Uint8Array];
   const variants = [{}, { domain: 'other' }, { slot: 6 }, { value: 'no' }];
-  expect(variants.map((changes) => verifyStatement(primitivesNode, key, { ...vote, ...changes }, signed)))
-    .toEqual([true, false, false, false]);
+  expect(variants.map((changes) => verifyStatement(primitivesNode, key, { ...vote, ...changes }, signed))).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ]);
 });

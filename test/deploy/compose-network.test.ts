@@ -88,9 +88,17 @@ describe('a live network as a Compose file', () => {
     for (const [name, text] of filesFor(counts)) writeFileSync(join(folder, name), text);
     const { services } = composeFile(counts);
     for (const [id, { environment }] of Object.entries(services)) {
-      const read = await readNodeConfiguration({ file: join(folder, 'node.yaml'), flags: {}, environment, hostname: id });
+      const read = await readNodeConfiguration({
+        file: join(folder, 'node.yaml'),
+        flags: {},
+        environment,
+        hostname: id,
+      });
       const host = id.startsWith('client') ? '0.0.0.0' : '127.0.0.1';
-      expect(read).toMatchObject({ kind: 'read', configuration: { id, data: '/data', control: { host, port: 7_070 } } });
+      expect(read).toMatchObject({
+        kind: 'read',
+        configuration: { id, data: '/data', control: { host, port: 7_070 } },
+      });
     }
     const roster = await readRoster(join(folder, 'roster.json'), networkPlan(counts).nodes);
     const addresses = roster.kind === 'read' ? roster.peers.flatMap((peer) => peer.addresses) : [];

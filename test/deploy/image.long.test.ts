@@ -23,7 +23,16 @@ it("a node with a role of its own starts in the image of Orrery's repository", a
   // The names of the other containers mean nothing here.
   const [{ id }] = JSON.parse(rewrite('roster.json', /"\/dns4[^"]*"/gu, '')).nodes;
   cpSync(join(out, 'keys', `${id}.pem`), join(out, 'data/identity.pem'));
-  const flags = ['--id', id, '--data', join(out, 'data'), '--listen', '/ip4/127.0.0.1/tcp/0', '--control', '127.0.0.1:0'];
+  const flags = [
+    '--id',
+    id,
+    '--data',
+    join(out, 'data'),
+    '--listen',
+    '/ip4/127.0.0.1/tcp/0',
+    '--control',
+    '127.0.0.1:0',
+  ];
   const node = startOrrery(['node', '--config', join(out, 'node.yaml'), ...flags], { folder: image, release: image });
   const end = ended(node);
   node.stderr!.on('data', (text: string) => text.includes('status, health and metrics') && node.kill());

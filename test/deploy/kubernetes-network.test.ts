@@ -12,8 +12,8 @@ import { PodDisruptionBudget } from 'kubernetes-models/policy/v1';
 import { Service } from 'kubernetes-models/v1';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { roleWithGaps } from '../../src/deploy/kubernetes-network.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../src/deploy/kubernetes-network-target.ts';
+import { roleWithGaps } from '../../src/deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../src/deploy/kubernetes-target.ts';
 import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -23,7 +23,11 @@ const models = { Service, StatefulSet, NetworkPolicy, PodDisruptionBudget } as c
 
 interface Container {
   readonly args: readonly string[];
-  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly subPathExpr?: string }[];
+  readonly volumeMounts: readonly {
+    readonly name: string;
+    readonly mountPath: string;
+    readonly subPathExpr?: string;
+  }[];
 }
 
 interface KubernetesObject {
@@ -36,7 +40,10 @@ interface KubernetesObject {
       readonly spec: {
         readonly initContainers: readonly Container[];
         readonly containers: readonly [Container];
-        readonly volumes: readonly { readonly secret?: { readonly secretName: string }; readonly configMap?: { readonly name: string } }[];
+        readonly volumes: readonly {
+          readonly secret?: { readonly secretName: string };
+          readonly configMap?: { readonly name: string };
+        }[];
       };
     };
   };
@@ -56,7 +63,8 @@ interface Kustomization {
 const filesFor = (counts: Readonly<Record<string, number>>): DeploymentFiles =>
   kubernetesNetworkFiles({ ...networkPlan(counts), storage: '1Gi' });
 
-const kustomizationOf = (files: DeploymentFiles): Kustomization => parse(files.get('kustomization.yaml')!) as Kustomization;
+const kustomizationOf = (files: DeploymentFiles): Kustomization =>
+  parse(files.get('kustomization.yaml')!) as Kustomization;
 
 /** The objects of all manifests, which the published schemas have accepted. */
 function objectsOf(files: DeploymentFiles): readonly KubernetesObject[] {
@@ -72,7 +80,9 @@ function objectsOf(files: DeploymentFiles): readonly KubernetesObject[] {
 }
 
 const addressesOf = (files: DeploymentFiles): string[] =>
-  (JSON.parse(files.get('roster.json')!) as { nodes: { addresses: string[] }[] }).nodes.flatMap(({ addresses }) => addresses);
+  (JSON.parse(files.get('roster.json')!) as { nodes: { addresses: string[] }[] }).nodes.flatMap(
+    ({ addresses }) => addresses,
+  );
 
 describe('a live network as objects of Kubernetes', () => {
   it('has a pod with its own name, address, volume and key for every node', () => {
@@ -85,13 +95,20 @@ describe('a live network as objects of Kubernetes', () => {
         // A pod's volume claim has the pod's name in its own, so different pods have different volumes.
         const pods = sets.flatMap(({ metadata, spec }) => {
           expect(services).toContain(spec.serviceName);
-          return Array.from({ length: spec.replicas }, (_, index) => ({ pod: `${metadata.name}-${index}`, service: spec.serviceName }));
+          return Array.from({ length: spec.replicas }, (_, index) => ({
+            pod: `${metadata.name}-${index}`,
+            service: spec.serviceName,
+          }));
         });
         expect(pods).toHaveLength(Object.values(counts).reduce((sum, count) => sum + count, 0));
         for (const { pod } of pods) expect(pod).toMatch(dnsLabel);
         expectDistinct(pods.map(({ pod }) => pod));
-        expect(addressesOf(files).sort()).toEqual(pods.map(({ pod, service }) => `/dns4/${pod}.${service}/tcp/4001`).sort());
-        const keys = kustomizationOf(files).secretGenerator.slice(1).flatMap((secret) => secret.files);
+        expect(addressesOf(files).sort()).toEqual(
+          pods.map(({ pod, service }) => `/dns4/${pod}.${service}/tcp/4001`).sort(),
+        );
+        const keys = kustomizationOf(files)
+          .secretGenerator.slice(1)
+          .flatMap((secret) => secret.files);
         expect(keys.map((file) => file.split('=')[0]!).sort()).toEqual(pods.map(({ pod }) => `${pod}.pem`).sort());
         expectDistinct(keys.map((file) => file.split('=')[1]));
       }),
@@ -106,7 +123,9 @@ describe('a live network as objects of Kubernetes', () => {
     for (const { kind, spec } of objectsOf(files)) {
       if (kind !== 'StatefulSet') continue;
       const { initContainers, containers, volumes } = spec.template.spec;
-      const asked = volumes.map(({ secret, configMap }) => secret?.secretName ?? configMap?.name).filter((name) => name !== undefined);
+      const asked = volumes
+        .map(({ secret, configMap }) => secret?.secretName ?? configMap?.name)
+        .filter((name) => name !== undefined);
       expect(asked).toHaveLength(3);
       expect(made).toEqual(expect.arrayContaining(asked));
       expect(initContainers[0]!.volumeMounts[0]).toMatchObject({ name: 'keys', subPathExpr: '$(POD_NAME).pem' });
@@ -119,7 +138,9 @@ describe('a live network as objects of Kubernetes', () => {
     const folder = temporaryFolder();
     const files = filesFor({ bootstrap: 1, worker: 12 });
     for (const [name, text] of files) writeFileSync(join(folder, name), text);
-    const set = objectsOf(files).find(({ metadata, kind }) => kind === 'StatefulSet' && metadata.name === 'calm-worker')!;
+    const set = objectsOf(files).find(
+      ({ metadata, kind }) => kind === 'StatefulSet' && metadata.name === 'calm-worker',
+    )!;
     const { args } = set.spec.template.spec.containers[0];
     expect(args).toEqual(['node', '--config', '/etc/orrery/node.yaml', '--role', 'worker', '--index', 'hostname']);
     const request = { file: join(folder, 'node.yaml'), flags: { role: 'worker', index: 'hostname' }, environment: {} };
@@ -134,7 +155,8 @@ describe('a live network as objects of Kubernetes', () => {
   });
 
   it('protects a committee from being moved away, and numbers nodes only without gaps', () => {
-    const kinds = (counts: Readonly<Record<string, number>>): string[] => objectsOf(filesFor(counts)).map(({ kind }) => kind);
+    const kinds = (counts: Readonly<Record<string, number>>): string[] =>
+      objectsOf(filesFor(counts)).map(({ kind }) => kind);
     expect(kinds({ aggregator: 3, worker: 1 })).toContain('PodDisruptionBudget');
     expect(kinds({ worker: 1 })).not.toContain('PodDisruptionBudget');
     expect(roleWithGaps({ worker: [2, 3, 4], client: [0] })).toBeUndefined();

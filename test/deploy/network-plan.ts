@@ -7,7 +7,10 @@ import { nodeIdsOf } from '../../src/live/service/roster.ts';
 
 /** A plan for some numbers of nodes, whose keys are told apart by their first bytes. */
 export function networkPlan(counts: Readonly<Record<string, number>>): NetworkPlan {
-  const indices = Object.entries(counts).map(([role, count]) => [role, Array.from({ length: count }, (_, index) => index)]);
+  const indices = Object.entries(counts).map(([role, count]) => [
+    role,
+    Array.from({ length: count }, (_, index) => index),
+  ]);
   const nodes = Object.fromEntries(indices) as NetworkPlan['nodes'];
   const publicKeys = nodeIdsOf(nodes).map((id, position) => {
     const key = new Uint8Array(32);

@@ -1,8 +1,8 @@
 /** A deployed node needs only the files and programs of its own role. */
 import { cpSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ProgramProcess } from '../../src/platform/programs/program-process.ts';
 import { nodeEnvironment } from '../../src/live/service/node-environment.ts';
+import { ProgramProcess } from '../../src/platform/programs/program-process.ts';
 import { modelProject } from '../support/model-project.ts';
 import { freeRange } from '../support/ports.ts';
 import { TrainerProject } from '../support/trainer-project.ts';
@@ -13,16 +13,26 @@ const onChain = { expect: [{ sometimes: 'block-finalized' }] };
 
 it.each([
   ['training', ['aggregator'], { nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 }, training: data }],
-  ['a market', ['requester'], {
-    ...onChain,
-    nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },
-    ledger: { market: {} },
-    market: { kind: 'softmax', steps: 8 },
-    requesters: { dataset: data.dataset, batch: 8 },
-  }],
-  ['training on a chain', ['sponsor', 'contributor'], {
-    ...onChain, nodes: { validator: 1, sponsor: 1, contributor: 1, 'light-client': 1 }, chainTraining: data,
-  }],
+  [
+    'a market',
+    ['requester'],
+    {
+      ...onChain,
+      nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },
+      ledger: { market: {} },
+      market: { kind: 'softmax', steps: 8 },
+      requesters: { dataset: data.dataset, batch: 8 },
+    },
+  ],
+  [
+    'training on a chain',
+    ['sponsor', 'contributor'],
+    {
+      ...onChain,
+      nodes: { validator: 1, sponsor: 1, contributor: 1, 'light-client': 1 },
+      chainTraining: data,
+    },
+  ],
 ])('in %s only %j need the data', async (_, readers, words) => {
   const project = new Project(new TrainerProject().folder);
   project.write('small.yaml', scenarioOf(words));
@@ -51,7 +61,8 @@ it('only the holder of a language model needs it, and the others are configured 
   await project.deploy('systemd');
   cpSync(project.path('own-model'), project.path('away'), { recursive: true });
   project.remove('own-model');
-  const others = (): Promise<unknown[]> => Promise.all(['inference-client-00', 'layer-server-00'].map((id) => configOf(project, id)));
+  const others = (): Promise<unknown[]> =>
+    Promise.all(['inference-client-00', 'layer-server-00'].map((id) => configOf(project, id)));
   const fromSummary = await others();
   expect(await project.load('layer-server-01')).toContain('there is no such folder');
   cpSync(project.path('away'), project.path('net/127.0.0.1/own-model'), { recursive: true });
@@ -66,8 +77,9 @@ it('a summary gives way to newer data, and is not used for another scenario', as
   const fromSummary = await configOf(project, 'worker-00');
   project.write('net/127.0.0.1/table.csv', `${project.read('table.csv')}\n1,1,a`);
   expect(await configOf(project, 'worker-00')).not.toEqual(fromSummary);
-  expect(await project.load('aggregator-00'))
-    .toMatchObject({ notes: expect.arrayContaining([expect.stringMatching(/^warning: table\.csv has changed since/u)]) });
+  expect(await project.load('aggregator-00')).toMatchObject({
+    notes: expect.arrayContaining([expect.stringMatching(/^warning: table\.csv has changed since/u)]),
+  });
   project.remove('net/127.0.0.1/table.csv');
   project.edit('net/127.0.0.1/scenario.yaml', 'softmax', 'mlp');
   expect(await project.load('worker-00')).toContain('is of another scenario or other code: repeat orrery deploy');
@@ -93,8 +105,9 @@ it('a training with a trainer finishes when only the aggregator has the data', a
   project.remove('table.csv');
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const nodes = ['centre/aggregator', 'net/127.0.0.1/bootstrap', 'net/127.0.0.1/worker', 'net/127.0.0.1/client']
-    .map((node) => project.orrery(`node --config ${node}-00/node.yaml --control off --log text`, stop.signal));
+  const nodes = ['centre/aggregator', 'net/127.0.0.1/bootstrap', 'net/127.0.0.1/worker', 'net/127.0.0.1/client'].map(
+    (node) => project.orrery(`node --config ${node}-00/node.yaml --control off --log text`, stop.signal),
+  );
   const client = await nodes.at(-1);
   stop.abort();
   await Promise.all(nodes);

@@ -3,23 +3,26 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statS
 import { basename, dirname, join, matchesGlob, posix, relative } from 'node:path';
 import { expect } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { loadNode } from '../../src/live/service/load-node.ts';
-import type { LoadedNode } from '../../src/live/service/load-node.ts';
+import { loadNode, type LoadedNode } from '../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-export const scenarioOf = (words: object): string => JSON.stringify({
-  name: 'small',
-  draws: 2,
-  nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
-  expect: [{ sometimes: 'round-closed' }],
-  ...words,
-});
+export const scenarioOf = (words: object): string =>
+  JSON.stringify({
+    name: 'small',
+    draws: 2,
+    nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
+    expect: [{ sometimes: 'round-closed' }],
+    ...words,
+  });
 
-export const filesUnder = (folder: string): string[] => readdirSync(folder, { recursive: true, withFileTypes: true })
-  .filter((entry) => entry.isFile()).map((entry) => relative(folder, join(entry.parentPath, entry.name))).sort();
+export const filesUnder = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
+    .sort();
 
 export class Project {
   readonly folder: string;
@@ -70,7 +73,8 @@ export class Project {
   async load(id: string): Promise<LoadedNode | string> {
     const file = this.path(`net/127.0.0.1/${id}/node.yaml`);
     const read = await readNodeConfiguration({ file, flags: {}, environment: {}, hostname: '' });
-    const loaded = read.kind === 'refused' ? read : await loadNode(read.configuration, { systems, dataFolders: undefined });
+    const loaded =
+      read.kind === 'refused' ? read : await loadNode(read.configuration, { systems, dataFolders: undefined });
     return loaded.kind === 'loaded' ? loaded.node : loaded.problems.map(({ message }) => message).join('\n');
   }
 }
@@ -82,7 +86,9 @@ export function copyImage(context: string, deployment: string): string {
   const hits = (path: string, rule: string): boolean =>
     path !== '.' && (rule === '*' || matchesGlob(path, rule.replace(/^!/u, '')) || hits(dirname(path), rule));
   const isSent = (path: string): boolean => rules.findLast((rule) => hits(path, rule))?.startsWith('!') ?? true;
-  for (const [, from, list] of readFileSync(join(deployment, 'Dockerfile'), 'utf8').matchAll(/^COPY (--from=\S+ )?(.*)/gmu)) {
+  for (const [, from, list] of readFileSync(join(deployment, 'Dockerfile'), 'utf8').matchAll(
+    /^COPY (--from=\S+ )?(.*)/gmu,
+  )) {
     const words = (JSON.parse(list!) as string[]).map((word) => word.replaceAll(/\\(.)/gu, '$1'));
     const target = join(root, posix.resolve('/srv/orrery', words.at(-1)!));
     const base = from === undefined ? context : deployment;

@@ -1,9 +1,11 @@
-/** What `orrery deploy` writes, as Kubernetes and Docker Compose read it. Both get an empty configuration, and reach only loopback. */
+/**
+ * What `orrery deploy` writes, as Kubernetes and Docker Compose read it. Both get an empty configuration, and reach
+ * only loopback.
+ */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it } from 'vitest';
-import type { TestContext } from 'vitest';
+import { expect, it, type TestContext } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { kubernetesNetworkFiles } from '../../src/deploy/kubernetes-network-target.ts';
 import { orrery, RecordingEngine } from '../cli/console.ts';
@@ -31,35 +33,71 @@ async function startKubernetes(context: TestContext): Promise<(...words: string[
   const folder = temporaryFolder();
   const [storePort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
   const [store, peer] = [`http://127.0.0.1:${storePort}`, `http://127.0.0.1:${peerPort}`];
-  await startServer(etcd, [
-    `--data-dir=${folder}/etcd`, `--listen-client-urls=${store}`, `--advertise-client-urls=${store}`, `--listen-peer-urls=${peer}`,
-    `--initial-advertise-peer-urls=${peer}`, `--initial-cluster=default=${peer}`, '--unsafe-no-fsync',
-  ], () => isOpen(storePort));
+  await startServer(
+    etcd,
+    [
+      `--data-dir=${folder}/etcd`,
+      `--listen-client-urls=${store}`,
+      `--advertise-client-urls=${store}`,
+      `--listen-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${peer}`,
+      `--initial-cluster=default=${peer}`,
+      '--unsafe-no-fsync',
+    ],
+    () => isOpen(storePort),
+  );
   makeCertificate(folder, 'api', { subject: 'api', names: 'IP:127.0.0.1' });
   const [certificate, key] = [join(folder, 'api.crt'), join(folder, 'api.key')];
   writeFileSync(join(folder, 'tokens'), 'of-this-test,tester,1,system:masters\n');
   writeFileSync(join(folder, 'config'), '');
   const kubectl = join(dirname(apiServer), 'kubectl');
-  const access = [`--kubeconfig=${folder}/config`, `--server=https://127.0.0.1:${port}`, `--certificate-authority=${certificate}`];
+  const access = [
+    `--kubeconfig=${folder}/config`,
+    `--server=https://127.0.0.1:${port}`,
+    `--certificate-authority=${certificate}`,
+  ];
   const [flags, options] = [[...access, '--token=of-this-test'], { env: { HOME: folder } }];
-  await startServer(apiServer, [
-    `--etcd-servers=${store}`, '--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`,
-    '--endpoint-reconciler-type=none', '--service-cluster-ip-range=10.0.0.0/24', `--token-auth-file=${folder}/tokens`,
-    `--tls-cert-file=${certificate}`, `--tls-private-key-file=${key}`, '--service-account-issuer=orrery-test',
-    `--service-account-key-file=${certificate}`, `--service-account-signing-key-file=${key}`,
-  ], async () => (await isOpen(port)) && spawnSync(kubectl, [...flags, 'get', 'namespace', 'default'], options).status === 0);
+  await startServer(
+    apiServer,
+    [
+      `--etcd-servers=${store}`,
+      '--bind-address=127.0.0.1',
+      '--advertise-address=127.0.0.1',
+      `--secure-port=${port}`,
+      '--endpoint-reconciler-type=none',
+      '--service-cluster-ip-range=10.0.0.0/24',
+      `--token-auth-file=${folder}/tokens`,
+      `--tls-cert-file=${certificate}`,
+      `--tls-private-key-file=${key}`,
+      '--service-account-issuer=orrery-test',
+      `--service-account-key-file=${certificate}`,
+      `--service-account-signing-key-file=${key}`,
+    ],
+    async () =>
+      (await isOpen(port)) && spawnSync(kubectl, [...flags, 'get', 'namespace', 'default'], options).status === 0,
+  );
   return (...words) => outputOf(kubectl, [...flags, ...words], options);
 }
 
 it('an API server of Kubernetes accepts hunts and networks of any name, also where only restricted pods may run', async (context) => {
   const kubectl = await startKubernetes(context);
   kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/warn=restricted');
-  const apply = (...words: string[]): string => kubectl('apply', '--server-side', '--validate=strict', '--warnings-as-errors', ...words);
+  const apply = (...words: string[]): string =>
+    kubectl('apply', '--server-side', '--validate=strict', '--warnings-as-errors', ...words);
   const instances = (kind: string): string[] =>
-    kubectl('get', kind, '-o', String.raw`jsonpath={.items[*].metadata.labels.app\.kubernetes\.io/instance}`).split(' ');
+    kubectl('get', kind, '-o', String.raw`jsonpath={.items[*].metadata.labels.app\.kubernetes\.io/instance}`).split(
+      ' ',
+    );
 
   const folders = await Promise.all(names.map((name) => deployed('kubernetes-job', name, '--image', name)));
-  const queued = await deployed('kubernetes-job', 'off', '--queue-secret', 'yes/0X1F', '--set', 'about=costs $$ and $(TMPDIR)');
+  const queued = await deployed(
+    'kubernetes-job',
+    'off',
+    '--queue-secret',
+    'yes/0X1F',
+    '--set',
+    'about=costs $$ and $(TMPDIR)',
+  );
   apply(...[...folders, queued].flatMap((folder) => ['-f', folder]));
   expect(new Set(instances('jobs'))).toEqual(new Set([...names, 'off']));
   const container = kubectl('get', 'job', 'off-coordinator', '-o', 'jsonpath={.spec.template.spec.containers[0]}');
@@ -80,9 +118,17 @@ it.for(names)('Docker Compose reads a network named %s', async (name, context) =
   const compose = programOrSkip(context, 'docker-compose');
   const [out, empty] = [await deployed('compose', name, '--image', name), temporaryFolder()];
   const env = { HOME: empty, DOCKER_CONFIG: empty, DOCKER_HOST: `unix://${empty}/no-engine` };
-  const { stdout, stderr } = spawnSync(compose, ['-f', join(out, 'compose.yaml'), 'config', '--format', 'json'], { env, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(compose, ['-f', join(out, 'compose.yaml'), 'config', '--format', 'json'], {
+    env,
+    encoding: 'utf8',
+  });
   expect(stderr).toBe('');
-  const worker = { image: name, read_only: true, healthcheck: { start_period: '2m0s' }, environment: { MALLOC_ARENA_MAX: '1' } };
+  const worker = {
+    image: name,
+    read_only: true,
+    healthcheck: { start_period: '2m0s' },
+    environment: { MALLOC_ARENA_MAX: '1' },
+  };
   expect(JSON.parse(stdout)).toMatchObject({ name, services: { 'worker-00': worker } });
   expect(readFileSync(join(out, 'compose.yaml'), 'utf8')).not.toContain('start_interval');
 });

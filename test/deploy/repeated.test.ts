@@ -38,7 +38,8 @@ describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target 
     const project = new Project();
     await project.run(command);
     project.write('net/.gitignore', 'mine\n');
-    for (const name of generatedIn(project).filter((path) => !path.endsWith('.json'))) project.edit(name, /$/u, '\n# mine\n');
+    for (const name of generatedIn(project).filter((path) => !path.endsWith('.json')))
+      project.edit(name, /$/u, '\n# mine\n');
     const edited = project.contents();
     expect(await project.run(command)).toContain('Kept your edits in');
     expect(project.contents()).toEqual(edited);
@@ -74,27 +75,30 @@ describe.each([
   ['compose', ['net/roster.json']],
   ['systemd --host a.test --host b.test', ['net/a.test/roster.json', 'net/b.test/roster.json']],
 ])('the keys of --target %s', (target, rosters) => {
-  const keysOf = (project: Project, node: string): string[] =>
-    [...new Set(rosters.map((roster) => rosterEntries(project.read(roster))!.find(({ id }) => id === node)!.publicKey))];
+  const keysOf = (project: Project, node: string): string[] => [
+    ...new Set(rosters.map((roster) => rosterEntries(project.read(roster))!.find(({ id }) => id === node)!.publicKey)),
+  ];
 
-  it.each([[true, true], [true, false], [false, true], [false, false]])(
-    "keeps a site's own (with a record: %s; with the unused key: %s)",
-    async (hasRecord, hasUnusedKey) => {
-      const project = new Project();
-      await project.deploy(target);
-      const own = toHex(newKey().publicKey);
-      project.edit(rosters[0]!, keysOf(project, 'worker-01')[0]!, own);
-      utimesSync(project.path(rosters[0]!), new Date(), new Date(Date.now() + 60_000));
-      if (!hasRecord) project.remove(record);
-      if (!hasUnusedKey) project.remove('net/keys/worker-01.pem');
-      for (const count of [3, 1, 2]) await project.deploy(target, `--set nodes.worker=${count}`);
-      expect([keysOf(project, 'worker-01'), project.has('net/keys/worker-01.pem')]).toEqual([[own], hasUnusedKey]);
-      expect(project.has('net/a.test/worker-01/data/identity.pem')).toBe(false);
-      project.edit(rosters[0]!, /,\n.*worker-01.*/u, '');
-      await project.deploy(target);
-      expect(keysOf(project, 'worker-01')).not.toContain(own);
-    },
-  );
+  it.each([
+    [true, true],
+    [true, false],
+    [false, true],
+    [false, false],
+  ])("keeps a site's own (with a record: %s; with the unused key: %s)", async (hasRecord, hasUnusedKey) => {
+    const project = new Project();
+    await project.deploy(target);
+    const own = toHex(newKey().publicKey);
+    project.edit(rosters[0]!, keysOf(project, 'worker-01')[0]!, own);
+    utimesSync(project.path(rosters[0]!), new Date(), new Date(Date.now() + 60_000));
+    if (!hasRecord) project.remove(record);
+    if (!hasUnusedKey) project.remove('net/keys/worker-01.pem');
+    for (const count of [3, 1, 2]) await project.deploy(target, `--set nodes.worker=${count}`);
+    expect([keysOf(project, 'worker-01'), project.has('net/keys/worker-01.pem')]).toEqual([[own], hasUnusedKey]);
+    expect(project.has('net/a.test/worker-01/data/identity.pem')).toBe(false);
+    project.edit(rosters[0]!, /,\n.*worker-01.*/u, '');
+    await project.deploy(target);
+    expect(keysOf(project, 'worker-01')).not.toContain(own);
+  });
 
   it.each([true, false])('replaces one that was removed from keys (with a record: %s)', async (hasRecord) => {
     const project = new Project();
@@ -149,6 +153,7 @@ it("git is offered the user's files and the public ones, and no secret", async (
   outputOf(git, ['init', '--quiet'], options);
   const offered = outputOf(git, ['ls-files', '--others', '--exclude-standard'], options).trim().split('\n');
   expect(offered).toEqual(expect.arrayContaining([...own, 'chain/genesis.json', 'moved/roster.json']));
-  const isPublic = /(?:\.gitignore|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster|deploy)\.json)$/u;
+  const isPublic =
+    /(?:\.gitignore|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster|deploy)\.json)$/u;
   expect(offered.filter((name) => !isPublic.test(name))).toEqual([]);
 });

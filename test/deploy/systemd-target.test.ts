@@ -11,10 +11,17 @@ import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectDistinct, expectNoSecret, networkPlan, someCounts } from './network-plan.ts';
 
-const someHosts = fc.uniqueArray(fc.constantFrom('a.example.org', 'b.example.org', '192.0.2.7', '192.0.2.8'), { minLength: 1 });
+const someHosts = fc.uniqueArray(fc.constantFrom('a.example.org', 'b.example.org', '192.0.2.7', '192.0.2.8'), {
+  minLength: 1,
+});
 
 const filesFor = (counts: Readonly<Record<string, number>>, hosts: readonly string[]) => {
-  const folders = { projectFolder: '/srv/orrery', wholeFolder: '/srv/network', entry: 'bin/orrery.mjs', node: '/srv/node' };
+  const folders = {
+    projectFolder: '/srv/orrery',
+    wholeFolder: '/srv/network',
+    entry: 'bin/orrery.mjs',
+    node: '/srv/node',
+  };
   return systemdFiles({ ...networkPlan(counts), ...folders, hosts });
 };
 
@@ -38,7 +45,12 @@ describe('a live network as services of some machines', () => {
       writeFileSync(join(folder, name), text);
     }
     const own = join(folder, '192.0.2.7', 'worker-02');
-    const read = await readNodeConfiguration({ file: join(own, 'node.yaml'), flags: {}, environment: {}, hostname: 'a' });
+    const read = await readNodeConfiguration({
+      file: join(own, 'node.yaml'),
+      flags: {},
+      environment: {},
+      hostname: 'a',
+    });
     expect(read).toMatchObject({
       kind: 'read',
       configuration: {
@@ -50,7 +62,8 @@ describe('a live network as services of some machines', () => {
         control: { host: '127.0.0.1', port: 4_004 },
       },
     });
-    const roster = read.kind === 'read' ? await readRoster(read.configuration.roster, networkPlan(counts).nodes) : undefined;
+    const roster =
+      read.kind === 'read' ? await readRoster(read.configuration.roster, networkPlan(counts).nodes) : undefined;
     expect(roster).toMatchObject({ kind: 'read' });
   });
 
@@ -76,18 +89,28 @@ describe('a live network as services of some machines', () => {
       const analyze = programOrSkip(context, 'systemd-analyze');
       const folder = temporaryFolder();
       const [projectFolder, unit] = [join(folder, name), join(folder, 'orrery-node@worker-00.service')];
-      const paths = { projectFolder, wholeFolder: join(projectFolder, 'net'), node: join(projectFolder, 'node'), entry: 'bin/orrery.mjs' };
+      const paths = {
+        projectFolder,
+        wholeFolder: join(projectFolder, 'net'),
+        node: join(projectFolder, 'node'),
+        entry: 'bin/orrery.mjs',
+      };
       mkdirSync(projectFolder);
       writeFileSync(paths.node, '#!/bin/sh\nprintf "%s\\n" "$@"\n', { mode: 0o755 });
       const files = systemdFiles({ ...networkPlan({ worker: 1 }), ...paths, hosts: ['127.0.0.1'] });
       writeFileSync(unit, files.get(`127.0.0.1/${unitName(paths)}@.service`)!);
       const verify = (env: Readonly<Record<string, string>>) =>
-        spawnSync(analyze, ['--user', 'verify', unit], { encoding: 'utf8', env: { HOME: folder, XDG_RUNTIME_DIR: folder, ...env } });
+        spawnSync(analyze, ['--user', 'verify', unit], {
+          encoding: 'utf8',
+          env: { HOME: folder, XDG_RUNTIME_DIR: folder, ...env },
+        });
       expect(verify({})).toMatchObject({ stderr: '', status: 0 });
       // At this level it prints the unit as it has parsed it, with the command in the quotes of a shell.
       const { stdout } = verify({ SYSTEMD_LOG_LEVEL: 'debug' });
       expect(/WorkingDirectory: (.*)/u.exec(stdout)![1]).toBe(projectFolder);
-      const parsed = outputOf('sh', ['-c', `printf '%s\\n' ${/Command Line: (.*)/u.exec(stdout)![1]}`]).trimEnd().split('\n');
+      const parsed = outputOf('sh', ['-c', `printf '%s\\n' ${/Command Line: (.*)/u.exec(stdout)![1]}`])
+        .trimEnd()
+        .split('\n');
       // systemd replaces variables only when it starts the command; no `$` may be left for it but as `$$`.
       expect(parsed.join().replaceAll('$$', '')).not.toContain('$');
       const [program, ...words] = parsed.map((word) => word.replaceAll('$$', '$'));

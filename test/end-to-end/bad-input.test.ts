@@ -10,8 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { orrery, verdictLineOf } from './orrery-process.ts';
-import type { Ended } from './orrery-process.ts';
+import { orrery, verdictLineOf, type Ended } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
 /** Everything under a folder, so that a leftover of any name is seen. */
@@ -25,45 +24,72 @@ function expectOneMessage({ exitCode, stderr }: Ended, message: RegExp): void {
 }
 
 test.each([
-  ['a scenario', ['run', 'small.yaml'], /^small\.yaml:5:\d+: network\.los: unknown key "los"; did you mean "loss"\?\n$/u],
+  [
+    'a scenario',
+    ['run', 'small.yaml'],
+    /^small\.yaml:5:\d+: network\.los: unknown key "los"; did you mean "loss"\?\n$/u,
+  ],
   ['a verb', ['rnu', 'small.yaml'], /^orrery: unknown command 'rnu' \(did you mean run\?\)\n$/u],
-])('%s that is wrong ends the process with its one message, the verdict line and exit code 2', async (_what, parameters, message) => {
-  const folder = temporaryFolder();
-  writeScenario(folder, smallText.replace('loss: 0.5%', 'los: 0.5%'));
-  const result = await orrery(parameters, { folder });
-  expectOneMessage(result, message);
-  expect(verdictLineOf(result.stdout)).toMatchObject({ verdict: 'invalid', trace: '-' });
-  expect(contents(folder)).toEqual(['small.yaml']);
-});
+])(
+  '%s that is wrong ends the process with its one message, the verdict line and exit code 2',
+  async (_what, parameters, message) => {
+    const folder = temporaryFolder();
+    writeScenario(folder, smallText.replace('loss: 0.5%', 'los: 0.5%'));
+    const result = await orrery(parameters, { folder });
+    expectOneMessage(result, message);
+    expect(verdictLineOf(result.stdout)).toMatchObject({ verdict: 'invalid', trace: '-' });
+    expect(contents(folder)).toEqual(['small.yaml']);
+  },
+);
 
 describe('a scenario that is wrong', () => {
   test.each([
-    ['an unknown key', 'loss: 0.5%', 'los: 0.5%', /small\.yaml:5:\d+: network\.los: unknown key "los"; did you mean "loss"\?/u],
+    [
+      'an unknown key',
+      'loss: 0.5%',
+      'los: 0.5%',
+      /small\.yaml:5:\d+: network\.los: unknown key "los"; did you mean "loss"\?/u,
+    ],
     ['a wrong unit', 'roundTimeout: 4s', 'roundTimeout: 4 parsecs', /small\.yaml:4:\d+: training\.roundTimeout: /u],
-    ['a selector that matches nothing', 'worker: 1 }', 'worker: 50..60 }', /matches nothing: no worker has an index in 50\.\.60/u],
+    [
+      'a selector that matches nothing',
+      'worker: 1 }',
+      'worker: 50..60 }',
+      /matches nothing: no worker has an index in 50\.\.60/u,
+    ],
     ['more kills than nodes', 'worker: 1 }', 'worker: 7 }', /asks for 7 nodes of role worker, but there are only 6/u],
     ['a round beyond the last', 'round 2', 'round 5', /cannot fire: round 5 lies outside 1 to 4/u],
     ['broken YAML', 'nodes: {', 'nodes: {{', /small\.yaml:\d+:\d+: this is not valid YAML/u],
     ['an unknown role', 'client: 1', 'clinet: 1', /unknown role "clinet"; did you mean "client"\?/u],
     [
-      'more aggregators than a committee has', 'aggregator: 3', 'aggregator: 33',
+      'more aggregators than a committee has',
+      'aggregator: 3',
+      'aggregator: 33',
       /small\.yaml:1:1: committee: a committee has at most 31 aggregators, and the scenario has 33/u,
     ],
     [
-      'a quorum that cannot be met', 'network:', 'committee: { quorum: 4 }\nnetwork:',
+      'a quorum that cannot be met',
+      'network:',
+      'committee: { quorum: 4 }\nnetwork:',
       /small\.yaml:5:14: committee\.quorum: a quorum of 4 of 3 aggregators can never be met: 4 > 3/u,
     ],
     [
-      'a quorum that two groups reach apart from each other', 'network:', 'committee: { quorum: 1 }\nnetwork:',
+      'a quorum that two groups reach apart from each other',
+      'network:',
+      'committee: { quorum: 1 }\nnetwork:',
       /small\.yaml:5:14: committee\.quorum: two quorums of 1 of 3 aggregators need not share one \(1 \+ 1 <= 3\)/u,
     ],
     ['an unknown dataset', 'model: bowl', 'dataset: minst', /training\.dataset: unknown word "minst"/u],
     [
-      'an unknown adversary', 'network:', 'wrap:\n  worker: { count: 2, as: sing-flip }\nnetwork:',
+      'an unknown adversary',
+      'network:',
+      'wrap:\n  worker: { count: 2, as: sing-flip }\nnetwork:',
       /small\.yaml:6:\d+: wrap\.worker\.as: unknown word "sing-flip"; did you mean "sign-flip"\?/u,
     ],
     [
-      'an aggregator that lies where nothing is said to break', 'network:', 'wrap:\n  aggregator: { count: 1, as: twins }\nnetwork:',
+      'an aggregator that lies where nothing is said to break',
+      'network:',
+      'wrap:\n  aggregator: { count: 1, as: twins }\nnetwork:',
       /small\.yaml:6:\d+: wrap\.aggregator: .* does not tolerate a Byzantine aggregator .*: say under expect what this breaks/u,
     ],
   ])('%s', async (_what, from, to, message) => {
@@ -87,7 +113,11 @@ describe('a scenario that is wrong', () => {
 describe('a committee that is no mistake, but not much use', () => {
   test.each([
     ['of one', 1, /^A committee of 1 aggregator survives no failure: while it is down, nothing is decided\.$/mu],
-    ['of an even size', 4, /^A committee of 4 aggregators survives 1 failure, as one of 3 does, and needs 3 to decide where 3 need 2: /mu],
+    [
+      'of an even size',
+      4,
+      /^A committee of 4 aggregators survives 1 failure, as one of 3 does, and needs 3 to decide where 3 need 2: /mu,
+    ],
   ])('%s is noted in words, and runs', async (_what, aggregators, note) => {
     const folder = temporaryFolder();
     const file = writeScenario(folder, smallText.replace('aggregator: 3', `aggregator: ${aggregators}`));
@@ -146,7 +176,10 @@ describe('data that is not there or damaged', () => {
     writeFileSync(join(data, imagesName), bytes);
     writeFileSync(join(data, labelsName), bytes);
     const before = contents(folder);
-    const result = await orreryHere(['run', writeScenario(folder), ...onMnist], { folder, environment: { ORRERY_DATA: data } });
+    const result = await orreryHere(['run', writeScenario(folder), ...onMnist], {
+      folder,
+      environment: { ORRERY_DATA: data },
+    });
     expectOneMessage(result, /^--set training\.dataset=mnist: training\.dataset: t10k-images-idx3-ubyte\.gz: /u);
     expect(contents(folder)).toEqual([...before, 'small.yaml'].sort());
   });
@@ -194,7 +227,10 @@ describe('usage', () => {
     [['run', 'small.yaml', '--seed', 'seven'], /a seed is an integer/u],
     [['run', 'small.yaml', '--set', 'training.rouns=3'], /training\.rouns/u],
     [['run', 'small.yaml', '--world', 'tcp', '--twice'], /--twice requires --world sim/u],
-    [['run', 'small.yaml', '--world', 'memory', '--set', 'reseed=[{ at: 1s, salt: 3 }]'], /reseed: randomness comes from the operating/u],
+    [
+      ['run', 'small.yaml', '--world', 'memory', '--set', 'reseed=[{ at: 1s, salt: 3 }]'],
+      /reseed: randomness comes from the operating/u,
+    ],
   ])('%j', async (parameters, message) => {
     const folder = temporaryFolder();
     writeScenario(folder);

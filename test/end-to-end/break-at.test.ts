@@ -11,7 +11,8 @@ const ring = join(repositoryRoot, 'examples', 'ring', 'lossy-ring.yaml');
 /** Speaks the protocol of Node's inspector over its socket. */
 class Debugger {
   readonly #socket: WebSocket;
-  readonly #waiting: { readonly matches: (message: Answer) => boolean; readonly tell: (message: Answer) => void }[] = [];
+  readonly #waiting: { readonly matches: (message: Answer) => boolean; readonly tell: (message: Answer) => void }[] =
+    [];
   readonly #heard: Answer[] = [];
   #asked = 0;
 
@@ -25,7 +26,9 @@ class Debugger {
   }
 
   static async attach(port: number): Promise<Debugger> {
-    const list = (await (await fetch(`http://127.0.0.1:${port}/json/list`)).json()) as { webSocketDebuggerUrl: string }[];
+    const list = (await (await fetch(`http://127.0.0.1:${port}/json/list`)).json()) as {
+      webSocketDebuggerUrl: string;
+    }[];
     const socket = new WebSocket(list[0]!.webSocketDebuggerUrl);
     await new Promise((resolve) => socket.addEventListener('open', resolve));
     return new Debugger(socket);
@@ -33,7 +36,9 @@ class Debugger {
 
   wait(matches: (message: Answer) => boolean): Promise<Answer> {
     const already = this.#heard.find(matches);
-    return already === undefined ? new Promise((tell) => this.#waiting.push({ matches, tell })) : Promise.resolve(already);
+    return already === undefined
+      ? new Promise((tell) => this.#waiting.push({ matches, tell }))
+      : Promise.resolve(already);
   }
 
   ask(method: string, params: object = {}): Promise<Answer> {

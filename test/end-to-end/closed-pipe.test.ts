@@ -5,7 +5,10 @@ import { startOrrery } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
 /** Starts a command whose standard output nobody reads; gives its exit code and its words. */
-function withClosedOutput(parameters: readonly string[], folder: string): Promise<{ exitCode: number | null; words: string }> {
+function withClosedOutput(
+  parameters: readonly string[],
+  folder: string,
+): Promise<{ exitCode: number | null; words: string }> {
   const child = startOrrery(parameters, { folder });
   child.stdout!.destroy();
   let words = '';

@@ -7,15 +7,20 @@ import { pinnedLines } from '../support/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { launcher, orrery, verdictLineOf } from './orrery-process.ts';
 
-test.skipIf(process.arch !== 'x64')('the surrogate model trains without SIMD, in its pinned trace (needs x86-64)', () => {
-  const words = ['--no-enable-sse4-1', launcher, 'run', 'calm', '--set', 'training.model=bowl', '--no-report'];
-  const { stdout } = spawnSync(process.execPath, words, { cwd: temporaryFolder(), encoding: 'utf8' });
-  expect(verdictLineOf(stdout)['trace']).toBe(pinnedLines().get('scenarios/calm.yaml')!.line.split(' ')[1]);
-});
+test.skipIf(process.arch !== 'x64')(
+  'the surrogate model trains without SIMD, in its pinned trace (needs x86-64)',
+  () => {
+    const words = ['--no-enable-sse4-1', launcher, 'run', 'calm', '--set', 'training.model=bowl', '--no-report'];
+    const { stdout } = spawnSync(process.execPath, words, { cwd: temporaryFolder(), encoding: 'utf8' });
+    expect(verdictLineOf(stdout)['trace']).toBe(pinnedLines().get('scenarios/calm.yaml')!.line.split(' ')[1]);
+  },
+);
 
 test("a user's task on a thread finds process.argv, and changes only its own copy of a blob", async () => {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'counter.mjs'), `import { protocol, role } from 'orrery';
+  writeFileSync(
+    join(folder, 'counter.mjs'),
+    `import { protocol, role } from 'orrery';
     if (process.argv[1].endsWith('counter.mjs')) console.log('started as a program');
     const task = (name, run) => ({ name, version: 1, work: () => 1e6, small: () => false, run });
     export default role('counter', {
@@ -31,8 +36,10 @@ test("a user's task on a thread finds process.argv, and changes only its own cop
           else if (counts.join() === '1,1,1') node.observe('unchanged', {});
         },
       },
-    });`);
-  const scenario = '{ name: counting, roles: { counter: ./counter.mjs }, nodes: { counter: 1 }, expect: [{ sometimes: unchanged }] }';
+    });`,
+  );
+  const scenario =
+    '{ name: counting, roles: { counter: ./counter.mjs }, nodes: { counter: 1 }, expect: [{ sometimes: unchanged }] }';
   writeFileSync(join(folder, 'counting.yaml'), scenario);
   expect(await orrery(['run', 'counting.yaml'], { folder })).toMatchObject({ exitCode: 0 });
 });

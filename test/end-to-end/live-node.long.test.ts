@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
+import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
@@ -29,15 +29,22 @@ it('finishes a training although its aggregator is killed in the middle, and los
   expect(await client.exited, client.rest.join('\n')).toBe(0);
   const finished = await client.says(({ message }) => message === 'client-finished');
   expect(finished.data).toMatchObject({ rounds: 6, stopped: false });
-  expect(finished).toMatchObject({ node: 'client-00', frame: 'aggregator-00#1>client-00 TrainingFinished rounds=6 /0' });
+  expect(finished).toMatchObject({
+    node: 'client-00',
+    frame: 'aggregator-00#1>client-00 TrainingFinished rounds=6 /0',
+  });
   const others = nodes.filter((id) => id !== 'client-00').map((id) => running.get(id)!);
   expect(await Promise.all(others.map((node) => node.signal('SIGTERM')))).toEqual([0, 0, 0, 0]);
   expect(new Set([...running.values()].flatMap(({ lines }) => lines.map(({ run }) => run))).size).toBe(1);
   await running.get('aggregator-00')!.says(({ message }) => message.startsWith('wrote the model of round 6 to '));
-  expect(() => readSafetensors(readFileSync(join(folder, 'nodes', 'aggregator-00', 'model.safetensors')))).not.toThrow();
+  expect(() =>
+    readSafetensors(readFileSync(join(folder, 'nodes', 'aggregator-00', 'model.safetensors'))),
+  ).not.toThrow();
 
   const acknowledged = notedIn(folder, 'aggregator-00', 0, 'world-save-acknowledged');
-  const newest = new Map(acknowledged.map(({ key, revision, removed: isGone }) => [String(key), isGone === true ? -1 : Number(revision)]));
+  const newest = new Map(
+    acknowledged.map(({ key, revision, removed: isGone }) => [String(key), isGone === true ? -1 : Number(revision)]),
+  );
   const [restored] = notedIn(folder, 'aggregator-00', 1, 'world-restored');
   const { revisions, removed } = restored as { revisions: Record<string, number>; removed: Record<string, number> };
   expect(newest.size).toBeGreaterThan(0);
@@ -48,7 +55,10 @@ it('finishes a training although its aggregator is killed in the middle, and los
 
 it('begins another life when its journal has grown long, and its journals stay within their bound', async () => {
   const bytesMax = 128 * 1_024;
-  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { rounds: 20, settings: { journalMax: '128 KiB' } });
+  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), {
+    rounds: 20,
+    settings: { journalMax: '128 KiB' },
+  });
   const running = nodes.map((id) => new NodeProcess(folder, id));
   const client = running[nodes.indexOf('client-00')]!;
   expect(await client.exited, client.rest.join('\n')).toBe(0);
@@ -63,12 +73,25 @@ it('begins another life when its journal has grown long, and its journals stay w
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(1.5 * bytesMax);
 });
 
-it.skipIf(process.platform === 'win32')('says so when its disk takes no more of the journal (needs a POSIX system)', async () => {
-  const folder = temporaryFolder();
-  writeCountingNode(folder, "'x'.repeat(100_000)");
-  // Shells count in pieces of 512 or 1,024 bytes; either has room for the records and not for what is said.
-  const limited = ['-c', 'ulimit -f 200 && exec "$0" "$@"', process.execPath, launcher, 'node', '--config', 'counting-00.yaml'];
-  const { status, stderr } = spawnSync('sh', limited, { cwd: folder, encoding: 'utf8' });
-  expect(stderr).toMatch(/^\S+ error counting-00 cannot write \S+0\.journal: the file would exceed the size limit\n$/u);
-  expect(status).toBe(2);
-});
+it.skipIf(process.platform === 'win32')(
+  'says so when its disk takes no more of the journal (needs a POSIX system)',
+  async () => {
+    const folder = temporaryFolder();
+    writeCountingNode(folder, "'x'.repeat(100_000)");
+    // Shells count in pieces of 512 or 1,024 bytes; either has room for the records and not for what is said.
+    const limited = [
+      '-c',
+      'ulimit -f 200 && exec "$0" "$@"',
+      process.execPath,
+      launcher,
+      'node',
+      '--config',
+      'counting-00.yaml',
+    ];
+    const { status, stderr } = spawnSync('sh', limited, { cwd: folder, encoding: 'utf8' });
+    expect(stderr).toMatch(
+      /^\S+ error counting-00 cannot write \S+0\.journal: the file would exceed the size limit\n$/u,
+    );
+    expect(status).toBe(2);
+  },
+);

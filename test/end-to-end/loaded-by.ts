@@ -21,9 +21,11 @@ export async function loadedBy(...words: string[]) {
   writeFileSync(join(folder, 'list.mjs'), listScripts);
   const environment = { NODE_OPTIONS: `--import=${pathToFileURL(join(folder, 'list.mjs'))}` };
   expect(await orrery(words, { folder, environment })).toMatchObject({ exitCode: 0 });
-  return readdirSync(folder).filter((name) => name.startsWith('scripts-')).map((name) => {
-    const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
-    const systems = lines.flatMap((line) => /\/src\/actors\/(\w+)\/system\.ts$/u.exec(line)?.[1] ?? []);
-    return { modules: lines.length, uncached: lines.filter((line) => line.startsWith('esm ')).length, systems };
-  });
+  return readdirSync(folder)
+    .filter((name) => name.startsWith('scripts-'))
+    .map((name) => {
+      const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
+      const systems = lines.flatMap((line) => /\/src\/actors\/(\w+)\/system\.ts$/u.exec(line)?.[1] ?? []);
+      return { modules: lines.length, uncached: lines.filter((line) => line.startsWith('esm ')).length, systems };
+    });
 }

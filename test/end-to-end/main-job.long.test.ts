@@ -26,8 +26,15 @@ interface Verdict {
 function runMainJob(name: string, ...flags: string[]): { status: number | null; verdict: Verdict; line: string } {
   const folder = join(place, name);
   const words = ['run', 'scenarios/kill-five-workers.yaml', '--quiet', '--out', folder, ...flags];
-  const { status, stdout } = spawnSync(process.execPath, [join(root, 'bin', 'orrery.mjs'), ...words], { cwd: root, encoding: 'utf8' });
-  return { status, verdict: JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')) as Verdict, line: stdout.trim() };
+  const { status, stdout } = spawnSync(process.execPath, [join(root, 'bin', 'orrery.mjs'), ...words], {
+    cwd: root,
+    encoding: 'utf8',
+  });
+  return {
+    status,
+    verdict: JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')) as Verdict,
+    line: stdout.trim(),
+  };
 }
 
 describe('the main job', () => {

@@ -1,4 +1,7 @@
-/** A run folder is all that a replay needs: it is moved, the project with its roles is gone, and everything can still be asked of it. */
+/**
+ * A run folder is all that a replay needs: it is moved, the project with its roles is gone, and everything can still be
+ * asked of it.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -62,8 +65,14 @@ export const promise = {
 /** Writes the project, with Orrery installed as it would be. */
 function writeProject(folder: string): void {
   const modules = { 'actors/define': 'actors/define.ts', 'kernel/properties': 'kernel/properties.ts' };
-  const installed = Object.entries(modules).map(([name, path]) => [`node_modules/orrery/${name}.js`, `export * from '${source(path)}';`]);
-  const manifest = ['node_modules/orrery/package.json', '{ "name": "orrery", "type": "module", "exports": { "./*": "./*.js" } }'];
+  const installed = Object.entries(modules).map(([name, path]) => [
+    `node_modules/orrery/${name}.js`,
+    `export * from '${source(path)}';`,
+  ]);
+  const manifest = [
+    'node_modules/orrery/package.json',
+    '{ "name": "orrery", "type": "module", "exports": { "./*": "./*.js" } }',
+  ];
   for (const [name, text] of [...Object.entries(project), ...installed, manifest] as [string, string][]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text);
@@ -77,10 +86,14 @@ interface Ended {
 }
 
 /**
- * Runs commands one after another in one process, which starts anew and so knows no module from before. With `event` it opens
- * the first run that a command names as `orrery ui` does, and gives what that says of the event.
+ * Runs commands one after another in one process, which starts anew and so knows no module from before. With `event` it
+ * opens the first run that a command names as `orrery ui` does, and gives what that says of the event.
  */
-function inOneProcess(folder: string, commands: readonly string[], event?: number): { ended: readonly Ended[]; detail: unknown } {
+function inOneProcess(
+  folder: string,
+  commands: readonly string[],
+  event?: number,
+): { ended: readonly Ended[]; detail: unknown } {
   const program = `
     const { engine } = await import('${source('cli/built-in-engine.ts')}');
     const { main } = await import('${source('cli/main.ts')}');
@@ -104,7 +117,10 @@ function inOneProcess(folder: string, commands: readonly string[], event?: numbe
     console.log(JSON.stringify({ ended, detail }));
     process.exit();
   `;
-  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], { cwd: folder, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout) as ReturnType<typeof inOneProcess>;
 }
@@ -117,8 +133,14 @@ test('a run of own roles is replayed, explained, shrunk, exported and looked at 
   const [first] = inOneProcess(home, ['run scenarios/counting.yaml --no-report']).ended;
   expect(first!.exitCode, first!.said).toBe(20);
   const run = join(home, 'runs', 'counting', '1');
-  expect(readdirSync(join(run, 'roles'), { recursive: true }).sort())
-    .toEqual(['enough.txt', 'package.json', 'roles', 'roles/counting.ts', 'roles/promises.ts', 'words.json']);
+  expect(readdirSync(join(run, 'roles'), { recursive: true }).sort()).toEqual([
+    'enough.txt',
+    'package.json',
+    'roles',
+    'roles/counting.ts',
+    'roles/promises.ts',
+    'words.json',
+  ]);
 
   // The roles of the project change: the run keeps its own, and says so.
   writeFileSync(join(home, 'enough.txt'), '2');
@@ -127,15 +149,29 @@ test('a run of own roles is replayed, explained, shrunk, exported and looked at 
   const [again, changed] = inOneProcess(home, [`${resolved} again`, `${resolved} changed ${set}`]).ended;
   expect(again!.said).toContain('These roles are the copies that the run was made with, in runs/counting/1: counting.');
   expect(again!.said).toContain('--set=roles={ counting: ../../../roles/counting.ts }');
-  const { id, trace, findings } = verdictIn(run) as { id: string; trace: string; findings: readonly { event: number }[] };
+  const { id, trace, findings } = verdictIn(run) as {
+    id: string;
+    trace: string;
+    findings: readonly { event: number }[];
+  };
   expect(verdictIn(join(home, 'again'))).toMatchObject({ id, trace });
   expect(changed!.exitCode, changed!.said).toBe(0);
 
   renameSync(run, join(away, 'run'));
   rmSync(home, { recursive: true });
-  const commands = ['replay run', 'why run', 'shrink run', 'run run.shrunk.yaml --no-report', 'export run --format perfetto', 'report run'];
+  const commands = [
+    'replay run',
+    'why run',
+    'shrink run',
+    'run run.shrunk.yaml --no-report',
+    'export run --format perfetto',
+    'report run',
+  ];
   const { ended, detail } = inOneProcess(away, commands, findings[0]!.event);
-  expect(ended.map(({ exitCode }) => exitCode), ended.map(({ said }) => said).join('\n')).toEqual([20, 0, 0, 20, 0, 0]);
+  expect(
+    ended.map(({ exitCode }) => exitCode),
+    ended.map(({ said }) => said).join('\n'),
+  ).toEqual([20, 0, 0, 20, 0, 0]);
   // The explorer steps a node, for which it has to have its role.
   expect(detail).toMatchObject({ stateRefusal: null, after: { snapshot: { context: { said: 4 } } } });
 });

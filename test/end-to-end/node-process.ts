@@ -22,14 +22,20 @@ export class NodeProcess {
   #torn = '';
 
   constructor(
-    folder: string, id: string, flags: readonly string[] = [], environment: Readonly<Record<string, string>> = {}, release?: string,
+    folder: string,
+    id: string,
+    flags: readonly string[] = [],
+    environment: Readonly<Record<string, string>> = {},
+    release?: string,
   ) {
     this.#child = startOrrery(['node', '--config', `${id}.yaml`, ...flags], { folder, environment, release });
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => this.#read(text));
-    this.#exited = new Promise((resolve) => this.#child.on('close', (code) => {
-      resolve(code);
-      this.#looked();
-    }));
+    this.#exited = new Promise((resolve) =>
+      this.#child.on('close', (code) => {
+        resolve(code);
+        this.#looked();
+      }),
+    );
   }
 
   #read(text: string): void {

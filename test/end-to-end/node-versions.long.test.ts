@@ -39,7 +39,11 @@ test('training computes the same models, whatever the number of threads', async 
     const parameters = ['run', path, ...sets, '--quiet', '--json', '--threads', threads, '--out', out];
     const { stdout, stderr } = await orrery(parameters, { folder, node });
     expect(stdout, stderr).toMatch(/^\{.*\}\n$/u);
-    const { trace, modelHash, events } = JSON.parse(stdout) as { trace: string; modelHash: string | null; events: number };
+    const { trace, modelHash, events } = JSON.parse(stdout) as {
+      trace: string;
+      modelHash: string | null;
+      events: number;
+    };
     return { trace, modelHash, events };
   };
   const [ours, theirs] = await Promise.all([run(process.execPath, '2', 'ours'), run(otherNode(), '1', 'theirs')]);
@@ -51,7 +55,9 @@ test('a Node that forbids generated code gives the same trace', async () => {
   const seed = String(randomInt(1, 1_000_000));
   const traceUnder = async (options: string) => {
     const surroundings = { folder: temporaryFolder(), environment: { NODE_OPTIONS: options } };
-    return verdictLineOf((await orrery(['run', 'fifty-nodes-chaos', '--seed', seed, '--quiet'], surroundings)).stdout)['trace'];
+    return verdictLineOf((await orrery(['run', 'fifty-nodes-chaos', '--seed', seed, '--quiet'], surroundings)).stdout)[
+      'trace'
+    ];
   };
   const [usual, forbidden] = await Promise.all([traceUnder(''), traceUnder('--disallow-code-generation-from-strings')]);
   expect(usual).toMatch(/^[0-9a-f]{64}$/u);

@@ -1,16 +1,14 @@
 /**
- * A node and OpenTelemetry's SDK for Python get the same variables; the protocol library of that project reads what both send.
- * Its Collector takes the traces of a node.
+ * A node and OpenTelemetry's SDK for Python get the same variables; the protocol library of that project reads what
+ * both send. Its Collector takes the traces of a node.
  */
 import { execFile, spawnSync } from 'node:child_process';
-import { createServer } from 'node:http';
-import type { IncomingHttpHeaders } from 'node:http';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { expect, it, onTestFinished, vi } from 'vitest';
-import type { TestContext } from 'vitest';
+import { expect, it, onTestFinished, vi, type TestContext } from 'vitest';
 import { openSpanExporter } from '../../src/live/node/telemetry/span-exporter.ts';
 import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
@@ -36,7 +34,9 @@ for trace in sys.argv[1:]:
     provider.get_tracer('test').start_span('step').end()
 provider.shutdown()`;
 
-/** OTLP's JSON differs from that of Protocol Buffers in its ids, which are hexadecimal. Unknown fields are errors here. */
+/**
+ * OTLP's JSON differs from that of Protocol Buffers in its ids, which are hexadecimal. Unknown fields are errors here.
+ */
 const reader = `import base64, json, sys
 from google.protobuf.json_format import ParseDict
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest as Request
@@ -64,10 +64,16 @@ async function collector({ skip }: TestContext) {
   const isThere = spawnSync(python, ['-c', 'import opentelemetry.exporter.otlp.proto.http']).status === 0;
   skip(!isThere, `${python} has no opentelemetry-exporter-otlp-proto-http: ORRERY_PYTHON names another Python`);
   const received: Received[] = [];
-  const server = createServer((request, response) => void buffer(request).then((body) => {
-    received.push({ path: request.url!, headers: request.headers, body });
-    response.end();
-  }, () => {}));
+  const server = createServer(
+    (request, response) =>
+      void buffer(request).then(
+        (body) => {
+          received.push({ path: request.url!, headers: request.headers, body });
+          response.end();
+        },
+        () => {},
+      ),
+  );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close().closeAllConnections());
   const first = async () => {
@@ -95,21 +101,31 @@ it('a node names itself, and sends, as the variables say', async (context) => {
   };
   await sendByPython(variables, ['1']);
   const { traces: _, ...ofPython } = await first();
-  expect(ofPython).toMatchObject({ path: '/base/v1/traces', encoding: 'gzip', resource: { 'service.name': 'learning', city: 'Zürich' } });
+  expect(ofPython).toMatchObject({
+    path: '/base/v1/traces',
+    encoding: 'gzip',
+    resource: { 'service.name': 'learning', city: 'Zürich' },
+  });
 
   const { folder } = await writeLiveNetwork(temporaryFolder(), { rounds: 1 });
   const node = new NodeProcess(folder, 'worker-00', [], { ...variables, OTEL_TRACES_SAMPLER: 'xray' });
   await node.says(({ level, message }) => level === 'warn' && message.startsWith('OTEL_TRACES_SAMPLER is ignored'));
   const ofNode = await first();
   expect(ofNode).toMatchObject(ofPython);
-  expect([ofNode.resource['orrery.role'], ofNode.traces[0]]).toEqual(['worker', expect.stringMatching(/^[0-9a-f]{32}$/u)]);
+  expect([ofNode.resource['orrery.role'], ofNode.traces[0]]).toEqual([
+    'worker',
+    expect.stringMatching(/^[0-9a-f]{32}$/u),
+  ]);
 });
 
 it('the sampler keeps the same traces, and they are valid as JSON', async (context) => {
   const { url, first } = await collector(context);
   const variables = {
-    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${url}/in`, OTEL_TRACES_SAMPLER: 'parentbased_traceidratio', OTEL_TRACES_SAMPLER_ARG: '0.25',
-    OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '4', OTEL_BSP_SCHEDULE_DELAY: '3600000',
+    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${url}/in`,
+    OTEL_TRACES_SAMPLER: 'parentbased_traceidratio',
+    OTEL_TRACES_SAMPLER_ARG: '0.25',
+    OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '4',
+    OTEL_BSP_SCHEDULE_DELAY: '3600000',
   };
   const traces = [...'f0e1d2c3b4a59687'].map((digit) => `${'7'.repeat(16)}${digit.repeat(16)}`).toReversed();
   await sendByPython(variables, traces);
@@ -118,32 +134,57 @@ it('the sampler keeps the same traces, and they are valid as JSON', async (conte
   const settings = readTraceSettings(variables);
   const exporter = await openSpanExporter((settings.kind === 'read' ? settings.settings : undefined)!);
   onTestFinished(exporter.close);
-  const span = { spanId: '2'.repeat(16), parentSpanId: '3'.repeat(16), name: 'step', startUs: 1, endUs: 2, attributes: { a: 1 } };
+  const span = {
+    spanId: '2'.repeat(16),
+    parentSpanId: '3'.repeat(16),
+    name: 'step',
+    startUs: 1,
+    endUs: 2,
+    attributes: { a: 1 },
+  };
   const events = [{ name: 'seen', atUs: 1, attributes: { b: 0.5 } }];
   for (const traceId of traces) exporter.push({ ...span, traceId, events, links: [{ traceId, spanId: span.spanId }] });
   expect(ofPython.traces).toHaveLength(4);
   expect(await first()).toMatchObject({ path: '/in', type: 'application/json', traces: ofPython.traces });
 });
 
-const encodings = [['http/json', 'none'], ['http/protobuf', 'gzip']] as const;
+const encodings = [
+  ['http/json', 'none'],
+  ['http/protobuf', 'gzip'],
+] as const;
 
 it.for(encodings)('the Collector reads %s with compression %s', async ([protocol, compression], context) => {
   const [program, port] = [programOrSkip(context, 'otelcol'), await freePort()];
   const configuration = {
     receivers: { otlp: { protocols: { http: { endpoint: `127.0.0.1:${port}` } } } },
     exporters: { debug: { verbosity: 'detailed' } },
-    service: { pipelines: { traces: { receivers: ['otlp'], exporters: ['debug'] } }, telemetry: { metrics: { level: 'none' } } },
+    service: {
+      pipelines: { traces: { receivers: ['otlp'], exporters: ['debug'] } },
+      telemetry: { metrics: { level: 'none' } },
+    },
   };
   const log = await startServer(program, ['--config', `yaml:${JSON.stringify(configuration)}`], () => isOpen(port));
   const { folder } = await writeLiveNetwork(temporaryFolder(), { rounds: 1 });
   const node = new NodeProcess(folder, 'worker-00', [], {
-    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`, OTEL_EXPORTER_OTLP_PROTOCOL: protocol, OTEL_BSP_SCHEDULE_DELAY: '100',
-    OTEL_EXPORTER_OTLP_COMPRESSION: compression, OTEL_SERVICE_NAME: 'learning',
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+    OTEL_EXPORTER_OTLP_PROTOCOL: protocol,
+    OTEL_BSP_SCHEDULE_DELAY: '100',
+    OTEL_EXPORTER_OTLP_COMPRESSION: compression,
+    OTEL_SERVICE_NAME: 'learning',
     OTEL_RESOURCE_ATTRIBUTES: `city=Z%C3%BCrich,long=${'x'.repeat(1_024)}`,
   });
   await Promise.race([node.exited, vi.waitUntil(() => log().includes('Status code'), patiently)]);
-  expect(log().split('\n').map((line) => line.trim())).toEqual(expect.arrayContaining([
-    '-> service.name: Str(learning)', '-> city: Str(Zürich)', '-> orrery.role: Str(worker)',
-    expect.stringMatching(/^Trace ID +: [0-9a-f]{32}$/u), expect.stringMatching(/^Name +: start$/u),
-  ]));
+  expect(
+    log()
+      .split('\n')
+      .map((line) => line.trim()),
+  ).toEqual(
+    expect.arrayContaining([
+      '-> service.name: Str(learning)',
+      '-> city: Str(Zürich)',
+      '-> orrery.role: Str(worker)',
+      expect.stringMatching(/^Trace ID +: [0-9a-f]{32}$/u),
+      expect.stringMatching(/^Name +: start$/u),
+    ]),
+  );
 });

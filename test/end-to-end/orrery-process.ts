@@ -1,6 +1,5 @@
 /** The real command line as a child process, in a folder of its own: what a user would see. */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -31,12 +30,16 @@ export function startOrrery(parameters: readonly string[], surroundings: Surroun
   const { folder, environment = {}, node = process.execPath, report = false } = surroundings;
   const flags = parameters[0] === 'run' && !report ? ['--no-report'] : [];
   const { ORRERY_DATA: _, NODE_OPTIONS: __, ...inherited } = process.env;
-  const child = spawn(node, [join(surroundings.release ?? repositoryRoot, 'bin', 'orrery.mjs'), ...parameters, ...flags], {
-    cwd: folder,
-    // Data that the user of this machine has fetched are none of a test's business.
-    env: { ...inherited, XDG_CACHE_HOME: join(folder, 'cache'), ...environment },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+  const child = spawn(
+    node,
+    [join(surroundings.release ?? repositoryRoot, 'bin', 'orrery.mjs'), ...parameters, ...flags],
+    {
+      cwd: folder,
+      // Data that the user of this machine has fetched are none of a test's business.
+      env: { ...inherited, XDG_CACHE_HOME: join(folder, 'cache'), ...environment },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    },
+  );
   onTestFinished(() => void child.kill('SIGKILL'));
   return child;
 }

@@ -9,7 +9,11 @@ import { smallText, writeScenario } from './scenario-files.ts';
 
 /** Two features around one of three places, which the label names. */
 function tableOf(rows: number): string {
-  const places = [['near', 0, 0], ['far', 4, 0], ['high', 0, 4]] as const;
+  const places = [
+    ['near', 0, 0],
+    ['far', 4, 0],
+    ['high', 0, 4],
+  ] as const;
   const lines = Array.from({ length: rows }, (_, row) => {
     const [label, x, y] = places[row % 3]!;
     return `${x + ((row * 7) % 11) / 11},${y + ((row * 5) % 13) / 13},${label}`;
@@ -21,7 +25,8 @@ test('a table is learned although each worker knows few of its labels', async ()
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'data', 'own'), { recursive: true });
   writeFileSync(join(folder, 'data', 'own', 'places.csv'), tableOf(240));
-  const training = 'training: { dataset: "csv:own/places.csv", model: softmax, partition: dirichlet, alpha: 0.3, rate: 0.2, ';
+  const training =
+    'training: { dataset: "csv:own/places.csv", model: softmax, partition: dirichlet, alpha: 0.3, rate: 0.2, ';
   const file = writeScenario(folder, smallText.replace('training: { model: bowl, ', training));
   const surroundings = { folder, environment: { ORRERY_DATA: join(folder, 'data') } };
   const { exitCode, stdout, stderr } = await orreryHere(['run', file, '--quiet', '--no-report'], surroundings);
@@ -34,13 +39,19 @@ test('a table beside the scenario is found without a data folder, by the run and
   const home = join(folder, 'my tables (2)');
   mkdirSync(join(home, 'own'), { recursive: true });
   writeFileSync(join(home, 'own', 'größe.csv'), tableOf(60).replaceAll(',', ';').replace('label', 'place'));
-  const file = writeScenario(home, smallText.replace('model: bowl', 'dataset: "csv:own/größe.csv", label: Place, model: softmax'));
+  const file = writeScenario(
+    home,
+    smallText.replace('model: bowl', 'dataset: "csv:own/größe.csv", label: Place, model: softmax'),
+  );
   const ran = await orreryHere(['run', file, '--no-report'], { folder, environment: {} });
   expect(verdictLineOf(ran.stdout), ran.stderr).toMatchObject({ verdict: 'pass' });
   expect(ran.stderr).toContain('own/größe.csv: The column "place" is what is learned.');
   const { trace } = verdictLineOf(ran.stdout);
   const elsewhere = temporaryFolder();
-  const replayed = await orreryHere(['replay', join(folder, 'runs', 'small', '1')], { folder: elsewhere, environment: {} });
+  const replayed = await orreryHere(['replay', join(folder, 'runs', 'small', '1')], {
+    folder: elsewhere,
+    environment: {},
+  });
   expect(verdictLineOf(replayed.stdout), replayed.stderr).toMatchObject({ verdict: 'pass', trace });
 });
 
@@ -52,7 +63,10 @@ test('a data folder goes before the folder of the scenario, which says so, and t
   writeFileSync(join(folder, 'places.csv'), beside);
   const file = writeScenario(folder, smallText.replace('model: bowl', 'dataset: "csv:places.csv", model: softmax'));
   const used = async (...flags: readonly string[]): Promise<string> => {
-    const { stderr } = await orreryHere(['run', file, '--no-report', ...flags], { folder, environment: { ORRERY_DATA: 'data' } });
+    const { stderr } = await orreryHere(['run', file, '--no-report', ...flags], {
+      folder,
+      environment: { ORRERY_DATA: 'data' },
+    });
     expect(stderr.includes('To use the one next to the scenario')).toBe(flags.length === 0);
     return readFileSync(join(folder, 'runs', 'small', '1', 'data', 'places.csv'), 'utf8');
   };
@@ -84,12 +98,19 @@ test('a run starts from the model of another, whose digest is part of what it is
   const measured = (): string[] => readFileSync(join(run, 'measures.csv'), 'utf8').trim().split('\n');
   const firstAccuracy = (): number => {
     const column = measured()[0]!.split(',').indexOf('accuracy');
-    return Number(measured().map((line) => line.split(',')[column]!).find((cell, line) => line > 0 && cell !== ''));
+    return Number(
+      measured()
+        .map((line) => line.split(',')[column]!)
+        .find((cell, line) => line > 0 && cell !== ''),
+    );
   };
   expect(firstAccuracy()).toBeLessThan(before - 0.05);
 
   copyFileSync(join(run, 'model.safetensors'), join(data, 'start.safetensors'));
-  const started = await orreryHere(['run', file, '--quiet', '--no-report', '--set', 'training.start=start.safetensors'], surroundings);
+  const started = await orreryHere(
+    ['run', file, '--quiet', '--no-report', '--set', 'training.start=start.safetensors'],
+    surroundings,
+  );
   const { verdict, trace, id } = verdictLineOf(started.stdout);
   expect(verdict, started.stderr).toBe('pass');
   expect(id).not.toBe(verdictLineOf(drawn.stdout)['id']);
@@ -98,7 +119,10 @@ test('a run starts from the model of another, whose digest is part of what it is
   expect(verdictLineOf(replayed.stdout), replayed.stderr).toMatchObject({ verdict: 'pass', trace });
 
   appendFileSync(join(data, 'start.safetensors'), 'x');
-  const spoiled = await orreryHere(['run', file, '--quiet', '--no-report', '--set', 'training.start=start.safetensors'], surroundings);
+  const spoiled = await orreryHere(
+    ['run', file, '--quiet', '--no-report', '--set', 'training.start=start.safetensors'],
+    surroundings,
+  );
   expect(spoiled.exitCode).toBe(2);
   expect(spoiled.stderr).toMatch(/training\.start: start\.safetensors: there are 1 bytes after the last tensor/u);
 });

@@ -1,14 +1,16 @@
-/** Deployed workers train on enrolled rows, within budgets and consents, and a deletion leaves nothing of a person's rows. */
+/**
+ * Deployed workers train on enrolled rows, within budgets and consents, and a deletion leaves nothing of a person's
+ * rows.
+ */
 import { hash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { peek, StoppedWorker } from '../../src/apps/learning/cli/privacy/worker-folder.ts';
 import { forEachBlobRef } from '../../src/kernel/blobs.ts';
-import { decodeDataset } from '../../src/ml/data/dataset.ts';
-import type { NumberDataset } from '../../src/ml/data/dataset.ts';
-import { bytesOfFloats } from '../../src/ml/floats.ts';
 import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
+import { decodeDataset, type NumberDataset } from '../../src/ml/data/dataset.ts';
+import { bytesOfFloats } from '../../src/ml/floats.ts';
 import { openRows, personalHandles } from '../../src/protocols/personal-data/store.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { clinic, privacy, PrivateProject } from '../support/private-project.ts';
@@ -24,7 +26,11 @@ function secretsOf(folder: string, subject: string): { key: Uint8Array; sealed: 
   const rows = stopped.rows()!.find((one) => one.subject === subject)!;
   stopped.close();
   return peek(folder, (vault) => {
-    const opened = openRows(vault, rows, { purpose: 'training', dataProduct: 'training-data', at: '2025-01-01T00:00:00Z' }) as Uint8Array;
+    const opened = openRows(vault, rows, {
+      purpose: 'training',
+      dataProduct: 'training-data',
+      at: '2025-01-01T00:00:00Z',
+    }) as Uint8Array;
     const features = bytesOfFloats((decodeDataset(opened, subject) as NumberDataset).values);
     return { key: vault.get(personalHandles.key(rows)) as Uint8Array, sealed: rows.sealed, features };
   });
@@ -48,7 +54,10 @@ function filesWithSeeds(folder: string): { seeds: number; files: string[] } {
 test('budgets grow only while a consent stands, also in a second training, and a deletion reaches the backup', async () => {
   const project = new PrivateProject();
   const { nodes } = await writeLiveNetwork(project.folder, { workers: 1, settings: { scenario: 'clinic.yaml' } });
-  project.write('clinic.yaml', clinic({ rounds: 100_000, privacy: { ...privacy, epsilon: 1_000_000 }, joinTimeout: 'off' }, 1));
+  project.write(
+    'clinic.yaml',
+    clinic({ rounds: 100_000, privacy: { ...privacy, epsilon: 1_000_000 }, joinTimeout: 'off' }, 1),
+  );
   const lines = Object.entries(planted).map(([subject, numbers]) => `${subject},${numbers},north,low`);
   project.write('rows.csv', ['subject,age,pulse,height,site,label', ...lines].join('\n'));
   await project.consent('ada bo cy');
@@ -79,31 +88,41 @@ test('budgets grow only while a consent stands, also in a second training, and a
   const file = readFileSync(project.path('model.safetensors'));
   // The node may have stopped between saving a round and reporting it.
   const closed = entries.map(({ data }) => data!['weights']);
-  expect(
-    closed.lastIndexOf(hash('sha256', file.subarray(8 + file.readUInt32LE(0)))),
-  ).toBe(Number(round) > closed.length ? -1 : Number(round) - 1);
+  expect(closed.lastIndexOf(hash('sha256', file.subarray(8 + file.readUInt32LE(0))))).toBe(
+    Number(round) > closed.length ? -1 : Number(round) - 1,
+  );
   expect(Number(round) - closed.length).toBeOneOf([0, 1]);
   await project.output('privacy artifact clinic.yaml --model model.safetensors --out artifact.json');
   expect(JSON.parse(project.read('artifact.json'))).toMatchObject({ rounds: Number(round), private: true });
-  expect(await project.output('privacy verify artifact.json --model model.safetensors')).toContain('the model is its own');
-  expect(await project.refusal(`privacy model clinic.yaml ${worker} --out other.safetensors`)).toContain('holds no closed round');
+  expect(await project.output('privacy verify artifact.json --model model.safetensors')).toContain(
+    'the model is its own',
+  );
+  expect(await project.refusal(`privacy model clinic.yaml ${worker} --out other.safetensors`)).toContain(
+    'holds no closed round',
+  );
 
   const { key, sealed } = secrets[0]!;
   expect(filesWith(project.folder, key)).toEqual(['backups/monday/vault', `${worker}/vault`]);
   expect(filesWith(project.folder, sealed)).toEqual(['backups/monday/records.sqlite', `${worker}/records.sqlite`]);
   expect(await project.output(`privacy delete ada ${worker} backups/monday`)).toContain('keep what they learned');
   project.write('logs.json', JSON.stringify(running.map(({ lines: logged, rest }) => [logged, rest])));
-  for (const secret of [key, sealed, ...secrets.map(({ features }) => features)]) expect(filesWith(project.folder, secret)).toEqual([]);
-  for (const numbers of Object.values(planted)) expect(filesWith(project.folder, Buffer.from(numbers))).toEqual(['rows.csv']);
+  for (const secret of [key, sealed, ...secrets.map(({ features }) => features)])
+    expect(filesWith(project.folder, secret)).toEqual([]);
+  for (const numbers of Object.values(planted))
+    expect(filesWith(project.folder, Buffer.from(numbers))).toEqual(['rows.csv']);
   const { seeds, files } = filesWithSeeds(project.path(worker));
   expect([seeds >= 3, files]).toEqual([true, []]);
-  expect(await project.accounts('backups/monday')).toMatchObject({ ada: { spent, hasKey: false }, cy: { hasKey: true } });
+  expect(await project.accounts('backups/monday')).toMatchObject({
+    ada: { spent, hasKey: false },
+    cy: { hasKey: true },
+  });
 
   const before = (await project.accounts())['cy']!.spent!;
   await project.output(`privacy reset ${worker}`);
   for (const id of nodes.filter((node) => node !== 'worker-00')) {
     const folder = project.path(`nodes/${id}`);
-    for (const name of readdirSync(folder)) if (name !== 'identity.pem') rmSync(join(folder, name), { recursive: true });
+    for (const name of readdirSync(folder))
+      if (name !== 'identity.pem') rmSync(join(folder, name), { recursive: true });
   }
   const again = nodes.map((id) => new NodeProcess(project.folder, id));
   const charge = await again[nodes.indexOf('worker-00')]!.says(({ message }) => message === 'budget-charged');

@@ -24,8 +24,13 @@ test('the same role without a bug passes twice', async () => {
 test('a module-level counter is found by --twice, with node, role and event', async () => {
   const folder = temporaryFolder();
   const file = writeCountingRole(folder, '(counter += 1)', 'let counter = 0;');
-  const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--twice', '--out', 'out', '--no-report'], { folder });
-  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 24, verdict: 'nondeterministic' });
+  const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--twice', '--out', 'out', '--no-report'], {
+    folder,
+  });
+  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({
+    exitCode: 24,
+    verdict: 'nondeterministic',
+  });
   const [found] = findingsIn(join(folder, 'out'));
   expect(found).toMatchObject({ class: 'nondeterministic', node: expect.stringMatching(/^counting-0[01]$/u) });
   expect(found!.message).toMatch(/role counting/u);
@@ -37,8 +42,13 @@ test('a module-level counter is found by --twice, with node, role and event', as
 test('the number of its process in an observation is found by --twice, although the traces are the same', async () => {
   const folder = temporaryFolder();
   const file = writeCountingRole(folder, 'process.pid');
-  const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--twice', '--out', 'out', '--no-report'], { folder });
-  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 24, verdict: 'nondeterministic' });
+  const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--twice', '--out', 'out', '--no-report'], {
+    folder,
+  });
+  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({
+    exitCode: 24,
+    verdict: 'nondeterministic',
+  });
   const [found] = findingsIn(join(folder, 'out'));
   expect(found!.message).toMatch(/^the observations differ from record \d+ on at value\..*number; first run: /u);
 });

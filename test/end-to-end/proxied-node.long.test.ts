@@ -9,13 +9,19 @@ import { NodeProcess } from './node-process.ts';
 
 it('couriers say why their proxies fail, then reach the depot through them, and log no password', async () => {
   const { folder } = await writeParcelNetwork(temporaryFolder(), 3);
-  const [open, guarded] = [await SocksServer.start(), Object.assign(await SocksServer.start(), { login: 'ada:hunter2' })];
+  const [open, guarded] = [
+    await SocksServer.start(),
+    Object.assign(await SocksServer.start(), { login: 'ada:hunter2' }),
+  ];
   writeFileSync(join(folder, 'proxy'), guarded.url.replace('//', '//ada:hunter2@'), { mode: 0o600 });
   const depot = new NodeProcess(folder, 'depot-00');
-  const couriers = [['--proxy', open.url], ['--proxy-file', 'proxy']]
-    .map((flags, index) => new NodeProcess(folder, `courier-0${index}`, [...flags, '--log-level', 'debug']));
+  const couriers = [
+    ['--proxy', open.url],
+    ['--proxy-file', 'proxy'],
+  ].map((flags, index) => new NodeProcess(folder, `courier-0${index}`, [...flags, '--log-level', 'debug']));
   for (const node of [depot, ...couriers]) onTestFinished(async () => void (await node.signal('SIGKILL')));
-  for (const courier of couriers) await courier.says(({ message }) => message.includes('no direct connection is tried'));
+  for (const courier of couriers)
+    await courier.says(({ message }) => message.includes('no direct connection is tried'));
   expect(JSON.stringify(depot.lines)).not.toContain('depot-closed');
   const port = Number(/tcp\/(\d+)/u.exec(readFileSync(join(folder, 'depot-00.yaml'), 'utf8'))![1]);
   for (const { routes } of [open, guarded]) routes.set(`127.0.0.1:${port}`, port);

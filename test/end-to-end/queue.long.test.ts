@@ -1,9 +1,9 @@
+import type { ChildProcess } from 'node:child_process';
 /**
  * Hunts over a queue as users run them: the command line, PostgreSQL, processes that are killed. What
  * comes out must be what a hunt of one machine comes to, each run once.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { ChildProcess } from 'node:child_process';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -12,8 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { patiently } from '../support/patience.ts';
 import { postgresMissing, postgresPassword, PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ended, orrery, startOrrery } from './orrery-process.ts';
-import type { Ended } from './orrery-process.ts';
+import { ended, orrery, startOrrery, type Ended } from './orrery-process.ts';
 
 if (postgresMissing !== undefined) console.log(`Skipped: ${postgresMissing}.`);
 
@@ -55,13 +54,22 @@ function folderWithScenario(): string {
   return folder;
 }
 
-const huntWords = (seeds: string, ledger: string, ...more: string[]): string[] =>
-  ['hunt', 'story.yaml', '--seeds', seeds, '--ledger', ledger, ...more];
+const huntWords = (seeds: string, ledger: string, ...more: string[]): string[] => [
+  'hunt',
+  'story.yaml',
+  '--seeds',
+  seeds,
+  '--ledger',
+  ledger,
+  ...more,
+];
 
 /** What a ledger has of each run, but for times of this machine. */
 function runsIn(folder: string, ledger: string): Record<string, unknown>[] {
   const database = new DatabaseSync(join(folder, ledger), { readOnly: true });
-  const rows = database.prepare('SELECT scenario, seed, verdict, trace, events, virtualUs, findings, shape FROM runs ORDER BY seed').all();
+  const rows = database
+    .prepare('SELECT scenario, seed, verdict, trace, events, virtualUs, findings, shape FROM runs ORDER BY seed')
+    .all();
   database.close();
   return rows.map((row) => ({ ...row }));
 }
@@ -89,7 +97,10 @@ async function untilItSays(child: ChildProcess, words: string): Promise<void> {
 
 /** Results of one worker. */
 const resultsOf = async (server: PostgresServer, child: ChildProcess): Promise<number> => {
-  const [row] = await query(server, `SELECT count(*)::int AS n FROM orrery_hunt.results WHERE worker = '${hostname()}:${child.pid}'`);
+  const [row] = await query(
+    server,
+    `SELECT count(*)::int AS n FROM orrery_hunt.results WHERE worker = '${hostname()}:${child.pid}'`,
+  );
   return row!['n'] as number;
 };
 
@@ -99,7 +110,9 @@ const resultsOf = async (server: PostgresServer, child: ChildProcess): Promise<n
  */
 async function letThreeResultsIn({ server, environment }: Setting): Promise<void> {
   await orrery(['hunt-worker', '--once'], { folder: temporaryFolder(), environment }); // It makes the tables.
-  await query(server, `
+  await query(
+    server,
+    `
     CREATE TABLE orrery_hunt.gate AS SELECT false AS is_open;
     CREATE FUNCTION orrery_hunt.at_the_gate() RETURNS trigger LANGUAGE plpgsql AS $$
     BEGIN
@@ -109,7 +122,8 @@ async function letThreeResultsIn({ server, environment }: Setting): Promise<void
       RETURN NEW;
     END $$;
     CREATE TRIGGER at_the_gate BEFORE INSERT ON orrery_hunt.results FOR EACH ROW EXECUTE FUNCTION orrery_hunt.at_the_gate();
-  `);
+  `,
+  );
 }
 
 const letResultsIn = (server: PostgresServer) => query(server, 'UPDATE orrery_hunt.gate SET is_open = true');
@@ -127,12 +141,16 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL (needs Po
       const firstWords = ['hunt-worker', '--queue', server.url(), '--jobs', '1', '--ledger', 'first.sqlite'];
       const first = startOrrery(firstWords, { folder: elsewhere });
       const firstEnd = ended(first);
-      const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0', '--take-over-after', '10s'), { folder, environment });
+      const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0', '--take-over-after', '10s'), {
+        folder,
+        environment,
+      });
       const huntEnd = ended(hunt);
       await until('the first worker is in the middle of a batch', async () => (await resultsOf(server, first)) === 3);
       first.kill('SIGSTOP');
       await letResultsIn(server);
-      // On a fast machine it has done all else long before the stopped worker's batch is taken over, and must still be there.
+      // On a fast machine it has done all else long before the stopped worker's batch is taken over, and must still be
+      // there.
       const secondWords = ['hunt-worker', '--jobs', '1', '--idle', '40s', '--ledger', 'second.sqlite'];
       const second = startOrrery(secondWords, { folder: elsewhere, environment });
       const secondEnd = ended(second);
@@ -148,7 +166,9 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL (needs Po
       expect(ends[1]!.stdout).toMatch(/^worker=done batches=\d+ runs=\d+ undelivered=0 wall=\S+\n$/u);
       expect(ends[1]!.stderr).toMatch(/Batch \w{8} of queued-story is taken over; [34] of its 10 runs are there\./u);
       const counts = 'count(*)::int AS n, count(DISTINCT seed)::int AS seeds, count(DISTINCT worker)::int AS workers';
-      expect(await query(server, `SELECT ${counts} FROM orrery_hunt.results`)).toEqual([{ n: 40, seeds: 40, workers: 2 }]);
+      expect(await query(server, `SELECT ${counts} FROM orrery_hunt.results`)).toEqual([
+        { n: 40, seeds: 40, workers: 2 },
+      ]);
       expect(await query(server, 'SELECT * FROM orrery_hunt.alarms')).toEqual([]);
       for (const { stdout, stderr } of ends) expect(stdout + stderr).not.toContain(postgresPassword);
     });
@@ -160,7 +180,10 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
     await withServer(async (setting) => {
       const { folder, server, environment } = setting;
       await letThreeResultsIn(setting);
-      const worker = startOrrery(['hunt-worker', '--jobs', '1', '--idle', '5s', '--ledger', 'worker.sqlite'], { folder, environment });
+      const worker = startOrrery(['hunt-worker', '--jobs', '1', '--idle', '5s', '--ledger', 'worker.sqlite'], {
+        folder,
+        environment,
+      });
       const workerEnd = ended(worker);
       // The hunt makes no run itself, or it might have made all of them before the worker asks for one.
       const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0'), { folder, environment });
@@ -195,7 +218,10 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       hunt.kill('SIGINT');
       expect(await huntEnd).toMatchObject({ exitCode: 130 });
       const known = runsIn(folder, 'hunt.sqlite').length;
-      const worker = await orrery(['hunt-worker', '--jobs', '1', '--once', '--ledger', 'worker.sqlite'], { folder, environment });
+      const worker = await orrery(['hunt-worker', '--jobs', '1', '--once', '--ledger', 'worker.sqlite'], {
+        folder,
+        environment,
+      });
       expect(worker.stdout).toMatch(/^worker=done batches=[01] /u);
       const again = await orrery(huntWords('1..60', 'hunt.sqlite', '--jobs', '2', '--quiet'), { folder, environment });
       expect(again.stdout).toMatch(new RegExp(` runs=60 known=${known} `, 'u'));
@@ -213,13 +239,17 @@ describe('a hunt over PGlite', () => {
     await until('some runs are made', () => runsSoFar(folder) >= 1);
     const worker = await orrery(['hunt-worker', '--queue', 'pglite:queue'], { folder });
     expect(worker).toMatchObject({ exitCode: 2, stdout: 'worker=invalid batches=0 runs=0 undelivered=0 wall=0.000\n' });
-    expect(worker.stderr).toContain(`pglite:queue is in use by process ${hunt.pid}, and PGlite serves one process at a time`);
+    expect(worker.stderr).toContain(
+      `pglite:queue is in use by process ${hunt.pid}, and PGlite serves one process at a time`,
+    );
     const hunted = await huntEnd;
     expect(withoutWall(hunted)).toBe(withoutWall(local));
     expect(runsIn(folder, 'hunt.sqlite')).toEqual(runsIn(folder, 'local.sqlite'));
     // A new ledger knows nothing, and the folder everything: nothing is made but what is made twice on purpose.
     await orrery(huntWords('1..30', 'other.sqlite', '--queue', 'pglite:queue', '--jobs', '1', '--quiet'), { folder });
-    expect(runsIn(folder, 'other.sqlite').map(({ trace }) => trace)).toEqual(runsIn(folder, 'local.sqlite').map(({ trace }) => trace));
+    expect(runsIn(folder, 'other.sqlite').map(({ trace }) => trace)).toEqual(
+      runsIn(folder, 'local.sqlite').map(({ trace }) => trace),
+    );
   });
 });
 

@@ -1,12 +1,13 @@
-/** Real processes are backed up while they run, killed with SIGKILL, and restored into empty folders by the real commands. */
+/**
+ * Real processes are backed up while they run, killed with SIGKILL, and restored into empty folders by the real
+ * commands.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import type { TestContext } from 'vitest';
+import { expect, it, type TestContext } from 'vitest';
 import { countLives, journalBytes } from '../../src/live/node/storage/journals.ts';
 import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
-import { areConflicting } from '../../src/protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../src/protocols/chain/simplex/votes.ts';
+import { areConflicting, type Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 import { DeployedChain } from '../apps/chain/cli/deployed-chain.ts';
 import { command } from '../apps/chain/cli/served-ledger.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
@@ -59,7 +60,9 @@ it('a worker and a member are restored while the committee runs, and the whole n
   });
   await running.get('worker-00')!.says(({ message }) => message === 'worker-resumed');
   const modelsOf = ({ lines }: NodeProcess): Map<unknown, unknown> =>
-    new Map(lines.filter(({ message }) => message === 'round-closed').map(({ data }) => [data!['round'], data!['weights']]));
+    new Map(
+      lines.filter(({ message }) => message === 'round-closed').map(({ data }) => [data!['round'], data!['weights']]),
+    );
   // A member that catches up by a checkpoint logs no round before it. The margin puts this round well after the backup.
   const [restored, later] = [running.get('aggregator-01')!, newest() + 5];
   const shared = (): number | undefined => {
@@ -76,7 +79,9 @@ it('a worker and a member are restored while the committee runs, and the whole n
     start(nodes);
     await running.get('worker-00')!.says(({ message }) => message === 'update-sent');
   });
-  const resumed = Number(running.get('worker-00')!.lines.find(({ message }) => message === 'update-sent')!.data!['round']);
+  const resumed = Number(
+    running.get('worker-00')!.lines.find(({ message }) => message === 'update-sent')!.data!['round'],
+  );
   expect(resumed).toBeGreaterThan(backedUp);
   expect(resumed).toBeLessThan(last);
   await closes(running.get('aggregator-02')!, resumed + 2);
@@ -84,11 +89,25 @@ it('a worker and a member are restored while the committee runs, and the whole n
 
 it('a validator is restored while the chain runs, and the whole chain after a total loss', async (context) => {
   const network = new DeployedChain();
-  const [backup, validators] = [join(temporaryFolder(), 'backup'), ['validator-00', 'validator-01', 'validator-02', 'validator-03']];
-  const settings = ['simplex.delta=300ms', 'simplex.emptyBlockAfter=200ms', 'chain.statusEvery=300ms'].flatMap((one) => ['--set', one]);
-  const pay = (nonce: number, amount: number): Promise<unknown> => network.until([
-    'transfer', 'carol', String(amount), '--from', 'alice', '--nonce', String(nonce), '--checkpoint', network.file('genesis.json'),
-  ]);
+  const [backup, validators] = [
+    join(temporaryFolder(), 'backup'),
+    ['validator-00', 'validator-01', 'validator-02', 'validator-03'],
+  ];
+  const settings = ['simplex.delta=300ms', 'simplex.emptyBlockAfter=200ms', 'chain.statusEvery=300ms'].flatMap(
+    (one) => ['--set', one],
+  );
+  const pay = (nonce: number, amount: number): Promise<unknown> =>
+    network.until([
+      'transfer',
+      'carol',
+      String(amount),
+      '--from',
+      'alice',
+      '--nonce',
+      String(nonce),
+      '--checkpoint',
+      network.file('genesis.json'),
+    ]);
   const balanceAt = async (node: string, nonce: number): Promise<unknown> => {
     const at = ['--node', node, '--checkpoint', network.file('genesis.json')];
     await network.until(['account', 'alice', ...at], (json) => json['nonce']! >= nonce);
@@ -107,7 +126,10 @@ it('a validator is restored while the chain runs, and the whole chain after a to
   await balanceAt('validator-01', 2);
 
   await network.kill('validator-01');
-  const formerVotes = network.observed('validator-01').filter(({ kind }) => kind === 'vote-cast').map(({ data }) => data as Ballot);
+  const formerVotes = network
+    .observed('validator-01')
+    .filter(({ kind }) => kind === 'vote-cast')
+    .map(({ data }) => data as Ballot);
   await lose('validator-01');
   await timed(context, 'a validator', async () => {
     await succeeds('restore', backup, network.folder, '--node', 'validator-01');
@@ -118,7 +140,9 @@ it('a validator is restored while the chain runs, and the whole chain after a to
   const data = network.dataOf('validator-01');
   const life = countLives(data) - 1;
   expect(journalBytes(data, 0)).toBeUndefined();
-  const observed = [...entriesOf(data, 'validator-01', life)].flatMap(({ entry }) => (entry.entry === 'observed' ? [entry] : []));
+  const observed = [...entriesOf(data, 'validator-01', life)].flatMap(({ entry }) =>
+    entry.entry === 'observed' ? [entry] : [],
+  );
   const floor = observed.find(({ kind }) => kind === 'signing-resumed')!.data['view'] as number;
   expect(floor).toBeGreaterThanOrEqual(Math.max(...formerVotes.map(({ view }) => view)));
   const votes = observed.filter(({ kind }) => kind === 'vote-cast').map((entry) => entry.data as Ballot);
@@ -136,7 +160,13 @@ it('a validator is restored while the chain runs, and the whole chain after a to
 
 it('the drill of the committee passes with live nodes', async () => {
   const flags = ['--world', 'memory', '--out', join(temporaryFolder(), 'run'), '--no-report', '--quiet'];
-  const brief = ['faults.0.for=2s', 'faults.1.for=2500ms', 'faults.2.at=round 2 + 2s', 'faults.2.restart=1s', 'training.rounds=25'];
+  const brief = [
+    'faults.0.for=2s',
+    'faults.1.for=2500ms',
+    'faults.2.at=round 2 + 2s',
+    'faults.2.restart=1s',
+    'training.rounds=25',
+  ];
   const set = [...brief, 'faults.0.restore.recoversWithin=5m'].flatMap((one) => ['--set', one]);
   const { json, words } = await command(['run', 'committee-drill', ...flags, ...set, '--json']);
   expect(json, words).toMatchObject({ verdict: 'pass' });

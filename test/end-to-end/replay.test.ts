@@ -6,8 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { recordOffsets } from '../../src/judge/trace-format.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { orrery, verdictLineOf } from './orrery-process.ts';
-import type { Ended } from './orrery-process.ts';
+import { orrery, verdictLineOf, type Ended } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
 /** A working folder in which the small scenario is run once, by the first test that needs it. */
@@ -44,7 +43,10 @@ test('one edited line of the journal is named by its sequence number', async () 
   lines[edited] = JSON.stringify({ ...entry, mono: entry.mono + 1 });
   writeFileSync(journal, lines.join('\n'));
   const { stdout, stderr, exitCode } = await orreryHere(['replay', 'latest'], { folder });
-  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 24, verdict: 'nondeterministic' });
+  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({
+    exitCode: 24,
+    verdict: 'nondeterministic',
+  });
   expect(stderr).toContain(`line ${edited + 1}, input ${entry.sequence};`);
 });
 
@@ -61,7 +63,10 @@ test('one flipped byte of the trace is named by its sequence number', async () =
   bytes[last]! ^= 1;
   writeFileSync(file, bytes);
   const { stdout, stderr, exitCode } = await orreryHere(['replay', 'latest'], { folder });
-  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 24, verdict: 'nondeterministic' });
+  expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({
+    exitCode: 24,
+    verdict: 'nondeterministic',
+  });
   expect(stderr).toContain(`the traces differ from record ${wanted} on`);
 });
 
@@ -85,7 +90,10 @@ test.each(needed)('a run without its %s is refused in one sentence', async (name
 test('where there is no run, that is said in one sentence', async () => {
   const folder = temporaryFolder();
   const { stderr, exitCode } = await orreryHere(['replay', 'latest'], { folder });
-  expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: 'orrery: there is no run yet: runs/latest does not exist\n' });
+  expect({ exitCode, stderr }).toEqual({
+    exitCode: 2,
+    stderr: 'orrery: there is no run yet: runs/latest does not exist\n',
+  });
 });
 
 test('the replay of a run that failed names the stored folder, which is still there', async () => {

@@ -1,4 +1,7 @@
-/** A live network is upgraded node by node: two builds of a role run side by side, and the new one reads the old one's store. */
+/**
+ * A live network is upgraded node by node: two builds of a role run side by side, and the new one reads the old one's
+ * store.
+ */
 import { renameSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
@@ -33,9 +36,13 @@ it('a courier of the next build goes on where the one before it stopped, beside 
   expect(parcelsOf('courier-01#0')).toHaveLength(150);
 
   // Logs of both builds can be read as those of one network, and told apart.
-  const idsOf = (...nodes: readonly NodeProcess[]): unknown => new Set(nodes.flatMap(({ lines }) => lines.map(({ run }) => run)));
+  const idsOf = (...nodes: readonly NodeProcess[]): unknown =>
+    new Set(nodes.flatMap(({ lines }) => lines.map(({ run }) => run)));
   expect(idsOf(depot, old, first, next)).toEqual(new Set([next.lines[0]!.run]));
-  expect([old.lines[0]!.code === first.lines[0]!.code, old.lines[0]!.code === next.lines[0]!.code]).toEqual([true, false]);
+  expect([old.lines[0]!.code === first.lines[0]!.code, old.lines[0]!.code === next.lines[0]!.code]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 it('a member of the previous release is upgraded and downgraded while its committee trains, and loses no round', async (context) => {

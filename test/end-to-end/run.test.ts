@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { repositoryRoot } from '../tidy/sources.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
 import { orrery, verdictIn, verdictLineOf } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
@@ -64,7 +64,8 @@ describe('a run that passes', () => {
   test('--json prints verdict.json on one line', async () => {
     const folder = temporaryFolder();
     const { stdout, stderr, exitCode } = await orreryHere(
-      ['run', writeScenario(folder), '--json', '--quiet', '--no-report', '--out', 'out'], { folder },
+      ['run', writeScenario(folder), '--json', '--quiet', '--no-report', '--out', 'out'],
+      { folder },
     );
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     expect(stdout.split('\n')).toHaveLength(2);
@@ -74,7 +75,9 @@ describe('a run that passes', () => {
 
   test('--twice runs once more in a fresh process and finds no difference', async () => {
     const folder = temporaryFolder();
-    const { stdout, stderr, exitCode } = await orreryHere(['run', writeScenario(folder), '--twice', '--no-report'], { folder });
+    const { stdout, stderr, exitCode } = await orreryHere(['run', writeScenario(folder), '--twice', '--no-report'], {
+      folder,
+    });
     expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 0, verdict: 'pass' });
   });
 });

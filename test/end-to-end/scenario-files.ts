@@ -31,7 +31,9 @@ export function writeScenario(folder: string, text = smallText, name = 'small.ya
  */
 export function writeCountingRole(folder: string, number: string, before = '', enough = '5'): string {
   const source = (path: string): string => pathToFileURL(join(repositoryRoot, 'src', path)).href;
-  writeFileSync(join(folder, 'counting.ts'), `
+  writeFileSync(
+    join(folder, 'counting.ts'),
+    `
 import { act, defineRole, record, roleSetup } from '${source('actors/define.ts')}';
 import { satisfied } from '${source('kernel/properties.ts')}';
 
@@ -64,11 +66,16 @@ export default defineRole({
       },
     }),
 });
-`);
-  return writeScenario(folder, `name: counting
+`,
+  );
+  return writeScenario(
+    folder,
+    `name: counting
 roles: { counting: ./counting.ts }
 nodes: { counting: 2 }
 expect:
   - sometimes: something was said
-`, 'counting.yaml');
+`,
+    'counting.yaml',
+  );
 }

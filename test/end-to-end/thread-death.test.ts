@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { execute } from '../../src/run/execute.ts';
-import { gunzipData } from '../../src/platform/gunzip.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
 import { ThreadPool } from '../../src/compute/threads.ts';
+import { gunzipData } from '../../src/platform/gunzip.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { execute } from '../../src/run/execute.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
@@ -54,7 +54,10 @@ test('a thread that is killed while it trains gives a crash that says so', async
   expect(killed).toBe(true);
   expect(complete).toBe(false);
   expect(findings).toHaveLength(1);
-  expect(findings[0]).toMatchObject({ class: 'crash', message: expect.stringContaining('a compute thread ended with code') });
+  expect(findings[0]).toMatchObject({
+    class: 'crash',
+    message: expect.stringContaining('a compute thread ended with code'),
+  });
 });
 
 test('the same training passes when all threads live', async () => {

@@ -10,14 +10,18 @@ import { orrery } from './orrery-process.ts';
 /** A folder with a scenario whose one node runs `body` after 50 ms, and finishes. */
 function project(body: string, more = ''): string {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'box.mjs'), `
+  writeFileSync(
+    join(folder, 'box.mjs'),
+    `
     import { Count, protocol, role } from 'orrery';
     const talk = protocol('talk', { messages: { Unused: {} }, observations: { read: { n: Count } },
       measures: [{ name: 'count', about: '', kind: 'read', field: 'n' }] });
     export const box = role('box', { protocol: talk, concludes: true, disk: { n: 0 }, start: (node) => node.after('50ms', 'go'),
       timers: { go(node) { ${body}; node.finish(); } } });
-    ${more}`);
-  const scenario = 'name: talk\ndraws: 2\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
+    ${more}`,
+  );
+  const scenario =
+    'name: talk\ndraws: 2\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
   writeFileSync(join(folder, 'talk.yaml'), scenario);
   return folder;
 }
@@ -32,7 +36,8 @@ test.each([
   const { exitCode, stdout, stderr } = await orrery([verb, 'talk.yaml', '--json', ...flags], { folder });
   expect(exitCode, stderr).toBe(0);
   expect(JSON.parse(stdout)).toBeTypeOf('object');
-  for (const line of ['one 1', 'two', 'three']) expect(stderr).toMatch(new RegExp(`^\\[${time} box-00\\] ${line}$`, 'mu'));
+  for (const line of ['one 1', 'two', 'three'])
+    expect(stderr).toMatch(new RegExp(`^\\[${time} box-00\\] ${line}$`, 'mu'));
 });
 
 test.each([
@@ -42,10 +47,13 @@ test.each([
   ['FAIL', "node.observe('read', { n: 1 })", '{ eventually: { count: "> 1" } }'],
 ])('a run headed %s cites only events that it has', async (heading, body, expectation) => {
   const folder = project(body);
-  const { stderr } = await orreryHere(['run', 'talk.yaml', '--no-report', '--set', `expect=[${expectation}]`], { folder });
+  const { stderr } = await orreryHere(['run', 'talk.yaml', '--no-report', '--set', `expect=[${expectation}]`], {
+    folder,
+  });
   expect(stderr.match(/^[A-Z]+(?= {2}talk)/gmu)).toEqual([heading, heading]);
   await orreryHere(['export', 'latest', '--format', 'jsonl', '--out', 'steps'], { folder });
-  const numbersIn = (text: string, pattern: RegExp): number[] => Array.from(text.matchAll(pattern), ([, digits]) => Number(digits));
+  const numbersIn = (text: string, pattern: RegExp): number[] =>
+    Array.from(text.matchAll(pattern), ([, digits]) => Number(digits));
   const steps = numbersIn(readFileSync(join(folder, 'steps'), 'utf8'), /"kind":"step","step":(\d+)/gu);
   const cited = numbersIn(stderr, /event\s+(\d+)/gu);
   expect(cited[0]).toBe(steps.at(-1));
@@ -53,13 +61,16 @@ test.each([
   expect(stderr).toContain(`${steps.length} events (numbered up to ${steps.at(-1)}, with gaps)`);
 });
 
-test.each(['', "throw new Error('planted')"])('a failure of a scenario with only an `eventually` shrinks: %#', async (body) => {
-  const folder = project(body);
-  await orreryHere(['run', 'talk.yaml', '--no-report'], { folder });
-  const { exitCode, stderr } = await orreryHere(['shrink', 'latest', '--out', 'small.yaml'], { folder });
-  expect(exitCode, stderr).toBe(0);
-  expect(readFileSync(join(folder, 'small.yaml'), 'utf8')).toContain('- eventually: read');
-});
+test.each(['', "throw new Error('planted')"])(
+  'a failure of a scenario with only an `eventually` shrinks: %#',
+  async (body) => {
+    const folder = project(body);
+    await orreryHere(['run', 'talk.yaml', '--no-report'], { folder });
+    const { exitCode, stderr } = await orreryHere(['shrink', 'latest', '--out', 'small.yaml'], { folder });
+    expect(exitCode, stderr).toBe(0);
+    expect(readFileSync(join(folder, 'small.yaml'), 'utf8')).toContain('- eventually: read');
+  },
+);
 
 test('chain init takes a scenario that expects nothing', async () => {
   const folder = temporaryFolder();
@@ -80,6 +91,9 @@ test('orrery/testing runs a scenario where fast-check cannot be loaded', () => {
     try { modelTest({ steps: [] }); } catch (error) { console.log(error.message); }`;
   const cwd = project("node.observe('read', { n: 1 })");
   const preloads = process.execArgv.filter((flag) => flag.startsWith('--import='));
-  const { stdout, stderr } = spawnSync(process.execPath, [...preloads, '--input-type=module', '-e', program], { cwd, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, [...preloads, '--input-type=module', '-e', program], {
+    cwd,
+    encoding: 'utf8',
+  });
   expect(stdout, stderr).toMatch(/^pass\n.*npm install --save-dev fast-check/u);
 });

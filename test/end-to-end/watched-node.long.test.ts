@@ -32,7 +32,9 @@ async function collector(): Promise<{ readonly url: string; readonly spans: Rece
     const pieces: Buffer[] = [];
     request.on('data', (piece: Buffer) => pieces.push(piece));
     request.on('end', () => {
-      const data = JSON.parse(Buffer.concat(pieces).toString()) as { resourceSpans: { scopeSpans: { spans: ReceivedSpan[] }[] }[] };
+      const data = JSON.parse(Buffer.concat(pieces).toString()) as {
+        resourceSpans: { scopeSpans: { spans: ReceivedSpan[] }[] }[];
+      };
       const scopes = data.resourceSpans.flatMap(({ scopeSpans }) => scopeSpans);
       if (request.url === '/v1/traces') spans.push(...scopes.flatMap((scope) => scope.spans));
       response.end('{}');
@@ -47,15 +49,24 @@ async function collector(): Promise<{ readonly url: string; readonly spans: Rece
 }
 
 it('a client starts a training and stops it when it is asked, and every node can be watched meanwhile', async () => {
-  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { rounds: 100_000, settings: { control: '127.0.0.1:0' } });
+  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), {
+    rounds: 100_000,
+    settings: { control: '127.0.0.1:0' },
+  });
   writeFileSync(join(folder, 'token'), `${token}\n`, { mode: 0o600 });
   const { url, spans } = await collector();
   const flags = (id: string): string[] => (id === 'client-00' ? ['--start', 'demand', '--token-file', 'token'] : []);
-  const running = new Map(nodes.map((id) => [id, new NodeProcess(folder, id, flags(id), { OTEL_EXPORTER_OTLP_ENDPOINT: url })]));
+  const running = new Map(
+    nodes.map((id) => [id, new NodeProcess(folder, id, flags(id), { OTEL_EXPORTER_OTLP_ENDPOINT: url })]),
+  );
   const client = running.get('client-00')!;
   const address = await addressOf(client);
   await client.says(({ message }) => message === 'is idle until it is asked to start');
-  expect(await (await fetch(`${address}/v1/status`)).json()).toMatchObject({ node: 'client-00', phase: 'resting', life: null });
+  expect(await (await fetch(`${address}/v1/status`)).json()).toMatchObject({
+    node: 'client-00',
+    phase: 'resting',
+    life: null,
+  });
 
   const asked = { headers: { authorization: `Bearer ${token}` } };
   expect((await fetch(`${address}/v1/training`, { method: 'POST', ...asked })).status).toBe(202);
@@ -64,7 +75,10 @@ it('a client starts a training and stops it when it is asked, and every node can
   const ofAggregator = await addressOf(aggregator);
   expect((await fetch(`${ofAggregator}/healthz`)).status).toBe(200);
   expect((await fetch(`${ofAggregator}/readyz`)).status).toBe(200);
-  expect(await (await fetch(`${ofAggregator}/v1/training`)).json()).toMatchObject({ phase: 'running', accuracy: expect.any(Number) });
+  expect(await (await fetch(`${ofAggregator}/v1/training`)).json()).toMatchObject({
+    phase: 'running',
+    accuracy: expect.any(Number),
+  });
   const metrics = await (await fetch(`${ofAggregator}/metrics`)).text();
   expect(metrics).toMatch(/^orrery_inputs_total\{kind="UpdateSubmitted"\} [1-9]/mu);
   expect(metrics).toMatch(/^orrery_save_duration_seconds_count [1-9]/mu);
@@ -85,7 +99,10 @@ it('a client starts a training and stops it when it is asked, and every node can
 
 it('promtool finds nothing wrong with the metrics of any role', async (context) => {
   const promtool = programOrSkip(context, 'promtool');
-  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { rounds: 100_000, settings: { control: '127.0.0.1:0' } });
+  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), {
+    rounds: 100_000,
+    settings: { control: '127.0.0.1:0' },
+  });
   const running = new Map(nodes.map((id) => [id, new NodeProcess(folder, id)]));
   await running.get('aggregator-00')!.says(({ message }) => message === 'round-closed');
   for (const node of running.values()) {

@@ -12,7 +12,9 @@ const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta
 /** Parts between `// docs: NAME` and `// docs: end`, without what they are indented by, as a user would write them. */
 function partsOf(text: string): ReadonlyMap<string, string> {
   const parts = [...text.matchAll(/^( *)\/\/ docs: (?!end)(\w+)\n([\s\S]*?)^ *\/\/ docs: end$/gmu)];
-  return new Map(parts.map(([, indent, name, body]) => [name!, body!.replaceAll(new RegExp(`^${indent!}`, 'gmu'), '').trim()]));
+  return new Map(
+    parts.map(([, indent, name, body]) => [name!, body!.replaceAll(new RegExp(`^${indent!}`, 'gmu'), '').trim()]),
+  );
 }
 
 /** Code blocks of a page, by the name that a comment above each gives. */

@@ -7,8 +7,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const page = readFileSync('docs/guides/roles.md', 'utf8');
-const files = Array.from(page.matchAll(/^```(?:ts|yaml)\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu), ([, name, text]) => [name!, text!] as const);
-const commands = Array.from(page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu), ([, command, says]) => [command!, says!] as const);
+const files = Array.from(
+  page.matchAll(/^```(?:ts|yaml)\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu),
+  ([, name, text]) => [name!, text!] as const,
+);
+const commands = Array.from(
+  page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu),
+  ([, command, says]) => [command!, says!] as const,
+);
 const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-extending-'));
 
 function said(script: string, command: string, cwd: string): string {
@@ -24,9 +30,15 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('every example is a file, and its types are right', () => {
-  expect([files.length, commands.length]).toEqual([page.match(/^```(?:ts|yaml)/gmu)!.length, page.match(/^npx /gmu)!.length]);
+  expect([files.length, commands.length]).toEqual([
+    page.match(/^```(?:ts|yaml)/gmu)!.length,
+    page.match(/^npx /gmu)!.length,
+  ]);
   const compilerOptions = { incremental: false, tsBuildInfoFile: null, typeRoots: [resolve('node_modules/@types')] };
-  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ extends: resolve('tsconfig.json'), compilerOptions, include: ['*.ts'] }));
+  writeFileSync(
+    join(folder, 'tsconfig.json'),
+    JSON.stringify({ extends: resolve('tsconfig.json'), compilerOptions, include: ['*.ts'] }),
+  );
   expect(said('node_modules/typescript/bin/tsc', '-p .', folder)).toBe('');
 });
 
@@ -48,7 +60,9 @@ test('a moved run replays from its copies of the roles', () => {
 });
 
 test('a task of a role runs on another thread', () => {
-  writeFileSync(join(folder, 'computing.ts'), `import { isMainThread } from 'node:worker_threads';
+  writeFileSync(
+    join(folder, 'computing.ts'),
+    `import { isMainThread } from 'node:worker_threads';
 import { role } from 'orrery';
 import { ping } from './ping.ts';
 export const ponger = role('ponger', {
@@ -56,6 +70,9 @@ export const ponger = role('ponger', {
   tasks: [{ name: 'ping/where', version: 1, work: () => 1e6, small: () => false, run: () => isMainThread }],
   start: (node) => node.compute('ping/where', 'first', null),
   on: { computed({ result }, node) { if (result === false) node.observe('answered', { n: 0 }); } },
-});`);
-  expect(said('bin/orrery.mjs', 'run ping.yaml --set roles.ponger=./computing.ts --threads 2', folder)).toContain('verdict=pass');
+});`,
+  );
+  expect(said('bin/orrery.mjs', 'run ping.yaml --set roles.ponger=./computing.ts --threads 2', folder)).toContain(
+    'verdict=pass',
+  );
 });

@@ -7,7 +7,9 @@ import { exportOfOrrery } from '../../src/scenario/moved-modules.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {
-  const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'))!;
+  const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(
+    readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'),
+  )!;
   const input = script!.replaceAll(/(?<=')orrery\/.*?(?=')/gu, (name) => exportOfOrrery(name)!);
   expect(execFileSync(process.execPath, ['--input-type=module'], { input, encoding: 'utf8' }).trim()).toBe(said);
 });

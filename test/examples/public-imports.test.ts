@@ -12,10 +12,14 @@ test('examples and templates import only what the package exports', () => {
     exported.some((key) => (key.endsWith('*') ? path.startsWith(key.slice(0, -1)) : path === key));
   const pathsIn = (file: string): string[] => {
     const pattern = file.startsWith('examples') ? /'(?:orrery|(?:\.\.\/)+src)(\/[^']*)?'/gu : /'orrery(\/[^']*)?'/gu;
-    return Array.from(read(file).matchAll(pattern), ([, path = '']) => `.${path.replace(/(?:\/index|\/testing)?\.ts$/u, '')}`);
+    return Array.from(
+      read(file).matchAll(pattern),
+      ([, path = '']) => `.${path.replace(/(?:\/index|\/testing)?\.ts$/u, '')}`,
+    );
   };
-  const imports = globSync('{examples,assets/templates}/**/*.ts', { cwd: repositoryRoot })
-    .flatMap((file) => pathsIn(file).map((path) => ({ file, path })));
+  const imports = globSync('{examples,assets/templates}/**/*.ts', { cwd: repositoryRoot }).flatMap((file) =>
+    pathsIn(file).map((path) => ({ file, path })),
+  );
   expect(imports).toContainEqual({ file: 'examples/secure-sum/clients.ts', path: './crypto/vault' });
   expect(imports.filter(({ path }) => !isExported(path))).toEqual([]);
 });

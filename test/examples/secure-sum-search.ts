@@ -12,6 +12,9 @@ export function search(values: Values): { states: number; violated: string[]; is
   const exploration = new BreadthFirst(model, { ...wholeExploration, stopAtViolation: false });
   while (!exploration.advance(100_000));
   const { found, visited } = exploration;
-  const violated = found.filter(({ kind }) => kind === 'violation').map(({ property }) => property).sort();
+  const violated = found
+    .filter(({ kind }) => kind === 'violation')
+    .map(({ property }) => property)
+    .sort();
   return { states: visited.count, violated, isUnmasked: found.some(({ kind }) => kind === 'witness') };
 }

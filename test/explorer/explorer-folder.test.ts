@@ -1,8 +1,7 @@
 /** What the explorer lists of its folder, which hunts it refuses, and that it works behind a forwarded port. */
 import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -34,7 +33,9 @@ it('lists scenarios in any folder, and shrunk ones', async () => {
   for (const path of ['top.yaml', 'runs/ring/1.shrunk.yaml']) writeFileSync(inRoot(path), ringScenario('other'));
   const { scenarios } = await client.json<ScenarioList>('scenarios');
   expect(scenarios.map((one) => [one.file, one.isShrunk])).toEqual([
-    [file, undefined], ['runs/ring/1.shrunk.yaml', true], ['top.yaml', undefined],
+    [file, undefined],
+    ['runs/ring/1.shrunk.yaml', true],
+    ['top.yaml', undefined],
   ]);
 });
 
@@ -43,7 +44,10 @@ it('lists the failures in a hunt.json of the first release, and skips a damaged 
   mkdirSync(inRoot('damaged'));
   writeFileSync(inRoot('damaged/hunt.json'), '{"seeds":');
   mkdirSync(inRoot('hunts/recent'), { recursive: true });
-  writeFileSync(inRoot('hunts/recent/0123456789abcdef.json'), JSON.stringify({ format: 2, seeds: '1', interrupted: false, scenarios: [] }));
+  writeFileSync(
+    inRoot('hunts/recent/0123456789abcdef.json'),
+    JSON.stringify({ format: 2, seeds: '1', interrupted: false, scenarios: [] }),
+  );
   const { hunts } = await client.json<HuntList>('hunts');
   expect(hunts).toMatchObject([{ state: 'ended', scenarios: [{ failures: [{ verdict: 'fail' }] }] }]);
 });
@@ -63,7 +67,9 @@ it.each(['GET', 'POST', 'DELETE'])('requires the token to %s hunts', async (meth
 });
 
 it('serves page, API and websocket behind a forwarded port, as with ssh -L', async () => {
-  const forwarder = createServer((near) => void pipeline(near, connect(Number(client.address.port), '127.0.0.1'), near, () => {}));
+  const forwarder = createServer(
+    (near) => void pipeline(near, connect(Number(client.address.port), '127.0.0.1'), near, () => {}),
+  );
   await once(forwarder.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void forwarder.close());
   const host = `localhost:${(forwarder.address() as AddressInfo).port}`;

@@ -1,9 +1,10 @@
-/** Runs that are looked at while they go on: simulated ones by their files, live ones by the journals of their nodes. */
+/**
+ * Runs that are looked at while they go on: simulated ones by their files, live ones by the journals of their nodes.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EventDetail, Job, RunList, RunSummary } from '../../src/explorer/api.ts';
-import { decodeEvents } from '../../src/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
+import { decodeEvents, type EventColumns } from '../../src/explorer/event-columns.ts';
 import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
 
 const client = new ExplorerClient();
@@ -11,9 +12,12 @@ const client = new ExplorerClient();
 beforeAll(async () => {
   const endless = { tokens: 4, laps: 1_000_000 };
   client.writeScenario('ring.yaml', ringScenario('ring', endless));
-  const struck = ringScenario('struck', endless).replace(/faults:\n.*\n/u, `faults:
+  const struck = ringScenario('struck', endless).replace(
+    /faults:\n.*\n/u,
+    `faults:
   - { id: blow, at: { record: token-taken, where: { hop: 24 } }, kill: { id: ring-member-03 }, restart: 100ms }
-`);
+`,
+  );
   client.writeScenario('struck.yaml', struck);
   await client.serve();
 });
@@ -34,7 +38,8 @@ async function begun(file: string, world: 'sim' | 'memory'): Promise<Job & { rea
 
 const pathOf = (run: string): string => `runs/${encodeURIComponent(run)}`;
 const summaryOf = (run: string): Promise<RunSummary> => client.json(pathOf(run));
-const eventsOf = async (run: string): Promise<EventColumns> => decodeEvents(await client.bytes(`${pathOf(run)}/events`));
+const eventsOf = async (run: string): Promise<EventColumns> =>
+  decodeEvents(await client.bytes(`${pathOf(run)}/events`));
 
 /** Asks until the run has come so far; a run that does not grow ends with the test's patience. */
 async function until(run: string, isFar: (summary: RunSummary) => boolean): Promise<RunSummary> {
@@ -85,7 +90,8 @@ describe('a run that goes on', () => {
     const detail = await client.json<EventDetail>(`${pathOf(job.run)}/events/${event[place]}`);
     expect(detail).toMatchObject({ event: event[place], cause: cause[place], stateRefusal: null });
     expect(detail.after!.active.length).toBeGreaterThan(0);
-    // It may grow no more: a member that begins anew loses the tokens that come to it, and a fast machine has lost all of them by now.
+    // It may grow no more: a member that begins anew loses the tokens that come to it, and a fast machine has lost all
+    // of them by now.
     await client.json(`jobs/${job.job}`, { method: 'DELETE' });
     expect(await client.ended(job)).toMatchObject({ run: 'struck/1-live-1', verdict: 'interrupted' });
     expect(livesOf(await summaryOf(job.run)).length).toBeGreaterThan(1);

@@ -1,4 +1,7 @@
-/** A live run through the explorer: started from the page, watched as it happens, and looked at like any other when it is over. */
+/**
+ * A live run through the explorer: started from the page, watched as it happens, and looked at like any other when it
+ * is over.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EventDetail, Job, RunSummary } from '../../src/explorer/api.ts';
 import { decodeEvents, eventSources } from '../../src/explorer/event-columns.ts';
@@ -31,8 +34,10 @@ it('nodes of a live run are heard while they run, and their states are folded fr
   const summary = await client.json<RunSummary>(path);
   expect(summary).toMatchObject({ world: 'memory', scenario: 'ring' });
   const events = decodeEvents(await client.bytes(`${path}/events`));
-  const row = [...events.source].findIndex((source, place) =>
-    eventSources[source] === 'message' && summary.nodes[events.node[place]!]!.id === 'ring-member-02');
+  const row = [...events.source].findIndex(
+    (source, place) =>
+      eventSources[source] === 'message' && summary.nodes[events.node[place]!]!.id === 'ring-member-02',
+  );
   const detail = await client.json<EventDetail>(`${path}/events/${events.event[row]}`);
   expect(detail).toMatchObject({ from: summary.nodes[events.causeNode[row]!]!.id, stateRefusal: null });
   expect(detail.after!.active.length).toBeGreaterThan(0);

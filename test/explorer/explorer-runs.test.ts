@@ -3,7 +3,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type {
-  BranchRequest, Difference, Job, JobList, LiveMessage, RunSummary, ScenarioList, ScenarioText,
+  BranchRequest,
+  Difference,
+  Job,
+  JobList,
+  LiveMessage,
+  RunSummary,
+  ScenarioList,
+  ScenarioText,
 } from '../../src/explorer/api.ts';
 import { decodeEvents } from '../../src/explorer/event-columns.ts';
 import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
@@ -26,7 +33,9 @@ const start = async (file: string, more = {}): Promise<Job> =>
   client.json('jobs', { method: 'POST', body: { file: `scenarios/${file}`, ...more } });
 
 async function branch(run: string, request: BranchRequest): Promise<Job> {
-  return client.ended(await client.json<Job>(`runs/${encodeURIComponent(run)}/branches`, { method: 'POST', body: request }));
+  return client.ended(
+    await client.json<Job>(`runs/${encodeURIComponent(run)}/branches`, { method: 'POST', body: request }),
+  );
 }
 
 const summaryOf = (run: string): Promise<RunSummary> => client.json(`runs/${encodeURIComponent(run)}`);
@@ -63,7 +72,8 @@ describe('a scenario that is started from the page', () => {
     const [long, next] = [await start('long.yaml'), await start('ring.yaml', { seed: 6 })];
     const observed = new Set<string>();
     await client.hear((message) => {
-      if (message.type === 'observations' && message.job === long.job) for (const { kind } of message.observations) observed.add(kind);
+      if (message.type === 'observations' && message.job === long.job)
+        for (const { kind } of message.observations) observed.add(kind);
       return observed.size > 0;
     });
     const { jobs } = await client.json<JobList>('jobs');
@@ -83,17 +93,25 @@ describe('a branch of a run', () => {
     const opened = await eventsOf('forgetful/1', 'RoundOpened');
     const event = opened[60]!;
     const branched = await branch('forgetful/1', { event, edits: [{ kind: 'drop', event }] });
-    expect(branched).toMatchObject({ state: 'ended', verdict: 'stalled', branchOf: 'forgetful/1', run: 'forgetful/1-branch-1' });
+    expect(branched).toMatchObject({
+      state: 'ended',
+      verdict: 'stalled',
+      branchOf: 'forgetful/1',
+      run: 'forgetful/1-branch-1',
+    });
 
     const difference = await client.json<Difference>('runs/forgetful%2F1/difference?with=forgetful%2F1-branch-1');
     expect(difference.words).toEqual([
       expect.stringMatching(/^Up to record \d+ both runs are the same\.$/u),
-      expect.stringContaining('forgetful/1: '), expect.stringContaining('["lost-round-opened","drop"]'),
+      expect.stringContaining('forgetful/1: '),
+      expect.stringContaining('["lost-round-opened","drop"]'),
     ]);
     // They part where the message was sent, and not a record earlier.
     const { cause } = await client.json<{ cause: number }>(`runs/forgetful%2F1/events/${event}`);
     expect(difference.event).toBe(cause);
-    const [left, right] = await Promise.all(['1', '1-branch-1'].map((run) => client.bytes(`runs/forgetful%2F${run}/events?to=${cause}`)));
+    const [left, right] = await Promise.all(
+      ['1', '1-branch-1'].map((run) => client.bytes(`runs/forgetful%2F${run}/events?to=${cause}`)),
+    );
     expect(Buffer.from(right!).equals(Buffer.from(left!))).toBe(true);
 
     const summary = await summaryOf('forgetful/1-branch-1');
@@ -147,7 +165,9 @@ describe('a branch of a run', () => {
     const [event] = await eventsOf('ring/8', 'TokenPassed');
     const asked = (edits: unknown): Promise<Job> => branch('ring/8', { event: event!, edits } as BranchRequest);
     await expect(asked([{ kind: 'drop', event: 0 }])).rejects.toThrow('event 0 is not a delivered message');
-    await expect(asked([{ kind: 'kill', node: 'ring-member-99' }])).rejects.toThrow('the run has no node ring-member-99');
+    await expect(asked([{ kind: 'kill', node: 'ring-member-99' }])).rejects.toThrow(
+      'the run has no node ring-member-99',
+    );
     await expect(asked([])).rejects.toThrow('400: the request is not understood');
     await expect(branch('ring/99', { event: 0, edits: [{ kind: 'reseed', salt: 1 }] })).rejects.toThrow('422: ');
   });

@@ -3,10 +3,9 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, truncateSync, wr
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EventDetail, RunSummary } from '../../src/explorer/api.ts';
-import { Explorer } from '../../src/explorer/explorer.ts';
 import { serveExplorer } from '../../src/explorer/explorer-server.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
-import type { Asking } from '../support/explorer-client.ts';
+import { Explorer } from '../../src/explorer/explorer.ts';
+import { ExplorerClient, ringScenario, type Asking } from '../support/explorer-client.ts';
 import { storeRun } from '../support/stored-run.ts';
 
 const client = new ExplorerClient();
@@ -35,10 +34,22 @@ describe('the explorer', () => {
   it.each<[string, number, () => Asking & { path?: string }]>([
     ['without the token', 401, () => ({})],
     ['with another token', 401, () => ({ headers: { authorization: 'Bearer x' } })],
-    ['to start something without the token', 401, () => ({ method: 'POST', path: '/api/jobs', body: { file: 'scenarios/ring.yaml' } })],
+    [
+      'to start something without the token',
+      401,
+      () => ({ method: 'POST', path: '/api/jobs', body: { file: 'scenarios/ring.yaml' } }),
+    ],
     ['by another name', 421, () => ({ headers: { host: 'evil.example', authorization: `Bearer ${token()}` } })],
-    ['for a run outside of its folder', 404, () => ({ path: '/api/runs/..%2F..%2Fetc', headers: { authorization: `Bearer ${token()}` } })],
-    ['with what is no JSON', 400, () => ({ method: 'POST', path: '/api/jobs', headers: { authorization: `Bearer ${token()}` } })],
+    [
+      'for a run outside of its folder',
+      404,
+      () => ({ path: '/api/runs/..%2F..%2Fetc', headers: { authorization: `Bearer ${token()}` } }),
+    ],
+    [
+      'with what is no JSON',
+      400,
+      () => ({ method: 'POST', path: '/api/jobs', headers: { authorization: `Bearer ${token()}` } }),
+    ],
   ])('refuses whoever asks %s', async (_, status, make) => {
     const { path = '/api/session', ...asking } = make();
     const answered = await client.ask(path, asking);
@@ -46,27 +57,49 @@ describe('the explorer', () => {
     expect((JSON.parse(answered.bytes.toString()) as { message: string }).message).toMatch(/^\S.{10,}/u);
   });
 
-  it.each(['/api/live?token=x', '/api/live', '//', '/'])('tells nothing over a websocket to %s, and goes on', async (path) => {
-    const key = { 'sec-websocket-key': `${'x'.repeat(22)}==`, 'sec-websocket-version': '13' };
-    const headers = { connection: 'upgrade', upgrade: 'websocket', ...key };
-    expect((await client.ask(path, { headers })).status).toBe(401);
-    expect((await client.ask('//')).status).toBe(400);
-    expect((await client.ask('/')).status).toBe(200);
-  });
+  it.each(['/api/live?token=x', '/api/live', '//', '/'])(
+    'tells nothing over a websocket to %s, and goes on',
+    async (path) => {
+      const key = { 'sec-websocket-key': `${'x'.repeat(22)}==`, 'sec-websocket-version': '13' };
+      const headers = { connection: 'upgrade', upgrade: 'websocket', ...key };
+      expect((await client.ask(path, { headers })).status).toBe(401);
+      expect((await client.ask('//')).status).toBe(400);
+      expect((await client.ask('/')).status).toBe(200);
+    },
+  );
 
   it('says which port is taken', async () => {
-    const serving = serveExplorer({ explorer: client.explorer, pageFiles: async () => new Map(), port: Number(client.address.port) });
-    await expect(serving).rejects.toThrow(`port ${client.address.port} of 127.0.0.1 is not available: it is already in use`);
+    const serving = serveExplorer({
+      explorer: client.explorer,
+      pageFiles: async () => new Map(),
+      port: Number(client.address.port),
+    });
+    await expect(serving).rejects.toThrow(
+      `port ${client.address.port} of 127.0.0.1 is not available: it is already in use`,
+    );
   });
 
   it('says why its page cannot be shown, instead of showing nothing', async () => {
     const explorer = new Explorer({
-      root: client.root, version: '0',
-      engine: { systems: [], dataFolder: undefined, executeScenario: () => Promise.reject(new Error('not here')), runLine: () => '' },
+      root: client.root,
+      version: '0',
+      engine: {
+        systems: [],
+        dataFolder: undefined,
+        executeScenario: () => Promise.reject(new Error('not here')),
+        runLine: () => '',
+      },
     });
-    const server = await serveExplorer({ explorer, pageFiles: () => Promise.reject(new Error('dist/page is not there')), port: 0 });
+    const server = await serveExplorer({
+      explorer,
+      pageFiles: () => Promise.reject(new Error('dist/page is not there')),
+      port: 0,
+    });
     const response = await fetch(server.address);
-    expect([response.status, await response.text()]).toEqual([503, 'the files of this page are missing: dist/page is not there']);
+    expect([response.status, await response.text()]).toEqual([
+      503,
+      'the files of this page are missing: dist/page is not there',
+    ]);
     await server.close();
     explorer.close();
   });
@@ -90,7 +123,12 @@ export default defineRole({ name: 'fragile', about: 'Breaks down.', machine, pro
 
 it('a run that crashed shows the state before the step that broke down, and what that threw', async () => {
   writeFileSync(join(client.root, 'fragile.ts'), fragile);
-  const lines = ['name: fragile', 'roles: { fragile: ../fragile.ts }', 'nodes: { fragile: 1 }', 'expect: [{ sometimes: it holds }]'];
+  const lines = [
+    'name: fragile',
+    'roles: { fragile: ../fragile.ts }',
+    'nodes: { fragile: 1 }',
+    'expect: [{ sometimes: it holds }]',
+  ];
   client.writeScenario('fragile.yaml', lines.join('\n'));
   const folder = join(client.root, 'runs', 'fragile', '1');
   expect(await storeRun(join(client.root, 'scenarios', 'fragile.yaml'), folder)).toBe('crash');
@@ -115,12 +153,20 @@ describe('a folder that cannot be looked at', () => {
     ['half copied', 'is not a whole run: journal.jsonl is missing', (folder) => rmSync(join(folder, 'journal.jsonl'))],
     ['truncated', 'it is truncated', (folder) => truncateSync(join(folder, 'trace'), 5_000)],
     ['without its events', 'has no list of its events', (folder) => rmSync(join(folder, 'events'))],
-    ['of another version', 'is not a verdict of this version', (folder) => writeFileSync(join(folder, 'verdict.json'), '{}')],
-    ['of a trace of another version', 'the trace has format', (folder) => {
-      const bytes = readFileSync(join(folder, 'trace'));
-      bytes[bytes.indexOf('format') + 'format'.length] = 9;
-      writeFileSync(join(folder, 'trace'), bytes);
-    }],
+    [
+      'of another version',
+      'is not a verdict of this version',
+      (folder) => writeFileSync(join(folder, 'verdict.json'), '{}'),
+    ],
+    [
+      'of a trace of another version',
+      'the trace has format',
+      (folder) => {
+        const bytes = readFileSync(join(folder, 'trace'));
+        bytes[bytes.indexOf('format') + 'format'.length] = 9;
+        writeFileSync(join(folder, 'trace'), bytes);
+      },
+    ],
   ])('because it is %s is refused in words', async (kind, words, spoil) => {
     const name = kind.replaceAll(' ', '-');
     const folder = spoiled(name, spoil);
@@ -133,8 +179,14 @@ describe('a folder that cannot be looked at', () => {
     spoiled('strange', (folder) => writeFileSync(join(folder, 'scenario.resolved.yaml'), 'name: strange\n'));
     const { events } = await client.json<{ events: { event: number }[] }>('runs/spoiled%2Fstrange/search?limit=3');
     const detail = await client.json<{ before: unknown; after: unknown; stateRefusal: string; input: unknown }>(
-      `runs/spoiled%2Fstrange/events/${events[2]!.event}`);
-    expect(detail).toMatchObject({ before: null, after: null, input: { type: 'start' }, stateRefusal: expect.stringContaining('strange') });
+      `runs/spoiled%2Fstrange/events/${events[2]!.event}`,
+    );
+    expect(detail).toMatchObject({
+      before: null,
+      after: null,
+      input: { type: 'start' },
+      stateRefusal: expect.stringContaining('strange'),
+    });
   });
 
   it('is opened again where another run took its place', async () => {

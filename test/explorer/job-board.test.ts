@@ -6,13 +6,17 @@ it('what still waits when the explorer ends never begins', async () => {
   const title = { scenario: 'ring', seed: 1, world: 'sim', branchOf: null } as const;
   const begun: string[] = [];
   const ended = Promise.withResolvers<void>();
-  board.start(title, (signal) => new Promise((done) => {
-    begun.push('first');
-    signal.addEventListener('abort', () => {
-      done({ run: null, verdict: 'interrupted' });
-      setImmediate(ended.resolve); // By then the next one would have begun.
-    });
-  }));
+  board.start(
+    title,
+    (signal) =>
+      new Promise((done) => {
+        begun.push('first');
+        signal.addEventListener('abort', () => {
+          done({ run: null, verdict: 'interrupted' });
+          setImmediate(ended.resolve); // By then the next one would have begun.
+        });
+      }),
+  );
   board.start(title, async () => {
     begun.push('second');
     return { run: null, verdict: 'pass' };

@@ -1,10 +1,8 @@
 /** Walking through a model in a real browser: links alone, silently, readable in light and dark. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loadModel } from '../../src/analysis/check/load-model.ts';
-import type { LoadedModel } from '../../src/analysis/check/load-model.ts';
-import { serveModel } from '../../src/explorer/model-server.ts';
-import type { ModelServer } from '../../src/explorer/model-server.ts';
+import { loadModel, type LoadedModel } from '../../src/analysis/check/load-model.ts';
+import { serveModel, type ModelServer } from '../../src/explorer/model-server.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
 import { patiently } from '../support/patience.ts';
@@ -53,22 +51,26 @@ describe.skipIf(chromiumPath === undefined)('a model in a browser (needs Chromiu
     expect(asked.filter((url) => !url.startsWith(server.address) && !url.startsWith('data:'))).toEqual([]);
   });
 
-  it.each([['light', 'rgb(255, 255, 255)'], ['dark', 'rgb(20, 23, 28)']] as const)(
-    'can be read in %s: every text has a contrast of 4.5 : 1', async (colorScheme, ground) => {
-      await page.emulateMedia({ colorScheme });
-      await page.goto(`${server.address}0/1/0`);
-      const colours = await page.evaluate(() => {
-        const texts = [...document.querySelectorAll('h1 a, h2, p, td, th, li, a, span, .changes')];
-        return [...new Set(texts.map((element) => getComputedStyle(element).color))];
-      });
-      expect(colours.length).toBeGreaterThan(3);
-      expect(colours.filter((colour) => contrastOf(colour, ground) < 4.5)).toEqual([]);
+  it.each([
+    ['light', 'rgb(255, 255, 255)'],
+    ['dark', 'rgb(20, 23, 28)'],
+  ] as const)('can be read in %s: every text has a contrast of 4.5 : 1', async (colorScheme, ground) => {
+    await page.emulateMedia({ colorScheme });
+    await page.goto(`${server.address}0/1/0`);
+    const colours = await page.evaluate(() => {
+      const texts = [...document.querySelectorAll('h1 a, h2, p, td, th, li, a, span, .changes')];
+      return [...new Set(texts.map((element) => getComputedStyle(element).color))];
     });
+    expect(colours.length).toBeGreaterThan(3);
+    expect(colours.filter((colour) => contrastOf(colour, ground) < 4.5)).toEqual([]);
+  });
 
   it('fits a narrow window', async () => {
     await page.setViewportSize({ width: 390, height: 800 });
     await page.goto(`${server.address}0/1/0`);
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently).toBeLessThanOrEqual(390);
+    await expect
+      .poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently)
+      .toBeLessThanOrEqual(390);
     await page.setViewportSize({ width: 1_200, height: 900 });
   });
 });

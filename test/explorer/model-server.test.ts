@@ -1,11 +1,9 @@
 /** The pages of a model over HTTP: what they say, and whom they answer. */
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loadModel } from '../../src/analysis/check/load-model.ts';
-import type { LoadedModel } from '../../src/analysis/check/load-model.ts';
+import { loadModel, type LoadedModel } from '../../src/analysis/check/load-model.ts';
 import { PortRefused } from '../../src/explorer/loopback.ts';
-import { serveModel } from '../../src/explorer/model-server.ts';
-import type { ModelServer } from '../../src/explorer/model-server.ts';
+import { serveModel, type ModelServer } from '../../src/explorer/model-server.ts';
 
 const of = { file: 'examples/two-phase-commit.ts', sets: [] };
 let loaded: LoadedModel;
@@ -61,7 +59,10 @@ describe('the pages of a model', () => {
   });
 
   it('show several first states for choice', async () => {
-    const several: LoadedModel = { ...loaded, model: { ...loaded.model, init: () => [...loaded.model.init(), ...loaded.model.init()] } };
+    const several: LoadedModel = {
+      ...loaded,
+      model: { ...loaded.model, init: () => [...loaded.model.init(), ...loaded.model.init()] },
+    };
     const other = await serveModel(several, of, 0);
     const text = await (await fetch(other.address)).text();
     await other.close();
@@ -69,19 +70,34 @@ describe('the pages of a model', () => {
     expect(text).toContain('href="/1"');
   });
 
-  it.each([['/0/99', 'there is no action 99'], ['/7', 'there is no initial state 7'], ['/favicon.ico', 'such as /0/3/1']])(
-    'say why there is nothing at %s', async (path, words) => {
-      const { status, text } = await ask(path);
-      expect(status).toBe(404);
-      expect(text).toContain(words);
-    });
+  it.each([
+    ['/0/99', 'there is no action 99'],
+    ['/7', 'there is no initial state 7'],
+    ['/favicon.ico', 'such as /0/3/1'],
+  ])('say why there is nothing at %s', async (path, words) => {
+    const { status, text } = await ask(path);
+    expect(status).toBe(404);
+    expect(text).toContain(words);
+  });
 
   it('answer nobody who asks by another name', async () => {
-    for (const host of ['example.org', `example.org:${port}`, '127.0.0.1.example.org', `localhost.example.org:${port}`]) {
+    for (const host of [
+      'example.org',
+      `example.org:${port}`,
+      '127.0.0.1.example.org',
+      `localhost.example.org:${port}`,
+    ]) {
       expect((await ask('/0', { host })).status).toBe(421);
     }
     // A forwarded port has another number here than there, and port 80 is not written out.
-    for (const host of [`localhost:${port}`, 'localhost', 'LOCALHOST:1', '127.0.0.1', `127.0.0.1:${port + 1}`, '[::1]:80']) {
+    for (const host of [
+      `localhost:${port}`,
+      'localhost',
+      'LOCALHOST:1',
+      '127.0.0.1',
+      `127.0.0.1:${port + 1}`,
+      '[::1]:80',
+    ]) {
       expect({ host, status: (await ask('/0', { host })).status }).toEqual({ host, status: 200 });
     }
   });
@@ -89,10 +105,14 @@ describe('the pages of a model', () => {
   it('take no other method, and forbid everything that they do not need', async () => {
     expect((await ask('/0', { method: 'POST' })).status).toBe(405);
     const { headers } = await ask('/0');
-    expect(headers['content-security-policy']).toMatch(/^default-src 'none'; style-src 'sha256-[^']+'; img-src data:;/u);
+    expect(headers['content-security-policy']).toMatch(
+      /^default-src 'none'; style-src 'sha256-[^']+'; img-src data:;/u,
+    );
     expect(headers['content-security-policy']).not.toContain('unsafe');
     expect(headers).toMatchObject({
-      'x-content-type-options': 'nosniff', 'cross-origin-resource-policy': 'same-origin', 'referrer-policy': 'no-referrer',
+      'x-content-type-options': 'nosniff',
+      'cross-origin-resource-policy': 'same-origin',
+      'referrer-policy': 'no-referrer',
     });
   });
 

@@ -30,11 +30,18 @@ describe('the fault intrude', () => {
     await expect(failuresOf(scenarioWith(step))).rejects.toThrow(message);
   });
 
-  it.each(['hello.missing', 'publicKey(0x01)', 'publicKey(hello.session)'])('stops at the recipe %s', async (recipe) => {
-    expect(await failuresOf(scenarioWith(`{ learn: ${recipe} }`))).toEqual(['vacuous: the intruder takes all its steps']);
-  });
+  it.each(['hello.missing', 'publicKey(0x01)', 'publicKey(hello.session)'])(
+    'stops at the recipe %s',
+    async (recipe) => {
+      expect(await failuresOf(scenarioWith(`{ learn: ${recipe} }`))).toEqual([
+        'vacuous: the intruder takes all its steps',
+      ]);
+    },
+  );
 
   it('delivers a malformed message, which the host refuses', async () => {
-    expect(await failuresOf(scenarioWith('{ send: XxHello, from: peer-00, to: peer-01, with: { a.b: { value: 1 } } }'))).toEqual([]);
+    expect(
+      await failuresOf(scenarioWith('{ send: XxHello, from: peer-00, to: peer-01, with: { a.b: { value: 1 } } }')),
+    ).toEqual([]);
   });
 });

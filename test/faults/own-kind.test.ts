@@ -1,4 +1,6 @@
-/** A kind of fault that is defined here alone: every part of Orrery that handles faults knows it from its definition. */
+/**
+ * A kind of fault that is defined here alone: every part of Orrery that handles faults knows it from its definition.
+ */
 import * as Schema from 'effect/Schema';
 import { afterAll, expect, test } from 'vitest';
 import { simplifyFaults } from '../../src/analysis/shrink/simpler-faults.ts';
@@ -8,12 +10,11 @@ import type { Fault, FaultEffect, Selection } from '../../src/faults/faults.ts';
 import { faultWords } from '../../src/faults/naming.ts';
 import { addFaultKind, removeFaultKind } from '../../src/faults/registry.ts';
 import { selectorWordsOf } from '../../src/faults/selector-words.ts';
-import { satisfied } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { satisfied, type Property } from '../../src/kernel/properties.ts';
+import { liveRefusals } from '../../src/live/service/honoured.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { liveRefusals } from '../../src/live/service/honoured.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
 import { puppet } from '../support/puppet.ts';
 import { simulated } from '../support/sim-world.ts';
@@ -47,10 +48,15 @@ const overheat = defineFault({
   },
   tell: ({ who, degrees }, words) => `heat ${words(who)} by ${degrees} degrees`,
   weaker: { amounts: (effect) => [{ size: effect.degrees, least: 2, put: (degrees) => ({ ...effect, degrees }) }] },
-  drawn: [{
-    name: 'overheat', number: 1_000, byNameOnly: true, begins: 'by time',
-    draw: ({ name, who }, { draws }) => ({ who, degrees: draws.between(`${name} degrees`, 2, 20) }),
-  }],
+  drawn: [
+    {
+      name: 'overheat',
+      number: 1_000,
+      byNameOnly: true,
+      begins: 'by time',
+      draw: ({ name, who }, { draws }) => ({ who, degrees: draws.between(`${name} degrees`, 2, 20) }),
+    },
+  ],
   liveRefusal: () => 'nobody heats a real processor',
 });
 
@@ -58,28 +64,42 @@ addFaultKind(overheat);
 afterAll(() => removeFaultKind(overheat.name));
 
 const counted: Property<null> = {
-  name: 'a puppet counted', kind: 'sometimes', watches: ['counted'], start: () => null, observe: () => satisfied,
+  name: 'a puppet counted',
+  kind: 'sometimes',
+  watches: ['counted'],
+  start: () => null,
+  observe: () => satisfied,
 };
 const registry = createRegistry(systemsOf([{ ...puppet, phrases: [counted] }]));
-const textWith = (words: string): string => `name: summer\nnodes: { puppet: 3 }\nexpect: [{ sometimes: a puppet counted }]\n${words}\n`;
+const textWith = (words: string): string =>
+  `name: summer\nnodes: { puppet: 3 }\nexpect: [{ sometimes: a puppet counted }]\n${words}\n`;
 const text = (fault: string): string => textWith(`faults: [{ id: heat, at: 1s, ${fault} }]`);
 const scenarioOf = (words: string): ResolvedScenario => resolved(words, [], {}, registry);
 const hot = scenarioOf(text('overheat: { nodes: { puppet: 0..1 }, degrees: 16 }, for: 3700ms'));
 
 test('its words are read, and what is wrong with them is told at its place', () => {
   expect(hot.faults[0]!.effect).toEqual({
-    kind: 'overheat', who: { kind: 'nodes', nodes: ['puppet-00', 'puppet-01'] }, degrees: 16, forUs: 3_700_000,
+    kind: 'overheat',
+    who: { kind: 'nodes', nodes: ['puppet-00', 'puppet-01'] },
+    degrees: 16,
+    forUs: 3_700_000,
   });
   expect(problemsOf(text('overheat: { nodes: { puppet: 9 }, degrees: 1 }'), [], registry)).toEqual([
     expect.stringContaining('faults.heat.overheat.nodes.puppet: asks for 9 nodes'),
     expect.stringContaining('faults.heat.overheat.degrees: heats nothing: expected more than 1'),
   ]);
-  expect(problemsOf(text('overheat: { nodes: all, degrees: 5 }, pause: all, for: 1s'), [], registry).join('\n'))
-    .toContain('found pause and overheat');
+  expect(
+    problemsOf(text('overheat: { nodes: all, degrees: 5 }, pause: all, for: 1s'), [], registry).join('\n'),
+  ).toContain('found pause and overheat');
 });
 
 test('it strikes nodes of the simulator, and is over when its time is', () => {
-  const compute = (key: string) => ({ type: 'compute' as const, task: 'test/double', key, input: { work: 100_000, value: 21 } });
+  const compute = (key: string) => ({
+    type: 'compute' as const,
+    task: 'test/double',
+    key,
+    input: { work: 100_000, value: 21 },
+  });
   const life = [500, 1_000, 4_000].map((afterMs, index) => ({ afterMs, commands: [compute(`task ${index}`)] }));
   const parts = { 'puppet-00': { lives: [life] }, 'puppet-02': { lives: [life] } };
   const run = simulated({ parts: { ...parts, 'puppet-01': {} }, faults: hot.faults });
@@ -113,12 +133,16 @@ test('the shrinker makes it weaker, shorter and smaller while the run fails', as
   const smallest = new Smallest(hot, parts as unknown as ConstructorParameters<typeof Smallest>[1]);
   await simplifyFaults(smallest, []);
   expect(smallest.scenario.faults[0]!.effect).toEqual({
-    kind: 'overheat', who: { kind: 'nodes', nodes: ['puppet-01'] }, degrees: 5, forUs: 1_000_000,
+    kind: 'overheat',
+    who: { kind: 'nodes', nodes: ['puppet-01'] },
+    degrees: 5,
+    forUs: 1_000_000,
   });
 });
 
 test('chaos draws it where a scenario asks for it', () => {
-  const chaos = (kinds: string): string => textWith(`chaos: { until: 9s, atOnce: { puppet: all }, swarm: 0%, strikes: 20${kinds} }`);
+  const chaos = (kinds: string): string =>
+    textWith(`chaos: { until: 9s, atOnce: { puppet: all }, swarm: 0%, strikes: 20${kinds} }`);
   const kindsOf = (words: string) => new Set(scenarioOf(words).faults.map(({ effect }): string => effect.kind));
   expect(kindsOf(chaos(', kinds: [overheat]'))).toEqual(new Set(['overheat']));
   expect(kindsOf(chaos(''))).not.toContain('overheat');

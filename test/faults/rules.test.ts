@@ -2,19 +2,37 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
 import type { LinkFault } from '../../src/faults/faults.ts';
-import type { Frame } from '../../src/host/frames.ts';
-import { frameIdentityText } from '../../src/host/frames.ts';
-import { bandwidthOf, judgeFrame, lossOf, reorderOf, verdictOf } from '../../src/faults/rules.ts';
-import type { FrameRule, NamedFrames } from '../../src/faults/rules.ts';
+import {
+  bandwidthOf,
+  judgeFrame,
+  lossOf,
+  reorderOf,
+  verdictOf,
+  type FrameRule,
+  type NamedFrames,
+} from '../../src/faults/rules.ts';
+import { frameIdentityText, type Frame } from '../../src/host/frames.ts';
 import { childKey, seedKey } from '../../src/kernel/draws.ts';
 
 const root = seedKey(1, 0);
 
 function frameOf(number: number, transport: Frame['transport'] = 'stream'): Frame {
   return {
-    from: 'puppet-00', incarnation: 0, to: 'puppet-01', kind: 'Said', key: `number=${number}`, occurrence: 0,
-    drawKey: childKey(root, `frame ${number}`), protocol: 'talk', transport, message: { kind: 'Said', number },
-    bytes: new Uint8Array(8), sizeBytes: 72, blobBytes: 0, urgent: false, cause: 0,
+    from: 'puppet-00',
+    incarnation: 0,
+    to: 'puppet-01',
+    kind: 'Said',
+    key: `number=${number}`,
+    occurrence: 0,
+    drawKey: childKey(root, `frame ${number}`),
+    protocol: 'talk',
+    transport,
+    message: { kind: 'Said', number },
+    bytes: new Uint8Array(8),
+    sizeBytes: 72,
+    blobBytes: 0,
+    urgent: false,
+    cause: 0,
   };
 }
 
@@ -44,11 +62,13 @@ describe('a rule', () => {
 
   test('that is weaker hits a subset of what a stronger one hits', () => {
     const share = fc.double({ min: 0, max: 1, noNaN: true });
-    fc.assert(fc.property(fc.constantFrom('break', 'tamper', 'corrupt', 'duplicate'), share, share, (chance, one, other) => {
-      const weak = kindsOf({ [chance]: Math.min(one, other) }, 'datagram', 80);
-      const strong = kindsOf({ [chance]: Math.max(one, other) }, 'datagram', 80);
-      expect(weak.filter((kind, index) => kind === chance && strong[index] !== chance)).toEqual([]);
-    }));
+    fc.assert(
+      fc.property(fc.constantFrom('break', 'tamper', 'corrupt', 'duplicate'), share, share, (chance, one, other) => {
+        const weak = kindsOf({ [chance]: Math.min(one, other) }, 'datagram', 80);
+        const strong = kindsOf({ [chance]: Math.max(one, other) }, 'datagram', 80);
+        expect(weak.filter((kind, index) => kind === chance && strong[index] !== chance)).toEqual([]);
+      }),
+    );
   });
 
   test('hits about as often as its chance', () => {
@@ -58,8 +78,10 @@ describe('a rule', () => {
   });
 
   test('of one fault decides apart from that of another', () => {
-    const hitBy = (fault: string) => Array.from({ length: 500 }, (_, number) => number)
-      .filter((number) => verdictOf(rule(fault, { break: 0.5 }), frameOf(number)).kind === 'break');
+    const hitBy = (fault: string) =>
+      Array.from({ length: 500 }, (_, number) => number).filter(
+        (number) => verdictOf(rule(fault, { break: 0.5 }), frameOf(number)).kind === 'break',
+      );
     const [one, other] = [hitBy('one'), new Set(hitBy('other'))];
     const both = one.filter((number) => other.has(number)).length;
     expect(both).toBeGreaterThan(80);
@@ -71,7 +93,11 @@ describe('several rules', () => {
   const judged = (...rules: FrameRule[]) => judgeFrame(rules, nobody, frameOf(1, 'datagram'));
 
   test('give the strongest verdict, whichever began first, and of equals the first', () => {
-    const [tamper, hold, duplicate] = [rule('tamper', { tamper: 1 }), rule('hold', { hold: true }), rule('duplicate', { duplicate: 1 })];
+    const [tamper, hold, duplicate] = [
+      rule('tamper', { tamper: 1 }),
+      rule('hold', { hold: true }),
+      rule('duplicate', { duplicate: 1 }),
+    ];
     expect(judged(tamper, hold, duplicate)).toMatchObject({ verdict: { kind: 'hold' }, fault: 'hold' });
     expect(judged(duplicate, tamper)).toMatchObject({ verdict: { kind: 'tamper' }, fault: 'tamper' });
     expect(judged(hold, rule('later', { hold: true }))).toMatchObject({ fault: 'hold' });
@@ -80,7 +106,12 @@ describe('several rules', () => {
 
   test('add up their delays, beside any verdict', () => {
     const [slow, slower] = [rule('slow', { delayUs: 3 }), rule('slower', { delayUs: 4, tamper: 1 })];
-    expect(judged(slow, slower)).toMatchObject({ verdict: { kind: 'tamper' }, fault: 'slower', delayUs: 7, delayedBy: ['slow', 'slower'] });
+    expect(judged(slow, slower)).toMatchObject({
+      verdict: { kind: 'tamper' },
+      fault: 'slower',
+      delayUs: 7,
+      delayedBy: ['slow', 'slower'],
+    });
   });
 
   test('give the strongest loss and reordering and the narrowest bandwidth, and who gave it', () => {
@@ -95,18 +126,28 @@ describe('several rules', () => {
 });
 
 describe('a name', () => {
-  const named = (verdict: 'pass' | 'drop') => new Map([[frameIdentityText(frameOf(7)), { fault: 'name', verdict: { kind: verdict } }]]);
+  const named = (verdict: 'pass' | 'drop') =>
+    new Map([[frameIdentityText(frameOf(7)), { fault: 'name', verdict: { kind: verdict } }]]);
   const everything = [rule('hold', { hold: true, delayUs: 9 })];
 
   test('decides alone over its frame, and over no other', () => {
     const passes = { verdict: { kind: 'pass' }, fault: 'name', delayUs: 0, delayedBy: [], named: true };
     expect(judgeFrame(everything, named('pass'), frameOf(7))).toEqual(passes);
-    expect(judgeFrame([], named('drop'), frameOf(7))).toMatchObject({ verdict: { kind: 'drop' }, fault: 'name', named: true });
-    expect(judgeFrame(everything, named('pass'), frameOf(8))).toMatchObject({ verdict: { kind: 'hold' }, named: false });
+    expect(judgeFrame([], named('drop'), frameOf(7))).toMatchObject({
+      verdict: { kind: 'drop' },
+      fault: 'name',
+      named: true,
+    });
+    expect(judgeFrame(everything, named('pass'), frameOf(8))).toMatchObject({
+      verdict: { kind: 'hold' },
+      named: false,
+    });
   });
 
   test('that delays gives its delay and lets nothing else happen', () => {
-    const delay = new Map([[frameIdentityText(frameOf(7)), { fault: 'name', verdict: { kind: 'delay' as const, delayUs: 5 } }]]);
+    const delay = new Map([
+      [frameIdentityText(frameOf(7)), { fault: 'name', verdict: { kind: 'delay' as const, delayUs: 5 } }],
+    ]);
     const late = { verdict: { kind: 'pass' }, delayUs: 5, delayedBy: ['name'], named: true };
     expect(judgeFrame(everything, delay, frameOf(7))).toMatchObject(late);
   });

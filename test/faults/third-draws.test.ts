@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
 import { Schema, always, protocol, role, violated } from 'orrery';
+import { expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { testSeed } from '../support/seed.ts';
@@ -13,13 +13,17 @@ const reading = 123_456_789;
 /** A sensor sends one reading to a display every 100 ms. */
 function run(transport: 'stream' | 'datagram', words: object) {
   const readings = protocol('readings', {
-    transport, messages: { R: { v: Schema.Int } }, observations: { sent: {}, shown: { v: Schema.Int } },
+    transport,
+    messages: { R: { v: Schema.Int } },
+    observations: { sent: {}, shown: { v: Schema.Int } },
   });
   const intact = always('readings are intact', {
-    protocol: readings, on: { shown: ({ v }) => v === reading || violated('another reading') },
+    protocol: readings,
+    on: { shown: ({ v }) => v === reading || violated('another reading') },
   });
   const sensor = role('sensor', {
-    protocol: readings, knows: ['display'],
+    protocol: readings,
+    knows: ['display'],
     start: (node) => node.every('100ms', 'read'),
     timers: {
       read(node) {
@@ -29,12 +33,23 @@ function run(transport: 'stream' | 'datagram', words: object) {
     },
   });
   const display = role('display', {
-    protocol: readings, properties: [intact], on: { R: ({ v }, node) => node.observe('shown', { v }) },
+    protocol: readings,
+    properties: [intact],
+    on: { R: ({ v }, node) => node.observe('shown', { v }) },
   });
-  return runScenario({
-    name: 'readings', draws: 3, seed: testSeed, nodes: { sensor: 1, display: 1 }, network: { latency: '1ms' },
-    limits: { virtualTime: '8s' }, expect: [{ sometimes: 'sent' }], ...words,
-  }, { roles: [sensor, display] });
+  return runScenario(
+    {
+      name: 'readings',
+      draws: 3,
+      seed: testSeed,
+      nodes: { sensor: 1, display: 1 },
+      network: { latency: '1ms' },
+      limits: { virtualTime: '8s' },
+      expect: [{ sometimes: 'sent' }],
+      ...words,
+    },
+    { roles: [sensor, display] },
+  );
 }
 
 const chaos = { until: '8s', kinds: ['link'], strikes: 80, atOnce: { sensor: 1, display: 1 } };
@@ -52,7 +67,10 @@ test.each([1, 2])('under version %i it does, and the failure says so', async (dr
 });
 
 test.each([
-  [{}, 1], [{ occurrence: 7 }, 7], [{ since: '1050ms' }, 11], [{ since: '1050ms', occurrence: 3 }, 13],
+  [{}, 1],
+  [{ occurrence: 7 }, 7],
+  [{ since: '1050ms' }, 11],
+  [{ since: '1050ms', occurrence: 3 }, 13],
 ])('a fault at %j begins at observation %i', async (at, count) => {
   const faults = [{ id: 'end', at: { observe: 'sent', ...at }, kill: { sensor: 1 } }];
   const { observations } = await run('datagram', { faults });
@@ -69,7 +87,10 @@ test.each([
   { partition: [{ display: 1 }, 'rest'], for: '650ms' },
   { powerOff: { display: 1 }, restart: '650ms' },
 ])('a dial that meets %j goes on at its end, and under version 2 at the time-out', async (fault) => {
-  for (const [draws, seconds] of [[3, 0.7], [2, 5.1]] as const) {
+  for (const [draws, seconds] of [
+    [3, 0.7],
+    [2, 5.1],
+  ] as const) {
     const { observations } = await run('stream', { draws, faults: [{ id: 'block', at: '50ms', ...fault }] });
     expect(observations.find(({ kind }) => kind === 'shown')!.at / 1e6).toBeCloseTo(seconds, 1);
   }
@@ -79,11 +100,18 @@ test('a shrunk scenario keeps version 3, and loses the limits that its trigger d
   const folder = mkdtempSync(join(tmpdir(), 'orrery-draws-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const at = { observe: 'rumour-heard', since: '1ms', occurrence: 2 };
-  writeFileSync(join(folder, 'cut.yaml'), JSON.stringify({
-    name: 'cut', draws: 3, nodes: { gossiper: 2 }, gossip: { tellers: 1, rumours: 4 }, limits: { virtualTime: '9s' },
-    faults: [{ id: 'cut', at, partition: [{ gossiper: 1 }, 'rest'] }],
-    expect: [{ sometimes: 'rumour-heard' }, { eventually: 'every rumour reaches every living node' }],
-  }));
+  writeFileSync(
+    join(folder, 'cut.yaml'),
+    JSON.stringify({
+      name: 'cut',
+      draws: 3,
+      nodes: { gossiper: 2 },
+      gossip: { tellers: 1, rumours: 4 },
+      limits: { virtualTime: '9s' },
+      faults: [{ id: 'cut', at, partition: [{ gossiper: 1 }, 'rest'] }],
+      expect: [{ sometimes: 'rumour-heard' }, { eventually: 'every rumour reaches every living node' }],
+    }),
+  );
   const { stderr } = await orreryHere(['shrink', 'cut.yaml', '--seed', '1', '--out', 'small.yaml'], { folder });
   const small = readFileSync(join(folder, 'small.yaml'), 'utf8');
   expect(small, stderr).toMatch(/^draws: 3$[^]*partition/mu);

@@ -7,9 +7,19 @@ import { KeyCounts } from '../../src/host/occurrences.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
 import { declaredKey, defineMessage } from '../../src/protocols/define.ts';
 
-const wordOf = (...key: string[]) => new Word(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
+const wordOf = (...key: string[]) =>
+  new Word(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
 const [byRound, byBoth] = [wordOf('round'), wordOf('round', 'by')];
-const identity = { seed: 1, from: 'worker-00', incarnation: 2, to: 'worker-01', kind: 'Hello', round: 1, by: 'a', occurrence: 0 };
+const identity = {
+  seed: 1,
+  from: 'worker-00',
+  incarnation: 2,
+  to: 'worker-01',
+  kind: 'Hello',
+  round: 1,
+  by: 'a',
+  occurrence: 0,
+};
 
 function drawKeyOf(version: 1 | 2, changes: Partial<typeof identity> = {}, word = byBoth) {
   const { seed, from, incarnation, to, kind, round, by, occurrence } = { ...identity, ...changes };
@@ -26,28 +36,45 @@ it('version 1 draws from the identity as a text', () => {
 
 it('version 2 never changes', () => {
   const keys = [wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf(2, {}, word)));
-  expect(keys).toEqual([[-813_145_973, 1_913_458_015], [-1_019_821_212, -1_041_544_296], [-512_237_476, 1_535_391]]);
+  expect(keys).toEqual([
+    [-813_145_973, 1_913_458_015],
+    [-1_019_821_212, -1_041_544_296],
+    [-512_237_476, 1_535_391],
+  ]);
 });
 
 describe.each([1, 2] as const)('draws of version %i', (version) => {
   it('differ in every part of an identity', () => {
     const changes = [
-      {}, { seed: 2 }, { from: 'worker-02' }, { incarnation: 3 }, { to: 'worker-02' }, { kind: 'Bye' }, { round: 2 }, { by: 'b' },
-      { occurrence: 1 }, { from: 'worker-01', to: 'worker-00' }, { round: 0, occurrence: 1 },
+      {},
+      { seed: 2 },
+      { from: 'worker-02' },
+      { incarnation: 3 },
+      { to: 'worker-02' },
+      { kind: 'Bye' },
+      { round: 2 },
+      { by: 'b' },
+      { occurrence: 1 },
+      { from: 'worker-01', to: 'worker-00' },
+      { round: 0, occurrence: 1 },
     ];
     expect(new Set(changes.map((change) => JSON.stringify(drawKeyOf(version, change)))).size).toBe(changes.length);
   });
 
   it('are uniform over neighbouring identities', () => {
     const drawn = Array.from({ length: 10_000 }, (_, index) =>
-      drawUniform(drawKeyOf(version, { round: index % 100, to: `worker-${Math.floor(index / 100)}` }), purposes.loss));
+      drawUniform(drawKeyOf(version, { round: index % 100, to: `worker-${Math.floor(index / 100)}` }), purposes.loss),
+    );
     expect(new Set(drawn).size).toBe(drawn.length);
     const tenths = Object.values(Object.groupBy(drawn, (u) => Math.floor(u * 10)));
     for (const tenth of tenths) expect(Math.abs(tenth!.length - 1_000)).toBeLessThan(120);
   });
 
   it('come from another root after a reseed; counts go on, also from a save, and end with a life', () => {
-    const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0), version)) as [Destinations, Destinations];
+    const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0), version)) as [
+      Destinations,
+      Destinations,
+    ];
     const use = (destinations: Destinations) => {
       const [destination, key] = [destinations.of('worker-01', 'Hello'), byBoth.keyOf(identity)];
       return destinations.drawKeyOf(destination, key, destination.nextOfNumber(key.number));
@@ -65,15 +92,20 @@ describe.each([1, 2] as const)('draws of version %i', (version) => {
 
 it('counts keys by their numbers as by their texts', () => {
   const field = fc.oneof(fc.nat(6), fc.constantFrom('1', '01', '-1', -1, -0, 0.5, '0.5', 256, 1e15, '', 'a', 'b'));
-  const uses = fc.array(fc.record({ kind: fc.constant('Hello'), round: field, by: field }), { maxLength: 200, size: 'max' });
-  fc.assert(fc.property(fc.constantFrom(byRound, byBoth), uses, (word, messages) => {
-    const counts = new KeyCounts();
-    const texts = messages.map((message) => declaredKey(word.definition, message));
-    const keys = messages.map((message) => word.keyOf(message));
-    expect(keys.map(({ text }) => text)).toEqual(texts);
-    const before = texts.map((text, index) => texts.slice(0, index).filter((other) => other === text).length);
-    expect(keys.map(({ number }) => counts.nextOfNumber(number))).toEqual(before);
-  }));
+  const uses = fc.array(fc.record({ kind: fc.constant('Hello'), round: field, by: field }), {
+    maxLength: 200,
+    size: 'max',
+  });
+  fc.assert(
+    fc.property(fc.constantFrom(byRound, byBoth), uses, (word, messages) => {
+      const counts = new KeyCounts();
+      const texts = messages.map((message) => declaredKey(word.definition, message));
+      const keys = messages.map((message) => word.keyOf(message));
+      expect(keys.map(({ text }) => text)).toEqual(texts);
+      const before = texts.map((text, index) => texts.slice(0, index).filter((other) => other === text).length);
+      expect(keys.map(({ number }) => counts.nextOfNumber(number))).toEqual(before);
+    }),
+  );
 });
 
 it('forgets the connections of strangers, and never a node', () => {

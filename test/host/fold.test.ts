@@ -4,10 +4,13 @@ import { encodeCommands, Fold, foldIncarnation } from '../../src/host/fold.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { inputOf, reactingRole } from '../support/planted-role.ts';
 
-const counter = reactingRole(({ context }) => {
-  const count = (context['count'] as number) + 1;
-  return { context: { count }, commands: [record('counted', { count })] };
-}, { count: 0 });
+const counter = reactingRole(
+  ({ context }) => {
+    const count = (context['count'] as number) + 1;
+    return { context: { count }, commands: [record('counted', { count })] };
+  },
+  { count: 0 },
+);
 
 const start = inputOf({ type: 'start', incarnation: 0 });
 const go = inputOf({ type: 'Go' });
@@ -17,7 +20,11 @@ describe('a fold', () => {
   it('gives the commands of each input and the snapshot after it', () => {
     const journal = { node: 'planted-00', incarnation: 0, config: {}, inputs: [start, go, go] };
     const steps = [...foldIncarnation(counter, journal)];
-    expect(steps.map(({ commands }) => commands)).toEqual([[], [record('counted', { count: 1 })], [record('counted', { count: 2 })]]);
+    expect(steps.map(({ commands }) => commands)).toEqual([
+      [],
+      [record('counted', { count: 1 })],
+      [record('counted', { count: 2 })],
+    ]);
     expect(steps.map(({ snapshot }) => contextOf(snapshot))).toEqual([{ count: 0 }, { count: 1 }, { count: 2 }]);
   });
 
@@ -37,6 +44,8 @@ describe('a fold', () => {
   });
 
   it('writes commands as canonical bytes', () => {
-    expect(encodeCommands([record('counted', { count: 1 })])).toEqual(encode([{ type: 'record', kind: 'counted', data: { count: 1 } }]));
+    expect(encodeCommands([record('counted', { count: 1 })])).toEqual(
+      encode([{ type: 'record', kind: 'counted', data: { count: 1 } }]),
+    );
   });
 });

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Guard, addressesMax, guardLimits } from '../../src/host/guard.ts';
-import type { Begun, GuardLimits } from '../../src/host/guard.ts';
+import { Guard, addressesMax, guardLimits, type Begun, type GuardLimits } from '../../src/host/guard.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { mostCrowded, networkOf } from '../../src/kernel/crowding.ts';
 
@@ -23,24 +22,30 @@ function failFrom(guard: Guard, address: string): boolean {
 }
 
 const stranger = (number: number): string => `10.${number >> 8}.${number & 255}.1`;
-const calls = fc.array(fc.record({ from: fc.nat(40), fails: fc.boolean(), afterMs: fc.nat(30) }), { maxLength: 200, size: 'max' });
+const calls = fc.array(fc.record({ from: fc.nat(40), fails: fc.boolean(), afterMs: fc.nat(30) }), {
+  maxLength: 200,
+  size: 'max',
+});
 const narrow = { handshakesMax: 8, handshakesOfAddressMax: 4 };
 
 describe('the guard of a node', () => {
   it('lets a peer in from its known address, and never evicts it, for any calls of strangers', () => {
-    fc.assert(fc.property(calls, (all) => {
-      const { guard, clock } = guarded(narrow);
-      guard.locate('peer-00', '192.0.2.1');
-      const { ticket } = guard.begin('192.0.2.1') as Begun;
-      for (const { from, fails, afterMs } of all) {
-        clock.ms += afterMs;
-        if (fails) failFrom(guard, stranger(from));
-        else guard.begin(stranger(from));
-        expect(guard.save().handshakes.length).toBeLessThanOrEqual(narrow.handshakesMax);
-      }
-      expect(guard.save().handshakes.map((one) => one.ticket)).toContain(ticket);
-      expect(connect(guard, 'peer-01', '192.0.2.1')).toBe('in');
-    }), { numRuns: 20 });
+    fc.assert(
+      fc.property(calls, (all) => {
+        const { guard, clock } = guarded(narrow);
+        guard.locate('peer-00', '192.0.2.1');
+        const { ticket } = guard.begin('192.0.2.1') as Begun;
+        for (const { from, fails, afterMs } of all) {
+          clock.ms += afterMs;
+          if (fails) failFrom(guard, stranger(from));
+          else guard.begin(stranger(from));
+          expect(guard.save().handshakes.length).toBeLessThanOrEqual(narrow.handshakesMax);
+        }
+        expect(guard.save().handshakes.map((one) => one.ticket)).toContain(ticket);
+        expect(connect(guard, 'peer-01', '192.0.2.1')).toBe('in');
+      }),
+      { numRuns: 20 },
+    );
   });
 
   it('lets a newcomer in while fifty networks flood it', () => {
@@ -54,14 +59,28 @@ describe('the guard of a node', () => {
     let begun = 0;
     for (; clock.ms < 10_000; clock.ms += 1) if (failFrom(guard, stranger(clock.ms))) begun += 1;
     const { unknown, greylisted } = guardLimits.handshakeBudgets;
-    expect(begun).toBeLessThanOrEqual(unknown.burst + greylisted.burst + 10 * (unknown.perSecond + greylisted.perSecond));
-    expect(Math.max(...guard.save().gates.flat().map(({ known }) => known.length))).toBe(addressesMax);
+    expect(begun).toBeLessThanOrEqual(
+      unknown.burst + greylisted.burst + 10 * (unknown.perSecond + greylisted.perSecond),
+    );
+    expect(
+      Math.max(
+        ...guard
+          .save()
+          .gates.flat()
+          .map(({ known }) => known.length),
+      ),
+    ).toBe(addressesMax);
   });
 
   it('charges no budget for handshakes that prove a key', () => {
     const one = { perSecond: 0.001, burst: 1 };
     const { guard } = guarded({ handshakeBudgets: { suspect: one, unknown: one, greylisted: one } });
-    expect([0, 1, 2, 3].map((index) => connect(guard, `peer-0${index}`, stranger(index)))).toEqual(['in', 'in', 'in', 'in']);
+    expect([0, 1, 2, 3].map((index) => connect(guard, `peer-0${index}`, stranger(index)))).toEqual([
+      'in',
+      'in',
+      'in',
+      'in',
+    ]);
   });
 
   it('does not greylist a peer for the failures or the keys of others at its address', () => {
@@ -73,19 +92,24 @@ describe('the guard of a node', () => {
   });
 
   it('lets fifty peers of one address in at once, after the dials that they gave up while it was paused', () => {
-    fc.assert(fc.property(fc.nat(450), (givenUp) => {
-      const guard = new Guard(guardLimits, 50, () => 0);
-      guard.locate('peer-0', '192.0.2.1');
-      for (let dial = 0; dial < givenUp; dial += 1) failFrom(guard, '192.0.2.1');
-      const all = Array.from({ length: 50 }, () => guard.begin('192.0.2.1'));
-      expect(all.filter((begun) => typeof begun === 'string' || begun.evicted !== undefined)).toEqual([]);
-      expect(all.flatMap((begun, index) => guard.prove(`peer-${index}`, (begun as Begun).ticket) ?? [])).toEqual([]);
-    }), { numRuns: 10, examples: [[450]] });
+    fc.assert(
+      fc.property(fc.nat(450), (givenUp) => {
+        const guard = new Guard(guardLimits, 50, () => 0);
+        guard.locate('peer-0', '192.0.2.1');
+        for (let dial = 0; dial < givenUp; dial += 1) failFrom(guard, '192.0.2.1');
+        const all = Array.from({ length: 50 }, () => guard.begin('192.0.2.1'));
+        expect(all.filter((begun) => typeof begun === 'string' || begun.evicted !== undefined)).toEqual([]);
+        expect(all.flatMap((begun, index) => guard.prove(`peer-${index}`, (begun as Begun).ticket) ?? [])).toEqual([]);
+      }),
+      { numRuns: 10, examples: [[450]] },
+    );
   });
 
   it('greylists a peer that keeps offending, at every address, for a minute', () => {
     const { guard, clock } = guarded();
-    expect(Array.from({ length: 12 }, () => guard.offend('peer-00')).indexOf(true)).toBe(guardLimits.offencesOfPeer.burst);
+    expect(Array.from({ length: 12 }, () => guard.offend('peer-00')).indexOf(true)).toBe(
+      guardLimits.offencesOfPeer.burst,
+    );
     clock.ms = 59_999;
     expect(connect(guard, 'peer-00', '192.0.2.1')).toBe('greylisted');
     clock.ms = 60_000;
@@ -93,21 +117,31 @@ describe('the guard of a node', () => {
   });
 
   it('decides alike after it was saved and loaded', () => {
-    fc.assert(fc.property(calls, (all) => {
-      const { guard, make, clock } = guarded({ ...narrow, offencesOfAddress: { perSecond: 0.1, burst: 1 } });
-      let copy = make();
-      for (const [index, { from, fails, afterMs }] of all.entries()) {
-        clock.ms += afterMs;
-        const act = (one: Guard): unknown => (from < 4
-          ? [connect(one, `peer-0${from}`, stranger(from)), one.offend('peer-00'), one.allowanceOf('peer-00').requested('a', 3e6)]
-          : (fails ? failFrom(one, stranger(from % 8)) : one.begin(stranger(from))));
-        expect(act(copy)).toEqual(act(guard));
-        if (index % 20 > 0) continue;
-        const state = copy.save();
-        expect(decode(encode(state))).toEqual(state);
-        (copy = make()).load(state);
-      }
-    }), { numRuns: 10 });
+    fc.assert(
+      fc.property(calls, (all) => {
+        const { guard, make, clock } = guarded({ ...narrow, offencesOfAddress: { perSecond: 0.1, burst: 1 } });
+        let copy = make();
+        for (const [index, { from, fails, afterMs }] of all.entries()) {
+          clock.ms += afterMs;
+          const act = (one: Guard): unknown =>
+            from < 4
+              ? [
+                  connect(one, `peer-0${from}`, stranger(from)),
+                  one.offend('peer-00'),
+                  one.allowanceOf('peer-00').requested('a', 3e6),
+                ]
+              : fails
+                ? failFrom(one, stranger(from % 8))
+                : one.begin(stranger(from));
+          expect(act(copy)).toEqual(act(guard));
+          if (index % 20 > 0) continue;
+          const state = copy.save();
+          expect(decode(encode(state))).toEqual(state);
+          (copy = make()).load(state);
+        }
+      }),
+      { numRuns: 10 },
+    );
   });
 });
 
@@ -118,7 +152,10 @@ describe('the allowance of a peer', () => {
       return Array.from({ length: guardLimits.refusalsOfPeer.burst + 1 }, () => allowance.refused(reason)).at(-1);
     };
     expect(['badSignature', 'unknownKind', 'missingBlob', 'mailboxFull'].map(last)).toEqual([
-      { waitMs: 20, isOffence: true }, { waitMs: 20, isOffence: false }, { waitMs: 20, isOffence: false }, { waitMs: 0, isOffence: false },
+      { waitMs: 20, isOffence: true },
+      { waitMs: 20, isOffence: false },
+      { waitMs: 20, isOffence: false },
+      { waitMs: 0, isOffence: false },
     ]);
   });
 

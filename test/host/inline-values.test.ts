@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { assertInline } from '../../src/host/frames.ts';
-import { limits } from '../../src/kernel/limits.ts';
 import type { Value } from '../../src/kernel/codec.ts';
+import { limits } from '../../src/kernel/limits.ts';
 
 const most = limits.inlineValueBytesMax;
 const check = (value: Value) => () => assertInline(value, () => 'the message');

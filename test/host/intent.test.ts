@@ -3,8 +3,7 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { watchedRole } from '../../src/actors/chart/watched.ts';
 import type { RoleDefinition } from '../../src/actors/define.ts';
-import { IntentTally, IntentWatch } from '../../src/host/intent.ts';
-import type { IntentSeen } from '../../src/host/intent.ts';
+import { IntentTally, IntentWatch, type IntentSeen } from '../../src/host/intent.ts';
 import { persistSnapshot, prepareMachine, startStep, step } from '../../src/host/step.ts';
 import type { Snapshot } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
@@ -27,7 +26,12 @@ function course(role: RoleDefinition, places: readonly number[]): unknown[] {
   let snapshot: Snapshot = first.snapshot;
   const seen: unknown[] = [first.commands, persistSnapshot(role, snapshot)];
   for (const [index, place] of places.entries()) {
-    const result = step(role, 'planted-00', snapshot, { at: index, mono: index, dice: dice(index + 1), event: events[place]! });
+    const result = step(role, 'planted-00', snapshot, {
+      at: index,
+      mono: index,
+      dice: dice(index + 1),
+      event: events[place]!,
+    });
     snapshot = result.snapshot;
     seen.push(result.commands, persistSnapshot(role, snapshot));
   }
@@ -51,26 +55,46 @@ const tallyOf = (seen: readonly IntentSeen[]) => {
 
 describe('a watched role', () => {
   it('takes the steps of the role, and asks for the same', () => {
-    fc.assert(fc.property(courses, (places) => {
-      expect(course(watchedRole(lamp), places)).toEqual(course(lamp, places));
-    }));
+    fc.assert(
+      fc.property(courses, (places) => {
+        expect(course(watchedRole(lamp), places)).toEqual(course(lamp, places));
+      }),
+    );
   });
 
   it('shows what was taken, how guards answered, which points fired, and what was saved', () => {
     const [tally] = tallyOf([seenOn([0, 2, 1, 4, 0])]);
     const transition = (name: string) => tally!.transitions.find((one) => one.name === name)!;
     expect(transition('light.off → light.waiting on press').runs).toBe(1);
-    expect(transition('light.waiting → light.on on saved if isSwitch')).toMatchObject({ runs: 1, guard: { seenTrue: 1, seenFalse: 1 } });
-    expect(transition('light.off → light.broken on press if isWorn')).toMatchObject({ runs: 0, guard: { seenTrue: 0, seenFalse: 1 } });
-    expect(transition('light.on → light.off on glare if not(isWorn)')).toMatchObject({ runs: 0, guard: { seenTrue: 0, seenFalse: 0 } });
-    expect(tally!.states.filter(({ runs }) => runs === 0).map(({ name }) => name)).toEqual(['light.broken', 'wear.old']);
-    expect(tally!.points.map(({ name, runs }) => [name, runs])).toEqual([['dim', 0], ['flicker', 1]]);
+    expect(transition('light.waiting → light.on on saved if isSwitch')).toMatchObject({
+      runs: 1,
+      guard: { seenTrue: 1, seenFalse: 1 },
+    });
+    expect(transition('light.off → light.broken on press if isWorn')).toMatchObject({
+      runs: 0,
+      guard: { seenTrue: 0, seenFalse: 1 },
+    });
+    expect(transition('light.on → light.off on glare if not(isWorn)')).toMatchObject({
+      runs: 0,
+      guard: { seenTrue: 0, seenFalse: 0 },
+    });
+    expect(tally!.states.filter(({ runs }) => runs === 0).map(({ name }) => name)).toEqual([
+      'light.broken',
+      'wear.old',
+    ]);
+    expect(tally!.points.map(({ name, runs }) => [name, runs])).toEqual([
+      ['dim', 0],
+      ['flicker', 1],
+    ]);
     expect(tally!.saves).toEqual(['switch']);
   });
 
   it('sees guards that are made of guards', () => {
     const [tally] = tallyOf([seenOn([0, 1, 3])]);
-    expect(tally!.transitions.find(({ name }) => name.includes('glare'))).toMatchObject({ runs: 1, guard: { seenTrue: 1, seenFalse: 0 } });
+    expect(tally!.transitions.find(({ name }) => name.includes('glare'))).toMatchObject({
+      runs: 1,
+      guard: { seenTrue: 1, seenFalse: 0 },
+    });
   });
 
   it('forgets a run when it has been asked for it', () => {
@@ -83,11 +107,17 @@ describe('a watched role', () => {
 
 describe('a tally of runs', () => {
   it('is the same in any order', () => {
-    fc.assert(fc.property(fc.array(courses, { maxLength: 6 }), fc.infiniteStream(fc.nat()), (all, shuffle) => {
-      const seen = all.map(seenOn);
-      const shuffled = seen.map((one) => ({ one, rank: shuffle.next().value })).sort((a, b) => a.rank - b.rank).map(({ one }) => one);
-      expect(tallyOf(shuffled)).toEqual(tallyOf(seen));
-    }), { numRuns: 40 });
+    fc.assert(
+      fc.property(fc.array(courses, { maxLength: 6 }), fc.infiniteStream(fc.nat()), (all, shuffle) => {
+        const seen = all.map(seenOn);
+        const shuffled = seen
+          .map((one) => ({ one, rank: shuffle.next().value }))
+          .sort((a, b) => a.rank - b.rank)
+          .map(({ one }) => one);
+        expect(tallyOf(shuffled)).toEqual(tallyOf(seen));
+      }),
+      { numRuns: 40 },
+    );
   });
 
   it('counts runs, and leaves out roles that nobody had', () => {

@@ -1,9 +1,17 @@
-import { beforeEach, describe, expect, it } from 'vitest';
 import * as Schema from 'effect/Schema';
-import { act, compute, record, reject, roleSetup, save, send } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../../src/actors/define.ts';
-import type { Frame } from '../../src/host/frames.ts';
-import { envelopeBytes } from '../../src/host/frames.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import {
+  act,
+  compute,
+  record,
+  reject,
+  roleSetup,
+  save,
+  send,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
+import { envelopeBytes, type Frame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
@@ -11,19 +19,26 @@ import { encode } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { inputOf, roleOf, stamp } from '../support/planted-role.ts';
 import { signerOf } from '../support/signatures.ts';
 
 const protocol = defineProtocol({
-  name: 'pages', about: '', version: 1, transport: 'stream', tolerates: { crash: '', byzantine: '' },
+  name: 'pages',
+  about: '',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: '', byzantine: '' },
   messages: [
     defineMessage('PageSent', { number: CountSchema, text: Schema.String }, ['number']),
     defineMessage('BookSent', { lines: Schema.Array(Schema.String) }),
     defineMessage('PictureSent', { picture: BlobRefSchema }),
   ],
-  records: {}, invariants: [], phrases: [], measures: [],
+  records: {},
+  invariants: [],
+  phrases: [],
+  measures: [],
 });
 
 /** Does what the event tells it, and has one timer that it arms anew with each `wait`. */
@@ -31,7 +46,9 @@ const chart = roleSetup<object, RoleEvent>().createMachine({
   id: 'clerk',
   context: {},
   initial: 'ready',
-  on: { tell: { actions: act(({ event }) => ({ commands: (event as unknown as { commands: IssuedCommand[] }).commands })) } },
+  on: {
+    tell: { actions: act(({ event }) => ({ commands: (event as unknown as { commands: IssuedCommand[] }).commands })) },
+  },
   states: {
     ready: { on: { wait: 'waiting', finish: 'finished' } },
     waiting: { after: { 250: 'ready' }, on: { wait: { target: 'waiting', reenter: true }, stop: 'ready' } },
@@ -91,13 +108,19 @@ beforeEach(() => {
 
 describe('a hosted node', () => {
   it('carries commands out in their order, and shows each to the observer first', () => {
-    startedClerk().handle(tell(page(1), save('page', 1), compute('test/read', 'page 1', {}), record('told', {}), reject('late')));
+    startedClerk().handle(
+      tell(page(1), save('page', 1), compute('test/read', 'page 1', {}), record('told', {}), reject('late')),
+    );
     expect(asked).toEqual([
-      ['command', 'send', 0], ['send', 'clerk-01', 'PageSent'],
-      ['command', 'save', 0], ['save', 'page', 1],
-      ['command', 'compute', 0], ['compute', 'test/read', 'page 1'],
+      ['command', 'send', 0],
+      ['send', 'clerk-01', 'PageSent'],
+      ['command', 'save', 0],
+      ['save', 'page', 1],
+      ['command', 'compute', 0],
+      ['compute', 'test/read', 'page 1'],
       ['record', 'told'],
-      ['command', 'reject', 0], ['reject', 'late'],
+      ['command', 'reject', 0],
+      ['reject', 'late'],
     ]);
   });
 
@@ -111,9 +134,14 @@ describe('a hosted node', () => {
     const node = startedClerk();
     for (const type of ['wait', 'wait', 'stop']) node.handle(inputOf({ type }));
     expect(asked).toEqual([
-      ['command', 'arm', 1], ['arm', 'clerk-00', 1, stamp.mono + 250_000, 250_000],
-      ['command', 'cancel', 0], ['cancel', 'clerk-00'], ['command', 'arm', 2], ['arm', 'clerk-00', 2, stamp.mono + 250_000, 250_000],
-      ['command', 'cancel', 0], ['cancel', 'clerk-00'],
+      ['command', 'arm', 1],
+      ['arm', 'clerk-00', 1, stamp.mono + 250_000, 250_000],
+      ['command', 'cancel', 0],
+      ['cancel', 'clerk-00'],
+      ['command', 'arm', 2],
+      ['arm', 'clerk-00', 2, stamp.mono + 250_000, 250_000],
+      ['command', 'cancel', 0],
+      ['cancel', 'clerk-00'],
     ]);
     expect(node.timers.armed()).toEqual([]);
   });
@@ -139,7 +167,13 @@ describe('the frames of a node', () => {
     startedClerk().handle(tell(page(7, 'hello'), send('clerk-01', { kind: 'PictureSent', picture })));
     const [first, second] = frames as [Frame, Frame];
     expect(first).toMatchObject({
-      from: 'clerk-00', incarnation: 0, to: 'clerk-01', key: 'number=7', occurrence: 0, cause: 41, transport: 'stream',
+      from: 'clerk-00',
+      incarnation: 0,
+      to: 'clerk-01',
+      key: 'number=7',
+      occurrence: 0,
+      cause: 41,
+      transport: 'stream',
     });
     expect(first.bytes).toEqual(encode(first.message));
     expect(first.sizeBytes).toBe(first.bytes.length + envelopeBytes);
@@ -173,7 +207,10 @@ describe('the frames of a node', () => {
   it('are refused when they are too large', () => {
     const lines = Array.from({ length: limits.frameBytesMax / 1_024 }, () => 'x'.repeat(1_024));
     startedClerk().handle(tell(send('clerk-01', { kind: 'BookSent', lines })));
-    expect(asked).toEqual([['command', 'send', 0], ['refuse', 'clerk-01', 'BookSent', 'tooLarge']]);
+    expect(asked).toEqual([
+      ['command', 'send', 0],
+      ['refuse', 'clerk-01', 'BookSent', 'tooLarge'],
+    ]);
   });
 
   it('hold no single value above 1 KiB, and neither do inputs of tasks', () => {
@@ -187,7 +224,13 @@ describe('the frames of a node', () => {
 });
 
 describe('what a node refuses from outside', () => {
-  const arriving = (message: Message) => ({ from: 'clerk-01', incarnation: 0, to: 'clerk-00', message, bytes: encode(message) });
+  const arriving = (message: Message) => ({
+    from: 'clerk-01',
+    incarnation: 0,
+    to: 'clerk-00',
+    message,
+    bytes: encode(message),
+  });
   const known = blobs.put(Uint8Array.of(1, 2, 3));
 
   it.each([
@@ -230,8 +273,11 @@ describe('a saved node', () => {
 describe('a node that is checked for purity', () => {
   it('finds a role that keeps state of its own, at the first step that shows it', () => {
     let lives = 0;
-    const impure = roleOf(roleSetup<{ lives: number }, RoleEvent>().createMachine({ context: () => ({ lives: (lives += 1) }) }));
-    const hosted = (pure: boolean) => new HostedNode({ id: 'planted-00', role: impure, config: {} }, ports, seedKey(1, 0), pure);
+    const impure = roleOf(
+      roleSetup<{ lives: number }, RoleEvent>().createMachine({ context: () => ({ lives: (lives += 1) }) }),
+    );
+    const hosted = (pure: boolean) =>
+      new HostedNode({ id: 'planted-00', role: impure, config: {} }, ports, seedKey(1, 0), pure);
     expect(() => hosted(true).start(stamp)).toThrow('one input gave two answers');
     expect(() => hosted(false).start(stamp)).not.toThrow();
   });
@@ -240,6 +286,9 @@ describe('a node that is checked for purity', () => {
     const node = new HostedNode({ id: 'clerk-00', role: clerk, config: {} }, ports, seedKey(1, 0), true);
     node.start(stamp);
     node.handle(tell(page(1)));
-    expect(asked).toEqual([['command', 'send', 0], ['send', 'clerk-01', 'PageSent']]);
+    expect(asked).toEqual([
+      ['command', 'send', 0],
+      ['send', 'clerk-01', 'PageSent'],
+    ]);
   });
 });

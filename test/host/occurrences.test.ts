@@ -6,7 +6,13 @@ import { limits } from '../../src/kernel/limits.ts';
 describe('occurrences', () => {
   it('are counted for each group and key apart', () => {
     const counter = new OccurrenceCounter();
-    const uses = [['a', 'x'], ['a', 'x'], ['a', 'y'], ['b', 'x'], ['a', 'x']] as const;
+    const uses = [
+      ['a', 'x'],
+      ['a', 'x'],
+      ['a', 'y'],
+      ['b', 'x'],
+      ['a', 'x'],
+    ] as const;
     expect(uses.map(([group, key]) => counter.next(group, key))).toEqual([0, 1, 0, 0, 2]);
   });
 
@@ -35,7 +41,10 @@ describe('occurrences', () => {
 
   it('of numbers that grow are right at each use, with gaps, and repeated late', () => {
     const odd = fc.constantFrom('round=', 'round=07', 'round=7 term=1', 'term=7', '7', '=');
-    const keys = fc.oneof(fc.nat(60).map((number) => `round=${number}`), odd);
+    const keys = fc.oneof(
+      fc.nat(60).map((number) => `round=${number}`),
+      odd,
+    );
     fc.assert(
       fc.property(fc.array(keys, { maxLength: 100 }), (uses) => {
         const counter = new OccurrenceCounter();

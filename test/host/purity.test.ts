@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { record } from '../../src/actors/define.ts';
-import { actorOf } from '../../src/host/actor.ts';
-import type { ActorStep } from '../../src/host/actor.ts';
+import { actorOf, type ActorStep } from '../../src/host/actor.ts';
 import { stepTwice } from '../../src/host/purity.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
-import { inputOf, reactingRole, stamp, startedSnapshot } from '../support/planted-role.ts';
-import type { Reaction } from '../support/planted-role.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
+import { inputOf, reactingRole, stamp, startedSnapshot, type Reaction } from '../support/planted-role.ts';
 
 /** Steps a planted role twice over one input. */
 function tryTwice(react: Reaction, context: ValueMap = {}) {
   const role = reactingRole(react, context, { name: 'keeper' });
   const before = startedSnapshot(role);
   const actor = actorOf(role, undefined);
-  return stepTwice({ actor, role, node: 'keeper-01', event: 'Go' }, before, () => actor.step('keeper-01', before, inputOf({ type: 'Go' })));
+  return stepTwice({ actor, role, node: 'keeper-01', event: 'Go' }, before, () =>
+    actor.step('keeper-01', before, inputOf({ type: 'Go' })),
+  );
 }
 
 function violationOf(react: Reaction, context?: ValueMap): InvariantViolation {
@@ -44,20 +44,26 @@ describe('a role that is no fold', () => {
   });
 
   it('is found when it changes its context in place', () => {
-    const violation = violationOf(({ context }) => {
-      (context['list'] as number[]).push(1);
-      return {};
-    }, { list: [] });
+    const violation = violationOf(
+      ({ context }) => {
+        (context['list'] as number[]).push(1);
+        return {};
+      },
+      { list: [] },
+    );
     expect(violation.context).toEqual({ ...names, api: 'context changed in place' });
   });
 });
 
 describe('a role that is a fold', () => {
   it('passes, and its step counts once', () => {
-    const { state, commands }: ActorStep = tryTwice(({ context }) => {
-      const count = (context['count'] as number) + 1;
-      return { context: { count }, commands: [record('counted', { count })] };
-    }, { count: 0 });
+    const { state, commands }: ActorStep = tryTwice(
+      ({ context }) => {
+        const count = (context['count'] as number) + 1;
+        return { context: { count }, commands: [record('counted', { count })] };
+      },
+      { count: 0 },
+    );
     expect((state as { context?: unknown }).context).toEqual({ count: 1 });
     expect(commands).toEqual([record('counted', { count: 1 })]);
   });

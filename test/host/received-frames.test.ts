@@ -1,35 +1,46 @@
 /** Signed frames at both ends: what a host makes of a signed kind, and what it lets in. */
 import { describe, expect, it } from 'vitest';
-import { send } from '../../src/actors/define.ts';
-import type { IssuedCommand } from '../../src/actors/define.ts';
-import type { Frame } from '../../src/host/frames.ts';
-import { envelopeBytes } from '../../src/host/frames.ts';
+import { send, type IssuedCommand } from '../../src/actors/define.ts';
+import { envelopeBytes, decodeMessage, messageEvent, type Frame, type ReceivedFrame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
-import { decodeMessage, messageEvent } from '../../src/host/frames.ts';
-import type { ReceivedFrame } from '../../src/host/frames.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { isSignedBy } from '../../src/protocols/signed-frames.ts';
-import type { SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
+import { isSignedBy, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { inputOf, reactingRole, stamp } from '../support/planted-role.ts';
 import { publicKeysOf, signedFrame, signerOf, testSeed } from '../support/signatures.ts';
 
 const protocol = defineProtocol({
-  name: 'oaths', about: '', version: 1, transport: 'stream', tolerates: { crash: '', byzantine: '' },
-  messages: [defineMessage('Sworn', { number: CountSchema }, ['number'], { signed: true }), defineMessage('Said', { number: CountSchema })],
-  records: {}, invariants: [], phrases: [], measures: [],
+  name: 'oaths',
+  about: '',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: '', byzantine: '' },
+  messages: [
+    defineMessage('Sworn', { number: CountSchema }, ['number'], { signed: true }),
+    defineMessage('Said', { number: CountSchema }),
+  ],
+  records: {},
+  invariants: [],
+  phrases: [],
+  measures: [],
 });
-const speaker = reactingRole(({ event }) => ({ commands: (event as unknown as { commands?: IssuedCommand[] }).commands ?? [] }), {}, {
-  protocols: [protocol],
-});
+const speaker = reactingRole(
+  ({ event }) => ({ commands: (event as unknown as { commands?: IssuedCommand[] }).commands ?? [] }),
+  {},
+  {
+    protocols: [protocol],
+  },
+);
 
 function speakerWith(frames: Frame[], signer: HostPorts['signer'] = signerOf(testSeed)): HostedNode {
   const ports: HostPorts = {
     transport: { send: (frame) => void frames.push(frame), refuse: () => {} },
-    timers: { arm: () => {}, cancel: () => {} }, store: { save: () => {} }, compute: { compute: () => {} },
+    timers: { arm: () => {}, cancel: () => {} },
+    store: { save: () => {} },
+    compute: { compute: () => {} },
     blobs: { has: () => true },
     signer,
     observer: { record: () => true, reject: () => {}, acted: () => {}, input: () => 0, command: () => {} },
@@ -43,7 +54,7 @@ const sworn = (number: number) => ({ kind: 'Sworn', number });
 const said = (number: number) => ({ kind: 'Said', number });
 
 /** Frames of one step that sends some messages to planted-01. */
-function framesOf(...messages: (ReturnType<typeof sworn>)[]): Frame[] {
+function framesOf(...messages: ReturnType<typeof sworn>[]): Frame[] {
   const frames: Frame[] = [];
   const commands = messages.map((message) => send('planted-01', message));
   speakerWith(frames).handle(inputOf({ type: 'tell', commands } as never));
@@ -98,7 +109,11 @@ describe('a signature that nobody looks at', () => {
 describe('a frame that arrives', () => {
   /** A frame from planted-07 to the node under test, honest unless changed. */
   function arriving(message: { kind: string; number: number }, change: Partial<ReceivedFrame> = {}): ReceivedFrame {
-    return { ...signedFrame({ from: 'planted-07', incarnation: 4, to: 'planted-00', message }), bytes: encode(message), ...change };
+    return {
+      ...signedFrame({ from: 'planted-07', incarnation: 4, to: 'planted-00', message }),
+      bytes: encode(message),
+      ...change,
+    };
   }
   const refusalOf = (frame: ReceivedFrame) => speakerWith([]).refusalOf(frame);
   const unsigned = (message: ReturnType<typeof sworn>): ReceivedFrame => {
@@ -133,12 +148,23 @@ describe('a frame that arrives', () => {
 });
 
 describe('the event of a frame', () => {
-  const frame = { ...signedFrame({ from: 'planted-07', incarnation: 4, to: 'planted-00', message: sworn(1) }), bytes: encode(sworn(1)) };
+  const frame = {
+    ...signedFrame({ from: 'planted-07', incarnation: 4, to: 'planted-00', message: sworn(1) }),
+    bytes: encode(sworn(1)),
+  };
 
   it('has the signed frame beside the message, and nothing but what it covers', () => {
-    const { signed, ...event } = messageEvent({ ...frame, sizeBytes: 3 } as ReceivedFrame) as unknown as { signed: SignedFrame };
+    const { signed, ...event } = messageEvent({ ...frame, sizeBytes: 3 } as ReceivedFrame) as unknown as {
+      signed: SignedFrame;
+    };
     expect(event).toEqual({ type: 'Sworn', from: 'planted-07', message: sworn(1) });
-    expect(signed).toEqual({ from: 'planted-07', incarnation: 4, to: 'planted-00', message: sworn(1), signature: frame.signature });
+    expect(signed).toEqual({
+      from: 'planted-07',
+      incarnation: 4,
+      to: 'planted-00',
+      message: sworn(1),
+      signature: frame.signature,
+    });
   });
 
   it('has no such field without a signature', () => {

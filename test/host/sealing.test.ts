@@ -1,7 +1,7 @@
+import { protocol, role, Schema } from 'orrery';
 /** Sealed messages and operations at the host, through the actor harness. */
 import { expect, test } from 'vitest';
 import { defineRole } from '../../src/actors/define.ts';
-import { protocol, role, Schema } from 'orrery';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { SealedMessage } from '../../src/kernel/vault.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
@@ -20,7 +20,9 @@ test('kind, private content and blobs travel encrypted, and the content is gone 
   const wire = Buffer.concat([sealed.body, blob]);
   for (const plain of ['Whisper', planted.text, attached.slice(0, 15)]) expect(wire.indexOf(plain)).toBe(-1);
   expect(to.hear(from.self, sealed).observed).toMatchObject([{ data: { intact: true } }]);
-  expect(to.secrets.map(({ handle }) => handle).filter((handle) => handle.startsWith('private/'))).toEqual(['private/last']);
+  expect(to.secrets.map(({ handle }) => handle).filter((handle) => handle.startsWith('private/'))).toEqual([
+    'private/last',
+  ]);
 });
 
 test.each<[string, (given: ReturnType<typeof whispered>) => Message]>([
@@ -40,7 +42,9 @@ test.each<[string, (given: ReturnType<typeof whispered>) => Message]>([
 });
 
 test.each([
-  ['schema', { accepts: () => false }], ['tooLarge', { largestBlob: () => 100 }], ['unknownKind', { kind: 'Other' }],
+  ['schema', { accepts: () => false }],
+  ['tooLarge', { largestBlob: () => 100 }],
+  ['unknownKind', { kind: 'Other' }],
 ])('an authentic message is still checked: %s', (reason, change) => {
   const protocols = [{ ...whispers, messages: [{ ...whispers.messages[0]!, ...change }] }];
   const { from, to, sealed } = whispered(defineRole({ ...listener, protocols }));
@@ -50,12 +54,16 @@ test.each([
 test('a sealed message may nearly fill a frame, and a larger one spends no nonce', () => {
   const long = role('long', {
     protocol: protocol('long', { messages: { Long: { lines: Schema.Array(Schema.String) } }, sealed: ['Long'] }),
-    acts: [lease], ciphers: [counting],
+    acts: [lease],
+    ciphers: [counting],
     start: (node) => node.vault(0, lease.call({ peer: node.self })),
     on: {
       operation({ name }, node) {
         if (name === 'clear') node.send(node.self, 'Long', { lines: [] });
-        else node.sendSealed(node.self, 's', 'Long', { lines: Array.from({ length: Number(name) }, () => 'x'.repeat(1_000)) });
+        else
+          node.sendSealed(node.self, 's', 'Long', {
+            lines: Array.from({ length: Number(name) }, () => 'x'.repeat(1_000)),
+          });
       },
       Long: ({ lines }, node) => node.answer('1', [node.session!, lines.length]),
     },
@@ -72,7 +80,12 @@ test('an operation shows private fields to its owner only, and never a key', () 
   const { secrets } = actor;
   actor.operate('echo', { text: 'hi', other: { private: 'key' } }, ['text']);
   expect(actor.commands).toMatchObject([{ type: 'answer', result: { text: { private: 'private/operation/1/text' } } }]);
-  expect(actor.operate('other', { text: 'hi' }, ['text']).operate('ignore').outcomes)
-    .toEqual([{ result: { text: Uint8Array.of(104, 105), other: { private: 'key' } } }, { declined: 'unknownOperation' }, undefined]);
-  expect(actor.failVaultWrites().restart().fire('speak').secrets).toEqual(secrets.filter(({ handle }) => !handle.startsWith('session/')));
+  expect(actor.operate('other', { text: 'hi' }, ['text']).operate('ignore').outcomes).toEqual([
+    { result: { text: Uint8Array.of(104, 105), other: { private: 'key' } } },
+    { declined: 'unknownOperation' },
+    undefined,
+  ]);
+  expect(actor.failVaultWrites().restart().fire('speak').secrets).toEqual(
+    secrets.filter(({ handle }) => !handle.startsWith('session/')),
+  );
 });

@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { log, sendTo, setup, spawnChild, fromCallback } from 'xstate';
-import type { AnyStateMachine } from 'xstate';
-import { act, raise, record, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { log, sendTo, setup, spawnChild, fromCallback, type AnyStateMachine } from 'xstate';
+import { act, raise, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
 import { persistSnapshot, reviveSnapshot, startStep, step } from '../../src/host/step.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { encode } from '../../src/kernel/codec.ts';
@@ -28,7 +26,10 @@ const waiter = roleSetup<Context, Event>()
           Go: {
             target: 'waiting',
             actions: [
-              act(({ context }) => ({ context: { count: context.count + 1 }, commands: [record('one', {}), record('two', {})] })),
+              act(({ context }) => ({
+                context: { count: context.count + 1 },
+                commands: [record('one', {}), record('two', {})],
+              })),
               raise(() => ({ type: 'again' })),
             ],
           },
@@ -36,7 +37,10 @@ const waiter = roleSetup<Context, Event>()
       },
       waiting: {
         entry: act<Context, Event>(({ context }) => ({ commands: [record('entered', { count: context.count })] })),
-        on: { again: { actions: act(({ event }) => ({ commands: [record('again', { at: event.at, dice: event.dice })] })) }, Go: 'idle' },
+        on: {
+          again: { actions: act(({ event }) => ({ commands: [record('again', { at: event.at, dice: event.dice })] })) },
+          Go: 'idle',
+        },
         after: { retry: { target: 'waiting', reenter: true } },
       },
     },
@@ -54,8 +58,14 @@ describe('what xstate 5.33.3 hands to a host', () => {
   function rawActions(machine: AnyStateMachine, events: readonly { type: string }[]): RawAction[][] {
     let actions: RawAction[] = [];
     const scope = {
-      self: { id: 'x', sessionId: 'x', send: () => {} }, id: 'x', sessionId: 'x', logger: () => {}, defer: () => {}, emit: () => {},
-      stopChild: () => {}, system: { _sendInspectionEvent: () => {} },
+      self: { id: 'x', sessionId: 'x', send: () => {} },
+      id: 'x',
+      sessionId: 'x',
+      logger: () => {},
+      defer: () => {},
+      emit: () => {},
+      stopChild: () => {},
+      system: { _sendInspectionEvent: () => {} },
       actionExecutor: ({ type, params }: RawAction) => actions.push({ type, params }),
     } as never;
     let snapshot = machine.getInitialSnapshot(scope, { ...stamp });
@@ -66,7 +76,10 @@ describe('what xstate 5.33.3 hands to a host', () => {
     });
   }
 
-  const timerRaise = (delay: number) => ({ type: 'xstate.raise', params: { event: { type: retryTimer }, id: retryTimer, delay } });
+  const timerRaise = (delay: number) => ({
+    type: 'xstate.raise',
+    params: { event: { type: retryTimer }, id: retryTimer, delay },
+  });
   const entered = { type: 'orrery.act', params: { commands: [record('entered', { count: 1 })] } };
 
   it('keeps its shapes and their order', () => {
@@ -113,10 +126,14 @@ describe('a step', () => {
   });
 
   it('gives the entry actions of the first state the start input', () => {
-    const role = roleOf(roleSetup<{ self: string }, RoleEvent>().createMachine({
-      context: ({ input }) => ({ self: input.self }),
-      entry: act<{ self: string }, RoleEvent>(({ context }) => ({ commands: [record('born', { self: context.self })] })),
-    }));
+    const role = roleOf(
+      roleSetup<{ self: string }, RoleEvent>().createMachine({
+        context: ({ input }) => ({ self: input.self }),
+        entry: act<{ self: string }, RoleEvent>(({ context }) => ({
+          commands: [record('born', { self: context.self })],
+        })),
+      }),
+    );
     const { commands } = startStep(role, { self: 'planted-07', incarnation: 0, config: {}, ...stamp });
     expect(commands).toEqual([record('born', { self: 'planted-07' })]);
   });
@@ -134,9 +151,13 @@ describe('a step', () => {
     const revived = reviveSnapshot(waiterRole, persisted);
     expect(encode(persistSnapshot(waiterRole, revived))).toEqual(encode(persisted));
     for (const type of [retryTimer, 'Go']) {
-      const [one, other] = [waiting, revived].map((snapshot) => step(waiterRole, 'planted-00', snapshot, inputOf({ type })));
+      const [one, other] = [waiting, revived].map((snapshot) =>
+        step(waiterRole, 'planted-00', snapshot, inputOf({ type })),
+      );
       expect(other!.commands).toEqual(one!.commands);
-      expect(encode(persistSnapshot(waiterRole, other!.snapshot))).toEqual(encode(persistSnapshot(waiterRole, one!.snapshot)));
+      expect(encode(persistSnapshot(waiterRole, other!.snapshot))).toEqual(
+        encode(persistSnapshot(waiterRole, one!.snapshot)),
+      );
     }
   });
 });
@@ -151,31 +172,43 @@ describe('what a step refuses', () => {
     ['spawn', setup({ actors: { childless } }).createMachine({ entry: spawnChild('childless') })],
     ['invoke', setup({ actors: { childless } }).createMachine({ invoke: { src: 'childless' } })],
   ])('%s', (_, machine) => {
-    expect(() => startedSnapshot(roleOf(machine as unknown as AnyStateMachine))).toThrow('which no host carries out; use');
+    expect(() => startedSnapshot(roleOf(machine as unknown as AnyStateMachine))).toThrow(
+      'which no host carries out; use',
+    );
   });
 
   it('a cycle of always, past the bound on microsteps', () => {
-    const role = roleOf(setup({}).createMachine({
-      initial: 'left',
-      states: { left: { always: 'right' }, right: { always: 'left' } },
-    }));
+    const role = roleOf(
+      setup({}).createMachine({
+        initial: 'left',
+        states: { left: { always: 'right' }, right: { always: 'left' } },
+      }),
+    );
     const message = expect.stringContaining(`more than ${limits.microstepsPerStepMax} microsteps`) as string;
     const context = { node: 'planted-00', role: 'planted', event: 'start' };
-    expect(() => startedSnapshot(role)).toThrow(expect.objectContaining({ name: 'InvariantViolation', message, context }));
+    expect(() => startedSnapshot(role)).toThrow(
+      expect.objectContaining({ name: 'InvariantViolation', message, context }),
+    );
   });
 
   it('more commands than one step may issue', () => {
-    const flood = (count: number) => reactingRole(() => ({ commands: Array.from({ length: count }, () => record('flood', {})) }));
+    const flood = (count: number) =>
+      reactingRole(() => ({ commands: Array.from({ length: count }, () => record('flood', {})) }));
     const most = flood(limits.commandsPerStepMax);
     expect(step(most, 'planted-00', startedSnapshot(most), go).commands).toHaveLength(limits.commandsPerStepMax);
     const tooMany = flood(limits.commandsPerStepMax + 1);
-    expect(() => step(tooMany, 'planted-00', startedSnapshot(tooMany), go)).toThrow(`more than ${limits.commandsPerStepMax} commands`);
+    expect(() => step(tooMany, 'planted-00', startedSnapshot(tooMany), go)).toThrow(
+      `more than ${limits.commandsPerStepMax} commands`,
+    );
   });
 
   it.each([NaN, Infinity, -1])('a delay of %s ms', (delay) => {
-    const role = roleOf(setup({ delays: { odd: () => delay } }).createMachine({
-      initial: 'waiting', states: { waiting: { after: { odd: 'over' } }, over: {} },
-    }));
+    const role = roleOf(
+      setup({ delays: { odd: () => delay } }).createMachine({
+        initial: 'waiting',
+        states: { waiting: { after: { odd: 'over' } }, over: {} },
+      }),
+    );
     expect(() => startedSnapshot(role)).toThrow('cannot be counted in microseconds');
   });
 });
@@ -194,23 +227,42 @@ describe('errors of a role', () => {
 
   it('name node, role, event and the line of the role, and keep the error as their cause', () => {
     const bug = new TypeError('a bug\nof the role');
-    const error = thrownBy(() => { throw bug; }) as InvariantViolation;
+    const error = thrownBy(() => {
+      throw bug;
+    }) as InvariantViolation;
     expect(error).toBeInstanceOf(InvariantViolation);
-    const words = /^TypeError: a bug of the role \(node planted-00, role planted, event Go\) at step\.test\.ts:\d+:\d+$/u;
+    const words =
+      /^TypeError: a bug of the role \(node planted-00, role planted, event Go\) at step\.test\.ts:\d+:\d+$/u;
     expect(error.message).toMatch(words);
     expect([error.context, error.cause]).toEqual([context, bug]);
   });
 
   it('are told whatever was thrown, and without a line where the role has none on the stack', () => {
-    const error = thrownBy(() => { throw Object('not even an error'); }) as InvariantViolation;
+    const error = thrownBy(() => {
+      throw Object('not even an error');
+    }) as InvariantViolation;
     expect(error.message).toBe('thrown: not even an error (node planted-00, role planted, event Go)');
     const bare = Object.assign(new RangeError('bare'), { stack: undefined });
-    expect((thrownBy(() => { throw bare; }) as Error).message).toBe('RangeError: bare (node planted-00, role planted, event Go)');
+    expect(
+      (
+        thrownBy(() => {
+          throw bare;
+        }) as Error
+      ).message,
+    ).toBe('RangeError: bare (node planted-00, role planted, event Go)');
   });
 
   it('pass out of a guard with the names of its state and event besides', () => {
-    const chart = setup({ guards: { broken: () => { throw new Error('a bug of the guard'); } } }).createMachine({
-      id: 'guarded', initial: 'here', states: { here: { on: { Go: { guard: 'broken', target: 'there' } } }, there: {} },
+    const chart = setup({
+      guards: {
+        broken: () => {
+          throw new Error('a bug of the guard');
+        },
+      },
+    }).createMachine({
+      id: 'guarded',
+      initial: 'here',
+      states: { here: { on: { Go: { guard: 'broken', target: 'there' } } }, there: {} },
     });
     const role = roleOf(chart as unknown as AnyStateMachine);
     expect(() => step(role, 'planted-00', startedSnapshot(role), go)).toThrow(/Go.*here[\s\S]*a bug of the guard/u);

@@ -1,7 +1,7 @@
 import { Console } from 'node:console';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { step } from '../../src/host/step.ts';
 import { chanceAdvice } from '../../src/host/ambient.ts';
+import { step } from '../../src/host/step.ts';
 import { guarded, installTripwires, takeSubject } from '../../src/host/tripwires.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { inputOf, reactingRole, startedSnapshot } from '../support/planted-role.ts';
@@ -56,10 +56,14 @@ const subtle = crypto.subtle;
 
 /** Steps a planted actor that uses an ambient API, and returns what came of it. */
 function errorOf(use: () => unknown): unknown {
-  const role = reactingRole(() => {
-    use();
-    return {};
-  }, {}, { name: 'sly-role' });
+  const role = reactingRole(
+    () => {
+      use();
+      return {};
+    },
+    {},
+    { name: 'sly-role' },
+  );
   try {
     step(role, 'sly-role-03', startedSnapshot(role), inputOf({ type: 'TokenPassed' }));
   } catch (error) {
@@ -72,7 +76,12 @@ describe('an actor that reaches for ambient time or chance', () => {
   it.each(apis)('by %s is caught and named', (api, use) => {
     const error = errorOf(use);
     expect(error).toBeInstanceOf(InvariantViolation);
-    expect((error as InvariantViolation).context).toEqual({ node: 'sly-role-03', role: 'sly-role', event: 'TokenPassed', api });
+    expect((error as InvariantViolation).context).toEqual({
+      node: 'sly-role-03',
+      role: 'sly-role',
+      event: 'TokenPassed',
+      api,
+    });
     const words = `${api} was used by sly-role-03 (role sly-role) while it handled TokenPassed; `;
     expect((error as InvariantViolation).message).toContain(words);
   });
@@ -119,10 +128,19 @@ describe('what not every engine has', () => {
 
   it('can be named by the caller, once or twice, and what is not there is passed over', () => {
     class Lottery {
-      static draw(): number { return 7; }
-      get last(): number { return 8; }
+      static draw(): number {
+        return 7;
+      }
+      get last(): number {
+        return 8;
+      }
     }
-    const wires = ['draw', 'missing'].map((name) => ({ owner: Lottery, name, api: `lottery.${name}`, advice: chanceAdvice }));
+    const wires = ['draw', 'missing'].map((name) => ({
+      owner: Lottery,
+      name,
+      api: `lottery.${name}`,
+      advice: chanceAdvice,
+    }));
     const getter = { owner: new Lottery(), name: 'last', api: 'lottery.last', advice: chanceAdvice };
     for (const _ of [1, 2]) installTripwires([...wires, getter]);
     expect(Object.hasOwn(Lottery, 'missing')).toBe(false);
@@ -156,7 +174,9 @@ describe('during a step', () => {
   it('a date of a given moment is no clock, and passes', () => {
     expect(errorOf(() => new Date(0).getTime())).toBeUndefined();
     expect(errorOf(() => new Date('2026-01-15T12:00:00.5Z').toISOString())).toBeUndefined();
-    expect(errorOf(() => new Date(2_026).getUTCFullYear() + Date.UTC(2_026, 0) + Date.parse('2026-01-15'))).toBeUndefined();
+    expect(
+      errorOf(() => new Date(2_026).getUTCFullYear() + Date.UTC(2_026, 0) + Date.parse('2026-01-15')),
+    ).toBeUndefined();
   });
 
   it('exact arithmetic and words on a console pass', () => {

@@ -1,13 +1,25 @@
-import { describe, expect, it } from 'vitest';
 import * as Schema from 'effect/Schema';
+import { describe, expect, it } from 'vitest';
 import { Vocabulary } from '../../src/host/frames.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { reactingRole } from '../support/planted-role.ts';
 
-const shape = { about: '', version: 1, tolerates: { crash: '', byzantine: '' }, records: {}, invariants: [], phrases: [], measures: [] };
+const shape = {
+  about: '',
+  version: 1,
+  tolerates: { crash: '', byzantine: '' },
+  records: {},
+  invariants: [],
+  phrases: [],
+  measures: [],
+};
 const votes = defineProtocol({
-  ...shape, name: 'votes', transport: 'stream',
-  messages: [defineMessage('VoteCast', { round: CountSchema, voter: Schema.String, weight: CountSchema }, ['round', 'voter'])],
+  ...shape,
+  name: 'votes',
+  transport: 'stream',
+  messages: [
+    defineMessage('VoteCast', { round: CountSchema, voter: Schema.String, weight: CountSchema }, ['round', 'voter']),
+  ],
 });
 const beats = defineProtocol({ ...shape, name: 'beats', transport: 'datagram', messages: [defineMessage('Beat', {})] });
 const vocabulary = new Vocabulary(reactingRole(() => ({}), {}, { protocols: [votes, beats] }));
@@ -25,7 +37,9 @@ describe('what a role says', () => {
   });
 
   it('is a bug where none of its protocols has it', () => {
-    expect(() => vocabulary.spoken({ kind: 'Shout' })).toThrow('role planted sent a Shout, which none of its protocols has');
+    expect(() => vocabulary.spoken({ kind: 'Shout' })).toThrow(
+      'role planted sent a Shout, which none of its protocols has',
+    );
   });
 });
 

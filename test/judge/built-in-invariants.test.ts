@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { Evaluation } from '../../src/judge/evaluate.ts';
 import { acknowledgedRecordsComeBack, builtInInvariants } from '../../src/judge/built-in-invariants.ts';
-import type { Observation } from '../../src/kernel/properties.ts';
+import { Evaluation } from '../../src/judge/evaluate.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
+import type { Observation } from '../../src/kernel/properties.ts';
 import { observed } from '../support/observations.ts';
 
 const node = 'worker-00';
@@ -15,7 +15,9 @@ const restored = (sequence: number, revisions: ValueMap, rest: ValueMap = {}) =>
 function messagesOf(...observations: readonly Observation[]): readonly string[] {
   const evaluation = new Evaluation({ invariants: builtInInvariants, expectations: [], faults: [] });
   for (const observation of observations) evaluation.observe(observation);
-  return evaluation.finish({ sequence: 99, at: 99_000, complete: true, because: 'it was over' }).findings.map(({ message }) => message);
+  return evaluation
+    .finish({ sequence: 99, at: 99_000, complete: true, because: 'it was over' })
+    .findings.map(({ message }) => message);
 }
 
 describe('acknowledged records come back', () => {
@@ -28,13 +30,20 @@ describe('acknowledged records come back', () => {
     const state = acknowledgedRecordsComeBack.start();
     expect(acknowledgedRecordsComeBack.observe(state, restored(1, {})).applies).toBe(false);
     acknowledgedRecordsComeBack.observe(state, acknowledged(2, 'model', 1));
-    expect(acknowledgedRecordsComeBack.observe(state, restored(3, { model: 1 }))).toMatchObject({ applies: true, holds: true });
+    expect(acknowledgedRecordsComeBack.observe(state, restored(3, { model: 1 }))).toMatchObject({
+      applies: true,
+      holds: true,
+    });
   });
 
   it.each([
     ['is gone', restored(3, {}), '"model" did not come back'],
     ['is older', restored(3, { model: 1 }), '"model" came back as revision 1'],
-    ['is damaged', restored(3, {}, { damaged: ['model'] }), '"model" came back damaged, and no disk fault was declared'],
+    [
+      'is damaged',
+      restored(3, {}, { damaged: ['model'] }),
+      '"model" came back damaged, and no disk fault was declared',
+    ],
     ['was removed before', restored(3, {}, { removed: { model: 1 } }), '"model" came back as revision 1'],
   ])('is violated when the record %s', (_what, observation, words) => {
     const state = acknowledgedRecordsComeBack.start();
@@ -52,7 +61,9 @@ describe('acknowledged records come back', () => {
 
   it('excuses what a declared disk fault took or damaged', () => {
     expect(messagesOf(acknowledged(1, 'model', 2), killed(2), restored(3, {}, { lost: ['model'] }))).toEqual([]);
-    expect(messagesOf(acknowledged(1, 'model', 2), killed(2), restored(3, {}, { damaged: ['model'], lost: ['model'] }))).toEqual([]);
+    expect(
+      messagesOf(acknowledged(1, 'model', 2), killed(2), restored(3, {}, { damaged: ['model'], lost: ['model'] })),
+    ).toEqual([]);
   });
 
   it('keeps a removal removed, unless a later save was kept', () => {
@@ -72,7 +83,9 @@ describe('acknowledged records come back', () => {
     const first = [acknowledged(1, 'model', 1), killed(2), restored(3, { model: 2, extra: 3 })];
     expect(messagesOf(...first, killed(4, 1), restored(5, { model: 2, extra: 3 }))).toEqual([]);
     expect(messagesOf(...first, killed(4, 1), restored(5, { model: 1, extra: 3 }))).toHaveLength(1);
-    expect(messagesOf(...first, killed(4, 1), restored(5, { model: 2 }))).toEqual(['worker-00 lost the acknowledged record "extra"']);
+    expect(messagesOf(...first, killed(4, 1), restored(5, { model: 2 }))).toEqual([
+      'worker-00 lost the acknowledged record "extra"',
+    ]);
     const lost = [acknowledged(1, 'model', 1), killed(2), restored(3, {}, { lost: ['model'] })];
     expect(messagesOf(...lost, killed(4, 1), restored(5, {}))).toEqual([]);
   });
@@ -85,12 +98,21 @@ describe('acknowledged records come back', () => {
 
 describe('dead nodes acknowledge nothing', () => {
   it('holds for lives that follow one another', () => {
-    const lives = [acknowledged(1, 'a', 1), killed(2), restored(3, { a: 1 }), acknowledged(4, 'a', 2), killed(5, 1), restored(6, { a: 2 })];
+    const lives = [
+      acknowledged(1, 'a', 1),
+      killed(2),
+      restored(3, { a: 1 }),
+      acknowledged(4, 'a', 2),
+      killed(5, 1),
+      restored(6, { a: 2 }),
+    ];
     expect(messagesOf(...lives)).toEqual([]);
   });
 
   it('is violated by a save that a dead node acknowledges', () => {
-    expect(messagesOf(killed(2), acknowledged(3, 'a', 1))).toEqual(['worker-00 acknowledged a save without having been started']);
+    expect(messagesOf(killed(2), acknowledged(3, 'a', 1))).toEqual([
+      'worker-00 acknowledged a save without having been started',
+    ]);
   });
 
   it('is violated by a second end of one life', () => {

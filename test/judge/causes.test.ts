@@ -54,21 +54,28 @@ it('a ring that has wrapped goes on from its save, and leaves that as it is', ()
 
 it('rings that go on from one saved ring each keep exactly their own newest inputs', () => {
   const count = fc.oneof(fc.nat(1_500), fc.constantFrom(255, 256, 257, 512));
-  fc.assert(fc.property(count, count, count, (room, shared, further) => {
-    const rings = [0, 1, 2].map(() => new CauseRing(room + 1));
-    const note = (ring: CauseRing, from: number, end: number, event: string) => {
-      for (let step = from; step < end; step += 1) ring.note(step, 2 * step, 'worker-00', event, step === 0 ? null : step - 1);
-    };
-    note(rings[0]!, 0, shared, 'shared');
-    const [saved, end] = [rings[0]!.save(), shared + further];
-    for (const [place, ring] of rings.entries()) {
-      if (place > 0) ring.load(saved);
-      note(ring, shared, end, `own ${place}`);
-    }
-    const steps = Array.from({ length: Math.min(end, room + 1) }, (_, back) => end - 1 - back);
-    for (const [place, ring] of rings.entries()) {
-      expect(ring.ancestors(end - 1, Infinity).map(({ at, event }) => `${at} ${event}`).join())
-        .toBe(steps.map((step) => `${2 * step} ${step < shared ? 'shared' : `own ${place}`}`).join());
-    }
-  }));
+  fc.assert(
+    fc.property(count, count, count, (room, shared, further) => {
+      const rings = [0, 1, 2].map(() => new CauseRing(room + 1));
+      const note = (ring: CauseRing, from: number, end: number, event: string) => {
+        for (let step = from; step < end; step += 1)
+          ring.note(step, 2 * step, 'worker-00', event, step === 0 ? null : step - 1);
+      };
+      note(rings[0]!, 0, shared, 'shared');
+      const [saved, end] = [rings[0]!.save(), shared + further];
+      for (const [place, ring] of rings.entries()) {
+        if (place > 0) ring.load(saved);
+        note(ring, shared, end, `own ${place}`);
+      }
+      const steps = Array.from({ length: Math.min(end, room + 1) }, (_, back) => end - 1 - back);
+      for (const [place, ring] of rings.entries()) {
+        expect(
+          ring
+            .ancestors(end - 1, Infinity)
+            .map(({ at, event }) => `${at} ${event}`)
+            .join(),
+        ).toBe(steps.map((step) => `${2 * step} ${step < shared ? 'shared' : `own ${place}`}`).join());
+      }
+    }),
+  );
 });

@@ -1,11 +1,17 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { decode, encode } from '../../src/kernel/codec.ts';
-import type { Observation, Property } from '../../src/kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../src/kernel/properties.ts';
-import { Evaluation } from '../../src/judge/evaluate.ts';
-import type { EvaluationOptions } from '../../src/judge/evaluate.ts';
+import { Evaluation, type EvaluationOptions } from '../../src/judge/evaluate.ts';
 import type { RunEnd } from '../../src/judge/tally.ts';
+import { decode, encode } from '../../src/kernel/codec.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Property,
+} from '../../src/kernel/properties.ts';
 import { observed } from '../support/observations.ts';
 
 type Models = { models: { [round: string]: { model: string; node: string; sequence: number; at: number } } };
@@ -25,7 +31,12 @@ const oneModel: Property<Models> = {
       return irrelevant;
     }
     if (earlier.model === model) return satisfied;
-    const before = { sequence: earlier.sequence, at: earlier.at, node: earlier.node, words: `committed ${earlier.model}` };
+    const before = {
+      sequence: earlier.sequence,
+      at: earlier.at,
+      node: earlier.node,
+      words: `committed ${earlier.model}`,
+    };
     return violated(`round ${round} has two models`, before, factOf(observation, `committed ${model}`));
   },
 };
@@ -113,7 +124,13 @@ describe('a planted violation', () => {
 });
 
 describe('a violation without words', () => {
-  const never: Property = { name: 'never', kind: 'always', watches: ['world-x', 'x'], start: () => null, observe: () => unmet };
+  const never: Property = {
+    name: 'never',
+    kind: 'always',
+    watches: ['world-x', 'x'],
+    start: () => null,
+    observe: () => unmet,
+  };
 
   it('still says who said what', () => {
     const [finding] = evaluationOf({ invariants: [never] }, [observed(5, 'worker-00', 'x')]).finish(end).findings;
@@ -121,7 +138,9 @@ describe('a violation without words', () => {
   });
 
   it('is heard from the world, whoever it is about', () => {
-    const [finding] = evaluationOf({ invariants: [never] }, [observed(5, '', 'world-x', {}, false)]).finish(end).findings;
+    const [finding] = evaluationOf({ invariants: [never] }, [observed(5, '', 'world-x', {}, false)]).finish(
+      end,
+    ).findings;
     expect(finding).toMatchObject({ facts: [{ words: 'the world said world-x' }] });
   });
 });
@@ -129,7 +148,13 @@ describe('a violation without words', () => {
 describe('the end of a run', () => {
   it('passes when everything stated happened', () => {
     const expectations = stated(oneModel, partial, finishes);
-    const run = [commit(1, 'aggregator-00', 'aa'), commit(2, 'aggregator-01', 'aa'), closed(3, true), closed(4, false), closed(5, false)];
+    const run = [
+      commit(1, 'aggregator-00', 'aa'),
+      commit(2, 'aggregator-01', 'aa'),
+      closed(3, true),
+      closed(4, false),
+      closed(5, false),
+    ];
     const summary = evaluationOf({ expectations, faults: [{ id: 'massacre', drawn: false }] }, [
       ...run,
       observed(6, 'worker-03', 'world-fault-hit', { fault: 'massacre', what: 'kill' }),
@@ -144,13 +169,20 @@ describe('the end of a run', () => {
 
   it('is vacuous for a sometimes that never held, a stated always that never applied, a fault that never hit', () => {
     const faults = [{ id: 'massacre', drawn: false }];
-    const { findings, faultHits } = evaluationOf({ expectations: stated(oneModel, partial), faults }, [closed(1, true)]).finish(end);
+    const { findings, faultHits } = evaluationOf({ expectations: stated(oneModel, partial), faults }, [
+      closed(1, true),
+    ]).finish(end);
     expect(findings.map((finding) => [finding.class, finding.property])).toEqual([
       ['vacuous', 'one model per round'],
       ['vacuous', 'a round closed without full attendance'],
       ['vacuous', 'fault massacre hits something'],
     ]);
-    expect(findings[2]).toMatchObject({ at: 100_000, event: 100, node: '', message: 'the fault "massacre" hit nothing' });
+    expect(findings[2]).toMatchObject({
+      at: 100_000,
+      event: 100,
+      node: '',
+      message: 'the fault "massacre" hit nothing',
+    });
     expect(faultHits).toEqual({ massacre: 0 });
   });
 
@@ -158,23 +190,39 @@ describe('the end of a run', () => {
     const faults = [{ id: 'chaos-kill-07', drawn: true }];
     const both = [commit(1, 'aggregator-00', 'aa'), commit(2, 'aggregator-01', 'aa'), closed(3, true)];
     const run = evaluationOf({ expectations: stated(oneModel, partial), faults }, both);
-    expect(run.finish(end)).toMatchObject({ findings: [], faultHits: { 'chaos-kill-07': 0 }, sometimes: { [partial.name]: 0 } });
+    expect(run.finish(end)).toMatchObject({
+      findings: [],
+      faultHits: { 'chaos-kill-07': 0 },
+      sometimes: { [partial.name]: 0 },
+    });
     const none = evaluationOf({ expectations: stated(oneModel, partial), faults }).finish(end);
-    expect(none.findings.map((finding) => [finding.class, finding.property])).toEqual([['vacuous', 'one model per round']]);
+    expect(none.findings.map((finding) => [finding.class, finding.property])).toEqual([
+      ['vacuous', 'one model per round'],
+    ]);
   });
 
   it('tells an invariant that never applied without blaming the scenario', () => {
-    expect(evaluationOf({ invariants: [oneModel] }).finish(end)).toMatchObject({ findings: [], unexercised: ['one model per round'] });
+    expect(evaluationOf({ invariants: [oneModel] }).finish(end)).toMatchObject({
+      findings: [],
+      unexercised: ['one model per round'],
+    });
   });
 
   it('is stalled when something eventual did not come about', () => {
-    const { findings } = evaluationOf({ expectations: stated(finishes) }, [closed(1, true), closed(2, true)]).finish(end);
-    expect(findings).toMatchObject([{ class: 'stalled', message: 'still not true when the run ended because every node had finished' }]);
+    const { findings } = evaluationOf({ expectations: stated(finishes) }, [closed(1, true), closed(2, true)]).finish(
+      end,
+    );
+    expect(findings).toMatchObject([
+      { class: 'stalled', message: 'still not true when the run ended because every node had finished' },
+    ]);
   });
 
   it('blames nobody for what a run that was cut short had no time for', () => {
     const expectations = [...stated(oneModel, partial), { property: finishes, breaks: true }];
-    const { findings } = evaluationOf({ expectations, faults: [{ id: 'f', drawn: false }] }).finish({ ...end, complete: false });
+    const { findings } = evaluationOf({ expectations, faults: [{ id: 'f', drawn: false }] }).finish({
+      ...end,
+      complete: false,
+    });
     expect(findings).toEqual([]);
   });
 });
@@ -183,17 +231,23 @@ describe('expect: breaks', () => {
   const conflict = [commit(1, 'aggregator-00', 'aa'), commit(2, 'aggregator-01', 'bb')];
 
   it('passes when the invariant of that name is violated, and does not count as failure', () => {
-    const evaluation = evaluationOf({ invariants: [oneModel], expectations: [{ property: oneModel, breaks: true }] }, conflict);
+    const evaluation = evaluationOf(
+      { invariants: [oneModel], expectations: [{ property: oneModel, breaks: true }] },
+      conflict,
+    );
     expect(evaluation.finish(end).findings).toEqual([]);
   });
 
   it('fails when it held or never applied', () => {
     const expectations = [{ property: oneModel, breaks: true }];
-    const unbroken = (observations: readonly Observation[]) => evaluationOf({ expectations }, observations).finish(end).findings;
+    const unbroken = (observations: readonly Observation[]) =>
+      evaluationOf({ expectations }, observations).finish(end).findings;
     expect(unbroken([conflict[0]!, commit(3, 'aggregator-02', 'aa')])).toMatchObject([
       { class: 'fail', message: 'this run had to break it, and did not: it held 1 times' },
     ]);
-    expect(unbroken([])).toMatchObject([{ class: 'fail', message: expect.stringContaining('its antecedent never fired') }]);
+    expect(unbroken([])).toMatchObject([
+      { class: 'fail', message: expect.stringContaining('its antecedent never fired') },
+    ]);
   });
 
   it('takes an unfulfilled eventually or sometimes for broken', () => {
@@ -222,11 +276,19 @@ describe('what an observation costs', () => {
       observed(2, 'worker-00', 'z'),
     ]);
     expect(calls).toEqual(['a:x']);
-    expect(['x', 'y', 'z', 'world-fault-hit'].map((kind) => evaluation.watches(kind))).toEqual([true, true, false, true]);
+    expect(['x', 'y', 'z', 'world-fault-hit'].map((kind) => evaluation.watches(kind))).toEqual([
+      true,
+      true,
+      false,
+      true,
+    ]);
   });
 
   it('ends once an eventually is decided', () => {
-    const evaluation = evaluationOf({ expectations: stated(finishes) }, [1, 2, 3, 4, 5].map((sequence) => closed(sequence, true)));
+    const evaluation = evaluationOf(
+      { expectations: stated(finishes) },
+      [1, 2, 3, 4, 5].map((sequence) => closed(sequence, true)),
+    );
     expect(evaluation.save()).toMatchObject({ properties: [{ applied: 3, held: 1 }] });
   });
 });
@@ -263,7 +325,9 @@ describe('a checkpoint of the evaluation', () => {
 
   it('is refused with other properties', () => {
     const saved = evaluationOf({ invariants: [oneModel] }).save();
-    expect(() => evaluationOf({ invariants: [partial] }).load(saved)).toThrow('the checkpoint has "one model per round"');
+    expect(() => evaluationOf({ invariants: [partial] }).load(saved)).toThrow(
+      'the checkpoint has "one model per round"',
+    );
     expect(() => evaluationOf({}).load(saved)).toThrow('only with the properties');
   });
 

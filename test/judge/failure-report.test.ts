@@ -1,9 +1,12 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { failureReport, reportColumnsMax, reportLinesMax } from '../../src/judge/failure-report.ts';
-import type { FailureReportInput } from '../../src/judge/failure-report.ts';
-import { exitCodes } from '../../src/judge/verdict.ts';
-import type { VerdictClass } from '../../src/judge/verdict.ts';
+import {
+  failureReport,
+  reportColumnsMax,
+  reportLinesMax,
+  type FailureReportInput,
+} from '../../src/judge/failure-report.ts';
+import { exitCodes, type VerdictClass } from '../../src/judge/verdict.ts';
 
 const input: FailureReportInput = {
   verdict: 'fail',
@@ -66,7 +69,9 @@ describe('a failure report', () => {
 
   it('does without a node, a property, facts, faults or ancestors', () => {
     const [, , crash] = input.findings;
-    expect(failureReport({ ...input, verdict: 'crash', findings: [crash!], faults: [], ancestors: [], commands: [] })).toBe(
+    expect(
+      failureReport({ ...input, verdict: 'crash', findings: [crash!], faults: [], ancestors: [], commands: [] }),
+    ).toBe(
       [
         'CRASH  kill-five-workers, seed 7, in the world "sim"',
         'worker thread 2 died (event 0, at 0.000000 s)',
@@ -78,10 +83,17 @@ describe('a failure report', () => {
   });
 
   it('shows what a process said last, a line each, and leaves its stack to the file of the verdict', () => {
-    const message = 'its process ended with code 1; its last lines:\n  Error: no room\n      at there (place.ts:1:2)\n  Node.js v24';
-    const report = failureReport({ ...input, verdict: 'crash', findings: [{ ...input.findings[2]!, node: 'worker-03', message }] });
+    const message =
+      'its process ended with code 1; its last lines:\n  Error: no room\n      at there (place.ts:1:2)\n  Node.js v24';
+    const report = failureReport({
+      ...input,
+      verdict: 'crash',
+      findings: [{ ...input.findings[2]!, node: 'worker-03', message }],
+    });
     expect(report.split('\n').slice(1, 4)).toEqual([
-      'its process ended with code 1; its last lines: (worker-03, event 0, at 0.000000 s)', '  Error: no room', '  Node.js v24',
+      'its process ended with code 1; its last lines: (worker-03, event 0, at 0.000000 s)',
+      '  Error: no room',
+      '  Node.js v24',
     ]);
     const beside = failureReport({ ...input, findings: [input.findings[0]!, { ...input.findings[2]!, message }] });
     expect(beside).toContain('also found:\n  crash: its process ended with code 1; its last lines:\nfaults:');
@@ -91,7 +103,10 @@ describe('a failure report', () => {
     const sets = Array.from({ length: 12 }, (_, index) => `--set 'faults.fault-${index}.about=two words'`).join(' ');
     const command = `npx orrery replay scenarios/kill-five-workers.yaml --seed 7 ${sets}`;
     const report = failureReport({ ...input, commands: [['replay', command]] });
-    const pasted = report.slice(report.indexOf('to replay:\n') + 11).replaceAll(/ \\\n\s+/gu, ' ').trim();
+    const pasted = report
+      .slice(report.indexOf('to replay:\n') + 11)
+      .replaceAll(/ \\\n\s+/gu, ' ')
+      .trim();
     expect(pasted).toBe(command);
   });
 

@@ -1,10 +1,14 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { describeDifference, firstDifference, firstDifferingPath, valueText } from '../../src/judge/first-difference.ts';
+import {
+  describeDifference,
+  firstDifference,
+  firstDifferingPath,
+  valueText,
+} from '../../src/judge/first-difference.ts';
 import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
-import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/memory-trace.ts';
-import type { PlainRecord } from '../support/memory-trace.ts';
+import { manyInputs, readerOf, smallHeader, writeTrace, type PlainRecord } from '../support/memory-trace.ts';
 
 const inputs = manyInputs(recordsPerSegment * 3 + 100);
 const { trace } = writeTrace(inputs).files;
@@ -12,7 +16,7 @@ const { recordsAt } = readerOf(trace);
 
 /** Where each record of the trace begins, by walking its length fields. */
 const starts: number[] = [];
-for (let offset = recordsAt; offset < trace.length; ) {
+for (let offset = recordsAt; offset < trace.length;) {
   starts.push(offset);
   offset += 4 + new DataView(trace.buffer, trace.byteOffset).getUint32(offset, true);
 }
@@ -60,27 +64,45 @@ describe('the first difference of two traces', () => {
   it('tells which trace ended early', () => {
     const shorter = writeTrace(inputs.slice(0, 4_200)).files.trace;
     const difference = compare(shorter, trace)!;
-    expect(difference).toMatchObject({ sequence: 4_200, left: { missing: 'the trace ends after 4200 records' }, path: '' });
-    expect(describeDifference(difference)[0]).toBe('the traces differ from record 4200 on, after the input of event 4199');
-    expect(compare(writeTrace(inputs.slice(0, recordsPerSegment)).files.trace, trace)).toMatchObject({ sequence: recordsPerSegment });
+    expect(difference).toMatchObject({
+      sequence: 4_200,
+      left: { missing: 'the trace ends after 4200 records' },
+      path: '',
+    });
+    expect(describeDifference(difference)[0]).toBe(
+      'the traces differ from record 4200 on, after the input of event 4199',
+    );
+    expect(compare(writeTrace(inputs.slice(0, recordsPerSegment)).files.trace, trace)).toMatchObject({
+      sequence: recordsPerSegment,
+    });
   });
 
   it('tells a cut trace from a shorter one', () => {
     const difference = compare(trace, trace.subarray(0, trace.length - 2))!;
-    expect(difference).toMatchObject({ sequence: inputs.length - 1, right: { missing: expect.stringContaining('in the middle') } });
+    expect(difference).toMatchObject({
+      sequence: inputs.length - 1,
+      right: { missing: expect.stringContaining('in the middle') },
+    });
   });
 
   it('tells junk behind the last record', () => {
     const longer = new Uint8Array(trace.length + 2);
     longer.set(trace);
-    expect(compare(trace, longer)).toMatchObject({ sequence: inputs.length, left: { missing: expect.stringContaining('ends after') } });
+    expect(compare(trace, longer)).toMatchObject({
+      sequence: inputs.length,
+      left: { missing: expect.stringContaining('ends after') },
+    });
   });
 
   it('looks at the headers first', () => {
     const other = writeTrace(inputs, { ...smallHeader, scenario: { name: 'other' } }).files.trace;
     const difference = compare(trace, other)!;
     expect(difference).toEqual({ part: 'header', path: 'scenario.name', left: 'tiny', right: 'other' });
-    expect(describeDifference(difference)).toEqual(['the headers differ at scenario.name', 'left:  "tiny"', 'right: "other"']);
+    expect(describeDifference(difference)).toEqual([
+      'the headers differ at scenario.name',
+      'left:  "tiny"',
+      'right: "other"',
+    ]);
   });
 
   it('names an observation by the step that said it', () => {
@@ -120,7 +142,9 @@ describe('the path of a difference', () => {
 });
 
 it('no number differs from what a trace keeps of it', () => {
-  fc.assert(fc.property(fc.array(fc.oneof(fc.double(), fc.constantFrom(-0, NaN))), (numbers) => {
-    expect(firstDifferingPath({ numbers }, decode(encode({ numbers })))).toBeUndefined();
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.oneof(fc.double(), fc.constantFrom(-0, NaN))), (numbers) => {
+      expect(firstDifferingPath({ numbers }, decode(encode({ numbers })))).toBeUndefined();
+    }),
+  );
 });

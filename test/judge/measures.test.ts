@@ -1,20 +1,31 @@
 import { describe, expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import { compares, measureProperty, measureWords, scoredProperty } from '../../src/judge/measures.ts';
-import type { MeasureBound, MeasureComparison } from '../../src/judge/measures.ts';
+import {
+  compares,
+  measureProperty,
+  measureWords,
+  scoredProperty,
+  type MeasureBound,
+  type MeasureComparison,
+} from '../../src/judge/measures.ts';
 import type { Finding } from '../../src/judge/verdict.ts';
 import { observed } from '../support/observations.ts';
 
 const accuracy = { name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' };
 
 /** What is found when a run measures these [round, accuracy] pairs, one each ms, and ends at `endMs`. */
-function findingsOf(bound: MeasureBound, values: readonly (readonly [number, number])[], endMs = 1_000): readonly Finding[] {
+function findingsOf(
+  bound: MeasureBound,
+  values: readonly (readonly [number, number])[],
+  endMs = 1_000,
+): readonly Finding[] {
   const expectations = [{ property: measureProperty(accuracy, bound), breaks: false }];
   const evaluation = new Evaluation({ invariants: [], expectations, faults: [] });
   values.forEach(([round, value], index) => {
     evaluation.observe(observed(index + 1, 'aggregator-00', 'evaluated', { round, accuracy: value }));
   });
-  return evaluation.finish({ sequence: 999, at: endMs * 1_000, complete: true, because: 'nothing was left to do' }).findings;
+  return evaluation.finish({ sequence: 999, at: endMs * 1_000, complete: true, because: 'nothing was left to do' })
+    .findings;
 }
 
 const classesOf = (findings: readonly Finding[]) => findings.map((finding) => finding.class);
@@ -28,8 +39,17 @@ describe('a bound on a scored measure', () => {
     };
     const scorer = { watches: ['guessed'], score };
     const source = { name: 'guesses', kind: 'world-run-ended', field: 'guesses' };
-    const expectations = ([['always', 2], ['eventually', 2], ['always', 3], ['eventually', 3]] as const)
-      .map(([kind, bound]) => ({ property: scoredProperty(source, scorer, { kind, comparison: '>=', bound }), breaks: false }));
+    const expectations = (
+      [
+        ['always', 2],
+        ['eventually', 2],
+        ['always', 3],
+        ['eventually', 3],
+      ] as const
+    ).map(([kind, bound]) => ({
+      property: scoredProperty(source, scorer, { kind, comparison: '>=', bound }),
+      breaks: false,
+    }));
     const evaluation = new Evaluation({ invariants: [], expectations, faults: [] });
     for (const honest of [true, false]) evaluation.observe({ ...observed(1, 'spy-00', 'guessed', {}), honest });
     const { findings } = evaluation.finish({ sequence: 9, at: 9_000, complete: true, because: 'over' });
@@ -68,11 +88,21 @@ describe('eventually, within rounds', () => {
   });
 
   it('passes when it held once in time, whatever came later', () => {
-    expect(findingsOf(bound, [[1, 0.5], [3, 0.9], [4, 0.1]])).toEqual([]);
+    expect(
+      findingsOf(bound, [
+        [1, 0.5],
+        [3, 0.9],
+        [4, 0.1],
+      ]),
+    ).toEqual([]);
   });
 
   it('fails when a later round comes first, with the last value as fact', () => {
-    const [finding] = findingsOf(bound, [[2, 0.5], [3, 0.8], [4, 0.95]]);
+    const [finding] = findingsOf(bound, [
+      [2, 0.5],
+      [3, 0.8],
+      [4, 0.95],
+    ]);
     expect(finding).toMatchObject({
       class: 'fail',
       event: 3,
@@ -82,16 +112,37 @@ describe('eventually, within rounds', () => {
   });
 
   it('fails when nothing was measured before it was too late', () => {
-    expect(findingsOf(bound, [[4, 0.95]])[0]).toMatchObject({ class: 'fail', message: 'nothing was measured in time', facts: [] });
+    expect(findingsOf(bound, [[4, 0.95]])[0]).toMatchObject({
+      class: 'fail',
+      message: 'nothing was measured in time',
+      facts: [],
+    });
   });
 
   it('waits for every node of the last round before it fails', () => {
-    expect(findingsOf(bound, [[3, 0.8], [3, 0.91]])).toEqual([]);
-    expect(classesOf(findingsOf(bound, [[3, 0.8], [3, 0.89]]))).toEqual(['fail']);
+    expect(
+      findingsOf(bound, [
+        [3, 0.8],
+        [3, 0.91],
+      ]),
+    ).toEqual([]);
+    expect(
+      classesOf(
+        findingsOf(bound, [
+          [3, 0.8],
+          [3, 0.89],
+        ]),
+      ),
+    ).toEqual(['fail']);
   });
 
   it('is stalled when the run ended on the way, and says how far it came', () => {
-    expect(findingsOf(bound, [[1, 0.5], [2, 0.7]])[0]).toMatchObject({
+    expect(
+      findingsOf(bound, [
+        [1, 0.5],
+        [2, 0.7],
+      ])[0],
+    ).toMatchObject({
       class: 'stalled',
       message: 'still not true when the run ended because nothing was left to do: accuracy was 0.7 in round 2',
       facts: [{ words: 'accuracy was 0.7 in round 2' }],
@@ -114,8 +165,21 @@ describe('eventually, within a time', () => {
   const bound: MeasureBound = { kind: 'eventually', comparison: '>=', bound: 0.9, withinUs: 2_000 };
 
   it('counts what was measured up to that time', () => {
-    expect(findingsOf(bound, [[1, 0.5], [2, 0.9]])).toEqual([]);
-    expect(classesOf(findingsOf(bound, [[1, 0.5], [2, 0.6], [3, 0.9]]))).toEqual(['fail']);
+    expect(
+      findingsOf(bound, [
+        [1, 0.5],
+        [2, 0.9],
+      ]),
+    ).toEqual([]);
+    expect(
+      classesOf(
+        findingsOf(bound, [
+          [1, 0.5],
+          [2, 0.6],
+          [3, 0.9],
+        ]),
+      ),
+    ).toEqual(['fail']);
   });
 
   it('expires with the run when nobody measured again', () => {
@@ -127,19 +191,40 @@ describe('eventually, within a time', () => {
 
 describe('always and sometimes', () => {
   it('always is violated by the first wrong value', () => {
-    const found = findingsOf({ kind: 'always', comparison: '>', bound: 0.1 }, [[1, 0.5], [2, 0.05], [3, 0.01]]);
+    const found = findingsOf({ kind: 'always', comparison: '>', bound: 0.1 }, [
+      [1, 0.5],
+      [2, 0.05],
+      [3, 0.01],
+    ]);
     expect(found).toHaveLength(1);
     expect(found[0]).toMatchObject({ class: 'fail', event: 2, message: 'accuracy was 0.05 in round 2, not > 0.1' });
   });
 
   it('always with a bound looks no further than the bound', () => {
-    expect(findingsOf({ kind: 'always', comparison: '>', bound: 0.1, withinRounds: 2 }, [[1, 0.5], [3, 0]])).toEqual([]);
+    expect(
+      findingsOf({ kind: 'always', comparison: '>', bound: 0.1, withinRounds: 2 }, [
+        [1, 0.5],
+        [3, 0],
+      ]),
+    ).toEqual([]);
   });
 
   it('sometimes needs one value, in time', () => {
     const bound: MeasureBound = { kind: 'sometimes', comparison: '>', bound: 0.8, withinRounds: 2 };
-    expect(findingsOf(bound, [[1, 0.5], [2, 0.9]])).toEqual([]);
-    expect(classesOf(findingsOf(bound, [[1, 0.5], [3, 0.9]]))).toEqual(['vacuous']);
+    expect(
+      findingsOf(bound, [
+        [1, 0.5],
+        [2, 0.9],
+      ]),
+    ).toEqual([]);
+    expect(
+      classesOf(
+        findingsOf(bound, [
+          [1, 0.5],
+          [3, 0.9],
+        ]),
+      ),
+    ).toEqual(['vacuous']);
   });
 
   it('a measure without rounds has none to tell', () => {

@@ -1,18 +1,32 @@
 /** A mistake in a property's code is told with its name and file, and never passes for a promise that held. */
 import { expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import type { Observation, Property } from '../../src/kernel/properties.ts';
-import { satisfied } from '../../src/kernel/properties.ts';
+import { satisfied, type Observation, type Property } from '../../src/kernel/properties.ts';
 
-const observation: Observation = { sequence: 7, at: 5, node: 'worker-00', role: 'worker', honest: true, kind: 'seen', data: {} };
+const observation: Observation = {
+  sequence: 7,
+  at: 5,
+  node: 'worker-00',
+  role: 'worker',
+  honest: true,
+  kind: 'seen',
+  data: {},
+};
 
 /** Findings of a run in which something was seen twice. */
 function findingsOf(property: Partial<Property>, breaks = false) {
   const whole: Property = {
-    name: 'all is well', kind: 'always', watches: ['seen'], start: () => null, observe: () => satisfied, ...property,
+    name: 'all is well',
+    kind: 'always',
+    watches: ['seen'],
+    start: () => null,
+    observe: () => satisfied,
+    ...property,
   };
   const evaluation = new Evaluation({
-    invariants: [], expectations: [{ property: whole, breaks }], faults: [{ id: 'drawn', drawn: true }],
+    invariants: [],
+    expectations: [{ property: whole, breaks }],
+    faults: [{ id: 'drawn', drawn: true }],
     files: new Map([['all is well', './worker.ts']]),
   });
   evaluation.observe(observation);
@@ -23,13 +37,28 @@ function findingsOf(property: Partial<Property>, breaks = false) {
 const returning = (value: unknown): Partial<Property> => ({ observe: () => value as never });
 
 it.each<[string, Partial<Property>, string]>([
-  ['null', returning(null), 'its `observe` gave null for an observation "seen", and has to return satisfied, unmet, irrelevant or'],
+  [
+    'null',
+    returning(null),
+    'its `observe` gave null for an observation "seen", and has to return satisfied, unmet, irrelevant or',
+  ],
   ['nothing', returning(undefined), 'its `observe` gave undefined'],
   ['yes or no', returning(false), 'its `observe` gave false'],
   ['a promise', returning(Promise.resolve(satisfied)), 'its `observe` gave a promise'],
-  ['an error', { observe: (_, { data }) => (data['a'] as unknown as { b: never }).b },
-    'its `observe` threw at an observation "seen": TypeError: Cannot'],
-  ['an error at the start', { start: () => { throw new Error('no state'); } }, 'its `start` threw: Error: no state'],
+  [
+    'an error',
+    { observe: (_, { data }) => (data['a'] as unknown as { b: never }).b },
+    'its `observe` threw at an observation "seen": TypeError: Cannot',
+  ],
+  [
+    'an error at the start',
+    {
+      start: () => {
+        throw new Error('no state');
+      },
+    },
+    'its `start` threw: Error: no state',
+  ],
 ])('%s', (_what, property, message) => {
   for (const kind of ['always', 'sometimes', 'eventually'] as const) {
     for (const breaks of [false, true]) {

@@ -16,7 +16,11 @@ describe('a segment table', () => {
 
   it.each([
     ['nothing', '', 'does not begin with'],
-    ['another format', tables.trace.replace('segments 2', 'segments 1'), 'has format 1; this version reads formats 2 and 3'],
+    [
+      'another format',
+      tables.trace.replace('segments 2', 'segments 1'),
+      'has format 1; this version reads formats 2 and 3',
+    ],
     ['no last line', lines.slice(0, -2).join('\n'), 'ends before its last line'],
     ['no last line but a line end', `${lines.slice(0, -2).join('\n')}\n`, 'ends before its last line'],
     ['a damaged line', tables.trace.replace('\n1 4096', '\n1 40x6'), 'line 3 of the segment table is damaged'],
@@ -56,6 +60,8 @@ describe('a trace that contradicts its table', () => {
   });
 
   it('is named when only the last hash is wrong', () => {
-    expect(check(files.trace, { ...table, hash: '0'.repeat(64) })).toBe('the hash of the trace is not the one in its table');
+    expect(check(files.trace, { ...table, hash: '0'.repeat(64) })).toBe(
+      'the hash of the trace is not the one in its table',
+    );
   });
 });

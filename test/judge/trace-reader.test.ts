@@ -1,10 +1,15 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
+import {
+  TraceRefused,
+  fileHead,
+  recordKinds,
+  recordsPerSegment,
+  worldNodeIndex,
+} from '../../src/judge/trace-format.ts';
+import { TraceReader, type ByteSource } from '../../src/judge/trace-reader.ts';
 import { concatBytes } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
-import { TraceRefused, fileHead, recordKinds, recordsPerSegment, worldNodeIndex } from '../../src/judge/trace-format.ts';
-import { TraceReader } from '../../src/judge/trace-reader.ts';
-import type { ByteSource } from '../../src/judge/trace-reader.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/memory-trace.ts';
 
@@ -51,7 +56,10 @@ describe('reading a trace', () => {
 
   it('crosses segments and reads a source larger than its window piece by piece', () => {
     const { files, hashes } = writeTrace(
-      Array.from({ length: recordsPerSegment * 2 + 5 }, (_, at) => ({ kind: 1, at, node: 0, value: 'x'.repeat(400) }) as const),
+      Array.from(
+        { length: recordsPerSegment * 2 + 5 },
+        (_, at) => ({ kind: 1, at, node: 0, value: 'x'.repeat(400) }) as const,
+      ),
     );
     const lengths: number[] = [];
     const source: ByteSource = {
@@ -78,8 +86,16 @@ describe('a hostile trace', () => {
     ['an enormous header', withByte(trace, 11, 0xff), 'announces a header of'],
     ['a damaged header', withByte(trace, 12, 0xff), 'header of the trace is damaged'],
     ['a header that is a list', fileHead(encode([1])), 'header of the trace is damaged'],
-    ['another format', fileHead(encode({ format: 1, chain: 'trace' })), 'has format 1; this version reads formats 2 and 3'],
-    ['a header without nodes', fileHead(encode({ format: 2, chain: 'trace', scenario: 1, seed: 1, data: {} })), 'lacks a chain'],
+    [
+      'another format',
+      fileHead(encode({ format: 1, chain: 'trace' })),
+      'has format 1; this version reads formats 2 and 3',
+    ],
+    [
+      'a header without nodes',
+      fileHead(encode({ format: 2, chain: 'trace', scenario: 1, seed: 1, data: {} })),
+      'lacks a chain',
+    ],
   ])('is refused in words: %s', (_what, bytes, words) => {
     expect(() => readerOf(bytes)).toThrow(TraceRefused);
     expect(() => readerOf(bytes)).toThrow(words);

@@ -1,12 +1,10 @@
 /** The hash of a trace without its header: what happened, whatever was asked for. */
 import { expect, it } from 'vitest';
-import { encode } from '../../src/kernel/codec.ts';
+import { recordKinds, recordsPerSegment, type TraceHeader } from '../../src/judge/trace-format.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
-import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
-import type { TraceHeader } from '../../src/judge/trace-format.ts';
+import { encode } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, smallHeader } from '../support/memory-trace.ts';
-import type { PlainRecord } from '../support/memory-trace.ts';
+import { manyInputs, smallHeader, type PlainRecord } from '../support/memory-trace.ts';
 
 const records = manyInputs(recordsPerSegment + 3);
 const otherHeader: TraceHeader = { ...smallHeader, scenario: { name: 'another' } };
@@ -40,7 +38,10 @@ it('differs when any record differs, in a full segment or in the last one', () =
 it('leaves out observations, and goes on from a checkpoint', () => {
   const observation: PlainRecord = { kind: recordKinds.observation, at: 5, node: 0, value: { kind: 'seen', data: {} } };
   expect(hashes(smallHeader, [...records, observation]).bare).toBe(hashes(smallHeader, records).bare);
-  const first = write(new TraceWriter({ header: smallHeader, sha256: sha256Node }), records.slice(0, recordsPerSegment + 1));
+  const first = write(
+    new TraceWriter({ header: smallHeader, sha256: sha256Node }),
+    records.slice(0, recordsPerSegment + 1),
+  );
   const second = new TraceWriter({ header: smallHeader, sha256: sha256Node });
   second.load(first.save());
   write(second, records.slice(recordsPerSegment + 1)).finish();

@@ -1,14 +1,12 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { sha256Pure } from '../../src/crypto/digest.ts';
-import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
-import { decode, encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
-import { TraceWriter } from '../../src/judge/trace.ts';
 import { encodeHeader, recordKinds, recordsPerSegment, worldNodeIndex } from '../../src/judge/trace-format.ts';
+import { TraceWriter } from '../../src/judge/trace.ts';
+import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
+import { decode, encode, type Value } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/memory-trace.ts';
-import type { PlainRecord } from '../support/memory-trace.ts';
+import { manyInputs, readerOf, smallHeader, writeTrace, type PlainRecord } from '../support/memory-trace.ts';
 
 const newWriter = () => new TraceWriter({ header: smallHeader, sha256: sha256Node });
 
@@ -56,7 +54,8 @@ describe('the format, frozen', () => {
   it('hashes alike with noble and with node:crypto', () => {
     const finish = (sha256: typeof sha256Node) => {
       const writer = new TraceWriter({ header: smallHeader, sha256 });
-      for (const { kind, at, node, value } of manyInputs(recordsPerSegment + 3)) writer.append(kind, at, node, encode(value));
+      for (const { kind, at, node, value } of manyInputs(recordsPerSegment + 3))
+        writer.append(kind, at, node, encode(value));
       return writer.finish();
     };
     expect(finish(sha256Pure)).toEqual(finish(sha256Node));
@@ -103,9 +102,13 @@ describe('the hash chain', () => {
 
   it('has nothing of a record in whose middle something was thrown', () => {
     const [whole, broken] = [newWriter(), newWriter()];
-    expect(() => broken.open(recordKinds.input, 5, 1).value({ loss: undefined } as never)).toThrow('no canonical encoding');
+    expect(() => broken.open(recordKinds.input, 5, 1).value({ loss: undefined } as never)).toThrow(
+      'no canonical encoding',
+    );
     for (const writer of [whole, broken]) writer.append(recordKinds.input, 6, 1, encode('next'));
-    expect(() => broken.open(recordKinds.observation, 7, 1).value({ loss: undefined } as never)).toThrow('no canonical encoding');
+    expect(() => broken.open(recordKinds.observation, 7, 1).value({ loss: undefined } as never)).toThrow(
+      'no canonical encoding',
+    );
     expect(broken.save()).toEqual(whole.save());
     expect(broken.finish()).toEqual(whole.finish());
   });
@@ -133,13 +136,18 @@ describe('a checkpoint of the writer', () => {
   });
 
   it('continues to the same hash from any moment, through bytes', () => {
-    const cut = fc.record({ records: fc.array(record, { maxLength: 60 }), at: fc.nat({ max: 60 }), before: fc.nat({ max: 1 }) });
+    const cut = fc.record({
+      records: fc.array(record, { maxLength: 60 }),
+      at: fc.nat({ max: 60 }),
+      before: fc.nat({ max: 1 }),
+    });
     fc.assert(
       fc.property(cut, ({ records, at, before }) => {
         const all = [...manyInputs(before * (recordsPerSegment - 20)), ...records];
         const moment = Math.min(before * (recordsPerSegment - 20) + at, all.length);
         const first = newWriter();
-        for (const { kind, at: time, node, value } of all.slice(0, moment)) first.append(kind, time, node, encode(value));
+        for (const { kind, at: time, node, value } of all.slice(0, moment))
+          first.append(kind, time, node, encode(value));
         const second = newWriter();
         second.append(recordKinds.input, 99, 0, encode('what was there before is forgotten'));
         second.load(decode(encode(first.save()))!);

@@ -1,7 +1,13 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { exitCodes, inOrderOfWeight, precedence, verdictOf } from '../../src/judge/verdict.ts';
-import type { Finding, VerdictClass } from '../../src/judge/verdict.ts';
+import {
+  exitCodes,
+  inOrderOfWeight,
+  precedence,
+  verdictOf,
+  type Finding,
+  type VerdictClass,
+} from '../../src/judge/verdict.ts';
 
 const classes = Object.keys(exitCodes) as VerdictClass[];
 
@@ -21,7 +27,15 @@ const finding: Finding = {
 describe('a verdict', () => {
   it('has the exit code that scripts rely on', () => {
     expect(exitCodes).toEqual({
-      pass: 0, invalid: 2, fail: 20, crash: 21, stalled: 22, vacuous: 23, nondeterministic: 24, bounded: 25, interrupted: 130,
+      pass: 0,
+      invalid: 2,
+      fail: 20,
+      crash: 21,
+      stalled: 22,
+      vacuous: 23,
+      nondeterministic: 24,
+      bounded: 25,
+      interrupted: 130,
     });
   });
 

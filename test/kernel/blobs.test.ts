@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { blobBytesIn, BlobStore, forEachBlobRef, isBlobRef } from '../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
+import { blobBytesIn, BlobStore, forEachBlobRef, isBlobRef, type BlobRef } from '../../src/kernel/blobs.ts';
 import { fromHex } from '../../src/kernel/bytes.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
@@ -99,9 +98,18 @@ describe('references inside values', () => {
   const other: BlobRef = { blob: '0'.repeat(64), bytes: 10 };
 
   it.each<[boolean, Value]>([
-    [true, ref], [true, { ...ref, more: 1 }], [false, { blob: abcName }], [false, { bytes: 3 }], [false, { blob: 'abc', bytes: 3 }],
-    [false, { blob: abcName.toUpperCase(), bytes: 3 }], [false, { blob: abcName, bytes: '3' }], [false, null], [false, [abcName, 3]],
-    [false, abcName], [false, 3], [false, abc],
+    [true, ref],
+    [true, { ...ref, more: 1 }],
+    [false, { blob: abcName }],
+    [false, { bytes: 3 }],
+    [false, { blob: 'abc', bytes: 3 }],
+    [false, { blob: abcName.toUpperCase(), bytes: 3 }],
+    [false, { blob: abcName, bytes: '3' }],
+    [false, null],
+    [false, [abcName, 3]],
+    [false, abcName],
+    [false, 3],
+    [false, abc],
   ])('are told apart: %s for %o', (is, value) => expect(isBlobRef(value)).toBe(is));
 
   it('are visited in the order of keys, and their bytes add up', () => {
@@ -116,5 +124,6 @@ describe('references inside values', () => {
 
 it('a name that begins like a known one is checked to its end', () => {
   expect(isBlobRef(new BlobStore(sha256Node).put(abc))).toBe(true);
-  for (const end of ['g', 'D', '\n', '', 'dd']) expect(isBlobRef({ blob: abcName.slice(0, -1) + end, bytes: 3 })).toBe(false);
+  for (const end of ['g', 'D', '\n', '', 'dd'])
+    expect(isBlobRef({ blob: abcName.slice(0, -1) + end, bytes: 3 })).toBe(false);
 });

@@ -2,39 +2,54 @@
 import { fc } from '@fast-check/vitest';
 import { afterEach, describe, expect, it } from 'vitest';
 import { buggify, buggifyRunFrom, isEnabled, listenToBuggify } from '../../src/kernel/buggify.ts';
-import { choose, drawDice, expand, numberedKey, seedKey, uniform, withBuggify } from '../../src/kernel/draws.ts';
-import type { Dice } from '../../src/kernel/draws.ts';
+import {
+  choose,
+  drawDice,
+  expand,
+  numberedKey,
+  seedKey,
+  uniform,
+  withBuggify,
+  type Dice,
+} from '../../src/kernel/draws.ts';
 
 const plain = (seed: number, index: number): Dice => drawDice(numberedKey(seedKey(seed, 0), index));
-const asked = (seed: number, index: number, share = 1): Dice => withBuggify(plain(seed, index), buggifyRunFrom(seedKey(seed, 0), share));
+const asked = (seed: number, index: number, share = 1): Dice =>
+  withBuggify(plain(seed, index), buggifyRunFrom(seedKey(seed, 0), share));
 const seeds = fc.nat({ max: 2 ** 40 });
 
 afterEach(() => listenToBuggify(undefined));
 
 describe('a buggify point', () => {
   it('is silent with the dice of any other run', () => {
-    fc.assert(fc.property(seeds, fc.nat(), fc.string(), (seed, index, point) => {
-      expect(buggify(plain(seed, index), point)).toBe(false);
-    }));
+    fc.assert(
+      fc.property(seeds, fc.nat(), fc.string(), (seed, index, point) => {
+        expect(buggify(plain(seed, index), point)).toBe(false);
+      }),
+    );
   });
 
   it('changes no other draw: the dice of a run with points draw what those without them draw', () => {
-    fc.assert(fc.property(seeds, fc.nat(), fc.string(), (seed, index, purpose) => {
-      const [without, withPoints] = [plain(seed, index), asked(seed, index)];
-      buggify(withPoints, purpose);
-      expect(uniform(withPoints, purpose)).toBe(uniform(without, purpose));
-      expect(choose(withPoints, purpose, 97)).toBe(choose(without, purpose, 97));
-      expect(expand(withPoints, purpose)(3)).toBe(expand(without, purpose)(3));
-    }));
+    fc.assert(
+      fc.property(seeds, fc.nat(), fc.string(), (seed, index, purpose) => {
+        const [without, withPoints] = [plain(seed, index), asked(seed, index)];
+        buggify(withPoints, purpose);
+        expect(uniform(withPoints, purpose)).toBe(uniform(without, purpose));
+        expect(choose(withPoints, purpose, 97)).toBe(choose(without, purpose, 97));
+        expect(expand(withPoints, purpose)(3)).toBe(expand(without, purpose)(3));
+      }),
+    );
   });
 
   it('is enabled in a run as a whole, and a larger share enables whatever a smaller one does', () => {
-    fc.assert(fc.property(seeds, fc.string(), fc.double({ min: 0.01, max: 1, noNaN: true }), (seed, point, share) => {
-      const run = buggifyRunFrom(seedKey(seed, 0), share);
-      const answers = Array.from({ length: 40 }, (_, index) => buggify(asked(seed, index, share), point));
-      expect(isEnabled(run, point) || !answers.includes(true)).toBe(true);
-      expect(!isEnabled(run, point) || isEnabled({ ...run, share: Math.min(1, share * 2) }, point)).toBe(true);
-    }));
+    fc.assert(
+      fc.property(seeds, fc.string(), fc.double({ min: 0.01, max: 1, noNaN: true }), (seed, point, share) => {
+        const run = buggifyRunFrom(seedKey(seed, 0), share);
+        const answers = Array.from({ length: 40 }, (_, index) => buggify(asked(seed, index, share), point));
+        expect(isEnabled(run, point) || !answers.includes(true)).toBe(true);
+        expect(!isEnabled(run, point) || isEnabled({ ...run, share: Math.min(1, share * 2) }, point)).toBe(true);
+      }),
+    );
   });
 
   it('is enabled in its share of the runs, and fires a quarter of the times there', () => {

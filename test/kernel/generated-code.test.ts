@@ -11,17 +11,21 @@ import { Merger } from '../../src/kernel/merging.ts';
 
 const library = new Encoder({ useRecords: false, mapsAsObjects: true, tagUint8Array: false, variableMapSize: true });
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
-const expected = (map: ValueMap) => hex(library.encode(Object.fromEntries(Object.entries(map).sort(([a], [b]) => compareKeys(a, b)))));
+const expected = (map: ValueMap) =>
+  hex(library.encode(Object.fromEntries(Object.entries(map).sort(([a], [b]) => compareKeys(a, b)))));
 
-const name = fc.oneof(fc.constantFrom('kind', 'type', 'blob', 'a', 'b', 'c'), fc.stringMatching(/^[a-z]\w{0,31}$/u, { size: 'max' }))
+const name = fc
+  .oneof(fc.constantFrom('kind', 'type', 'blob', 'a', 'b', 'c'), fc.stringMatching(/^[a-z]\w{0,31}$/u, { size: 'max' }))
   .filter(isFieldName);
 const edges = [23, 255, 65_535, 2 ** 31 - 1, 2 ** 32 - 1].flatMap((edge) => [edge, edge + 1, -1 - edge, -2 - edge]);
 const part = fc.oneof(
   fc.constantFrom<Value>(null, true, 0.5, 'Ping', 'Pong', "it's", [], {}, ...edges),
-  fc.string({ unit: 'binary-ascii', maxLength: 200, size: 'max' }), fc.string({ unit: 'binary' }),
+  fc.string({ unit: 'binary-ascii', maxLength: 200, size: 'max' }),
+  fc.string({ unit: 'binary' }),
   fc.uint8Array({ maxLength: 2_000, size: 'max' }),
 );
-const mapWith = (keys: readonly string[]) => fc.record(Object.fromEntries(keys.map((key) => [key, part])), { noNullPrototype: true });
+const mapWith = (keys: readonly string[]) =>
+  fc.record(Object.fromEntries(keys.map((key) => [key, part])), { noNullPrototype: true });
 
 /** Encodes by encoders that have only met `sample`, behind so many bytes; undefined where they decline. */
 function trainedOn(sample: ValueMap) {
@@ -36,15 +40,23 @@ function trainedOn(sample: ValueMap) {
 }
 
 test('a generated encoder writes any values under its keys as a general one does, also across the end of a chunk', () => {
-  const pairs = fc.uniqueArray(name, { maxLength: 40, size: 'max' }).chain((keys) => fc.tuple(mapWith(keys), mapWith(keys)));
-  fc.assert(fc.property(pairs, fc.integer({ min: 29_000, max: 32_800 }), ([sample, other], before) => {
-    const encode = trainedOn(sample);
-    for (const map of [sample, other]) expect(encode(map, before)).toEqual({ bytes: expected(map), mayNameBlobs: 'blob' in map });
-  }));
+  const pairs = fc
+    .uniqueArray(name, { maxLength: 40, size: 'max' })
+    .chain((keys) => fc.tuple(mapWith(keys), mapWith(keys)));
+  fc.assert(
+    fc.property(pairs, fc.integer({ min: 29_000, max: 32_800 }), ([sample, other], before) => {
+      const encode = trainedOn(sample);
+      for (const map of [sample, other])
+        expect(encode(map, before)).toEqual({ bytes: expected(map), mayNameBlobs: 'blob' in map });
+    }),
+  );
 });
 
 test('the largest shape fits wherever it begins', () => {
-  const fields = Array.from({ length: 40 }, (_, index) => [`k${index + 10}`.padEnd(32, 'x'), index === 39 ? 't'.repeat(160) : 0.5]);
+  const fields = Array.from({ length: 40 }, (_, index) => [
+    `k${index + 10}`.padEnd(32, 'x'),
+    index === 39 ? 't'.repeat(160) : 0.5,
+  ]);
   const map = Object.fromEntries(fields) as ValueMap;
   const encode = trainedOn(map);
   for (let before = 31_200; before < 31_700; before += 1) expect(encode(map, before)?.bytes).toBe(expected(map));
@@ -69,19 +81,31 @@ test.each(oddKeys)('the text %j never becomes code', (text) => {
 
 test('ever new shapes get a bounded number of encoders', () => {
   const [encoders, writer] = [new MapEncoders(), new CanonicalWriter()];
-  const maps = Array.from({ length: 1_500 }, (_, index) =>
-    ({ ['a'.repeat(1 + (index % 30))]: 1, ['b'.repeat(1 + (index % 29))]: 1, [`c${index}`]: 1 }));
+  const maps = Array.from({ length: 1_500 }, (_, index) => ({
+    ['a'.repeat(1 + (index % 30))]: 1,
+    ['b'.repeat(1 + (index % 29))]: 1,
+    [`c${index}`]: 1,
+  }));
   for (const map of maps) for (let use = 0; use < usesBeforeGeneration; use += 1) encoders.put(writer, 0, map, 1);
   expect(maps.filter((map) => encoders.put(writer, 0, map, 1) >= 0)).toHaveLength(1_024);
 });
 
 test('a merger gives what two spreads give, before and after its code is generated', () => {
-  const record = fc.dictionary(fc.constantFrom('a', 'b', 'c', ...oddKeys), fc.constantFrom<unknown>(1, 'x', null, undefined, {}));
-  fc.assert(fc.property(record, record, record, (before, usual, other) => {
-    const merger = new Merger();
-    for (const changes of [...Array.from({ length: usesBeforeGeneration }, () => usual), other]) {
-      const after = merger.merge(Object.freeze(before), changes);
-      expect([Object.entries(after), Object.getPrototypeOf(after)]).toEqual([Object.entries({ ...before, ...changes }), Object.prototype]);
-    }
-  }), { numRuns: 30 });
+  const record = fc.dictionary(
+    fc.constantFrom('a', 'b', 'c', ...oddKeys),
+    fc.constantFrom<unknown>(1, 'x', null, undefined, {}),
+  );
+  fc.assert(
+    fc.property(record, record, record, (before, usual, other) => {
+      const merger = new Merger();
+      for (const changes of [...Array.from({ length: usesBeforeGeneration }, () => usual), other]) {
+        const after = merger.merge(Object.freeze(before), changes);
+        expect([Object.entries(after), Object.getPrototypeOf(after)]).toEqual([
+          Object.entries({ ...before, ...changes }),
+          Object.prototype,
+        ]);
+      }
+    }),
+    { numRuns: 30 },
+  );
 });

@@ -21,13 +21,24 @@ describe('a late field', () => {
   });
 
   it('is made for each object and name by itself, and also where nobody may change the object any more', () => {
-    const [one, other] = [1, 2].map((factor) => Object.freeze(addLate({}, ['a', 'bb'], (_given, name) => name.length * factor)));
-    expect([one, other]).toEqual([{ a: 1, bb: 2 }, { a: 2, bb: 4 }]);
+    const [one, other] = [1, 2].map((factor) =>
+      Object.freeze(addLate({}, ['a', 'bb'], (_given, name) => name.length * factor)),
+    );
+    expect([one, other]).toEqual([
+      { a: 1, bb: 2 },
+      { a: 2, bb: 4 },
+    ]);
     expect(one!.bb).toBe(2);
   });
 
   it('can be added anew to an object that had one', () => {
-    expect(addLate(addLate({}, ['a'], () => 1), ['a'], () => 2).a).toBe(2);
+    expect(
+      addLate(
+        addLate({}, ['a'], () => 1),
+        ['a'],
+        () => 2,
+      ).a,
+    ).toBe(2);
   });
 
   it('may encode something itself while it is encoded', () => {

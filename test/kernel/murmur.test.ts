@@ -4,7 +4,8 @@ import { murmur128 } from '../../src/kernel/murmur.ts';
 
 const counting = (length: number) => Uint8Array.from({ length }, (_, index) => index % 251);
 
-// Expected values are those of the Python package mmh3, which wraps the reference implementation: mmh3.hash_bytes(input).hex().
+// Expected values are those of the Python package mmh3, which wraps the reference implementation:
+// mmh3.hash_bytes(input).hex().
 test.each([
   [0, '00000000000000000000000000000000'],
   [1, 'b55cff6ee5ab10468335f878aa2d6251'],

@@ -5,14 +5,16 @@ import { interned, NameTable } from '../../src/kernel/name-table.ts';
 const names = ['', 'a', 'b', 'ab', '7', '__proto__', 'xstate.after'];
 
 test('a table of names answers as a Map does', () => {
-  fc.assert(fc.property(fc.shuffledSubarray(names), (added) => {
-    const [table, map] = [new NameTable<number>(), new Map<string, number>()];
-    for (const [index, name] of added.entries()) {
-      map.set(name, table.add(name, index));
-      expect(names.map((one) => table.get(one))).toEqual(names.map((one) => map.get(one)));
-    }
-    expect(table.entries()).toEqual([...map]);
-  }));
+  fc.assert(
+    fc.property(fc.shuffledSubarray(names), (added) => {
+      const [table, map] = [new NameTable<number>(), new Map<string, number>()];
+      for (const [index, name] of added.entries()) {
+        map.set(name, table.add(name, index));
+        expect(names.map((one) => table.get(one))).toEqual(names.map((one) => map.get(one)));
+      }
+      expect(table.entries()).toEqual([...map]);
+    }),
+  );
 });
 
 test('an interned text is the same text', () => {

@@ -6,9 +6,26 @@ import { isPrintable, printable, printableJson, printableLines, truncated } from
 import { csvOf } from '../../src/report/table.ts';
 import { yamlText } from '../../src/scenario/yaml-text.ts';
 
-/** A terminal's escape, a turn to right-to-left, a line separator, a space without width, half of a pair, C1 controls. */
-const signless = ['\u001B', '\u0000', '\u007F', '\u009B', '\u202E', '\u2066', '\u200F', '\u2028', '\u200B', '\uFEFF', '\uD800'];
-const piece = fc.oneof(fc.constantFrom(...signless, '\n', '\t', ' ', '"', '\\', ':', '#'), fc.string({ unit: 'binary' }));
+/**
+ * A terminal's escape, a turn to right-to-left, a line separator, a space without width, half of a pair, C1 controls.
+ */
+const signless = [
+  '\u001B',
+  '\u0000',
+  '\u007F',
+  '\u009B',
+  '\u202E',
+  '\u2066',
+  '\u200F',
+  '\u2028',
+  '\u200B',
+  '\uFEFF',
+  '\uD800',
+];
+const piece = fc.oneof(
+  fc.constantFrom(...signless, '\n', '\t', ' ', '"', '\\', ':', '#'),
+  fc.string({ unit: 'binary' }),
+);
 const anyText = fc.array(piece).map((pieces) => pieces.join(''));
 
 describe('printable text', () => {
@@ -22,12 +39,14 @@ describe('printable text', () => {
   });
 
   it('comes out of values that read back the same, as JSON and as YAML', () => {
-    fc.assert(fc.property(anyText, anyText, (key, text) => {
-      const value = { [`k${key}`]: text, list: [text] };
-      const [json, yaml] = [printableJson(value), yamlText(value)];
-      expect([isPrintable(json), isPrintable(yaml.replaceAll('\n', ''))]).toEqual([true, true]);
-      expect([JSON.parse(json), parse(yaml)]).toEqual([value, value]);
-    }));
+    fc.assert(
+      fc.property(anyText, anyText, (key, text) => {
+        const value = { [`k${key}`]: text, list: [text] };
+        const [json, yaml] = [printableJson(value), yamlText(value)];
+        expect([isPrintable(json), isPrintable(yaml.replaceAll('\n', ''))]).toEqual([true, true]);
+        expect([JSON.parse(json), parse(yaml)]).toEqual([value, value]);
+      }),
+    );
   });
 
   it('fills tables', () => {
@@ -36,9 +55,15 @@ describe('printable text', () => {
 });
 
 it('truncates a text to the most whole characters that fit', () => {
-  fc.assert(fc.property(fc.string({ unit: fc.constantFrom('a', 'ü', '\uFFFF', '\u{10000}', '😀') }), fc.nat(20), (text, lengthMax) => {
-    const characters = [...text];
-    while (characters.join('').length > lengthMax) characters.pop();
-    expect(truncated(text, lengthMax)).toBe(characters.join(''));
-  }));
+  fc.assert(
+    fc.property(
+      fc.string({ unit: fc.constantFrom('a', 'ü', '\uFFFF', '\u{10000}', '😀') }),
+      fc.nat(20),
+      (text, lengthMax) => {
+        const characters = [...text];
+        while (characters.join('').length > lengthMax) characters.pop();
+        expect(truncated(text, lengthMax)).toBe(characters.join(''));
+      },
+    ),
+  );
 });

@@ -10,8 +10,9 @@ describe('an outcome', () => {
   });
 
   it('of a violation names the facts that conflict, in their order', () => {
-    const facts = [observed(3, 'worker-00', 'round-opened'), observed(9, 'worker-01', 'round-opened')].map((observation) =>
-      factOf(observation, `${observation.node} opened a round`));
+    const facts = [observed(3, 'worker-00', 'round-opened'), observed(9, 'worker-01', 'round-opened')].map(
+      (observation) => factOf(observation, `${observation.node} opened a round`),
+    );
     expect(violated('two rounds are open', ...facts)).toEqual({
       applies: true,
       holds: false,

@@ -37,48 +37,59 @@ function filled(entries: readonly Entry[]): EventQueue<number> {
 
 describe('the event queue', () => {
   it('gives events by time, draw, identity and order of arrival', () => {
-    fc.assert(fc.property(fc.array(entry, { maxLength: 200 }), (entries) => {
-      expect(drain(filled(entries))).toEqual(expectedOrder(entries));
-    }));
+    fc.assert(
+      fc.property(fc.array(entry, { maxLength: 200 }), (entries) => {
+        expect(drain(filled(entries))).toEqual(expectedOrder(entries));
+      }),
+    );
   });
 
   it('keeps that order when events are pushed, popped, and taken out before their time', () => {
     const anyOperation = fc.oneof(entry, fc.constant('pop' as const), fc.nat(20));
-    fc.assert(fc.property(fc.array(anyOperation, { maxLength: 200 }), (operations) => {
-      const queue = newQueue();
-      let waiting: { each: Entry; order: number; slot: number }[] = [];
-      for (const [order, operation] of operations.entries()) {
-        if (typeof operation === 'object') {
-          waiting.push({ each: operation, order, slot: queue.push(operation.at, operation.key, order) });
-          continue;
+    fc.assert(
+      fc.property(fc.array(anyOperation, { maxLength: 200 }), (operations) => {
+        const queue = newQueue();
+        let waiting: { each: Entry; order: number; slot: number }[] = [];
+        for (const [order, operation] of operations.entries()) {
+          if (typeof operation === 'object') {
+            waiting.push({ each: operation, order, slot: queue.push(operation.at, operation.key, order) });
+            continue;
+          }
+          const first = waiting[expectedOrder(waiting.map(({ each }) => each))[0] ?? 0];
+          expect(queue.nextAt).toBe(first?.each.at);
+          expect(queue.peek()).toBe(first?.order);
+          const out = operation === 'pop' ? first : waiting[operation];
+          const taken = operation === 'pop' ? queue.pop() : out === undefined ? undefined : queue.take(out.slot);
+          expect(taken).toBe(out?.order);
+          waiting = waiting.filter((each) => each !== out);
+          expect(queue.size).toBe(waiting.length);
         }
-        const first = waiting[expectedOrder(waiting.map(({ each }) => each))[0] ?? 0];
-        expect(queue.nextAt).toBe(first?.each.at);
-        expect(queue.peek()).toBe(first?.order);
-        const out = operation === 'pop' ? first : waiting[operation];
-        const taken = operation === 'pop' ? queue.pop() : out === undefined ? undefined : queue.take(out.slot);
-        expect(taken).toBe(out?.order);
-        waiting = waiting.filter((each) => each !== out);
-        expect(queue.size).toBe(waiting.length);
-      }
-    }));
+      }),
+    );
   });
 
   it('goes on from a checkpoint as before', () => {
-    fc.assert(fc.property(fc.array(entry, { maxLength: 60 }), fc.array(entry, { maxLength: 20 }), fc.nat(60), (before, after, popped) => {
-      const queue = filled(before);
-      for (let count = 0; count < popped; count += 1) queue.pop();
-      const restored = newQueue();
-      restored.push(9, { low: 9, high: 9 }, -1);
-      const entries = queue.entries();
-      expect(entries.map(({ value }) => value)).toEqual(expectedOrder(before).slice(popped));
-      restored.restore(entries, queue.sequence);
-      for (const each of [queue, restored]) {
-        for (const [index, { at, key }] of after.entries()) each.push(at, key, 1_000 + index);
-      }
-      expect(restored.sequence).toBe(queue.sequence);
-      expect(drain(restored)).toEqual(drain(queue));
-    }));
+    fc.assert(
+      fc.property(
+        fc.array(entry, { maxLength: 60 }),
+        fc.array(entry, { maxLength: 20 }),
+        fc.nat(60),
+        (before, after, popped) => {
+          const queue = filled(before);
+          for (let count = 0; count < popped; count += 1) queue.pop();
+          const restored = newQueue();
+          restored.push(9, { low: 9, high: 9 }, -1);
+          const entries = queue.entries();
+          expect(entries.map(({ value }) => value)).toEqual(expectedOrder(before).slice(popped));
+          restored.restore(entries, queue.sequence);
+          for (const each of [queue, restored]) {
+            for (const [index, { at, key }] of after.entries()) each.push(at, key, 1_000 + index);
+          }
+          expect(restored.sequence).toBe(queue.sequence);
+          expect(drain(restored)).toEqual(drain(queue));
+        },
+      ),
+    );
   });
 
   it('is empty at first', () => {

@@ -7,8 +7,24 @@ const writer = new CanonicalWriter();
 
 test.each<[string, (index: number) => number]>([
   ['ids', (index) => hashOfText(`worker-${index}`)],
-  ['pairs of numbers', (index) => hash.begin().number(index % 500).number(Math.floor(index / 500)).end()],
-  ['canonical bytes', (index) => writer.begin().value({ hop: index % 500, token: Math.floor(index / 500) }).feed(hash.begin(), 0).end()],
+  [
+    'pairs of numbers',
+    (index) =>
+      hash
+        .begin()
+        .number(index % 500)
+        .number(Math.floor(index / 500))
+        .end(),
+  ],
+  [
+    'canonical bytes',
+    (index) =>
+      writer
+        .begin()
+        .value({ hop: index % 500, token: Math.floor(index / 500) })
+        .feed(hash.begin(), 0)
+        .end(),
+  ],
 ])('200,000 neighbouring %s have different hashes, which 32 bits would not give', (_, hashOf) => {
   const hashes = Array.from({ length: 200_000 }, (__, index) => hashOf(index));
   expect(hashes.every((one) => Number.isSafeInteger(one) && one >= 0)).toBe(true);

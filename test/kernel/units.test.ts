@@ -32,9 +32,13 @@ describe('quantities with units', () => {
 
   it('reads back every whole number that it writes', () => {
     fc.assert(
-      fc.property(fc.constantFrom(...Object.values(dimensions)), fc.nat({ max: Number.MAX_SAFE_INTEGER }), (dimension, value) => {
-        expect(readQuantity(writeQuantity(value, dimension), dimension)).toBe(value);
-      }),
+      fc.property(
+        fc.constantFrom(...Object.values(dimensions)),
+        fc.nat({ max: Number.MAX_SAFE_INTEGER }),
+        (dimension, value) => {
+          expect(readQuantity(writeQuantity(value, dimension), dimension)).toBe(value);
+        },
+      ),
     );
   });
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { stageShapes, unfitForConvolution } from '../../src/ml/models/convolution-shape.ts';
 import { normalisedPixels } from '../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
-import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
+import { stageShapes, unfitForConvolution } from '../../src/ml/models/convolution-shape.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { forwardOperations, inputsOf, parameterCount, tensorsOf } from '../../src/ml/models/models.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
+import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../src/ml/training/training.ts';
 import { referenceCnn } from './models/reference-cnn.ts';
 import { unpool } from './reference/convolution-layers.ts';
@@ -60,7 +60,9 @@ describe('the cnn', () => {
     const trained = trainNetwork(network, weights, shard, wholeBatch);
     expect(trained.loss).toBeCloseTo(expected.loss, 5);
     expect(Math.max(...expected.gradient.map(Math.abs))).toBeGreaterThan(0.05);
-    const far = [...weights].findIndex((weight, index) => Math.abs(weight - trained.weights[index]! - expected.gradient[index]!) > 1e-5);
+    const far = [...weights].findIndex(
+      (weight, index) => Math.abs(weight - trained.weights[index]! - expected.gradient[index]!) > 1e-5,
+    );
     expect(far, 'the first parameter whose gradient differs').toBe(-1);
   });
 
@@ -83,7 +85,9 @@ describe('the cnn', () => {
   test('takes parameters in and gives them back in the same order', () => {
     const network = networkOf(mnistCnn);
     const weights = firstWeights(mnistCnn, 5);
-    expect(trainNetwork(network, weights, drawDigits(1, 3, 1).train, { ...wholeBatch, rate: 0 }).weights).toEqual(weights);
+    expect(trainNetwork(network, weights, drawDigits(1, 3, 1).train, { ...wholeBatch, rate: 0 }).weights).toEqual(
+      weights,
+    );
   });
 
   test('learns digits and repeats bit for bit', () => {
@@ -104,8 +108,15 @@ test('pooling of the reference sends its gradient to the largest value, of equal
   const second = [0, 0, -1, -2, 9, 0, 0, -3, -0.5, 9, 9, 9, 9, 9, 9];
   const values = Float32Array.from(first.flatMap((value, index) => [value, second[index]!]));
   const gradient = unpool(values, [1, 3, 5, 2], Float32Array.of(10, 20, 30, 40));
-  const places = [...gradient].flatMap((value, index) => (value === 0 ? [] : [[Math.floor(index / 2), index % 2, value]]));
-  expect(places).toEqual([[0, 1, 20], [1, 0, 10], [2, 0, 30], [8, 1, 40]]);
+  const places = [...gradient].flatMap((value, index) =>
+    value === 0 ? [] : [[Math.floor(index / 2), index % 2, value]],
+  );
+  expect(places).toEqual([
+    [0, 1, 20],
+    [1, 0, 10],
+    [2, 0, 30],
+    [8, 1, 40],
+  ]);
 });
 
 test.each([

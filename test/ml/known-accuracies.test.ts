@@ -8,9 +8,9 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { featuresPerSample } from '../../src/ml/data/dataset.ts';
 import { findDataset } from '../../src/ml/data/datasets.ts';
-import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
+import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../src/ml/training/training.ts';
 
 const folder = process.env['ORRERY_DATA'];
@@ -30,10 +30,12 @@ function accuracyOf(name: string, { hidden, rate, epochs }: Training): number {
   const files = new Map(dataset.files.map((file) => [file, new Uint8Array(readFileSync(join(folder!, file)))]));
   const { train, test: testSet } = dataset.load({ files, gunzip: (bytes) => gunzipSync(bytes), seed: 1 });
   const shape = { inputs: featuresPerSample(train), classes: train.classes };
-  const model = hidden === undefined ? ({ name: 'softmax', ...shape } as const) : ({ name: 'mlp', hidden, ...shape } as const);
+  const model =
+    hidden === undefined ? ({ name: 'softmax', ...shape } as const) : ({ name: 'mlp', hidden, ...shape } as const);
   const network = networkOf(model);
   const options = { seed: 1, worker: 'worker-00', round: 1, batch: 32, momentum: 0.9, rate, epochs };
-  return evaluateNetwork(network, trainNetwork(network, firstWeights(model, 1), train, options).weights, testSet).accuracy;
+  return evaluateNetwork(network, trainNetwork(network, firstWeights(model, 1), train, options).weights, testSet)
+    .accuracy;
 }
 
 describe.each([

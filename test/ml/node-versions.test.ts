@@ -23,7 +23,9 @@ test('each network has the bits that its part of the numerics tag stands for', (
   const [mlp, softmax, cnn] = hashes.split('\n').map((line) => line.slice(0, 16));
   expect({ numerics, mlp, softmax, cnn }).toEqual({
     numerics: 'dense 1, convolution 2, wasm simd, one thread',
-    mlp: '651c670fe5efc4fd', softmax: '0fb0ab87227ccbae', cnn: '5466571aa50825f5',
+    mlp: '651c670fe5efc4fd',
+    softmax: '0fb0ab87227ccbae',
+    cnn: '5466571aa50825f5',
   });
 });
 

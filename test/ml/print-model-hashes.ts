@@ -10,7 +10,13 @@ const shape = { inputs: 784, classes: 10 };
 const runs = [
   runFederation({ model: { name: 'mlp', hidden: 100, ...shape }, data, seed: 5, workers: 6, rounds: 2 }),
   runFederation({ model: { name: 'softmax', ...shape }, data, seed: 5, workers: 6, rounds: 2 }),
-  runFederation({ model: { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 }, data, seed: 5, workers: 6, rounds: 1 }),
+  runFederation({
+    model: { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 },
+    data,
+    seed: 5,
+    workers: 6,
+    rounds: 1,
+  }),
   runFederation({ model: { name: 'bowl', dimensions: 1_000 }, seed: 5, workers: 6, rounds: 2 }),
 ];
 for (const { modelHash, accuracies } of runs) process.stdout.write(`${modelHash} ${accuracies.join(' ')}\n`);

@@ -17,8 +17,7 @@ import type { Attack } from '../../src/ml/attacks/attack.ts';
 import { meanOf } from '../../src/ml/attacks/honest-moments.ts';
 import type { PixelDataset } from '../../src/ml/data/dataset.ts';
 import { findDataset } from '../../src/ml/data/datasets.ts';
-import { aggregateUpdates, aggregationRuleOf } from '../../src/ml/rules/aggregation-rule.ts';
-import type { AggregationRuleName } from '../../src/ml/rules/aggregation-rule.ts';
+import { aggregateUpdates, aggregationRuleOf, type AggregationRuleName } from '../../src/ml/rules/aggregation-rule.ts';
 import { descend } from './softmax-descent.ts';
 
 const folder = process.env['ORRERY_DATA'];
@@ -27,12 +26,19 @@ const present = folder !== undefined && mnist.files.every((file) => existsSync(j
 
 function loadMnist() {
   const files = new Map(mnist.files.map((file) => [file, new Uint8Array(readFileSync(join(folder ?? '', file)))]));
-  return mnist.load({ files, gunzip: (bytes) => gunzipSync(bytes), seed: 1 }) as { train: PixelDataset; test: PixelDataset };
+  return mnist.load({ files, gunzip: (bytes) => gunzipSync(bytes), seed: 1 }) as {
+    train: PixelDataset;
+    test: PixelDataset;
+  };
 }
 
 const liars = 10;
 const settings = {
-  byzantine: liars, clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8,
+  byzantine: liars,
+  clippingRadius: 1,
+  clippingIterations: 3,
+  smoothing: 1e-6,
+  smoothingIterations: 8,
 };
 
 function aggregatorOf(name: AggregationRuleName) {
@@ -66,8 +72,15 @@ const cells: readonly (readonly [AggregationRuleName, Deed, number, number])[] =
 describe.skipIf(!present)('40 honest workers and 10 liars on MNIST (needs files of ORRERY_DATA)', () => {
   test.each(cells)('%s against %o ends near %f, here at %f', (name, deed, reference, ours) => {
     const accuracy = descend({
-      ...loadMnist(), seed: 1, honest: 40, liars: deed === 'no liars' ? 0 : liars,
-      attack: typeof deed === 'string' ? null : deed, rounds: 200, batch: 32, rate: 0.1, aggregate: aggregatorOf(name),
+      ...loadMnist(),
+      seed: 1,
+      honest: 40,
+      liars: deed === 'no liars' ? 0 : liars,
+      attack: typeof deed === 'string' ? null : deed,
+      rounds: 200,
+      batch: 32,
+      rate: 0.1,
+      aggregate: aggregatorOf(name),
     });
     expect(Math.abs(accuracy - reference)).toBeLessThanOrEqual(0.03);
     expect(accuracy).toBe(ours);

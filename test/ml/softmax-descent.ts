@@ -12,8 +12,7 @@ import type { Attack } from '../../src/ml/attacks/attack.ts';
 import { flipLabels } from '../../src/ml/attacks/flipped-labels.ts';
 import { forgeUpdate } from '../../src/ml/attacks/forge.ts';
 import { meanOf } from '../../src/ml/attacks/honest-moments.ts';
-import { featuresPerSample, selectSamples } from '../../src/ml/data/dataset.ts';
-import type { PixelDataset } from '../../src/ml/data/dataset.ts';
+import { featuresPerSample, selectSamples, type PixelDataset } from '../../src/ml/data/dataset.ts';
 import { permutation, streamOf } from '../../src/ml/streams.ts';
 
 /** Samples whose pixels that are not 0 are listed: four fifths of an image of MNIST are background. */
@@ -95,7 +94,12 @@ function classSums(weights: Float32Array, { features, classes }: SparseSamples):
 }
 
 /** The gradient of the mean cross-entropy of a batch. */
-function gradientOf(samples: SparseSamples, batch: Uint32Array, weights: Float32Array, sums: Float64Array): Float64Array {
+function gradientOf(
+  samples: SparseSamples,
+  batch: Uint32Array,
+  weights: Float32Array,
+  sums: Float64Array,
+): Float64Array {
   const { features, classes, background, labels } = samples;
   const gradient = new Float64Array(weights.length);
   const errors = new Float64Array(classes);
@@ -107,7 +111,8 @@ function gradientOf(samples: SparseSamples, batch: Uint32Array, weights: Float32
     for (let c = 0; c < classes; c += 1) errorSums[c] = errorSums[c]! + errors[c]! / batch.length;
   }
   for (let row = 0; row < features; row += 1) {
-    for (let c = 0; c < classes; c += 1) gradient[row * classes + c] = gradient[row * classes + c]! + background * errorSums[c]!;
+    for (let c = 0; c < classes; c += 1)
+      gradient[row * classes + c] = gradient[row * classes + c]! + background * errorSums[c]!;
   }
   gradient.set(errorSums, features * classes);
   return gradient;
@@ -173,14 +178,18 @@ export function descend(options: DescentOptions): number {
   const share = Math.floor(train.labels.length / workers);
   const team = Array.from({ length: workers }, (_, index) => {
     const shard = selectSamples(train, order.subarray(index * share, (index + 1) * share)) as PixelDataset;
-    return new DescendingWorker(makeNodeId('worker', index), new SparseSamples(index < honest ? shard : flipped(shard)));
+    return new DescendingWorker(
+      makeNodeId('worker', index),
+      new SparseSamples(index < honest ? shard : flipped(shard)),
+    );
   });
   const tested = new SparseSamples(test);
   const weights = new Float32Array((tested.features + 1) * tested.classes);
   let last: Float32Array | undefined;
   for (let round = 1; round <= rounds; round += 1) {
     const sums = classSums(weights, tested);
-    const lies = options.attack === null ? team.slice(honest).map((worker) => worker.step(weights, sums, options, round)) : [];
+    const lies =
+      options.attack === null ? team.slice(honest).map((worker) => worker.step(weights, sums, options, round)) : [];
     const truths = team.slice(0, honest).map((worker) => worker.step(weights, sums, options, round));
     const updates = [...truths, ...lies, ...forgeries(options, truths, team.slice(honest), round)];
     last = aggregate(updates, last);
@@ -191,14 +200,27 @@ export function descend(options: DescentOptions): number {
 
 const flipped = (shard: PixelDataset): PixelDataset => flipLabels(shard) as PixelDataset;
 
-function forgeries(options: DescentOptions, truths: readonly Float32Array[], liars: readonly DescendingWorker[], round: number) {
+function forgeries(
+  options: DescentOptions,
+  truths: readonly Float32Array[],
+  liars: readonly DescendingWorker[],
+  round: number,
+) {
   const { attack, seed, honest } = options;
   if (attack === null) return [];
   const dimensions = truths[0]!.length;
   const mean = Float32Array.from(meanOf(truths));
-  const forgeryOf = ({ id }: DescendingWorker): Float32Array => forgeUpdate(attack, {
-    dimensions, own: mean, honest: truths, workers: honest + liars.length, liars: liars.length, seed, worker: id, round,
-  }).update;
+  const forgeryOf = ({ id }: DescendingWorker): Float32Array =>
+    forgeUpdate(attack, {
+      dimensions,
+      own: mean,
+      honest: truths,
+      workers: honest + liars.length,
+      liars: liars.length,
+      seed,
+      worker: id,
+      round,
+    }).update;
   // Liars without chance of their own send the same.
   if (attack.name === 'gaussian') return liars.map(forgeryOf);
   const shared = forgeryOf(liars[0]!);

@@ -1,11 +1,14 @@
-/** The chat page in Chromium, at the real endpoint. The test supplies the tokens, so that it decides when each one comes. */
+/**
+ * The chat page in Chromium, at the real endpoint. The test supplies the tokens, so that it decides when each one
+ * comes.
+ */
 import { PassThrough } from 'node:stream';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ApiError } from '../../src/apps/inference/api-error.ts';
 import { serveEndpoint } from '../../src/apps/inference/endpoint.ts';
-import { openModel } from '../../src/scenario/language-models/open-model.ts';
 import { pageFiles } from '../../src/explorer/page-files.ts';
+import { openModel } from '../../src/scenario/language-models/open-model.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { patiently } from '../support/patience.ts';
 
@@ -20,13 +23,19 @@ async function opened({ key, hasChatTemplate = true }: { key?: string; hasChatTe
     for await (const text of texts) yield* tokenizer.encode(text as string);
   }
   const { address, close } = await serveEndpoint({
-    model: { name: 'tiny', shape, tokenizer: { ...tokenizer, hasChatTemplate }, generate }, port: 0, key,
-    pageFiles: () => pageFiles('chat'), failed: (error) => expect.unreachable(String(error)),
+    model: { name: 'tiny', shape, tokenizer: { ...tokenizer, hasChatTemplate }, generate },
+    port: 0,
+    key,
+    pageFiles: () => pageFiles('chat'),
+    failed: (error) => expect.unreachable(String(error)),
   });
   const page = await openPage(browser);
   const faults: string[] = [];
   page.on('pageerror', ({ message }) => void faults.push(message));
-  page.on('console', (message) => void (message.text().startsWith('Failed to load resource') || faults.push(message.text())));
+  page.on(
+    'console',
+    (message) => void (message.text().startsWith('Failed to load resource') || faults.push(message.text())),
+  );
   onTestFinished(async () => {
     await Promise.all([page.close(), close()]);
     expect(faults).toEqual([]);
@@ -54,7 +63,10 @@ describe.skipIf(chromiumPath === undefined)('the chat page (needs Chromium)', ()
     const { texts } = await say('Hello');
     texts.write('<img src=x>');
     await shows('.answer', '<img src=x>');
-    expect([await page.locator('img').count(), await page.getByRole('status').textContent()]).toEqual([0, 'The model is writing.']);
+    expect([await page.locator('img').count(), await page.getByRole('status').textContent()]).toEqual([
+      0,
+      'The model is writing.',
+    ]);
     texts.end(' \u202Edone');
     await shows('[role=status]', '<img src=x> \uFFFDdone');
     expect((await say('More')).prompt).toMatch(/Hello.*<img src=x>.*More/su);

@@ -7,7 +7,10 @@ export interface DrawnText {
   readonly ground: string;
 }
 
-/** Every visible text. Grounds may be transparent or mixed, so they are painted one over the other, as the browser does it. */
+/**
+ * Every visible text. Grounds may be transparent or mixed, so they are painted one over the other, as the browser does
+ * it.
+ */
 export function drawnTexts(page: Page): Promise<DrawnText[]> {
   return page.evaluate(() => {
     const pixel = new OffscreenCanvas(1, 1).getContext('2d', { willReadFrequently: true })!;
@@ -20,16 +23,18 @@ export function drawnTexts(page: Page): Promise<DrawnText[]> {
       return `rgb(${red}, ${green}, ${blue})`;
     };
     const groundsOf = (element: Element | null): string[] =>
-      (element === null ? [] : [...groundsOf(element.parentElement), getComputedStyle(element).backgroundColor]);
+      element === null ? [] : [...groundsOf(element.parentElement), getComputedStyle(element).backgroundColor];
     const hasText = (element: Element): boolean =>
       [...element.childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.textContent?.trim() !== '');
-    return [...document.body.querySelectorAll('*')].filter((element) => hasText(element) && element.checkVisibility()).map((element) => {
-      const grounds = groundsOf(element);
-      return {
-        text: `${element.className || element.tagName}: ${element.textContent?.trim().slice(0, 40)}`,
-        colour: painted([...grounds, getComputedStyle(element).color]),
-        ground: painted(grounds),
-      };
-    });
+    return [...document.body.querySelectorAll('*')]
+      .filter((element) => hasText(element) && element.checkVisibility())
+      .map((element) => {
+        const grounds = groundsOf(element);
+        return {
+          text: `${element.className || element.tagName}: ${element.textContent?.trim().slice(0, 40)}`,
+          colour: painted([...grounds, getComputedStyle(element).color]),
+          ground: painted(grounds),
+        };
+      });
   });
 }

@@ -1,12 +1,14 @@
-/** The explorer in a real browser, from the command that serves it: a run of fifty nodes, and what a person does with it. */
+/**
+ * The explorer in a real browser, from the command that serves it: a run of fifty nodes, and what a person does with
+ * it.
+ */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { contrastOf } from '../report/contrast.ts';
 import { carefulRing, forgetful, smallTraining } from '../support/explorer-scenarios.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
-import { contrastOf } from '../report/contrast.ts';
-import type { ServedExplorer } from '../support/served-explorer.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { drawnTexts } from './drawn-colours.ts';
 
@@ -46,7 +48,8 @@ afterEach(() => {
   const foreign = asked.filter((url) => !url.startsWith('data:') && new URL(url).host !== new URL(served.address).host);
   const [words, hosts] = [said.splice(0), foreign];
   asked.length = 0;
-  if (words.length + hosts.length > 0) throw new Error(`the page said or asked what it should not: ${[...words, ...hosts].join('; ')}`);
+  if (words.length + hosts.length > 0)
+    throw new Error(`the page said or asked what it should not: ${[...words, ...hosts].join('; ')}`);
 });
 
 /** Opens the page, with a place in its hash, and waits for the diagram. */
@@ -125,18 +128,24 @@ describe.skipIf(chromiumPath === undefined)('a run in the explorer (needs Chromi
 });
 
 describe.skipIf(chromiumPath === undefined)('the diagram and its words (needs Chromium)', () => {
-  it.each(['light', 'dark'] as const)('can be read in %s: every text has a contrast of 4.5 : 1', async (colorScheme) => {
-    await page.emulateMedia({ colorScheme });
-    await open();
-    const run = await drawnTexts(page);
-    await lookAtToken();
-    const event = await drawnTexts(page);
-    await page.keyboard.press('b');
-    const dialog = await drawnTexts(page);
-    const [pale, least] = [[...run, ...event, ...dialog].filter(({ colour, ground }) => contrastOf(colour, ground) < 4.5), 60];
-    expect(event.length).toBeGreaterThan(least);
-    expect(pale).toEqual([]);
-  });
+  it.each(['light', 'dark'] as const)(
+    'can be read in %s: every text has a contrast of 4.5 : 1',
+    async (colorScheme) => {
+      await page.emulateMedia({ colorScheme });
+      await open();
+      const run = await drawnTexts(page);
+      await lookAtToken();
+      const event = await drawnTexts(page);
+      await page.keyboard.press('b');
+      const dialog = await drawnTexts(page);
+      const [pale, least] = [
+        [...run, ...event, ...dialog].filter(({ colour, ground }) => contrastOf(colour, ground) < 4.5),
+        60,
+      ];
+      expect(event.length).toBeGreaterThan(least);
+      expect(pale).toEqual([]);
+    },
+  );
 
   it('holds 100,000 events, and pans through them', async () => {
     await folder.run('careful-ring', '--set', 'ring.laps=1000', '--out', 'runs/long-ring/1');
@@ -200,8 +209,19 @@ describe.skipIf(chromiumPath === undefined)('the explorer and the simulator (nee
 
 describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)', () => {
   it('over TCP, and begun in another terminal, is found, grows on the page, and shows how it ended', async () => {
-    const end = folder.begin('careful-ring', '--world', 'tcp', '--pack', '5', '--seed', '4', '--set', 'ring.laps=1000000',
-      '--set', 'nodes.ring-member=4');
+    const end = folder.begin(
+      'careful-ring',
+      '--world',
+      'tcp',
+      '--pack',
+      '5',
+      '--seed',
+      '4',
+      '--set',
+      'ring.laps=1000000',
+      '--set',
+      'nodes.ring-member=4',
+    );
     const head = page.locator('.head');
     const events = async (): Promise<number> => {
       const facts = await page.locator('aside .facts').innerText();
@@ -209,12 +229,14 @@ describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)
     };
     await open();
     const running = page.getByRole('dialog').getByRole('button', { name: 'careful-ring/4-live-1.tmp' });
-    await expect.poll(async () => {
-      await page.keyboard.press('Escape');
-      await page.getByRole('button', { name: 'Runs' }).click();
-      await page.getByLabel('Filter runs').waitFor();
-      return running.isVisible();
-    }, patiently).toBe(true);
+    await expect
+      .poll(async () => {
+        await page.keyboard.press('Escape');
+        await page.getByRole('button', { name: 'Runs' }).click();
+        await page.getByLabel('Filter runs').waitFor();
+        return running.isVisible();
+      }, patiently)
+      .toBe(true);
     await running.click();
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/4-live-1.tmp' }).waitFor();
     expect(await head.innerText()).toMatch(/seed 4\s+running/u);
@@ -246,7 +268,9 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
     await page.getByRole('button', { name: 'Run branch' }).click();
     const comparison = page.getByLabel('Two runs');
     await comparison.waitFor();
-    expect(await comparison.innerText()).toMatch(/above\s+forgetful\/1\s+pass\s+below\s+.*RoundOpened round=2.* is lost\s+stalled/su);
+    expect(await comparison.innerText()).toMatch(
+      /above\s+forgetful\/1\s+pass\s+below\s+.*RoundOpened round=2.* is lost\s+stalled/su,
+    );
     expect(await page.getByRole('img', { name: /Space-time diagram of forgetful\/1/u }).count()).toBe(2);
     await comparison.getByRole('row', { name: 'attendance 40 40', exact: true }).waitFor();
     // What is found in the branch is looked at as in any run, with the states of its nodes.
@@ -269,7 +293,8 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
     await page.getByRole('checkbox', { name: 'Train through WebGPU' }).check();
     await page.getByRole('button', { name: 'Repeat it in this browser' }).click();
     await expect.poll(() => outcome.innerText(), patiently).not.toContain('the same trace');
-    expect(await outcome.innerText())
-      .toMatch(/^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u);
+    expect(await outcome.innerText()).toMatch(
+      /^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u,
+    );
   });
 });

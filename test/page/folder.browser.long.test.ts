@@ -1,12 +1,13 @@
-/** From a hunt to a broken promise in Chromium: the lists of the folder, comparisons, and hunts that the page starts. */
+/**
+ * From a hunt to a broken promise in Chromium: the lists of the folder, comparisons, and hunts that the page starts.
+ */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
-import type { ServedExplorer } from '../support/served-explorer.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 const promise = 'one candidate leads a term';
 const file = 'scenarios/split-brain.yaml';
@@ -20,7 +21,10 @@ let failingSeed: number;
 const button = (name: string): Locator => page.getByRole('button', { name, exact: true });
 
 async function setUp(): Promise<void> {
-  const text = readFileSync('canaries/split-brain/split-brain.yaml', 'utf8').replace('./', `${resolve('canaries/split-brain')}/`);
+  const text = readFileSync('canaries/split-brain/split-brain.yaml', 'utf8').replace(
+    './',
+    `${resolve('canaries/split-brain')}/`,
+  );
   folder = new ExplorerFolder({ 'split-brain': text });
   const results = await folder.command('hunt', file, '--seeds', '1..30', '--jobs', '1', '--json');
   failingSeed = Number(/"firstSeed":(\d+)/u.exec(results)![1]);
@@ -53,7 +57,11 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
   });
 
   it('opens a failure of `orrery hunt` at the broken promise, and names timers as their author did', async () => {
-    await page.locator('.hunts > li', { hasText: 'seeds 1..30' }).getByRole('button', { name: promise }).first().click();
+    await page
+      .locator('.hunts > li', { hasText: 'seeds 1..30' })
+      .getByRole('button', { name: promise })
+      .first()
+      .click();
     const finding = page.locator('article.event').getByRole('group', { name: 'Broken promise' });
     expect(await finding.innerText()).toContain(`at this event\n\n${promise}`);
     await finding.locator('li button').first().click();
@@ -62,13 +70,17 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     await page.getByLabel('Previous event').click();
     await page.getByRole('heading', { name: /^timer \w+ of \w+/u }).waitFor();
     expect(await page.locator('body').textContent()).not.toMatch(/xstate|\(machine\)/u);
-    expect(readFileSync(join(folder.path, `runs/split-brain/${failingSeed}/report.html`), 'utf8')).not.toContain('xstate.after');
+    expect(readFileSync(join(folder.path, `runs/split-brain/${failingSeed}/report.html`), 'utf8')).not.toContain(
+      'xstate.after',
+    );
   });
 
   it('starts a shrunk scenario, filters runs, and compares two with different nodes', async () => {
     await page.getByRole('listbox').selectOption(`runs/split-brain/${failingSeed}.shrunk.yaml`);
     await button('Start').click();
-    await expect.poll(() => page.locator('.head').innerText(), patiently).toMatch(/split-brain-shrunk\s+seed \d+\s+fail/u);
+    await expect
+      .poll(() => page.locator('.head').innerText(), patiently)
+      .toMatch(/split-brain-shrunk\s+seed \d+\s+fail/u);
     await button('Runs').click();
     const names = (): Promise<string[]> => page.locator('.runs tbody button').allInnerTexts();
     await page.getByLabel('Verdict').selectOption('pass');
@@ -79,7 +91,9 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     await expect.poll(names, patiently).toEqual([`split-brain-shrunk/${failingSeed}`]);
     await page.getByRole('checkbox', { name: /^Compare /u }).check();
     await button('Compare').click();
-    expect(await page.getByLabel('Two runs').innerText()).toMatch(/nodes\s+5\s+[23].*findings\s+none\s+one candidate/su);
+    expect(await page.getByLabel('Two runs').innerText()).toMatch(
+      /nodes\s+5\s+[23].*findings\s+none\s+one candidate/su,
+    );
     expect(await page.getByRole('img', { name: /Space-time diagram/u }).count()).toBe(2);
   });
 

@@ -34,7 +34,12 @@ class GrowingRun extends Client {
     if (this.refusal !== undefined) throw new Error(this.refusal);
     const wanted = new URL(path, 'http://page/').searchParams;
     if (path.includes('/density')) {
-      return densityFor({ fromUs: 0, toUs: Number(wanted.get('toUs')), nodes: 50, buckets: Number(wanted.get('buckets')) }).bytes.buffer;
+      return densityFor({
+        fromUs: 0,
+        toUs: Number(wanted.get('toUs')),
+        nodes: 50,
+        buckets: Number(wanted.get('buckets')),
+      }).bytes.buffer;
     }
     const from = Number(wanted.get('from') ?? 0);
     const total = Math.max(0, this.events - from);
@@ -82,15 +87,18 @@ it('a run with fewer events than before is another one, and is opened anew', asy
   expect(run.window.value.columns.count).toBe(100);
 });
 
-it.each([100, 3 * eventsHeldMax])('a run that has overtaken the one of %i events whose place it took is opened anew', async (events) => {
-  served.events = events;
-  const run = await open();
-  served.events += 10;
-  expect(await run.grow()).toBeUndefined();
-  served.events += 10;
-  served.delayUs = 1;
-  expect(await run.grow()).toBe(name);
-});
+it.each([100, 3 * eventsHeldMax])(
+  'a run that has overtaken the one of %i events whose place it took is opened anew',
+  async (events) => {
+    served.events = events;
+    const run = await open();
+    served.events += 10;
+    expect(await run.grow()).toBeUndefined();
+    served.events += 10;
+    served.delayUs = 1;
+    expect(await run.grow()).toBe(name);
+  },
+);
 
 it('what happened while events were on their way is not taken for held once the run is too long to be held whole', async () => {
   served.events = eventsHeldMax - 100;

@@ -5,8 +5,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
-import type { ServedExplorer } from '../support/served-explorer.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 const phones = readFileSync(new URL('../../scenarios/model-on-phones.yaml', import.meta.url), 'utf8');
 const endless = `name: endless
@@ -56,7 +55,8 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     await openTab('model-on-phones/1');
     const [text, count] = [(await pieces().allTextContents()).join(''), await pieces().count()];
     const report = readFileSync(join(folder.path, 'runs', 'model-on-phones', '1', 'report.html'), 'utf8');
-    for (const part of [`[An orrery is]${text}`, 'Tokens by time', 'Layers by time', 'Battery charge']) expect(report).toContain(part);
+    for (const part of [`[An orrery is]${text}`, 'Tokens by time', 'Layers by time', 'Battery charge'])
+      expect(report).toContain(part);
     expect(await rowOf('layer-server-01').innerText()).toContain('convicted');
     expect(await rowOf('layer-server-02').innerText()).toMatch(/down\s+\d+ %\s+\d+ °C/u);
     await pieces().first().click();
@@ -73,7 +73,9 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     await openTab('model-on-phones/1');
     const text = (await pieces().allTextContents()).join('');
     await button('Repeat it in this browser').click();
-    expect(await page.locator('.simulation [role=status]').innerText()).toContain(`the same trace ${/trace=(\w+)/u.exec(summary)![1]}`);
+    expect(await page.locator('.simulation [role=status]').innerText()).toContain(
+      `the same trace ${/trace=(\w+)/u.exec(summary)![1]}`,
+    );
     await pieces().first().click();
     await button('Branch from here…').click();
     await button('Run branch').click();
@@ -90,7 +92,10 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     const listed = async (): Promise<string> => (await fetch(new URL('/api/runs', served.address), { headers })).text();
     await expect.poll(listed, patiently).toContain('endless/');
     await openTab(/endless\/[^"]+/u.exec(await listed())![0]);
-    const latest = Number(/\d+/u.exec(await page.locator('.texts b').last().textContent() ?? '')![0]);
-    await page.getByRole('article', { name: `request ${latest + 1} of` }).getByText('complete').waitFor();
+    const latest = Number(/\d+/u.exec((await page.locator('.texts b').last().textContent()) ?? '')![0]);
+    await page
+      .getByRole('article', { name: `request ${latest + 1} of` })
+      .getByText('complete')
+      .waitFor();
   });
 });

@@ -1,11 +1,11 @@
 /**
- * A run that never was, as large as a test wants it: rounds that one node opens and many answer, and heartbeats between.
+ * A run that never was, as large as a test wants it: rounds that one node opens and many answer, and heartbeats
+ * between.
  *
  * For tests of what the page computes and draws, where the simulator would only take its time.
  */
 import type { RunSummary } from '../../src/explorer/api.ts';
-import { eventColumnsFor, eventSources, noCause } from '../../src/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
+import { eventColumnsFor, eventSources, noCause, type EventColumns } from '../../src/explorer/event-columns.ts';
 
 const kinds = ['RoundOpened', 'UpdateSubmitted', 'Heartbeat', 'trained', 'start'] as const;
 const [leaders, workers] = [5, 45];
@@ -30,7 +30,13 @@ function chance(): () => number {
 function happenings(count: number): Happening[] {
   const draw = chance();
   const all: Happening[] = [];
-  const add = (atUs: number, node: number, kind: Happening['kind'], source: Happening['source'], cause?: Happening): Happening => {
+  const add = (
+    atUs: number,
+    node: number,
+    kind: Happening['kind'],
+    source: Happening['source'],
+    cause?: Happening,
+  ): Happening => {
     const happening = { atUs: Math.round(atUs), node, kind, source, cause };
     all.push(happening);
     return happening;
@@ -47,14 +53,18 @@ function happenings(count: number): Happening[] {
     }
     for (let beat = 0; beat < leaders; beat += 1) {
       const ticked = add(begin + beat * 170_000, beat, 'Heartbeat', 'timer');
-      for (let peer = 0; peer < leaders; peer += 1) if (peer !== beat) add(ticked.atUs + delay(), peer, 'Heartbeat', 'message', ticked);
+      for (let peer = 0; peer < leaders; peer += 1)
+        if (peer !== beat) add(ticked.atUs + delay(), peer, 'Heartbeat', 'message', ticked);
     }
   }
   return all.toSorted((a, b) => a.atUs - b.atUs).slice(0, count);
 }
 
 /** The events of such a run. Every second sequence number is one of something else, as in real traces. */
-export function syntheticEvents(count: number): { readonly bytes: Uint8Array<ArrayBuffer>; readonly columns: EventColumns } {
+export function syntheticEvents(count: number): {
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly columns: EventColumns;
+} {
   const all = happenings(count);
   const places = new Map(all.map((happening, place) => [happening, place]));
   const { bytes, columns } = eventColumnsFor(count, count);
@@ -79,16 +89,50 @@ export function syntheticSummary(count: number, endUs: number): RunSummary {
     return { id: `${role}-${String(number).padStart(2, '0')}`, role: String(role), lie: null, lives: [life] };
   });
   return {
-    run: 'synthetic/1', scenario: 'synthetic', seed: 1, world: 'sim', verdict: 'fail', isPartial: false, branchOf: null,
-    about: 'Rounds that one node opens and many answer.', edits: [], notes: [], replay: 'npx orrery run synthetic',
-    events: count, endUs, messages: count, nodes, kinds: [...kinds],
+    run: 'synthetic/1',
+    scenario: 'synthetic',
+    seed: 1,
+    world: 'sim',
+    verdict: 'fail',
+    isPartial: false,
+    branchOf: null,
+    about: 'Rounds that one node opens and many answer.',
+    edits: [],
+    notes: [],
+    replay: 'npx orrery run synthetic',
+    events: count,
+    endUs,
+    messages: count,
+    nodes,
+    kinds: [...kinds],
     faults: [
-      { id: 'slow-link', words: 'a link is slow', beginUs: endUs * 0.2, endUs: endUs * 0.3, nodes: ['worker-03'], hits: 4 },
-      { id: 'cut', words: 'a partition', beginUs: endUs * 0.5, endUs: endUs * 0.56, nodes: ['worker-10', 'worker-11'], hits: 9 },
+      {
+        id: 'slow-link',
+        words: 'a link is slow',
+        beginUs: endUs * 0.2,
+        endUs: endUs * 0.3,
+        nodes: ['worker-03'],
+        hits: 4,
+      },
+      {
+        id: 'cut',
+        words: 'a partition',
+        beginUs: endUs * 0.5,
+        endUs: endUs * 0.56,
+        nodes: ['worker-10', 'worker-11'],
+        hits: 9,
+      },
     ],
-    findings: [{
-      class: 'fail', property: 'one model per round', atUs: endUs * 0.55, node: 'leader-02',
-      event: Math.round(count * 0.55) * 2, message: 'Two models.', facts: [],
-    }],
+    findings: [
+      {
+        class: 'fail',
+        property: 'one model per round',
+        atUs: endUs * 0.55,
+        node: 'leader-02',
+        event: Math.round(count * 0.55) * 2,
+        message: 'Two models.',
+        facts: [],
+      },
+    ],
   };
 }

@@ -4,8 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { forksAndProofs } from '../support/explorer-scenarios.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
-import type { ServedExplorer } from '../support/served-explorer.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -13,7 +12,8 @@ let browser: Browser;
 let page: Page;
 const said: string[] = [];
 
-const button = (name: string, within: Page | Locator = page): Locator => within.getByRole('button', { name, exact: true });
+const button = (name: string, within: Page | Locator = page): Locator =>
+  within.getByRole('button', { name, exact: true });
 const part = (name: string): Locator => page.getByRole('region', { name, exact: true });
 const heading = (name: string): Promise<void> => page.getByRole('heading', { name, level: 2, exact: true }).waitFor();
 
@@ -49,7 +49,10 @@ describe.skipIf(chromiumPath === undefined)('the chain in the explorer (needs Ch
     expect([below.x > above.x + above.width, below.y > above.y + above.height]).toEqual([true, true]);
     await fork.click();
     await heading('View 3 of epoch 0');
-    await part('Votes').getByRole('row', { name: /^validator-01/u }).getByRole('button').click();
+    await part('Votes')
+      .getByRole('row', { name: /^validator-01/u })
+      .getByRole('button')
+      .click();
     await page.locator('aside .lead', { hasText: 'validator-01' }).waitFor();
     await button('Events').click();
     await page.getByRole('img', { name: /Space-time diagram/u }).waitFor();

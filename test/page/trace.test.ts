@@ -4,8 +4,15 @@ import { describe, expect, it } from 'vitest';
 import { noFilter, shownEvents } from '../../page/trace/event-filter.ts';
 import { chainOfCauses, directEffects, lightCone } from '../../page/trace/light-cone.ts';
 import { nearestShown, nextShown } from '../../page/trace/steps.ts';
-import { forEachMessage, isMessage, lowerBound, none, placeOf, traceWindow } from '../../page/trace/trace-window.ts';
-import type { TraceWindow } from '../../page/trace/trace-window.ts';
+import {
+  forEachMessage,
+  isMessage,
+  lowerBound,
+  none,
+  placeOf,
+  traceWindow,
+  type TraceWindow,
+} from '../../page/trace/trace-window.ts';
 import { eventColumnsFor, eventSources, noCause } from '../../src/explorer/event-columns.ts';
 import { syntheticEvents, syntheticSummary } from './synthetic-run.ts';
 
@@ -36,7 +43,8 @@ function happenedBefore({ columns, cause }: TraceWindow): boolean[][] {
     for (let earlier = 0; earlier < later; earlier += 1) {
       if (columns.node[earlier] !== columns.node[later] && cause[later] !== earlier) continue;
       before[earlier]![later] = true;
-      for (let first = 0; first < earlier; first += 1) if (before[first]![earlier] === true) before[first]![later] = true;
+      for (let first = 0; first < earlier; first += 1)
+        if (before[first]![earlier] === true) before[first]![later] = true;
     }
   }
   return before;
@@ -44,20 +52,31 @@ function happenedBefore({ columns, cause }: TraceWindow): boolean[][] {
 
 describe('past and future of an event', () => {
   it('are those of the definition', () => {
-    fc.assert(fc.property(smallTraces, fc.nat(), (events, chosen) => {
-      const window = windowOf(events);
-      const about = chosen % events.length;
-      const cone = lightCone(window, nodes, about);
-      const before = happenedBefore(window);
-      for (const [place, { node }] of events.entries()) {
-        expect(place <= cone.lastBefore[node]!, `${place} before ${about}`).toBe(place === about || before[place]![about]);
-        expect(place >= cone.firstAfter[node]!, `${place} after ${about}`).toBe(place === about || before[about]![place]);
-      }
-    }));
+    fc.assert(
+      fc.property(smallTraces, fc.nat(), (events, chosen) => {
+        const window = windowOf(events);
+        const about = chosen % events.length;
+        const cone = lightCone(window, nodes, about);
+        const before = happenedBefore(window);
+        for (const [place, { node }] of events.entries()) {
+          expect(place <= cone.lastBefore[node]!, `${place} before ${about}`).toBe(
+            place === about || before[place]![about],
+          );
+          expect(place >= cone.firstAfter[node]!, `${place} after ${about}`).toBe(
+            place === about || before[about]![place],
+          );
+        }
+      }),
+    );
   });
 
   it('lead from cause to cause, and to direct effects', () => {
-    const window = windowOf([{ node: 0, back: 0 }, { node: 1, back: 1 }, { node: 2, back: 2 }, { node: 3, back: 2 }]);
+    const window = windowOf([
+      { node: 0, back: 0 },
+      { node: 1, back: 1 },
+      { node: 2, back: 2 },
+      { node: 3, back: 2 },
+    ]);
     expect(chainOfCauses(window, 3, 10)).toEqual([3, 1, 0]);
     expect(chainOfCauses(window, 3, 2)).toEqual([3, 1]);
     expect(directEffects(window, 0, 10)).toEqual([1, 2]);
@@ -74,8 +93,11 @@ describe('a synthetic run of 5,000 events', () => {
     const found: number[] = [];
     forEachMessage(window, from, until, (place) => found.push(place));
     const places = Array.from({ length: 5_000 }, (_, place) => place);
-    expect(found).toEqual(places.filter((place) =>
-      isMessage(columns, place) && columns.atUs[place]! >= from && columns.causeAtUs[place]! < until));
+    expect(found).toEqual(
+      places.filter(
+        (place) => isMessage(columns, place) && columns.atUs[place]! >= from && columns.causeAtUs[place]! < until,
+      ),
+    );
     expect(found.some((place) => columns.atUs[place]! >= until)).toBe(true);
   });
 

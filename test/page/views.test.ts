@@ -3,9 +3,16 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { faultTint } from '../../page/diagram/paint-axis.ts';
 import { layOutRows, nodeNear } from '../../page/diagram/rows.ts';
-import { axisMarks, clampView, durationWords, momentWords, revealing, rangeWords, zoomView } from '../../page/diagram/time-scale.ts';
-import { branchRequest } from '../../page/dialogs/edits.ts';
-import type { EditFields } from '../../page/dialogs/edits.ts';
+import {
+  axisMarks,
+  clampView,
+  durationWords,
+  momentWords,
+  revealing,
+  rangeWords,
+  zoomView,
+} from '../../page/diagram/time-scale.ts';
+import { branchRequest, type EditFields } from '../../page/dialogs/edits.ts';
 import { compareValues, countChanges } from '../../page/inspector/differences.ts';
 import { leafText } from '../../page/inspector/values.ts';
 import { readPlace, writePlace } from '../../page/state/address.ts';
@@ -18,13 +25,18 @@ describe('the stretch of time', () => {
   const end = 10_000_000;
 
   it('never leaves the run, however far somebody drags', () => {
-    const [begins, lengths] = [fc.double({ min: -1e8, max: 1e8, noNaN: true }), fc.double({ min: 1, max: 1e8, noNaN: true })];
-    fc.assert(fc.property(begins, lengths, (from, span) => {
-      const view = clampView({ from, to: from + span }, end);
-      expect(view.to - view.from).toBeGreaterThan(0);
-      expect(view.from).toBeGreaterThanOrEqual(-end * 0.021);
-      expect(view.to).toBeLessThanOrEqual(end * 1.021);
-    }));
+    const [begins, lengths] = [
+      fc.double({ min: -1e8, max: 1e8, noNaN: true }),
+      fc.double({ min: 1, max: 1e8, noNaN: true }),
+    ];
+    fc.assert(
+      fc.property(begins, lengths, (from, span) => {
+        const view = clampView({ from, to: from + span }, end);
+        expect(view.to - view.from).toBeGreaterThan(0);
+        expect(view.from).toBeGreaterThanOrEqual(-end * 0.021);
+        expect(view.to).toBeLessThanOrEqual(end * 1.021);
+      }),
+    );
   });
 
   it('keeps the moment under the pointer where it is', () => {
@@ -39,7 +51,13 @@ describe('the stretch of time', () => {
 
   it('has round marks, and words that suit them', () => {
     const { step, marks } = axisMarks({ from: 340_100_000, to: 342_600_000 }, 300_000);
-    expect(marks.map((mark) => momentWords(mark, step))).toEqual(['340.5 s', '341.0 s', '341.5 s', '342.0 s', '342.5 s']);
+    expect(marks.map((mark) => momentWords(mark, step))).toEqual([
+      '340.5 s',
+      '341.0 s',
+      '341.5 s',
+      '342.0 s',
+      '342.5 s',
+    ]);
     expect([340, 12_400, 3_200_000].map(durationWords)).toEqual(['340 µs', '12.4 ms', '3.2 s']);
     expect(rangeWords(1_000_000, 2_000_000)).toBe('1.00 – 2.00 s');
   });
@@ -48,7 +66,10 @@ describe('the stretch of time', () => {
 it.each(['light', 'dark'] as const)('the words of a fault can be read on its band in %s', (theme) => {
   const [word, ground] = [colourOf('bad', theme), colourOf('ground', theme)];
   const mixed = [1, 3, 5].map((at) => {
-    const [over, under] = [word, ground].map((colour) => Number.parseInt(colour.slice(at, at + 2), 16)) as [number, number];
+    const [over, under] = [word, ground].map((colour) => Number.parseInt(colour.slice(at, at + 2), 16)) as [
+      number,
+      number,
+    ];
     return Math.round(over * faultTint + under * (1 - faultTint));
   });
   expect(contrastOf(word, `rgb(${mixed.join(', ')})`)).toBeGreaterThanOrEqual(4.5);
@@ -66,12 +87,17 @@ it('each node has a line of its own, and lines of hidden roles leave no gap', ()
 
 it('an address shows what it was written for', () => {
   const places = fc.record({
-    run: fc.string({ minLength: 1 }), event: fc.nat(), isBeside: fc.boolean(), beside: fc.string({ minLength: 1 }),
+    run: fc.string({ minLength: 1 }),
+    event: fc.nat(),
+    isBeside: fc.boolean(),
+    beside: fc.string({ minLength: 1 }),
     view: fc.record({ from: fc.nat(1_000), to: fc.integer({ min: 1_001, max: 1e12 }) }),
   });
-  fc.assert(fc.property(places, (place) => {
-    expect(readPlace(writePlace(place))).toEqual(place);
-  }));
+  fc.assert(
+    fc.property(places, (place) => {
+      expect(readPlace(writePlace(place))).toEqual(place);
+    }),
+  );
 });
 
 it.each(['#event=-1', '#event=x&time=5-3', '#time=1', '#%%%'])('of the address %s nothing is believed', (hash) => {
@@ -80,8 +106,15 @@ it.each(['#event=-1', '#event=x&time=5-3', '#time=1', '#%%%'])('of the address %
 
 describe('the difference of two states', () => {
   it('names what changed and counts the rest', () => {
-    const change = compareValues('', { round: 3, seen: [1, 2], peers: { a: 1 } }, { round: 4, seen: [1, 2, 3], peers: { a: 1 } })!;
-    expect(change.inside.map(({ key, unchanged }) => [key, unchanged])).toEqual([['round', 0], ['seen', 2]]);
+    const change = compareValues(
+      '',
+      { round: 3, seen: [1, 2], peers: { a: 1 } },
+      { round: 4, seen: [1, 2, 3], peers: { a: 1 } },
+    )!;
+    expect(change.inside.map(({ key, unchanged }) => [key, unchanged])).toEqual([
+      ['round', 0],
+      ['seen', 2],
+    ]);
     expect(change.unchanged).toBe(1);
     expect(countChanges(change)).toBe(2);
     expect(compareValues('', { a: [1, { b: null }] }, { a: [1, { b: null }] })).toBeUndefined();
@@ -96,17 +129,30 @@ describe('the difference of two states', () => {
 describe('a branch', () => {
   const { columns } = syntheticEvents(500);
   const window = traceWindow(columns, 0, columns.atUs[499]!);
-  const fields: EditFields = { kind: 'drop', node: 'b', from: 'a', to: 'b', delayMs: 1.5, harm: 'kill', forMs: undefined, salt: 7 };
+  const fields: EditFields = {
+    kind: 'drop',
+    node: 'b',
+    from: 'a',
+    to: 'b',
+    delayMs: 1.5,
+    harm: 'kill',
+    forMs: undefined,
+    salt: 7,
+  };
 
   it('keeps everything up to a message that it changes, without the message', () => {
     expect(branchRequest(window, 400, fields)).toEqual({ event: 398, edits: [{ kind: 'drop', event: 400 }] });
-    expect(branchRequest(window, 400, { ...fields, kind: 'delay' }).edits).toEqual([{ kind: 'delay', event: 400, delayUs: 1_500 }]);
+    expect(branchRequest(window, 400, { ...fields, kind: 'delay' }).edits).toEqual([
+      { kind: 'delay', event: 400, delayUs: 1_500 },
+    ]);
   });
 
   it('begins behind the event where something else changes', () => {
     const harmed = (part: Partial<EditFields>) => branchRequest(window, 400, { ...fields, kind: 'harm', ...part });
     expect(harmed({})).toEqual({ event: 400, edits: [{ kind: 'kill', node: 'b' }] });
-    expect(harmed({ harm: 'power off', forMs: 2 }).edits).toEqual([{ kind: 'power off', node: 'b', restartAfterUs: 2_000 }]);
+    expect(harmed({ harm: 'power off', forMs: 2 }).edits).toEqual([
+      { kind: 'power off', node: 'b', restartAfterUs: 2_000 },
+    ]);
     expect(harmed({ harm: 'pause', forMs: 2 }).edits).toEqual([{ kind: 'pause', node: 'b', forUs: 2_000 }]);
     expect(harmed({ harm: 'cut' }).edits).toEqual([{ kind: 'cut', nodes: ['b'] }]);
     expect(branchRequest(window, 400, { ...fields, kind: 'reseed' }).edits).toEqual([{ kind: 'reseed', salt: 7 }]);

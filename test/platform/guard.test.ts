@@ -1,6 +1,5 @@
 /** A process that is killed leaves no other one behind, and no folder. */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +8,10 @@ import { patiently } from '../support/patience.ts';
 
 const module = fileURLToPath(new URL('../../src/platform/guard.ts', import.meta.url));
 
-/** Guards the processes that its arguments name, lets the second one go, makes a folder, says where, and waits to be killed. */
+/**
+ * Guards the processes that its arguments name, lets the second one go, makes a folder, says where, and waits to be
+ * killed.
+ */
 const program = `
   const { guardProcess, temporaryPlace } = await import(${JSON.stringify(module)});
   const [, letGo] = process.argv.slice(1).map((pid) => guardProcess(Number(pid)));
@@ -28,13 +30,22 @@ test('a process that is killed takes with it those that it guards, stopped ones 
   const [free, letGo, stopped] = [idle(), idle(), idle()];
   const ended = [free, stopped].map((child) => once(child, 'exit'));
   stopped.kill('SIGSTOP');
-  const words = ['--input-type=module', '--eval', program, '--', ...[free, letGo, stopped].map(({ pid }) => String(pid))];
+  const words = [
+    '--input-type=module',
+    '--eval',
+    program,
+    '--',
+    ...[free, letGo, stopped].map(({ pid }) => String(pid)),
+  ];
   const run = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [said] = (await once(run.stdout, 'data')) as [Buffer];
   const folder = said.toString().trim();
   expect(existsSync(folder)).toBe(true);
   run.kill('SIGKILL');
-  expect(await Promise.all(ended)).toEqual([[null, 'SIGKILL'], [null, 'SIGKILL']]);
+  expect(await Promise.all(ended)).toEqual([
+    [null, 'SIGKILL'],
+    [null, 'SIGKILL'],
+  ]);
   await vi.waitUntil(() => !existsSync(folder), patiently);
   expect(letGo).toMatchObject({ exitCode: null, signalCode: null });
 });

@@ -1,11 +1,13 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
 
 /** A map with the key `__proto__` has no canonical bytes. */
-const key = fc.oneof(fc.string().filter((text) => text !== '__proto__'), fc.constantFrom('$bytes', '$number', '$$', '$'));
+const key = fc.oneof(
+  fc.string().filter((text) => text !== '__proto__'),
+  fc.constantFrom('$bytes', '$number', '$$', '$'),
+);
 const value = fc.letrec<{ value: Value }>((tie) => ({
   value: fc.oneof(
     { depthSize: 'small' },

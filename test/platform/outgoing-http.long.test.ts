@@ -1,20 +1,21 @@
-/** Downloads and spans behind Tinyproxy. The servers listen on 127.0.0.2, because 127.0.0.1 is never reached through a proxy. */
+/**
+ * Downloads and spans behind Tinyproxy. The servers listen on 127.0.0.2, because 127.0.0.1 is never reached through a
+ * proxy.
+ */
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { IncomingMessage, RequestListener, Server } from 'node:http';
+import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
-import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import type { TestContext } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi, type TestContext } from 'vitest';
 import { openSpanExporter } from '../../src/live/node/telemetry/span-exporter.ts';
+import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
 import { fetchOutside } from '../../src/platform/outgoing-http.ts';
 import { download } from '../../src/scenario/data/fetch/download.ts';
 import { hubFiles } from '../../src/scenario/language-models/hub.ts';
-import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
 import { isOpen, makeCertificate, programOrSkip, startServer } from '../support/outside-programs.ts';
 import { patiently } from '../support/patience.ts';
 import { freePort } from '../support/ports.ts';
@@ -46,7 +47,10 @@ async function setUp(context: TestContext, answer = tellRoute) {
   const tinyproxy = programOrSkip(context, 'tinyproxy');
   programOrSkip(context, 'openssl');
   const [folder, port] = [temporaryFolder(), await freePort()];
-  writeFileSync(join(folder, 'proxy.conf'), `Listen 127.0.0.1\nPort ${port}\nBind ${ofProxy}\nBasicAuth ann open-sesame\n`);
+  writeFileSync(
+    join(folder, 'proxy.conf'),
+    `Listen 127.0.0.1\nPort ${port}\nBind ${ofProxy}\nBasicAuth ann open-sesame\n`,
+  );
   await startServer(tinyproxy, ['-d', '-c', join(folder, 'proxy.conf')], () => isOpen(port));
   makeCertificate(folder, 'server', { subject: 'server', names: 'IP:127.0.0.2' });
   const [cert, key] = ['server.crt', 'server.key'].map((name) => readFileSync(join(folder, name), 'utf8'));
@@ -62,7 +66,15 @@ async function setUp(context: TestContext, answer = tellRoute) {
 async function downloaded(url: string): Promise<string> {
   const part = join(temporaryFolder(), 'file.part');
   const patience = { attemptsMax: 1, retryMs: 0, silenceMsMax: 120_000 };
-  await download({ url, part, bytesMax: 100, ...patience, signal: new AbortController().signal, onProgress() {}, onRetry() {} });
+  await download({
+    url,
+    part,
+    bytesMax: 100,
+    ...patience,
+    signal: new AbortController().signal,
+    onProgress() {},
+    onRetry() {},
+  });
   return readFileSync(part, 'utf8');
 }
 
@@ -84,7 +96,10 @@ it('a download takes the route that curl takes', async (context) => {
     setProxies(env);
     const words = ['-q', '-sS', '--cacert', join(folder, 'server.crt'), '-w', ' ', plain, secure];
     const ofCurl = await promisify(execFile)(curl, words, { env });
-    expect([`${await downloaded(plain)} ${await downloaded(secure)}`, ofCurl.stdout.trim()], JSON.stringify(env)).toEqual([routes, routes]);
+    expect(
+      [`${await downloaded(plain)} ${await downloaded(secure)}`, ofCurl.stdout.trim()],
+      JSON.stringify(env),
+    ).toEqual([routes, routes]);
   }
 });
 
@@ -121,13 +136,20 @@ it('a failure names the proxy, and never its password', async (context) => {
 it('the files of a language model and the spans of a node go through the proxy', async (context) => {
   const asked = new Set<string>();
   // Git's digest of the text `{}`.
-  const headers = { 'x-repo-commit': 'c'.repeat(40), etag: '"9e26dfeeb6e641a33dae4961196235bdb965b21b"', 'content-length': 2 };
+  const headers = {
+    'x-repo-commit': 'c'.repeat(40),
+    etag: '"9e26dfeeb6e641a33dae4961196235bdb965b21b"',
+    'content-length': 2,
+  };
   const { folder, proxy, secure } = await setUp(context, (request, response) => {
     asked.add(`${request.method} ${routeOf(request)}`);
     response.writeHead(200, headers).end('{}');
   });
   setProxies({ HTTPS_PROXY: proxy });
-  const files = await hubFiles({ repository: 'a/b', revision: 'main' }, { environment: { HF_ENDPOINT: secure, XDG_CACHE_HOME: folder } });
+  const files = await hubFiles(
+    { repository: 'a/b', revision: 'main' },
+    { environment: { HF_ENDPOINT: secure, XDG_CACHE_HOME: folder } },
+  );
   expect(readFileSync((await files('config.json', 100))!, 'utf8')).toBe('{}');
 
   const read = readTraceSettings({ OTEL_EXPORTER_OTLP_ENDPOINT: secure, OTEL_BSP_SCHEDULE_DELAY: '10' });

@@ -10,9 +10,12 @@ import { anyValue } from '../support/json-values.ts';
 const jsonOf = (value: Value): string => Buffer.from(new Output().json(value).take()).toString();
 
 it('writes a value as journals do, with escapes for unprintable characters', () => {
-  fc.assert(fc.property(anyValue, (value) => {
-    expect(jsonOf(value)).toBe(escapedIn(valueToJson(value)));
-  }), { numRuns: 500 });
+  fc.assert(
+    fc.property(anyValue, (value) => {
+      expect(jsonOf(value)).toBe(escapedIn(valueToJson(value)));
+    }),
+    { numRuns: 500 },
+  );
 });
 
 it('writes more than its buffer and its caches hold', () => {

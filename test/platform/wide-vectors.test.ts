@@ -36,9 +36,12 @@ function memoryAfter(module: WebAssembly.Module, inputs: number, outputs: number
 test('kernels of any shape leave the same memory', ({ skip }) => {
   if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
   const side = (max: number) => fc.integer({ min: 1, max });
-  fc.assert(fc.property(side(300), side(20), side(48), (...shape) => {
-    expect(memoryAfter(wide, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
-  }), { numRuns: 50 });
+  fc.assert(
+    fc.property(side(300), side(20), side(48), (...shape) => {
+      expect(memoryAfter(wide, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
+    }),
+    { numRuns: 50 },
+  );
 });
 
 test('the flags are as before, so that cached code stays valid', () => {

@@ -21,8 +21,11 @@ type MessageSchema = Schema.Struct<Schema.Struct.Fields>;
 /** What a receiver means by a message: effect's own verdict, and no field that the schema does not name. */
 function meantBy(schema: MessageSchema): (value: unknown) => boolean {
   const matches = Schema.is(schema);
-  return (value) => typeof value === 'object' && value !== null &&
-    Object.keys(value).every((name) => Object.hasOwn(schema.fields, name)) && matches(value);
+  return (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.keys(value).every((name) => Object.hasOwn(schema.fields, name)) &&
+    matches(value);
 }
 
 /** Whether a value that fits the schema has an undeclared field at any depth. */
@@ -32,8 +35,10 @@ function hasUndeclared(ast: AST, value: unknown): boolean {
   if (ast._tag === 'Arrays') return Array.isArray(value) && value.some((item) => hasUndeclared(ast.rest[0]!, item));
   if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
   const fields = ast.propertySignatures;
-  return Object.keys(value).some((key) => !fields.some(({ name }) => name === key))
-    || fields.some(({ name, type }) => hasUndeclared(type, Reflect.get(value, name)));
+  return (
+    Object.keys(value).some((key) => !fields.some(({ name }) => name === key)) ||
+    fields.some(({ name, type }) => hasUndeclared(type, Reflect.get(value, name)))
+  );
 }
 
 /** Right values, such as just miss, such as are altered somewhere, and anything at all. */
@@ -41,13 +46,24 @@ function candidatesFor(schema: MessageSchema): fc.Arbitrary<unknown> {
   const right = valuesOf(schema) as fc.Arbitrary<unknown>;
   const near = nearMissesOf(schema.ast);
   return fc.oneof(
-    right, near, { weight: 4, arbitrary: alteredFrom(right) }, alteredFrom(near),
+    right,
+    near,
+    { weight: 4, arbitrary: alteredFrom(right) },
+    alteredFrom(near),
     fc.anything({ withNullPrototype: true, withSparseArray: true, withTypedArray: true, withBigInt: true }),
   );
 }
 
-/** Holds where both say the same. Where effect itself throws, a message may be refused for another of its faults instead. */
-function isSameVerdict(accepts: (value: unknown) => boolean, schema: MessageSchema, value: unknown, sealed = false): boolean {
+/**
+ * Holds where both say the same. Where effect itself throws, a message may be refused for another of its faults
+ * instead.
+ */
+function isSameVerdict(
+  accepts: (value: unknown) => boolean,
+  schema: MessageSchema,
+  value: unknown,
+  sealed = false,
+): boolean {
   const meant = verdictOf(() => meantBy(schema)(value) && !(sealed && hasUndeclared(schema.ast, value)), value);
   const verdict = verdictOf(accepts, value);
   return verdict === meant || (meant === 'throws' && verdict === false);
@@ -64,8 +80,15 @@ function verdictOf(accepts: (value: unknown) => boolean, value: unknown): boolea
 const sameVerdicts = (accepts: (value: unknown) => boolean, schema: MessageSchema, sealed = false) =>
   fc.property(candidatesFor(schema), (value) => isSameVerdict(accepts, schema, value, sealed));
 
-const shipped = [...builtinRoles, ringMember, counterClient, leaseKeeper, registerClient, paxosClient, paxosServer]
-  .flatMap(({ protocols }) => protocols.flatMap(({ messages }) => messages));
+const shipped = [
+  ...builtinRoles,
+  ringMember,
+  counterClient,
+  leaseKeeper,
+  registerClient,
+  paxosClient,
+  paxosServer,
+].flatMap(({ protocols }) => protocols.flatMap(({ messages }) => messages));
 const kinds = [...new Map(shipped.map((definition) => [definition.kind, definition])).values()];
 
 const messageWith = (part: Schema.Top) => Schema.Struct({ kind: Schema.Literal('Any'), part }) as MessageSchema;
@@ -81,13 +104,16 @@ describe('what arrives is accepted as effect accepts it', () => {
       const schema = messageWith(part);
       return fc.tuple(fc.constant(schema), fc.array(candidatesFor(schema), { minLength: 20, maxLength: 20 }));
     });
-    fc.assert(fc.property(cases, ([schema, values]) => {
-      const accepts = acceptanceOf(schema);
-      const agrees = () => values.every((value) => isSameVerdict(accepts, schema, value));
-      const agreesAtFirst = agrees();
-      for (let use = 0; use < usesBeforeGeneration; use += 1) accepts(null);
-      return agreesAtFirst && agrees();
-    }), { numRuns: 100 });
+    fc.assert(
+      fc.property(cases, ([schema, values]) => {
+        const accepts = acceptanceOf(schema);
+        const agrees = () => values.every((value) => isSameVerdict(accepts, schema, value));
+        const agreesAtFirst = agrees();
+        for (let use = 0; use < usesBeforeGeneration; use += 1) accepts(null);
+        return agreesAtFirst && agrees();
+      }),
+      { numRuns: 100 },
+    );
   });
 
   it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema, exact }) => {
@@ -99,8 +125,10 @@ describe('what arrives is accepted as effect accepts it', () => {
     const part = Schema.Struct({ ['__proto__']: Schema.optionalKey(Schema.Int), [round]: Schema.Int });
     const schema = Schema.Struct({ kind: Schema.Literal('Odd'), part });
     const accepts = acceptanceOf(schema);
-    const odd = (value: unknown, others: object) =>
-      ({ kind: 'Odd', part: Object.defineProperty(others, '__proto__', { value, enumerable: true }) });
+    const odd = (value: unknown, others: object) => ({
+      kind: 'Odd',
+      part: Object.defineProperty(others, '__proto__', { value, enumerable: true }),
+    });
     const without = { kind: 'Odd', part: { [round]: 1 } };
     const values = [odd(1, { [round]: 1 }), odd('1', { [round]: 1 }), odd(1, { [round]: '1' }), odd(1, {}), without];
     expect(values.map(accepts)).toEqual([true, false, false, false, true]);
@@ -120,13 +148,23 @@ describe('what arrives is accepted as effect accepts it', () => {
     expect(() => accepts({ kind: 'Said', said: { text: 'no JSON', form: 'json' } })).toThrow('Type guard');
   });
 
-  const fields = { kind: Schema.Literal('Heard'), round: CountSchema, from: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(3)) };
+  const fields = {
+    kind: Schema.Literal('Heard'),
+    round: CountSchema,
+    from: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(3)),
+  };
   it.each<[string, (value: unknown) => boolean]>([
     ['a field that nobody named', Schema.is(Schema.Struct(fields))],
     ['a number below its bound', acceptanceOf(Schema.Struct({ ...fields, round: Schema.Int }))],
-    ['a part of a number', acceptanceOf(Schema.Struct({ ...fields, round: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) }))],
+    [
+      'a part of a number',
+      acceptanceOf(Schema.Struct({ ...fields, round: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) })),
+    ],
     ['an item too many', acceptanceOf(Schema.Struct({ ...fields, from: Schema.Array(NodeIdSchema) }))],
-    ['an item of another form', acceptanceOf(Schema.Struct({ ...fields, from: Schema.Array(Schema.String).check(Schema.isMaxLength(3)) }))],
+    [
+      'an item of another form',
+      acceptanceOf(Schema.Struct({ ...fields, from: Schema.Array(Schema.String).check(Schema.isMaxLength(3)) })),
+    ],
     ['a message without a field', acceptanceOf(Schema.Struct({ ...fields, round: Schema.optionalKey(CountSchema) }))],
   ])('and these tests would notice if it let through %s', (_, wrong) => {
     expect(fc.check(sameVerdicts(wrong, Schema.Struct(fields)), { numRuns: 5_000 }).failed).toBe(true);
@@ -141,5 +179,7 @@ it('a filter that throws in a member of a union does so however often the schema
   ];
   const accepts = acceptanceOf(messageWith(Schema.Union(members)));
   const message = { kind: 'Any', part: { text: 'x', tag: 'b' } };
-  expect(new Set(Array.from({ length: 2 * usesBeforeGeneration }, () => verdictOf(accepts, message)))).toEqual(new Set(['throws']));
+  expect(new Set(Array.from({ length: 2 * usesBeforeGeneration }, () => verdictOf(accepts, message)))).toEqual(
+    new Set(['throws']),
+  );
 });

@@ -4,8 +4,13 @@ import { compressionOf } from '../../src/protocols/compression-options.ts';
 it('gives error feedback to the biased methods', () => {
   const names = ['off', 'top-k', 'qsgd', 'sign', 'int8', 'ternary'] as const;
   expect([compressionOf({}), ...names.map((compression) => compressionOf({ compression }))]).toEqual([
-    null, null, { name: 'top-k', keep: 0.01, errorFeedback: true }, { name: 'qsgd', levels: 7, errorFeedback: false },
-    { name: 'sign', errorFeedback: true }, { name: 'int8', errorFeedback: false }, { name: 'ternary', errorFeedback: true },
+    null,
+    null,
+    { name: 'top-k', keep: 0.01, errorFeedback: true },
+    { name: 'qsgd', levels: 7, errorFeedback: false },
+    { name: 'sign', errorFeedback: true },
+    { name: 'int8', errorFeedback: false },
+    { name: 'ternary', errorFeedback: true },
   ]);
 });
 

@@ -1,6 +1,14 @@
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { BitsPerSecond, CountOrOff, DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../src/protocols/quantities.ts';
+import {
+  BitsPerSecond,
+  CountOrOff,
+  DurationUs,
+  DurationUsOrOff,
+  Off,
+  Share,
+  withDefault,
+} from '../../src/protocols/quantities.ts';
 
 const options = Schema.Struct({
   timeout: withDefault(DurationUs, '4s'),
@@ -12,7 +20,10 @@ const options = Schema.Struct({
 describe('schemas of quantities', () => {
   it('decodes text to base units, with defaults in the words of the file', () => {
     expect(Schema.decodeSync(options)({})).toEqual({ timeout: 4_000_000, quorum: 0.7, heartbeat: 1_000_000 });
-    expect(Schema.decodeSync(options)({ heartbeat: 'off', rate: '10 Mbit/s' })).toMatchObject({ heartbeat: null, rate: 10_000_000 });
+    expect(Schema.decodeSync(options)({ heartbeat: 'off', rate: '10 Mbit/s' })).toMatchObject({
+      heartbeat: null,
+      rate: 10_000_000,
+    });
   });
 
   it('encodes what it decoded', () => {
@@ -20,9 +31,12 @@ describe('schemas of quantities', () => {
     expect(Schema.encodeSync(options)(Schema.decodeSync(options)(words))).toEqual(words);
   });
 
-  it.each([[{ quorum: 0.7 }], [{ timeout: 4 }], [{ timeout: '0.5us' }], [{ heartbeat: 'never' }]])('refuses %j', (words) => {
-    expect(() => Schema.decodeUnknownSync(options)(words)).toThrow(/Expected|more precise/u);
-  });
+  it.each([[{ quorum: 0.7 }], [{ timeout: 4 }], [{ timeout: '0.5us' }], [{ heartbeat: 'never' }]])(
+    'refuses %j',
+    (words) => {
+      expect(() => Schema.decodeUnknownSync(options)(words)).toThrow(/Expected|more precise/u);
+    },
+  );
 
   it('says of a share beyond the whole where shares lie, and not that it has too many digits', () => {
     expect(() => Schema.decodeUnknownSync(options)({ quorum: '200%' })).toThrow('"200%" lies outside 0% to 100%');

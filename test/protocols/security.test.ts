@@ -4,27 +4,50 @@ import { describe, expect, it } from 'vitest';
 import type { RecordCommand } from '../../src/kernel/contract.ts';
 import type { Property } from '../../src/kernel/properties.ts';
 import {
-  NonceSchema, agreement, claimAgreement, claimSecret, honestPeersAgree, initiatorAgreement, intruderFinishes, meaningOf, noManInTheMiddle,
-  offerAgreement, ownKey, responderAgreement, sealedSchema, secret,
+  NonceSchema,
+  agreement,
+  claimAgreement,
+  claimSecret,
+  honestPeersAgree,
+  initiatorAgreement,
+  intruderFinishes,
+  meaningOf,
+  noManInTheMiddle,
+  offerAgreement,
+  ownKey,
+  responderAgreement,
+  sealedSchema,
+  secret,
+  type AgreementClaim,
 } from '../../src/protocols/security.ts';
-import type { AgreementClaim } from '../../src/protocols/security.ts';
 
 type Said = readonly [node: string, Pick<RecordCommand, 'kind' | 'data'>];
 
-const keys: Said[] = [['a', ownKey('A')], ['b', ownKey('B')]];
+const keys: Said[] = [
+  ['a', ownKey('A')],
+  ['b', ownKey('B')],
+];
 const leak = (node: string): Said => [node, { kind: 'world-key-leaked', data: { node } }];
 const learned: Said = ['a', { kind: 'world-intruder-learned', data: { node: 'a', secret: 's' } }];
 const offer = (peer: string, binding = 'h'): Said => ['b', offerAgreement({ peer, binding })];
-const claim = (more: Partial<AgreementClaim> = {}): Said => ['a', claimAgreement({ side: 'initiator', peer: 'B', binding: 'h', ...more })];
+const claim = (more: Partial<AgreementClaim> = {}): Said => [
+  'a',
+  claimAgreement({ side: 'initiator', peer: 'B', binding: 'h', ...more }),
+];
 const answer = (peer: string): Said => ['b', claimAgreement({ side: 'responder', peer, binding: 'h' })];
 const shared = (destination: number, peer = 'B'): Said => ['a', claimSecret({ secret: 's', peer, destination })];
 
 function holds(property: Property, history: readonly Said[], before: readonly Said[] = []): boolean {
   const state = property.start();
-  const outcomes = [...before, ...keys, ...history].filter(([, { kind }]) => property.watches.includes(kind))
-    .map(([node, { kind, data }]) => property.observe(state, { sequence: 0, at: 0, node, role: '', honest: true, kind, data }))
+  const outcomes = [...before, ...keys, ...history]
+    .filter(([, { kind }]) => property.watches.includes(kind))
+    .map(([node, { kind, data }]) =>
+      property.observe(state, { sequence: 0, at: 0, node, role: '', honest: true, kind, data }),
+    )
     .filter(({ applies }) => applies);
-  return property.kind === 'always' ? outcomes.every((outcome) => outcome.holds) : outcomes.some((outcome) => outcome.holds);
+  return property.kind === 'always'
+    ? outcomes.every((outcome) => outcome.holds)
+    : outcomes.some((outcome) => outcome.holds);
 }
 
 describe('security', () => {
@@ -40,7 +63,11 @@ describe('security', () => {
     ['a leak of the node at source 1', [leak('a'), claim({ source: 1 })], true],
     ['a leak of the node at source 2', [leak('a'), claim()], false],
   ])('judges agreement after %s', (_, history, expected) => {
-    expect([agreement, initiatorAgreement, responderAgreement].map((one) => holds(one, history))).toEqual([expected, expected, true]);
+    expect([agreement, initiatorAgreement, responderAgreement].map((one) => holds(one, history))).toEqual([
+      expected,
+      expected,
+      true,
+    ]);
   });
 
   it.each([
@@ -49,7 +76,9 @@ describe('security', () => {
     ['the node leaked, and the peer does later', [leak('a')], [leak('b')], [5]],
     ['the peer leaked', [leak('b')], [], []],
   ])('promises secrecy by grade: %s', (_, before, after, promised) => {
-    expect([0, 1, 2, 3, 4, 5].filter((grade) => !holds(secret, [...before, shared(grade), ...after, learned]))).toEqual(promised);
+    expect([0, 1, 2, 3, 4, 5].filter((grade) => !holds(secret, [...before, shared(grade), ...after, learned]))).toEqual(
+      promised,
+    );
   });
 
   it('does not depend on the order in which nodes start and secrets are lost', () => {
@@ -59,7 +88,12 @@ describe('security', () => {
 
   it('needs both ends for a man in the middle, and for an honest session', () => {
     const diverted = claim({ presented: 'X' });
-    const histories = [[diverted, answer('X')], [diverted, answer('A')], [claim(), answer('X')], [claim(), answer('A')]];
+    const histories = [
+      [diverted, answer('X')],
+      [diverted, answer('A')],
+      [claim(), answer('X')],
+      [claim(), answer('A')],
+    ];
     expect(histories.map((history) => holds(noManInTheMiddle, history))).toEqual([false, true, true, true]);
     expect(histories.map((history) => holds(honestPeersAgree, history))).toEqual([false, false, false, true]);
     expect(holds(intruderFinishes, [['', { kind: 'world-intruder-finished', data: {} }]])).toBe(true);
@@ -68,6 +102,9 @@ describe('security', () => {
   it('gives fields their lengths and meanings', () => {
     const accepts = Schema.is(sealedSchema([['nonce']], 50));
     expect([47, 48, 50, 51].map((length) => accepts(new Uint8Array(length)))).toEqual([false, true, true, false]);
-    expect([Schema.optionalKey(NonceSchema), Schema.Uint8Array].map(({ ast }) => meaningOf(ast))).toEqual([{ is: 'nonce' }, undefined]);
+    expect([Schema.optionalKey(NonceSchema), Schema.Uint8Array].map(({ ast }) => meaningOf(ast))).toEqual([
+      { is: 'nonce' },
+      undefined,
+    ]);
   });
 });

@@ -2,22 +2,28 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { decode, encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { decode, encode, type Value } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { defineMessage } from '../../src/protocols/define.ts';
-import { bytesToSign, isSignedBy, SignedFrameSchema } from '../../src/protocols/signed-frames.ts';
-import type { SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { defineMessage } from '../../src/protocols/define.ts';
+import { bytesToSign, isSignedBy, SignedFrameSchema, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { publicKeysOf, signedFrame } from '../support/signatures.ts';
 
-const statement = { from: 'worker-03', incarnation: 2, to: 'aggregator-00', message: { kind: 'Pledged', round: 5, number: 7 } };
+const statement = {
+  from: 'worker-03',
+  incarnation: 2,
+  to: 'aggregator-00',
+  message: { kind: 'Pledged', round: 5, number: 7 },
+};
 const frame = signedFrame(statement);
 const keys = publicKeysOf(['worker-03', 'worker-04']) as Record<string, string>;
 
 describe('a signed frame', () => {
-  it.each([['JavaScript', ed25519Pure.verify], ['OpenSSL', ed25519Node.verify]])('is proof of what its sender said, in %s', (_, verify) => {
+  it.each([
+    ['JavaScript', ed25519Pure.verify],
+    ['OpenSSL', ed25519Node.verify],
+  ])('is proof of what its sender said, in %s', (_, verify) => {
     expect(isSignedBy(frame, keys['worker-03']!, verify)).toBe(true);
     expect(isSignedBy(frame, keys['worker-04']!, verify)).toBe(false);
   });
@@ -52,7 +58,9 @@ describe('what is signed', () => {
 
   it('is the same whether the message was encoded before or not, and never changes its form', () => {
     expect(bytesToSign(statement, encode(statement.message))).toEqual(bytesToSign(statement));
-    expect(toHex(sha256Node(bytesToSign(statement)))).toBe('55fd68de154b6caff3276752f520193ea0fec8e4af794ecb603979bc0f39aec7');
+    expect(toHex(sha256Node(bytesToSign(statement)))).toBe(
+      '55fd68de154b6caff3276752f520193ea0fec8e4af794ecb603979bc0f39aec7',
+    );
   });
 
   it('can be made of a message as deep as a frame may hold', () => {

@@ -2,14 +2,24 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { checkTables, compileChart, drawCompiled, drawSvg, parseChart, readChart, tableNamesOf } from '../../src/report/chart.ts';
-import type { ChartSpecification } from '../../src/report/chart.ts';
 import type { Table } from '../../src/kernel/table.ts';
+import {
+  checkTables,
+  compileChart,
+  drawCompiled,
+  drawSvg,
+  parseChart,
+  readChart,
+  tableNamesOf,
+  type ChartSpecification,
+} from '../../src/report/chart.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const folder = join(repositoryRoot, 'reports', 'charts');
 /** Charts of runs; those of studies learn from their study what they show, and have tests of their own. */
-const names = readdirSync(folder).map((file) => file.replace(/\.json$/u, '')).filter((name) => !name.startsWith('study-'));
+const names = readdirSync(folder)
+  .map((file) => file.replace(/\.json$/u, ''))
+  .filter((name) => !name.startsWith('study-'));
 
 const specification: ChartSpecification = {
   $schema: 'https://vega.github.io/schema/vega-lite/v6.json',
@@ -17,7 +27,14 @@ const specification: ChartSpecification = {
   mark: { type: 'line', clip: true },
   encoding: { x: { field: 'round', type: 'quantitative' }, y: { field: 'value', type: 'quantitative' } },
 };
-const table: Table = { columns: ['round', 'value'], rows: [[1, 0.2], [2, 0.6], [3, 0.9]] };
+const table: Table = {
+  columns: ['round', 'value'],
+  rows: [
+    [1, 0.2],
+    [2, 0.6],
+    [3, 0.9],
+  ],
+};
 
 describe.each(names)('the chart %s', (name) => {
   it('is a specification that compiles, says what it shows, and holds no data', async () => {
@@ -74,7 +91,11 @@ describe('what cannot be drawn is refused in words', () => {
       'is not a vega-lite 6 specification: its $schema says "vega"',
     ],
     ['an empty specification', () => void parseChart('null', 'mine'), 'its $schema says undefined'],
-    ['a mark that does not exist', () => void compileChart({ ...specification, mark: 'blob' }), 'the chart cannot be compiled'],
+    [
+      'a mark that does not exist',
+      () => void compileChart({ ...specification, mark: 'blob' }),
+      'the chart cannot be compiled',
+    ],
     [
       'a warning of vega-lite',
       () => void compileChart({ ...specification, encoding: { ...(specification['encoding'] as object), size: {} } }),
@@ -85,6 +106,8 @@ describe('what cannot be drawn is refused in words', () => {
   });
 
   it.each(['nothing-of-the-kind', '../package', 'a/b', ''])('the name "%s"', async (name) => {
-    await expect(readChart(name)).rejects.toThrow(name === 'nothing-of-the-kind' ? 'there is no chart' : 'is not a valid chart name');
+    await expect(readChart(name)).rejects.toThrow(
+      name === 'nothing-of-the-kind' ? 'there is no chart' : 'is not a valid chart name',
+    );
   });
 });

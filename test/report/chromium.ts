@@ -1,7 +1,6 @@
 /** A Chromium of this machine, for tests that look at pages as a reader would. */
 import { accessSync, constants } from 'node:fs';
-import { chromium } from 'playwright-core';
-import type { Browser, Page } from 'playwright-core';
+import { chromium, type Browser, type Page } from 'playwright-core';
 
 /** Where distributions put it. */
 const usualPlaces = [
@@ -30,8 +29,18 @@ export const chromiumPath: string | undefined = [process.env['ORRERY_CHROMIUM'],
 
 /** Starts it without a window and without anything that speaks to the network by itself. */
 export function launchChromium(executablePath: string, flags: readonly string[] = []): Promise<Browser> {
-  const silence = ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'];
-  return chromium.launch({ executablePath, args: [...silence, '--disable-component-update', '--disable-sync', ...flags], timeout: 0 });
+  const silence = [
+    '--no-sandbox',
+    '--disable-gpu',
+    '--disable-quic',
+    '--no-first-run',
+    '--disable-background-networking',
+  ];
+  return chromium.launch({
+    executablePath,
+    args: [...silence, '--disable-component-update', '--disable-sync', ...flags],
+    timeout: 0,
+  });
 }
 
 /** Opens a page that is waited for as long as its test has: a busy machine takes its time. */

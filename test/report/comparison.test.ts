@@ -1,10 +1,8 @@
 /** Two runs side by side. */
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { comparisonOf } from '../../src/report/comparison.ts';
-import type { ComparedRun } from '../../src/report/comparison.ts';
+import { comparisonOf, scenarioDifferences, type ComparedRun } from '../../src/report/comparison.ts';
 import { readFinishedRun } from '../../src/report/report-files.ts';
-import { scenarioDifferences } from '../../src/report/comparison.ts';
 import { record, storm, withoutReport } from './recorded-runs.ts';
 
 async function compared(overrides: readonly string[]): Promise<ComparedRun> {
@@ -21,11 +19,19 @@ describe('a comparison', () => {
     expect(page).toContain('The traces are of different runs (their headers differ at scenario.');
     const figures = [...page.matchAll(/<figure class="[^"]*" id="chart-([a-z-]+)"/gu)].map(([, name]) => name);
     expect(figures).toEqual([
-      'timeline-a', 'timeline-b', 'compared-accuracy', 'compared-attendance', 'compared-loss', 'compared-commit-delay',
-      'compared-traffic', 'compared-delay',
+      'timeline-a',
+      'timeline-b',
+      'compared-accuracy',
+      'compared-attendance',
+      'compared-loss',
+      'compared-commit-delay',
+      'compared-traffic',
+      'compared-delay',
     ]);
     const [, ...sent] = /<th>accuracy<\/th>.*?<th>bytes sent<\/th><td>([\d,]+)<\/td><td>([\d,]+)<\/td>/su.exec(page)!;
-    const totals = [a, b].map(({ material }) => material.tables.trafficByKind.rows.reduce((sum, [, , bytes]) => sum + Number(bytes), 0));
+    const totals = [a, b].map(({ material }) =>
+      material.tables.trafficByKind.rows.reduce((sum, [, , bytes]) => sum + Number(bytes), 0),
+    );
     expect(sent.map((text) => Number(text.replaceAll(',', '')))).toEqual(totals);
     expect(await comparisonOf(a, b)).toBe(page);
   });

@@ -7,7 +7,8 @@ import { nodeMetricsOf } from '../../src/report/node-metrics-words.ts';
 import { binsOf, NodeMetrics } from '../../src/report/run-tables/node-metrics.ts';
 
 function metricsOf(
-  rows: readonly (readonly [worker: number, round: number, loss: number])[], byzantine: readonly string[] = [],
+  rows: readonly (readonly [worker: number, round: number, loss: number])[],
+  byzantine: readonly string[] = [],
 ): NodeMetrics {
   const metrics = new NodeMetrics(roundReport.nodeMetrics!, new Set(byzantine));
   for (const [worker, round, loss] of rows) {
@@ -17,10 +18,27 @@ function metricsOf(
 }
 
 it('counts the later of two records of a round, and keeps Byzantine nodes and NaN out of distributions', () => {
-  const metrics = metricsOf([[0, 1, 7], [0, 1, 0], [1, 1, 10], [2, 1, 99], [3, 1, Number.NaN], [0, 2, 4], [0, -1, 5]], ['worker-02']);
-  expect(metrics.spreadTable('loss').rows).toEqual([[1, 2, 0, 1, 5, 9, 10], [2, 1, 4, 4, 4, 4, 4]]);
-  expect(metrics.latestTable().rows.slice(0, 3))
-    .toEqual([['worker-00', false, 2, 2, 4], ['worker-01', false, 1, 1, 10], ['worker-02', true, 1, 1, 99]]);
+  const metrics = metricsOf(
+    [
+      [0, 1, 7],
+      [0, 1, 0],
+      [1, 1, 10],
+      [2, 1, 99],
+      [3, 1, Number.NaN],
+      [0, 2, 4],
+      [0, -1, 5],
+    ],
+    ['worker-02'],
+  );
+  expect(metrics.spreadTable('loss').rows).toEqual([
+    [1, 2, 0, 1, 5, 9, 10],
+    [2, 1, 4, 4, 4, 4, 4],
+  ]);
+  expect(metrics.latestTable().rows.slice(0, 3)).toEqual([
+    ['worker-00', false, 2, 2, 4],
+    ['worker-01', false, 1, 1, 10],
+    ['worker-02', true, 1, 1, 99],
+  ]);
   expect(binsOf(Float64Array.of(3, 3))).toEqual([{ from: 3, to: 3, nodes: 2 }]);
 });
 

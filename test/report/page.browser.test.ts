@@ -17,8 +17,23 @@ const wide = { width: 1_200, height: 900 };
 
 /** What is read on a page, of its charts too. */
 const texts = [
-  'h1', 'h2', 'h3', 'p', 'li', 'td', 'th', 'dt', 'dd', 'a', 'code', 'button', 'summary', '.verdict',
-  '.role-axis-label text', '.role-axis-title text', '.role-legend-label text',
+  'h1',
+  'h2',
+  'h3',
+  'p',
+  'li',
+  'td',
+  'th',
+  'dt',
+  'dd',
+  'a',
+  'code',
+  'button',
+  'summary',
+  '.verdict',
+  '.role-axis-label text',
+  '.role-axis-title text',
+  '.role-legend-label text',
 ].join(', ');
 
 let browser: Browser;
@@ -57,11 +72,13 @@ function expectSilence(): void {
 }
 
 function drawingsOf(of: Page) {
-  return of.$$eval('figure.chart', (figures) => figures.map((figure) => ({
-    name: figure.id,
-    isInteractive: figure.querySelector('.drawing > div > svg') !== null,
-    marks: figure.querySelectorAll('svg .role-mark path, svg .role-mark line, svg .role-mark text').length,
-  })));
+  return of.$$eval('figure.chart', (figures) =>
+    figures.map((figure) => ({
+      name: figure.id,
+      isInteractive: figure.querySelector('.drawing > div > svg') !== null,
+      marks: figure.querySelectorAll('svg .role-mark path, svg .role-mark line, svg .role-mark text').length,
+    })),
+  );
 }
 
 describe.skipIf(chromiumPath === undefined)('a report in a browser (needs Chromium)', () => {
@@ -141,7 +158,9 @@ describe.skipIf(chromiumPath === undefined)('a report that is looked at (needs C
 
   it('fits a narrow window, and paper', async () => {
     await page.setViewportSize({ width: 390, height: 800 });
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently).toBeLessThanOrEqual(390);
+    await expect
+      .poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently)
+      .toBeLessThanOrEqual(390);
     await page.setViewportSize(wide);
     const pdf = await page.pdf({ format: 'A4' });
     expect(pdf.subarray(0, 5).toString()).toBe('%PDF-');

@@ -7,9 +7,9 @@
 import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
 import { writeRunReport } from '../../src/report/report-files.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
 import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import { simulateScenario } from '../../src/run/simulate.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -49,8 +49,16 @@ export async function record(
   const loaded = await loadScenario({ file, overrides, systems });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   const result = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice: false,
-    threads: 1, folder, replayLine: 'npx orrery run storm.yaml --seed 1', writeReport: writeRunReport, ...options,
+    scenarioFile: file,
+    files: new Map(),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice: false,
+    threads: 1,
+    folder,
+    replayLine: 'npx orrery run storm.yaml --seed 1',
+    writeReport: writeRunReport,
+    ...options,
   });
   return { folder, result };
 }

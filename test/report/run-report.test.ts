@@ -4,16 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { observedRun } from '../../tools/bench/scenario-runs.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { readFinishedRun, reportOnFolder } from '../../src/report/report-files.ts';
 import { runReportOf } from '../../src/report/run-report.ts';
 import { recordsOf } from '../../src/report/table.ts';
 import { runFiles } from '../../src/run/folder/place.ts';
+import { observedRun } from '../../tools/bench/scenario-runs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { record, storm } from './recorded-runs.ts';
-import type { Recorded } from './recorded-runs.ts';
+import { record, storm, type Recorded } from './recorded-runs.ts';
 
 /** One run for all tests that only read it. */
 let shared: Recorded;
@@ -77,13 +76,19 @@ describe('the report of a run with faults', () => {
   it('comes as pictures and numbers too, which repeat', async () => {
     const place = temporaryFolder();
     const { folder } = shared;
-    const [first, second] = ['one', 'two'].map((name) => ({ svgFolder: join(place, name), csvFolder: join(place, name) }));
+    const [first, second] = ['one', 'two'].map((name) => ({
+      svgFolder: join(place, name),
+      csvFolder: join(place, name),
+    }));
     const written = await reportOnFolder({ folder, systems, ...first! });
     const again = await reportOnFolder({ folder, systems, ...second! });
     const names = written.map((path) => path.split('/').at(-1));
     expect(names).toEqual(expect.arrayContaining(['timeline.svg', 'attendance.csv', 'life-lines.svg']));
-    for (const [index, path] of written.entries()) expect(readFileSync(again[index]!, 'utf8')).toBe(readFileSync(path, 'utf8'));
-    expect(readFileSync(join(place, 'one', 'accuracy-by-round.csv'), 'utf8')).toMatch(/^round,time_s,node,value\r\n1,/u);
+    for (const [index, path] of written.entries())
+      expect(readFileSync(again[index]!, 'utf8')).toBe(readFileSync(path, 'utf8'));
+    expect(readFileSync(join(place, 'one', 'accuracy-by-round.csv'), 'utf8')).toMatch(
+      /^round,time_s,node,value\r\n1,/u,
+    );
   });
 
   it('names a broken promise with its facts, and what never happened', async () => {
@@ -120,7 +125,8 @@ expect: [{ sometimes: a token was repeated }, { eventually: every token came hom
     const words = wordsOf(reportOf(folder));
     const measures = Object.entries(result.measures ?? {});
     expect(measures).toHaveLength(9);
-    for (const [name, value] of measures) expect(words).toContain(`>${name}</td><td class="number">${Number(value.toFixed(3))}</td>`);
+    for (const [name, value] of measures)
+      expect(words).toContain(`>${name}</td><td class="number">${Number(value.toFixed(3))}</td>`);
     expect(words).toMatch(/link-observer by [^<]*<\/td><td[^<]*<\/td><td class="number">4\.0+ s/u);
     expect(words).not.toContain('>at once<');
   });
@@ -150,22 +156,34 @@ describe('a folder that cannot be reported on is refused in words', () => {
     writeFileSync(join(folder, name), edit(readFileSync(join(folder, name), 'utf8')));
 
   it.each<[string, (folder: string) => void, RegExp]>([
-    ['a truncated trace', (folder) => truncateSync(join(folder, 'trace'), 20_000), /trace: it is truncated: 20000 bytes of \d+$/u],
+    [
+      'a truncated trace',
+      (folder) => truncateSync(join(folder, 'trace'), 20_000),
+      /trace: it is truncated: 20000 bytes of \d+$/u,
+    ],
     [
       'a verdict of another version',
       (folder) => edited(folder, 'verdict.json', (text) => text.replace('"events"', '"happenings"')),
       /not a verdict of this version/u,
     ],
-    ['an edited trace', (folder) => {
-      const bytes = readFileSync(join(folder, 'trace'));
-      bytes[bytes.length - 3]! ^= 1;
-      writeFileSync(join(folder, 'trace'), bytes);
-    }, /its trace contradicts its table of segments: segment \d+ /u],
-    ['a trace of another format', (folder) => {
-      const bytes = readFileSync(join(folder, 'trace'));
-      bytes[0] = 0;
-      writeFileSync(join(folder, 'trace'), bytes);
-    }, /this is not a trace/u],
+    [
+      'an edited trace',
+      (folder) => {
+        const bytes = readFileSync(join(folder, 'trace'));
+        bytes[bytes.length - 3]! ^= 1;
+        writeFileSync(join(folder, 'trace'), bytes);
+      },
+      /its trace contradicts its table of segments: segment \d+ /u,
+    ],
+    [
+      'a trace of another format',
+      (folder) => {
+        const bytes = readFileSync(join(folder, 'trace'));
+        bytes[0] = 0;
+        writeFileSync(join(folder, 'trace'), bytes);
+      },
+      /this is not a trace/u,
+    ],
   ])('%s', async (_, spoil, words) => {
     const folder = spoiled(spoil);
     const before = reportOf(folder);
@@ -176,7 +194,10 @@ describe('a folder that cannot be reported on is refused in words', () => {
   it('executes nothing that lies in the folder: a role file that a stored run names is left alone', async () => {
     const folder = spoiled((run) => {
       const scenario = join(run, runFiles.scenario);
-      writeFileSync(join(run, 'planted.ts'), `import { writeFileSync } from 'node:fs';\nwriteFileSync('${join(run, 'ran')}', '');\n`);
+      writeFileSync(
+        join(run, 'planted.ts'),
+        `import { writeFileSync } from 'node:fs';\nwriteFileSync('${join(run, 'ran')}', '');\n`,
+      );
       writeFileSync(scenario, readFileSync(scenario, 'utf8').replace('roles: {}', 'roles: { planted: ./planted.ts }'));
     });
     expect(readFileSync(join(folder, runFiles.scenario), 'utf8')).toContain('planted.ts');
@@ -190,7 +211,12 @@ describe('a run whose report fails', () => {
     const place = temporaryFolder();
     const told: string[] = [];
     const writeReport = () => Promise.reject(new Error('no ink'));
-    await record(storm, ['training.dimensions=8'], { writeReport, onReportFailed: (words) => void told.push(words) }, place);
+    await record(
+      storm,
+      ['training.dimensions=8'],
+      { writeReport, onReportFailed: (words) => void told.push(words) },
+      place,
+    );
     expect(told).toEqual(['no ink']);
     expect(readdirSync(join(place, 'run'))).toContain(runFiles.verdict);
     expect(readdirSync(join(place, 'run'))).not.toContain(runFiles.report);

@@ -2,14 +2,22 @@
 import { fc } from '@fast-check/vitest';
 import Papa from 'papaparse';
 import { describe, expect, it } from 'vitest';
-import { csvOf, recordsOf } from '../../src/report/table.ts';
 import { tableOf } from '../../src/kernel/table.ts';
+import { csvOf, recordsOf } from '../../src/report/table.ts';
 
-const looksLikeFormula = (cell: unknown): boolean => typeof cell === 'string' && /^(?:[=@\t\r]|[+-](?![\d.]+$))/u.test(cell);
+const looksLikeFormula = (cell: unknown): boolean =>
+  typeof cell === 'string' && /^(?:[=@\t\r]|[+-](?![\d.]+$))/u.test(cell);
 
 describe('a table as CSV', () => {
   it('quotes what must be quoted, and leaves null empty', () => {
-    const table = { columns: ['name', 'share, of all'], rows: [['say "so"', 0.5], ['two\nlines', null], ['plain', true]] };
+    const table = {
+      columns: ['name', 'share, of all'],
+      rows: [
+        ['say "so"', 0.5],
+        ['two\nlines', null],
+        ['plain', true],
+      ],
+    };
     expect(csvOf(table)).toBe('name,"share, of all"\r\n"say ""so""",0.5\r\n"two\nlines",\r\nplain,true\r\n');
   });
 
@@ -23,12 +31,16 @@ describe('a table as CSV', () => {
 
   it('says the same when it is read again', () => {
     const cells = fc.tuple(fc.string(), fc.integer(), fc.string());
-    fc.assert(fc.property(fc.array(cells, { minLength: 1 }), (rows) => {
-      const text = csvOf({ columns: ['first', 'second', 'third'], rows });
-      expect(text.endsWith('\r\n')).toBe(true);
-      const { data } = Papa.parse<string[]>(text.slice(0, -2), { newline: '\r\n' });
-      expect(data.slice(1)).toEqual(rows.map((row) => row.map((cell) => (looksLikeFormula(cell) ? `'${cell}` : String(cell)))));
-    }));
+    fc.assert(
+      fc.property(fc.array(cells, { minLength: 1 }), (rows) => {
+        const text = csvOf({ columns: ['first', 'second', 'third'], rows });
+        expect(text.endsWith('\r\n')).toBe(true);
+        const { data } = Papa.parse<string[]>(text.slice(0, -2), { newline: '\r\n' });
+        expect(data.slice(1)).toEqual(
+          rows.map((row) => row.map((cell) => (looksLikeFormula(cell) ? `'${cell}` : String(cell)))),
+        );
+      }),
+    );
   });
 
   it('keeps empty rows and blanks at its end', () => {
@@ -37,8 +49,13 @@ describe('a table as CSV', () => {
   });
 
   it.each([
-    ['=1+1', `"'=1+1"`], ['@SUM(A1)', `"'@SUM(A1)"`], ['+cmd', `"'+cmd"`], ['-1+cmd', `"'-1+cmd"`],
-    ['-1.5', '-1.5'], ['a=1', 'a=1'], [-2, '-2'],
+    ['=1+1', `"'=1+1"`],
+    ['@SUM(A1)', `"'@SUM(A1)"`],
+    ['+cmd', `"'+cmd"`],
+    ['-1+cmd', `"'-1+cmd"`],
+    ['-1.5', '-1.5'],
+    ['a=1', 'a=1'],
+    [-2, '-2'],
   ])('lets no spreadsheet compute %s', (cell, written) => {
     expect(csvOf({ columns: ['a'], rows: [[cell]] })).toBe(`a\r\n${written}\r\n`);
   });
@@ -47,7 +64,13 @@ describe('a table as CSV', () => {
 describe('a table of records', () => {
   it('has null where a record lacks a column, and gives the records back', () => {
     const table = tableOf(['round', 'value'], [{ round: 1, value: 0.5 }, { round: 2 }]);
-    expect(table.rows).toEqual([[1, 0.5], [2, null]]);
-    expect(recordsOf(table)).toEqual([{ round: 1, value: 0.5 }, { round: 2, value: null }]);
+    expect(table.rows).toEqual([
+      [1, 0.5],
+      [2, null],
+    ]);
+    expect(recordsOf(table)).toEqual([
+      { round: 1, value: 0.5 },
+      { round: 2, value: null },
+    ]);
   });
 });

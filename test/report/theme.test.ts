@@ -1,7 +1,6 @@
 /** The colours of reports: every text can be read against every ground (WCAG 2.2, contrast minimum). */
 import { describe, expect, it } from 'vitest';
-import { colourOf, themeDeclarations, withColours } from '../../src/report/theme.ts';
-import type { ColourName, ThemeName } from '../../src/report/theme.ts';
+import { colourOf, themeDeclarations, withColours, type ColourName, type ThemeName } from '../../src/report/theme.ts';
 import { contrastOf } from './contrast.ts';
 
 const texts: readonly ColourName[] = ['ink', 'quiet', 'link', 'good', 'bad', 'alert'];
@@ -24,5 +23,7 @@ describe('contrast', () => {
 
 it('stands in a style sheet by name, and takes the place of the name in a file', () => {
   expect(themeDeclarations('dark')).toContain('--ground: #14171c;');
-  expect(withColours('<path fill="var(--bad)" stroke="var(--unknown)"/>', 'light')).toBe('<path fill="#b34700" stroke="var(--unknown)"/>');
+  expect(withColours('<path fill="var(--bad)" stroke="var(--unknown)"/>', 'light')).toBe(
+    '<path fill="#b34700" stroke="var(--unknown)"/>',
+  );
 });

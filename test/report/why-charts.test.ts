@@ -1,9 +1,9 @@
 /** Pictures of an explanation: they show what was kept, fit their specifications, and repeat. */
 import { describe, expect, it } from 'vitest';
-import { drawInevitable, drawWhy, inevitableTables, whyTables } from '../../src/report/why-charts.ts';
-import { recordsOf } from '../../src/report/table.ts';
 import type { Inevitability } from '../../src/analysis/explain/inevitable.ts';
 import { estimateOfShare } from '../../src/analysis/study/statistics.ts';
+import { recordsOf } from '../../src/report/table.ts';
+import { drawInevitable, drawWhy, inevitableTables, whyTables } from '../../src/report/why-charts.ts';
 import { explained, lentTwice, nothingHeard, subjectOf } from '../support/lease-run.ts';
 
 describe('the space-time diagram', () => {
@@ -34,20 +34,30 @@ describe('the space-time diagram', () => {
 
 describe('the course of certainty', () => {
   const event = { sequence: null, at: 2_000_000, node: 'a-00', words: 'fault crash' };
-  const point = (at: number, failed: number) =>
-    ({ at, after: null, estimate: estimateOfShare(Array.from({ length: 10 }, (_, index) => (index < failed ? 1 : 0))) });
+  const point = (at: number, failed: number) => ({
+    at,
+    after: null,
+    estimate: estimateOfShare(Array.from({ length: 10 }, (_, index) => (index < failed ? 1 : 0))),
+  });
   const [before, later] = [point(1_000_000, 4), point(2_000_001, 10)];
   const jump = { from: before, to: later, events: [event] };
   const course: Inevitability = { curve: [before, later], certainFrom: later.at, certainAfter: event, jump };
 
   it('shows each moment with its interval, and the event after which it was certain once', async () => {
     const tables = inevitableTables(course);
-    expect(recordsOf(tables['course']!)).toMatchObject([{ time_s: 1, share: 0.4, runs: 10 }, { share: 1, high: 1 }]);
-    expect(recordsOf(tables['events']!)).toMatchObject([{ time_s: 2, label: 'certain after a-00: fault crash (2.000000 s)' }]);
+    expect(recordsOf(tables['course']!)).toMatchObject([
+      { time_s: 1, share: 0.4, runs: 10 },
+      { share: 1, high: 1 },
+    ]);
+    expect(recordsOf(tables['events']!)).toMatchObject([
+      { time_s: 2, label: 'certain after a-00: fault crash (2.000000 s)' },
+    ]);
     expect(await drawInevitable(course)).toContain('certain after a-00');
   });
 
   it('shows a failure that was never certain', async () => {
-    expect(await drawInevitable({ curve: [before], certainFrom: null, certainAfter: null, jump: null })).toMatch(/^<svg/u);
+    expect(await drawInevitable({ curve: [before], certainFrom: null, certainAfter: null, jump: null })).toMatch(
+      /^<svg/u,
+    );
   });
 });

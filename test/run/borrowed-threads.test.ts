@@ -1,13 +1,15 @@
 /** Runs of one process take over each other's threads; what cannot serve the next run is ended. */
 import { expect, test } from 'vitest';
+import { borrowThreads } from '../../src/compute/task-runners.ts';
+import type { ThreadPool } from '../../src/compute/threads.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { firstWeightsTask } from '../../src/ml/tasks/training-tasks.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { borrowThreads } from '../../src/compute/task-runners.ts';
-import type { ThreadPool } from '../../src/compute/threads.ts';
 
 function beginTask(pool: ThreadPool, dimensions = 3) {
-  return pool.runner(new BlobStore(sha256Node)).begin(firstWeightsTask, { model: { name: 'bowl', dimensions }, seed: 1, start: null });
+  return pool
+    .runner(new BlobStore(sha256Node))
+    .begin(firstWeightsTask, { model: { name: 'bowl', dimensions }, seed: 1, start: null });
 }
 
 test('the next run takes over the threads of the last, and they still answer', async () => {

@@ -2,17 +2,17 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { builtinRoles } from '../../src/actors/registry.ts';
+import { systems } from '../../src/actors/systems.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { IntentTally, IntentWatch } from '../../src/host/intent.ts';
 import { execute } from '../../src/run/execute.ts';
 import { linesOf } from '../../src/run/folder/journal.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
 import { replayFolder } from '../../src/run/replay.ts';
-import { toYaml } from '../../src/scenario/write.ts';
 import { simulateScenario } from '../../src/run/simulate.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
+import { toYaml } from '../../src/scenario/write.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { systems } from '../../src/actors/systems.ts';
 
 const text = (more: string, adversaries = ''): string => `name: awkward
 nodes: { bootstrap: 2, aggregator: 3, worker: 4, client: 1 }
@@ -28,7 +28,8 @@ limits: { virtualTime: 2m }
 async function load(words: string, folder = temporaryFolder(), seed = 3) {
   const file = writeScenario(folder, words);
   const loaded = await loadScenario({ file, overrides: [], systems, seed });
-  if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
+  if (loaded.kind === 'refused')
+    throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
   return { ...loaded, file };
 }
 
@@ -36,8 +37,14 @@ async function load(words: string, folder = temporaryFolder(), seed = 3) {
 async function run(words: string, seed: number, intent?: IntentWatch) {
   const { scenario, registry } = await load(words, temporaryFolder(), seed);
   return execute(scenario, registry, {
-    files: new Map(), gunzip: (bytes) => bytes, signal: new AbortController().signal, onProgress: () => {}, pure: false,
-    wallSeconds: () => 0, yieldTurn: () => Promise.resolve(), runnerFor: (blobs) => new InlineRunner(blobs),
+    files: new Map(),
+    gunzip: (bytes) => bytes,
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    pure: false,
+    wallSeconds: () => 0,
+    yieldTurn: () => Promise.resolve(),
+    runnerFor: (blobs) => new InlineRunner(blobs),
     ...(intent === undefined ? {} : { honestRole: intent.honestRole }),
   });
 }
@@ -57,12 +64,14 @@ describe('a scenario with buggify points', () => {
 
   it.each([
     [
-      'both', 'buggify: 40%\nchaos: { until: 5s, atOnce: { worker: all }, buggify: 40% }',
+      'both',
+      'buggify: 40%\nchaos: { until: 5s, atOnce: { worker: all }, buggify: 40% }',
       'buggify: is set both here and under chaos: keep one of them',
     ],
     ['a share above 100%', 'buggify: 140%', 'buggify: "140%" lies outside 0% to 100%'],
     [
-      'another world', 'world: memory\nbuggify: 40%',
+      'another world',
+      'world: memory\nbuggify: 40%',
       'buggify: injects unusual behaviour into nodes, which works only in the world sim; this run uses the world memory',
     ],
   ])('is refused with %s', async (_, words, message) => {
@@ -90,7 +99,13 @@ describe('a scenario with buggify points', () => {
     const folder = join(place, 'run');
     const watching = { signal: new AbortController().signal, onProgress: () => {} };
     const { verdict } = await simulateScenario(scenario, registry, {
-      ...watching, scenarioFile: file, files: new Map(), twice: false, folder, replayLine: 'again', threads: 1,
+      ...watching,
+      scenarioFile: file,
+      files: new Map(),
+      twice: false,
+      folder,
+      replayLine: 'again',
+      threads: 1,
     });
     expect([...linesOf(join(folder, 'journal.jsonl'))][0]).toMatch(/"dice":\[\d+,\d+,1\]/u);
     const again = await replayFolder(folder, systems, { ...watching, dataFolder: undefined, replayLine: 'again' });

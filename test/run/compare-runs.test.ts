@@ -1,15 +1,30 @@
 /** Two runs whose chains are the same and whose results are not: what went into the results from outside is named. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { differenceOfRuns } from '../../src/run/second-run.ts';
 import { RunFolder } from '../../src/run/folder.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
+import { differenceOfRuns } from '../../src/run/second-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const passed: VerdictFile = {
-  verdict: 'pass', scenario: 'tiny', seed: 7, world: 'sim', trace: '-', id: '0123456789ab', events: 3, messages: 2,
-  virtualSeconds: 1.5, wallSeconds: 0.25, rounds: 20, accuracy: 0.93, modelHash: null, faultHits: { massacre: 5 },
-  sometimes: { 'it rained': 1 }, rejected: {}, findings: [], replay: 'npx orrery replay runs/tiny/7',
+  verdict: 'pass',
+  scenario: 'tiny',
+  seed: 7,
+  world: 'sim',
+  trace: '-',
+  id: '0123456789ab',
+  events: 3,
+  messages: 2,
+  virtualSeconds: 1.5,
+  wallSeconds: 0.25,
+  rounds: 20,
+  accuracy: 0.93,
+  modelHash: null,
+  faultHits: { massacre: 5 },
+  sometimes: { 'it rained': 1 },
+  rejected: {},
+  findings: [],
+  replay: 'npx orrery replay runs/tiny/7',
 };
 
 /** A run folder without chains, so that only the verdicts can differ. */
@@ -35,7 +50,10 @@ describe('two runs of one scenario', () => {
     ['faultHits', { faultHits: { massacre: 4 } }],
   ] as const)('differ by %s', (key, change) => {
     const found = differenceOfRuns(runOf(passed), runOf({ ...passed, ...change } as VerdictFile));
-    expect(found).toMatchObject({ class: 'nondeterministic', message: expect.stringContaining(`the results differ at ${key}`) as unknown });
+    expect(found).toMatchObject({
+      class: 'nondeterministic',
+      message: expect.stringContaining(`the results differ at ${key}`) as unknown,
+    });
   });
 
   it('differ when only the second crashed, at the event of the crash', () => {

@@ -2,12 +2,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { execute } from '../../src/run/execute.ts';
-import type { ExecutePorts, Execution } from '../../src/run/execute.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { watched } from '../../src/platform/watchdog.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { execute, type ExecutePorts, type Execution } from '../../src/run/execute.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { writeCountingRole } from '../end-to-end/scenario-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -56,7 +55,10 @@ describe('execute', () => {
   });
 
   const told = (words: string): RegExp =>
-    new RegExp(`^TypeError: ${words} \\(node (counting-0[01]), role counting, event [\\w.]+\\) at counting\\.ts:\\d+:\\d+$`, 'u');
+    new RegExp(
+      `^TypeError: ${words} \\(node (counting-0[01]), role counting, event [\\w.]+\\) at counting\\.ts:\\d+:\\d+$`,
+      'u',
+    );
   test.each([
     ['a TypeError', '(() => { throw new TypeError("mine") })()', told('mine')],
     ['a missing field', 'context.peers.length', told("[^\\n]*'length'\\)")],

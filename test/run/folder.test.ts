@@ -1,34 +1,58 @@
 /** A run folder as a whole: written, replaced, refused, opened. */
 import { spawnSync } from 'node:child_process';
 import {
-  chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, truncateSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { decode, encode } from '../../src/kernel/codec.ts';
 import { firstDifference } from '../../src/judge/first-difference.ts';
-import { TraceWriter } from '../../src/judge/trace.ts';
 import { recordsPerSegment } from '../../src/judge/trace-format.ts';
-import { RunFolder } from '../../src/run/folder.ts';
+import { TraceWriter } from '../../src/judge/trace.ts';
+import { decode, encode } from '../../src/kernel/codec.ts';
 import { lockFileName } from '../../src/live/node/storage/lock.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { RunFolder } from '../../src/run/folder.ts';
 import { namedRun } from '../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
 import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';
-import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
-import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
+import { parseVerdictFile, type VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { manyInputs, smallHeader } from '../support/memory-trace.ts';
 import { observed } from '../support/observations.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const measures = [{ name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' }];
-const refused = (words: string) => expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
+const refused = (words: string) =>
+  expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
 
 const verdictOf = (trace: string, extra: Partial<VerdictFile> = {}): VerdictFile => ({
-  verdict: 'pass', scenario: 'tiny', seed: 7, world: 'sim', trace, id: '0123456789ab', events: 3, messages: 2,
-  virtualSeconds: 1.5, wallSeconds: 0.25, rounds: 20, accuracy: 0.93, modelHash: null, faultHits: { massacre: 5 },
-  sometimes: {}, rejected: {}, replay: 'npx orrery replay runs/tiny/7',
+  verdict: 'pass',
+  scenario: 'tiny',
+  seed: 7,
+  world: 'sim',
+  trace,
+  id: '0123456789ab',
+  events: 3,
+  messages: 2,
+  virtualSeconds: 1.5,
+  wallSeconds: 0.25,
+  rounds: 20,
+  accuracy: 0.93,
+  modelHash: null,
+  faultHits: { massacre: 5 },
+  sometimes: {},
+  rejected: {},
+  replay: 'npx orrery replay runs/tiny/7',
   findings: [{ class: 'vacuous', property: 'p', at: 1, node: '', event: 2, message: 'm', facts: [] }],
   ...extra,
 });
@@ -42,11 +66,22 @@ interface WriteOptions {
 /** Writes a whole run of some records and returns its trace hash. */
 function writeRun(path: string, { latest, records = 10, verdict = {} }: WriteOptions = {}): string {
   const folder = new RunFolder({ path, measures, ...(latest === undefined ? {} : { latest }) });
-  const writer = new TraceWriter({ header: smallHeader, sha256: sha256Node, onSegment: (segment) => folder.appendSegment(segment) });
+  const writer = new TraceWriter({
+    header: smallHeader,
+    sha256: sha256Node,
+    onSegment: (segment) => folder.appendSegment(segment),
+  });
   folder.openTrace(writer);
   folder.writeScenario('name: tiny\n');
   for (const { kind, at, node, value } of manyInputs(records)) {
-    folder.appendInput({ sequence: writer.sequence, at, mono: at, node: smallHeader.nodes[node]!, dice: 1, event: { type: 'x', value } });
+    folder.appendInput({
+      sequence: writer.sequence,
+      at,
+      mono: at,
+      node: smallHeader.nodes[node]!,
+      dice: 1,
+      event: { type: 'x', value },
+    });
     writer.append(kind, at, node, encode(value));
   }
   writer.append(5, 3, 0, encode('said'));
@@ -58,8 +93,15 @@ function writeRun(path: string, { latest, records = 10, verdict = {} }: WriteOpt
 }
 
 const everyFile = [
-  'journal.jsonl', 'measures.csv', 'model.safetensors', 'observations', 'observations.segments', 'scenario.resolved.yaml',
-  'trace', 'trace.segments', 'verdict.json',
+  'journal.jsonl',
+  'measures.csv',
+  'model.safetensors',
+  'observations',
+  'observations.segments',
+  'scenario.resolved.yaml',
+  'trace',
+  'trace.segments',
+  'verdict.json',
 ];
 
 describe('a run folder', () => {
@@ -114,12 +156,17 @@ describe('a run folder', () => {
   it('keeps records as private as the journal', () => {
     const path = join(temporaryFolder(), 'run');
     writeRun(path, { records: 3 });
-    for (const name of ['trace', 'observations', 'journal.jsonl']) expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
+    for (const name of ['trace', 'observations', 'journal.jsonl'])
+      expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
   });
 
   it('needs an opened trace before its segments, and its hashes at the end', () => {
     const folder = new RunFolder({ path: join(temporaryFolder(), 'run'), measures });
-    const writer = new TraceWriter({ header: smallHeader, sha256: sha256Node, onSegment: (segment) => folder.appendSegment(segment) });
+    const writer = new TraceWriter({
+      header: smallHeader,
+      sha256: sha256Node,
+      onSegment: (segment) => folder.appendSegment(segment),
+    });
     writer.append(1, 0, 0, encode(1));
     expect(() => writer.finish()).toThrow('openTrace comes before');
     folder.openTrace(writer);
@@ -133,7 +180,9 @@ describe('a folder that cannot be written', () => {
     const root = temporaryFolder();
     writeFileSync(join(root, 'file'), 'kept');
     expect(() => new RunFolder({ path: join(root, 'file'), measures })).toThrow(refused('is not a folder'));
-    expect(() => new RunFolder({ path: join(root, 'file', 'below', 'run'), measures })).toThrow(refused('a part of the path is a file'));
+    expect(() => new RunFolder({ path: join(root, 'file', 'below', 'run'), measures })).toThrow(
+      refused('a part of the path is a file'),
+    );
     expect(readdirSync(root)).toEqual(['file']);
   });
 
@@ -141,7 +190,9 @@ describe('a folder that cannot be written', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'home'));
     writeFileSync(join(root, 'home', 'thesis.txt'), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'home'), measures })).toThrow(refused('holds thesis.txt, which is not part of a run'));
+    expect(() => new RunFolder({ path: join(root, 'home'), measures })).toThrow(
+      refused('holds thesis.txt, which is not part of a run'),
+    );
     renameSync(join(root, 'home'), join(root, 'run.tmp'));
     expect(() => new RunFolder({ path: join(root, 'run'), measures })).toThrow(refused('thesis.txt'));
     expect(readFileSync(join(root, 'run.tmp', 'thesis.txt'), 'utf8')).toBe('kept');
@@ -162,30 +213,45 @@ describe('a folder that cannot be written', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it.skipIf(process.getuid?.() === 0)('is refused without permission, and leaves nothing (needs a user other than root)', () => {
-    const root = temporaryFolder();
-    mkdirSync(join(root, 'closed'));
-    chmodSync(join(root, 'closed'), 0o555);
-    expect(() => new RunFolder({ path: join(root, 'closed', 'a', 'run'), measures })).toThrow(refused('permission is denied'));
-    expect(readdirSync(join(root, 'closed'))).toEqual([]);
-    chmodSync(join(root, 'closed'), 0o755);
-  });
+  it.skipIf(process.getuid?.() === 0)(
+    'is refused without permission, and leaves nothing (needs a user other than root)',
+    () => {
+      const root = temporaryFolder();
+      mkdirSync(join(root, 'closed'));
+      chmodSync(join(root, 'closed'), 0o555);
+      expect(() => new RunFolder({ path: join(root, 'closed', 'a', 'run'), measures })).toThrow(
+        refused('permission is denied'),
+      );
+      expect(readdirSync(join(root, 'closed'))).toEqual([]);
+      chmodSync(join(root, 'closed'), 0o755);
+    },
+  );
 
-  it.each(['data', 'roles', 'report.html', 'model.safetensors'])('is refused when it holds %s alone, as others do', (name) => {
-    const root = temporaryFolder();
-    mkdirSync(join(root, 'results', name), { recursive: true });
-    writeFileSync(join(root, 'results', name, 'pets.csv'), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused(`holds ${name}, which is not part of a run`));
-    expect(readFileSync(join(root, 'results', name, 'pets.csv'), 'utf8')).toBe('kept');
-  });
+  it.each(['data', 'roles', 'report.html', 'model.safetensors'])(
+    'is refused when it holds %s alone, as others do',
+    (name) => {
+      const root = temporaryFolder();
+      mkdirSync(join(root, 'results', name), { recursive: true });
+      writeFileSync(join(root, 'results', name, 'pets.csv'), 'kept');
+      expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(
+        refused(`holds ${name}, which is not part of a run`),
+      );
+      expect(readFileSync(join(root, 'results', name, 'pets.csv'), 'utf8')).toBe('kept');
+    },
+  );
 
-  it.each(['journal.jsonl', 'trace', 'verdict.json'])('is refused when it holds data beside a file %s, and no scenario', (name) => {
-    const root = temporaryFolder();
-    mkdirSync(join(root, 'results', 'data'), { recursive: true });
-    for (const file of [name, 'data/pets.csv']) writeFileSync(join(root, 'results', file), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused('holds data, which is not part of a run'));
-    expect(readFileSync(join(root, 'results', 'data', 'pets.csv'), 'utf8')).toBe('kept');
-  });
+  it.each(['journal.jsonl', 'trace', 'verdict.json'])(
+    'is refused when it holds data beside a file %s, and no scenario',
+    (name) => {
+      const root = temporaryFolder();
+      mkdirSync(join(root, 'results', 'data'), { recursive: true });
+      for (const file of [name, 'data/pets.csv']) writeFileSync(join(root, 'results', file), 'kept');
+      expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(
+        refused('holds data, which is not part of a run'),
+      );
+      expect(readFileSync(join(root, 'results', 'data', 'pets.csv'), 'utf8')).toBe('kept');
+    },
+  );
 
   it('costs no run that has ended: it stands beside what came there meanwhile', () => {
     const root = temporaryFolder();
@@ -197,16 +263,19 @@ describe('a folder that cannot be written', () => {
     expect(readdirSync(join(root, 'run-kept'))).toContain('verdict.json');
   });
 
-  it.skipIf(process.getuid?.() === 0)('costs no run that has ended: the next command puts it there (needs a user other than root)', () => {
-    const root = temporaryFolder();
-    const path = join(root, 'run');
-    const folder = new RunFolder({ path, measures });
-    chmodSync(root, 0o555);
-    expect(() => folder.finish(verdictOf('-'), null)).toThrow(refused('permission is denied'));
-    chmodSync(root, 0o755);
-    expect(namedRun(path)).toBe(path);
-    expect(readdirSync(root)).toEqual(['run']);
-  });
+  it.skipIf(process.getuid?.() === 0)(
+    'costs no run that has ended: the next command puts it there (needs a user other than root)',
+    () => {
+      const root = temporaryFolder();
+      const path = join(root, 'run');
+      const folder = new RunFolder({ path, measures });
+      chmodSync(root, 0o555);
+      expect(() => folder.finish(verdictOf('-'), null)).toThrow(refused('permission is denied'));
+      chmodSync(root, 0o755);
+      expect(namedRun(path)).toBe(path);
+      expect(readdirSync(root)).toEqual(['run']);
+    },
+  );
 
   it('is refused when the scenario cannot name it', () => {
     expect(() => defaultRunPath('.', '../elsewhere', 1)).toThrow(refused('cannot name a folder; use --out'));
@@ -224,7 +293,9 @@ describe('opening a run', () => {
     expect(run.trace!.verify()).toBeUndefined();
     expect(run.observations!.verify()).toBeUndefined();
     expect(run.trace!.reader.index().hash).toBe(trace);
-    expect([...run.trace!.reader.records()].map(({ value }) => value)).toEqual(manyInputs(recordsPerSegment + 5).map(({ value }) => value));
+    expect([...run.trace!.reader.records()].map(({ value }) => value)).toEqual(
+      manyInputs(recordsPerSegment + 5).map(({ value }) => value),
+    );
     run.close();
   });
 
@@ -240,7 +311,10 @@ describe('opening a run', () => {
     writeFileSync(path, bytes);
     const [whole, edited] = [open(join(root, 'whole')), open(join(root, 'edited'))];
     expect(edited.trace!.verify()).toContain('segment 0 (records 0 to 299) is not the one that was written');
-    expect(firstDifference(edited.trace!.reader, whole.trace!.reader)).toMatchObject({ sequence: 200, path: 'value.index' });
+    expect(firstDifference(edited.trace!.reader, whole.trace!.reader)).toMatchObject({
+      sequence: 200,
+      path: 'value.index',
+    });
     whole.close();
     edited.close();
   });
@@ -268,16 +342,32 @@ describe('opening a run', () => {
     ['is a file', (path) => (rmSync(path, { recursive: true }), writeFileSync(path, '')), 'is not a folder'],
     ['has no verdict', (path) => rmSync(join(path, 'verdict.json')), 'is not a run: it has no verdict.json'],
     ['has a broken verdict', (path) => writeFileSync(join(path, 'verdict.json'), '{'), 'it is not JSON'],
-    ['has another verdict', (path) => writeFileSync(join(path, 'verdict.json'), '{"verdict":"maybe"}'), 'Expected "pass"'],
+    [
+      'has another verdict',
+      (path) => writeFileSync(join(path, 'verdict.json'), '{"verdict":"maybe"}'),
+      'Expected "pass"',
+    ],
     ['has no trace', (path) => rmSync(join(path, 'trace')), 'is not a whole run: trace is missing'],
     ['has no segment table', (path) => rmSync(join(path, 'trace.segments')), 'trace.segments is missing'],
     ['has no journal', (path) => rmSync(join(path, 'journal.jsonl')), 'journal.jsonl is missing'],
     ['has no scenario', (path) => rmSync(join(path, 'scenario.resolved.yaml')), 'scenario.resolved.yaml is missing'],
     ['has a truncated trace', (path) => truncateSync(join(path, 'trace'), 400), 'it is truncated: 400 bytes of'],
     ['has an empty trace', (path) => truncateSync(join(path, 'trace'), 0), 'does not begin with "orrtrace"'],
-    ['has a truncated table', (path) => truncateSync(join(path, 'trace.segments'), 60), 'line 2 of the segment table is damaged'],
-    ['has its chains swapped', (path) => renameSync(join(path, 'observations'), join(path, 'trace')), 'it holds the observations'],
-    ['has a trace of another format', (path) => changeFormat(join(path, 'trace')), 'has format 1; this version reads formats 2 and 3'],
+    [
+      'has a truncated table',
+      (path) => truncateSync(join(path, 'trace.segments'), 60),
+      'line 2 of the segment table is damaged',
+    ],
+    [
+      'has its chains swapped',
+      (path) => renameSync(join(path, 'observations'), join(path, 'trace')),
+      'it holds the observations',
+    ],
+    [
+      'has a trace of another format',
+      (path) => changeFormat(join(path, 'trace')),
+      'has format 1; this version reads formats 2 and 3',
+    ],
     ['is a cycle of links', (path) => (rmSync(path, { recursive: true }), symlinkSync(path, path)), 'cycle'],
   ];
 

@@ -16,20 +16,23 @@ import { orreryHere } from '../support/orrery-here.ts';
 /** Less than one block of the tiny model. */
 const fileBytesMax = 140_000;
 
-it.each(['sim', 'tcp'])('a run in the world %s stores no weights, replays, and notices a changed model', async (world) => {
-  const folder = modelProject();
-  const orrery = (...words: string[]) => orreryHere(words, { folder });
-  expect((await orrery('manifest', 'own-model')).stdout).toMatch(/^manifest=model.manifest bytes=\d+/u);
-  const stated = 'inference.manifest=model.manifest';
-  const run = await orrery('run', 'shared.yaml', '--world', world, '--out', 'kept', '--no-report', '--set', stated);
-  expect(run.stdout, run.stderr).toMatch(/^verdict=pass /mu);
-  const stored = globSync('kept/**', { cwd: folder }).filter((name) => !/sqlite|journal|trace|events/u.test(name));
-  expect(stored.filter((name) => statSync(join(folder, name)).size > fileBytesMax)).toEqual([]);
-  expect((await orreryHere(['replay', '.'], { folder: join(folder, 'kept') })).stdout).toMatch(/^verdict=pass /mu);
-  alterModel(folder);
-  const replay = await orreryHere(['replay', 'kept'], { folder });
-  expect(replay.stdout + replay.stderr).toContain('the model own-model has changed since this run was made');
-});
+it.each(['sim', 'tcp'])(
+  'a run in the world %s stores no weights, replays, and notices a changed model',
+  async (world) => {
+    const folder = modelProject();
+    const orrery = (...words: string[]) => orreryHere(words, { folder });
+    expect((await orrery('manifest', 'own-model')).stdout).toMatch(/^manifest=model.manifest bytes=\d+/u);
+    const stated = 'inference.manifest=model.manifest';
+    const run = await orrery('run', 'shared.yaml', '--world', world, '--out', 'kept', '--no-report', '--set', stated);
+    expect(run.stdout, run.stderr).toMatch(/^verdict=pass /mu);
+    const stored = globSync('kept/**', { cwd: folder }).filter((name) => !/sqlite|journal|trace|events/u.test(name));
+    expect(stored.filter((name) => statSync(join(folder, name)).size > fileBytesMax)).toEqual([]);
+    expect((await orreryHere(['replay', '.'], { folder: join(folder, 'kept') })).stdout).toMatch(/^verdict=pass /mu);
+    alterModel(folder);
+    const replay = await orreryHere(['replay', 'kept'], { folder });
+    expect(replay.stdout + replay.stderr).toContain('the model own-model has changed since this run was made');
+  },
+);
 
 it('a run downloads a model that is named on the hub, and its replay needs only the cache', async () => {
   const folder = modelProject();
@@ -42,11 +45,18 @@ it('a run downloads a model that is named on the hub, and its replay needs only 
   });
   onTestFinished(() => void vi.unstubAllEnvs());
   const environment = {
-    HF_ENDPOINT: hub.url, HF_HUB_OFFLINE: '0', HF_TOKEN: '', HF_HUB_CACHE: join(folder, 'cache'),
-    HF_HOME: join(folder, 'cache'), XDG_CACHE_HOME: join(folder, 'cache'),
+    HF_ENDPOINT: hub.url,
+    HF_HUB_OFFLINE: '0',
+    HF_TOKEN: '',
+    HF_HUB_CACHE: join(folder, 'cache'),
+    HF_HOME: join(folder, 'cache'),
+    XDG_CACHE_HOME: join(folder, 'cache'),
   };
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
-  const run = await orreryHere(['run', 'shared.yaml', '--out', 'kept', '--no-report', '--set', 'inference.model=some/model'], { folder });
+  const run = await orreryHere(
+    ['run', 'shared.yaml', '--out', 'kept', '--no-report', '--set', 'inference.model=some/model'],
+    { folder },
+  );
   expect(run.stdout, run.stderr).toMatch(/^verdict=pass /mu);
   expect(globSync('cache/**/model.safetensors', { cwd: folder })).toHaveLength(1);
   vi.stubEnv('HF_HUB_OFFLINE', '1');
@@ -68,7 +78,9 @@ it('a run from a restored checkpoint of the world has the weights, and ends as o
 
 it('a scenario from another machine names no model outside of its folder', async () => {
   const folder = modelProject();
-  const read = (model: string) => readModelFile(modelFileName(model, 'int8'), false, { bases: [folder], isForeign: true });
+  const read = (model: string) =>
+    readModelFile(modelFileName(model, 'int8'), false, { bases: [folder], isForeign: true });
   expect(await read('own-model')).toBeInstanceOf(Uint8Array);
-  for (const model of [join(folder, 'own-model'), '../own-model']) expect(await read(model)).toContain("outside of the scenario's folder");
+  for (const model of [join(folder, 'own-model'), '../own-model'])
+    expect(await read(model)).toContain("outside of the scenario's folder");
 });

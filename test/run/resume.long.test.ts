@@ -17,15 +17,22 @@ it('runs the commands of the manual, and replays without the earlier folder', as
   const first = join(place, 'first');
   const { modelHash } = await passed(place, 'whole', undefined, ...six);
   await passed(place, 'first', undefined);
-  expect(await passed(place, 'second', undefined, '--resume', first, ...six))
-    .toMatchObject({ modelHash, rounds: 6, replay: expect.stringMatching(/--resume \S+first$/u) });
+  expect(await passed(place, 'second', undefined, '--resume', first, ...six)).toMatchObject({
+    modelHash,
+    rounds: 6,
+    replay: expect.stringMatching(/--resume \S+first$/u),
+  });
   expect(readdirSync(join(place, 'second', 'checkpoints'))).toEqual(['4', '6']);
   expect(readFileSync(join(place, 'second', 'checkpoint'))).toEqual(readFileSync(join(place, 'whole', 'checkpoint')));
-  expect(await passed(place, 'first', undefined, '--resume', join(first, 'checkpoints', '2'), ...six)).toMatchObject({ modelHash });
+  expect(await passed(place, 'first', undefined, '--resume', join(first, 'checkpoints', '2'), ...six)).toMatchObject({
+    modelHash,
+  });
   rmSync(first, { recursive: true });
   expect(await orrery(['replay', join(place, 'second')], engine)).toMatchObject({ exitCode: 0 });
-  expect(await attempt(place, 'never', undefined, '--resume', first))
-    .toMatchObject({ exitCode: 2, words: [expect.stringContaining('has no checkpoint and no model.safetensors')] });
+  expect(await attempt(place, 'never', undefined, '--resume', first)).toMatchObject({
+    exitCode: 2,
+    words: [expect.stringContaining('has no checkpoint and no model.safetensors')],
+  });
 });
 
 it.each([
@@ -55,11 +62,17 @@ it('continues a live run in the simulator, and the other way round', async () =>
 it('continues a folder of the first version from its model and round', async () => {
   const place = temporaryFolder();
   cpSync(new URL('../compatibility/stored/runs/training/1', import.meta.url), join(place, 'old'), { recursive: true });
-  const { words, exitCode } = await attempt(place, 'new', 'model: softmax, localEpochs: 1, rate: 0, rounds: 5, resume: old');
+  const { words, exitCode } = await attempt(
+    place,
+    'new',
+    'model: softmax, localEpochs: 1, rate: 0, rounds: 5, resume: old',
+  );
   expect(exitCode, words.join('\n')).toBe(0);
   expect(words.join('\n')).toContain('The earlier run has no checkpoint');
   expect(readFileSync(join(place, 'new', 'measures.csv'), 'utf8').split('\n')[1]).toMatch(/^4,/u);
-  const [old, now] = ['old', 'new'].map((run) => JSON.parse(readFileSync(join(place, run, 'verdict.json'), 'utf8')).modelHash);
+  const [old, now] = ['old', 'new'].map(
+    (run) => JSON.parse(readFileSync(join(place, run, 'verdict.json'), 'utf8')).modelHash,
+  );
   expect(now).toBe(old);
 });
 
@@ -74,13 +87,16 @@ it('continues a run with Oort on live nodes without a selection', async () => {
   const place = temporaryFolder();
   const words = 'model: bowl, dimensions: 2';
   await passed(place, 'first', `${words}, rounds: 1, selection: { workers: 4, by: oort }`);
-  expect(await passed(place, 'live', `${words}, rounds: 3, resume: first`, '--world', 'memory')).toMatchObject({ rounds: 3 });
+  expect(await passed(place, 'live', `${words}, rounds: 3, resume: first`, '--world', 'memory')).toMatchObject({
+    rounds: 3,
+  });
 });
 
 it('leaves each run of a chain in its folder', async () => {
   const folder = temporaryFolder();
   const run = ['run', writeScenario(folder, inTwoParts), '--no-report', '--threads', '1'];
   await orreryHere(run, { folder });
-  for (const rounds of [4, 5, 6]) await orreryHere([...run, '--resume', 'latest', '--set', `training.rounds=${rounds}`], { folder });
+  for (const rounds of [4, 5, 6])
+    await orreryHere([...run, '--resume', 'latest', '--set', `training.rounds=${rounds}`], { folder });
   expect(readdirSync(join(folder, 'runs/in-two-parts'))).toEqual(['1', '1-resumed', '1-resumed-2', '1-resumed-3']);
 });

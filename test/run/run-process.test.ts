@@ -1,4 +1,7 @@
-/** A process that makes runs for a hunt or a study ends when its parent wants it, and not by what reaches all of their group. */
+/**
+ * A process that makes runs for a hunt or a study ends when its parent wants it, and not by what reaches all of their
+ * group.
+ */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

@@ -1,18 +1,17 @@
 /** A scenario whose role has a signed kind: prepared with keys, executed, stored, replayed and folded. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
-import { execute } from '../../src/run/execute.ts';
-import type { ExecutePorts } from '../../src/run/execute.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { execute, type ExecutePorts } from '../../src/run/execute.ts';
 import { linesOf } from '../../src/run/folder/journal.ts';
+import { replayFolder } from '../../src/run/replay.ts';
+import { simulateScenario } from '../../src/run/simulate.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { prepare } from '../../src/scenario/prepare.ts';
-import { replayFolder } from '../../src/run/replay.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
-import { simulateScenario } from '../../src/run/simulate.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 import { identitiesOf, publicKeysOf } from '../support/signatures.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -49,7 +48,8 @@ describe('a scenario whose role knows keys', () => {
     const publicKeyOf = (node: string) => (asked.push(node), identitiesOf(seed).publicKeyOf(node));
     const supplies = { ...noData, sha256: sha256Node, publicKeyOf };
     const { specifications } = prepare(scenario, registry, supplies, new BlobStore(sha256Node));
-    for (const { config } of specifications) expect(config['publicKeys']).toEqual(publicKeysOf(ids, identitiesOf(seed)));
+    for (const { config } of specifications)
+      expect(config['publicKeys']).toEqual(publicKeysOf(ids, identitiesOf(seed)));
     expect(asked).toEqual(ids);
     const { knowsKeysOf: _, ...ignorant } = registry.roles.get('witness')!;
     const without = { ...registry, roles: new Map([['witness', ignorant]]) };
@@ -60,10 +60,16 @@ describe('a scenario whose role knows keys', () => {
 
   it('gives one trace with signatures in JavaScript and by OpenSSL', async () => {
     const { scenario, registry } = await load(temporaryFolder());
-    const run = (ports: Partial<ExecutePorts>) => execute(scenario, registry, {
-      ...noData, ...watching, pure: false, wallSeconds: () => 0, yieldTurn: () => Promise.resolve(),
-      runnerFor: (blobs) => new InlineRunner(blobs), ...ports,
-    });
+    const run = (ports: Partial<ExecutePorts>) =>
+      execute(scenario, registry, {
+        ...noData,
+        ...watching,
+        pure: false,
+        wallSeconds: () => 0,
+        yieldTurn: () => Promise.resolve(),
+        runnerFor: (blobs) => new InlineRunner(blobs),
+        ...ports,
+      });
     const pure = await run({ signatures: ed25519Pure });
     expect(pure.findings).toEqual([]);
     expect((await run({ signatures: ed25519Node, sha256: sha256Node })).hashes).toEqual(pure.hashes);
@@ -75,9 +81,17 @@ describe('a scenario whose role knows keys', () => {
     const { scenario, registry, file } = await load(place);
     const folder = join(place, 'run');
     const { verdict } = await simulateScenario(scenario, registry, {
-      ...watching, scenarioFile: file, files: new Map(), twice: false, folder, replayLine: 'again', threads: 1,
+      ...watching,
+      scenarioFile: file,
+      files: new Map(),
+      twice: false,
+      folder,
+      replayLine: 'again',
+      threads: 1,
     });
-    const proofs = [...linesOf(join(folder, 'journal.jsonl'))].filter((line) => /"signature":"[0-9a-f]{128}"/u.test(line));
+    const proofs = [...linesOf(join(folder, 'journal.jsonl'))].filter((line) =>
+      /"signature":"[0-9a-f]{128}"/u.test(line),
+    );
     expect(proofs.length).toBeGreaterThan(12);
     const again = await replayFolder(folder, [], { ...watching, dataFolder: undefined, replayLine: 'again' });
     expect(again.verdict.findings).toEqual(verdict.findings);

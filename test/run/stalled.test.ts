@@ -24,12 +24,14 @@ it('ends after five minutes of nothing new, or as the scenario says, and is repl
     const path = join(folder, name);
     expect(await storeRun(file, path, { sets })).toBe('stalled');
     const { findings, virtualSeconds } = JSON.parse(await readFile(join(path, 'verdict.json'), 'utf8')) as {
-      findings: { message: string }[]; virtualSeconds: number;
+      findings: { message: string }[];
+      virtualSeconds: number;
     };
     return { path, virtualSeconds, message: findings[0]!.message };
   };
   const byDefault = await run('default');
-  const limit = /^client-00 had not finished when nothing new had happened for 5m \(limits.stalledAfter\), since \d+\.\d s\n/u;
+  const limit =
+    /^client-00 had not finished when nothing new had happened for 5m \(limits.stalledAfter\), since \d+\.\d s\n/u;
   expect(byDefault.message).toMatch(limit);
   expect(byDefault.message).toMatch(/\nclient-00 waited in presence\.announced, asking\.following\n/u);
   expect(byDefault.virtualSeconds).toBeLessThan(400);

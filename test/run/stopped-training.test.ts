@@ -24,7 +24,10 @@ it('gives the reason with everything that it kept from happening', async () => {
   writeFileSync(join(folder, 'points.csv'), ['x,y,label', ...points].join('\n'));
   writeFileSync(join(folder, 'too-fast.yaml'), scenario);
   const out = join(folder, 'run');
-  const { exitCode, words } = await orrery(['run', join(folder, 'too-fast.yaml'), '--quiet', '--no-report', '--out', out], engine);
+  const { exitCode, words } = await orrery(
+    ['run', join(folder, 'too-fast.yaml'), '--quiet', '--no-report', '--out', out],
+    engine,
+  );
   expect(exitCode).toBe(22);
   expect(words.join(' ').replaceAll(/\s+/gu, ' ')).toContain('training diverged');
   const { findings } = JSON.parse(readFileSync(join(out, 'verdict.json'), 'utf8')) as VerdictFile;
@@ -36,7 +39,9 @@ it('gives the reason with everything that it kept from happening', async () => {
     'training finished',
   ]);
   for (const { message, facts } of findings) {
-    expect(message).toMatch(/the training was stopped before a round was closed: .* training diverged: .*; lower the learning rate$/u);
+    expect(message).toMatch(
+      /the training was stopped before a round was closed: .* training diverged: .*; lower the learning rate$/u,
+    );
     expect(message.match(/was stopped/gu)).toHaveLength(1);
     expect(facts!.map(({ words: said }) => said)).toEqual([expect.stringMatching(/^the training was stopped/u)]);
   }

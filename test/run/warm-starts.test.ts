@@ -5,8 +5,7 @@ import { systems } from '../../src/actors/systems.ts';
 import { IntentWatch } from '../../src/host/intent.ts';
 import { TracedInputs } from '../../src/run/traced-input.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
-import { WarmStarts } from '../../src/run/warm-starts.ts';
-import type { SavedStart } from '../../src/run/warm-starts.ts';
+import { WarmStarts, type SavedStart } from '../../src/run/warm-starts.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
@@ -35,7 +34,10 @@ afterEach(() => vi.restoreAllMocks());
 
 describe('the key', () => {
   const scenarios = seedsFrom(1, 120).map((seed) => scenarioOf(seed));
-  const [cold, warm] = [scenarios.filter((one) => one.warm === undefined), scenarios.filter((one) => one.warm !== undefined)];
+  const [cold, warm] = [
+    scenarios.filter((one) => one.warm === undefined),
+    scenarios.filter((one) => one.warm !== undefined),
+  ];
 
   test('leaves the stated share of seeds the runs that they have without it', () => {
     expect(Math.abs(cold.length - 30)).toBeLessThan(10);
@@ -44,7 +46,9 @@ describe('the key', () => {
 
   test('gives the others one of its starts, with its adversaries, and faults after it', () => {
     expect(new Set(warm.map((one) => JSON.stringify([one.warm, one.wrap]))).size).toBe(4);
-    const moments = warm.flatMap(({ faults }) => faults.flatMap(({ trigger }) => (trigger.kind === 'time' ? [trigger.atUs] : [])));
+    const moments = warm.flatMap(({ faults }) =>
+      faults.flatMap(({ trigger }) => (trigger.kind === 'time' ? [trigger.atUs] : [])),
+    );
     expect(Math.min(...moments)).toBe(2_000_000);
   });
 
@@ -65,8 +69,10 @@ describe('the key', () => {
   });
 
   test.each([
-    ['warm.until=0s', 'warm.until: the shared start must last longer'], ['warm.until=10s', 'warm.until: leaves the seeds no time'],
-    ['warm.seed=1', 'warm.seed: gives every run the same start'], ['warm.starts=65', 'warm.starts: '],
+    ['warm.until=0s', 'warm.until: the shared start must last longer'],
+    ['warm.until=10s', 'warm.until: leaves the seeds no time'],
+    ['warm.seed=1', 'warm.seed: gives every run the same start'],
+    ['warm.starts=65', 'warm.starts: '],
   ])('refuses %s', (set, words) => expect(problemsOf(text, [set], registry)).toEqual([expect.stringContaining(words)]));
 });
 
@@ -76,24 +82,32 @@ function hunter(): (scenario: ResolvedScenario) => Promise<object> {
   return async (scenario) => {
     const execution = await runner.execute(scenario, { registry, files, intent, quick: true });
     const { wallSeconds: _, pendingPeak: __, blobBytesPeak: ___, ancestors, ...figures } = execution;
-    const causes = seedsFrom(1, execution.hashes.records).map((event) => ancestors(event, 2).at(-1)?.sequence).join();
+    const causes = seedsFrom(1, execution.hashes.records)
+      .map((event) => ancestors(event, 2).at(-1)?.sequence)
+      .join();
     return { ...figures, ...trialEnd(execution), causes, intent: intent.take() };
   };
 }
 
 describe('a restored start', () => {
-  test.each([1, 2])('gives the run that is simulated from its first event, for any seeds and moment (draws %i)', async (draws) => {
-    const seeds = fc.uniqueArray(fc.nat(), { minLength: 3, maxLength: 3 });
-    await fc.assert(fc.asyncProperty(seeds, fc.integer({ min: 1, max: 3_000 }), async ([first, ...others], untilMs) => {
-      const sets = [`draws=${draws}`, `warm={ until: ${untilMs}ms, seed: ${first} }`];
-      const of = (seed: number): ResolvedScenario => resolved(coldText, sets, { seed }, registry);
-      const [run, load] = [hunter(), vi.spyOn(SimWorld.prototype, 'load').mockClear()];
-      // A training that is over within its start leaves none.
-      fc.pre(((await run(of(first!))) as { virtualUs: number }).virtualUs >= untilMs * 1_000);
-      for (const seed of others) expect(await run(of(seed))).toEqual(await hunter()(of(seed)));
-      expect(load).toHaveBeenCalledTimes(others.length);
-    }), { numRuns: 2 });
-  });
+  test.each([1, 2])(
+    'gives the run that is simulated from its first event, for any seeds and moment (draws %i)',
+    async (draws) => {
+      const seeds = fc.uniqueArray(fc.nat(), { minLength: 3, maxLength: 3 });
+      await fc.assert(
+        fc.asyncProperty(seeds, fc.integer({ min: 1, max: 3_000 }), async ([first, ...others], untilMs) => {
+          const sets = [`draws=${draws}`, `warm={ until: ${untilMs}ms, seed: ${first} }`];
+          const of = (seed: number): ResolvedScenario => resolved(coldText, sets, { seed }, registry);
+          const [run, load] = [hunter(), vi.spyOn(SimWorld.prototype, 'load').mockClear()];
+          // A training that is over within its start leaves none.
+          fc.pre(((await run(of(first!))) as { virtualUs: number }).virtualUs >= untilMs * 1_000);
+          for (const seed of others) expect(await run(of(seed))).toEqual(await hunter()(of(seed)));
+          expect(load).toHaveBeenCalledTimes(others.length);
+        }),
+        { numRuns: 2 },
+      );
+    },
+  );
 
   test.each([400, 1_500])('gives the same run with vaults, from %i ms into handshakes and chats', async (untilMs) => {
     const chat = `name: vaults
@@ -119,14 +133,15 @@ limits: { virtualTime: 8s }
     for (const seed of [1, 2, 3, 4]) await run(scenarioOf(seed, 'warm.cold=0%'));
     const worlds = begin.mock.contexts.map((world) => new WeakRef(world as object));
     begin.mockClear();
-    expect([worlds.length, await survivors(worlds) < 4]).toEqual([4, true]);
+    expect([worlds.length, (await survivors(worlds)) < 4]).toEqual([4, true]);
     await run(scenarioOf(5, 'warm.cold=0%'));
     expect(begin).not.toHaveBeenCalled();
   });
 
   test('is not given to a run that would begin otherwise, and the cache is bounded', () => {
     const [starts, start] = [new WarmStarts(), {} as SavedStart];
-    const slotOf = (seed: number, ...sets: string[]) => starts.slotOf(scenarioOf(seed, 'warm.cold=0%', ...sets), [files]);
+    const slotOf = (seed: number, ...sets: string[]) =>
+      starts.slotOf(scenarioOf(seed, 'warm.cold=0%', ...sets), [files]);
     slotOf(1)!.keep(start, { inputs: 60_000, blobBytes: 0 });
     expect(slotOf(5)!.saved).toBe(start);
     expect(slotOf(2)!.saved).toBeUndefined();
@@ -139,7 +154,12 @@ limits: { virtualTime: 8s }
 
 test('a run that stands still within its start waits for the faults behind it', async () => {
   const faults = '[{ id: nap, at: 1ms, kill: { aggregator: 3 } }, { id: wake, at: 40s, restart: { aggregator: 3 } }]';
-  const sets = [`faults=${faults}`, 'limits={ virtualTime: 2m, stalledAfter: 10s }', 'start.stagger=1us', 'warm={ until: 35s, seed: 2 }'];
+  const sets = [
+    `faults=${faults}`,
+    'limits={ virtualTime: 2m, stalledAfter: 10s }',
+    'start.stagger=1us',
+    'warm={ until: 35s, seed: 2 }',
+  ];
   const scenario = resolved(coldText.replace(/^chaos.*\n/mu, ''), sets, {}, registry);
   expect((await new TrialRunner().execute(scenario, { registry, files })).summary.faultHits['wake']).toBe(3);
 });

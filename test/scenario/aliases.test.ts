@@ -2,13 +2,14 @@
 import { expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
 
-const run = (model: string, always: string) => runScenario({
-  name: 'aliases',
-  seed: 1,
-  nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
-  training: { model, dimensions: 4, rounds: 1 },
-  expect: [{ always }, { sometimes: 'round-closed' }],
-});
+const run = (model: string, always: string) =>
+  runScenario({
+    name: 'aliases',
+    seed: 1,
+    nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
+    training: { model, dimensions: 4, rounds: 1 },
+    expect: [{ always }, { sometimes: 'round-closed' }],
+  });
 
 test('both spellings of a model and of a property give the same trace', async () => {
   const plain = await run('quadratic', 'one log entry at each index');

@@ -13,7 +13,12 @@ describe('bad input is named with file, line, key and the nearest right word', (
   });
 
   it.each([
-    ['an unknown key', 'loss: 0.5%', 'los: 0.5%', 'base.yaml:5:26: network.los: unknown key "los"; did you mean "loss"?'],
+    [
+      'an unknown key',
+      'loss: 0.5%',
+      'los: 0.5%',
+      'base.yaml:5:26: network.los: unknown key "los"; did you mean "loss"?',
+    ],
     [
       'an unknown key of a section',
       'rounds: 20',
@@ -32,9 +37,19 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'kill: { region: eu }',
       'selects by region, but the network has none: define them in network.latency.regions',
     ],
-    ['a key that nobody knows', 'faults:', 'environment: {}\nfaults:', 'base.yaml:6:1: environment: unknown key "environment"'],
+    [
+      'a key that nobody knows',
+      'faults:',
+      'environment: {}\nfaults:',
+      'base.yaml:6:1: environment: unknown key "environment"',
+    ],
     ['a number without unit', '4s', '4', 'base.yaml:4:38: training.roundTimeout: 4 has no unit: expected a duration'],
-    ['a chance without unit', '0.5%', '0.005', 'base.yaml:5:26: network.loss: 0.005 has no unit: expected a percentage'],
+    [
+      'a chance without unit',
+      '0.5%',
+      '0.005',
+      'base.yaml:5:26: network.loss: 0.005 has no unit: expected a percentage',
+    ],
     ['a wrong unit', '0.5%', '0.5%, bandwidth: 10 Mbits/s', 'did you mean "10 Mbit/s"?'],
     [
       'a wrong word',
@@ -48,7 +63,12 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'worker: 41',
       'kill.worker: asks for 41 nodes of role worker, but there are only 40',
     ],
-    ['a range that matches nothing', 'worker: 5', 'worker: 50..60', 'matches nothing: no worker has an index in 50..60'],
+    [
+      'a range that matches nothing',
+      'worker: 5',
+      'worker: 50..60',
+      'matches nothing: no worker has an index in 50..60',
+    ],
     [
       'a role without nodes',
       '{ worker: 5 }',
@@ -56,7 +76,12 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'matches nothing: this scenario has no node of role gossiper',
     ],
     ['an unknown state', '{ worker: 5 }', '{ aggregator: leadr }', 'did you mean "leader"?'],
-    ['an unknown id', '{ worker: 5 }', '{ id: worker-3 }', 'massacre.kill.id: unknown node "worker-3" in this scenario'],
+    [
+      'an unknown id',
+      '{ worker: 5 }',
+      '{ id: worker-3 }',
+      'massacre.kill.id: unknown node "worker-3" in this scenario',
+    ],
     [
       'a round beyond the last',
       'round 5',
@@ -77,8 +102,18 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'expected a moment such as 12s, round 5 or round 5 + 200ms, got "around 5"',
     ],
     ['an unknown phrase', 'one model per round', 'one model a round', 'base.yaml:9:5: expect.0.always: unknown phrase'],
-    ['a key that belongs into a section', 'name: base', 'name: base\nroundTimeout: 4s', 'did you mean "training.roundTimeout"?'],
-    ['a phrase like no other', 'one model per round', 'zzz', 'unknown phrase "zzz": `orrery doctor --properties` lists them'],
+    [
+      'a key that belongs into a section',
+      'name: base',
+      'name: base\nroundTimeout: 4s',
+      'did you mean "training.roundTimeout"?',
+    ],
+    [
+      'a phrase like no other',
+      'one model per round',
+      'zzz',
+      'unknown phrase "zzz": `orrery doctor --properties` lists them',
+    ],
     [
       'a phrase of a role that is not there',
       'one model per round',
@@ -93,17 +128,38 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ],
     ['an unknown measure', 'accuracy:', 'acuracy:', 'unknown measure "acuracy"; did you mean "accuracy"?'],
     ['an unreadable bound', '>= 0.90', 'about 0.9', 'expected a comparison such as ">= 0.90" or "< 5%"'],
-    ['a bound twice', '  - sometimes: a round', `${'  - always: { accuracy: "> 0" }\n'.repeat(2)}  - sometimes: a round`, 'expected twice'],
+    [
+      'a bound twice',
+      '  - sometimes: a round',
+      `${'  - always: { accuracy: "> 0" }\n'.repeat(2)}  - sometimes: a round`,
+      'expected twice',
+    ],
     [
       'nothing that has to happen',
       '  - sometimes: a round closed without full attendance\n  - eventually: { accuracy: ">= 0.90", within: 20 rounds }\n',
-      '', 'needs at least one "sometimes"',
+      '',
+      'needs at least one "sometimes"',
     ],
     ['a missing name', 'name: base\n', '', 'base.yaml:1:1: name: is missing'],
     ['duplication on streams', 'loss: 0.5%', 'duplicate: 1%', 'network.duplicate: cannot happen on a stream'],
-    ['no nodes at all', '{ bootstrap: 3, aggregator: 1, worker: 40, client: 2 }', '{ worker: 0 }', 'nodes: has no nodes'],
-    ['a run without end', 'faults:', 'limits: { virtualTime: 9999h }\nfaults:', 'limits.virtualTime: a run may last at most '],
-    ['a run that is stalled at once', 'faults:', 'limits: { stalledAfter: 0s }\nfaults:', 'limits.stalledAfter: must be longer than 0us'],
+    [
+      'no nodes at all',
+      '{ bootstrap: 3, aggregator: 1, worker: 40, client: 2 }',
+      '{ worker: 0 }',
+      'nodes: has no nodes',
+    ],
+    [
+      'a run without end',
+      'faults:',
+      'limits: { virtualTime: 9999h }\nfaults:',
+      'limits.virtualTime: a run may last at most ',
+    ],
+    [
+      'a run that is stalled at once',
+      'faults:',
+      'limits: { stalledAfter: 0s }\nfaults:',
+      'limits.stalledAfter: must be longer than 0us',
+    ],
     [
       'a section for nobody',
       'bootstrap: 3, aggregator: 1, worker: 40, client: 2',
@@ -116,11 +172,21 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'latency: { constant: 1ms, uniform: { min: 1ms, max: 2ms } }',
       'expected exactly one of constant',
     ],
-    ['a list instead of keys', 'network: { profile: wan, loss: 0.5% }', 'network: [1]', 'network: expected { profile, latency, loss'],
+    [
+      'a list instead of keys',
+      'network: { profile: wan, loss: 0.5% }',
+      'network: [1]',
+      'network: expected { profile, latency, loss',
+    ],
     ['text instead of a list', 'rounds: 20', 'rounds: many', 'training.rounds: expected a number, got "many"'],
     ['a number that is not whole', 'rounds: 20', 'rounds: 2.5', 'training.rounds: expected an integer, got 2.5'],
     ['nothing instead of a value', 'rounds: 20', 'rounds: ', 'training.rounds: expected a number, got nothing'],
-    ['a number out of range', 'rounds: 20', 'rounds: 2000', 'training.rounds: expected a value between 1 and 1000, got 2000'],
+    [
+      'a number out of range',
+      'rounds: 20',
+      'rounds: 2000',
+      'training.rounds: expected a value between 1 and 1000, got 2000',
+    ],
     ['a seed that is too large', 'name: base', 'name: base\nseed: 9007199254740993', 'seed: expected an integer'],
     ['digits beyond the microsecond', '4s', '0.5us', 'training.roundTimeout: "0.5us" is more precise'],
     [
@@ -129,10 +195,20 @@ describe('bad input is named with file, line, key and the nearest right word', (
       '{ always: one model per round, breaks: one model per round }',
       'expect.0: expected exactly one of',
     ],
-    ['a measure without a name', 'accuracy: ">= 0.90", ', '', 'expect.2.eventually: expected exactly one measure: accuracy'],
+    [
+      'a measure without a name',
+      'accuracy: ">= 0.90", ',
+      '',
+      'expect.2.eventually: expected exactly one measure: accuracy',
+    ],
     ['a time bound elsewhere', 'eventually:', 'always:', 'expect.2.always.within: does not apply under always'],
     ['an index twice', 'worker: 40', 'worker: [1, 1, 2, 3, 4, 5]', 'nodes.worker: names an index twice'],
-    ['a bandwidth of nothing', 'loss: 0.5%', 'bandwidth: 0 bit/s', 'network.bandwidth: a bandwidth must be greater than 0'],
+    [
+      'a bandwidth of nothing',
+      'loss: 0.5%',
+      'bandwidth: 0 bit/s',
+      'network.bandwidth: a bandwidth must be greater than 0',
+    ],
     ['an upside-down range', 'loss: 0.5%', 'latency: { uniform: { min: 3ms, max: 2ms } }', 'min is larger than max'],
   ])('%s', (_what, from, to, message) => {
     expect(problemsOf(changed(from, to)).join('\n')).toContain(message);
@@ -147,7 +223,10 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['{ id: a, at: 1s, restart: 2s }', 'alone, restart names the nodes'],
     ['{ id: a, at: 1s, kill: { worker: 1 }, restart: { worker: 1 } }', 'with kill, restart must be a duration'],
     ['{ id: a, at: 1s, kill: {} }', 'selects no node'],
-    ['{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }', 'a selection by state ("leader") must be the only selector'],
+    [
+      '{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }',
+      'a selection by state ("leader") must be the only selector',
+    ],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }] }', 'expected at least two sides'],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }, { worker: 9..12 }] }', 'worker-09 is on two sides'],
     ['{ id: a, at: 1s, partition: [all, rest] }', 'the other sides hold every node'],
@@ -155,7 +234,10 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['{ id: a, at: 1s, link: { from: all, to: all, reorder: 1% } }', 'link.reorder: cannot happen on a stream'],
     ['{ id: a, at: 1s, link: { from: all, to: all, loss: 1%, messages: [Sumbit] } }', 'did you mean "Submit"?'],
     ['{ id: a, at: 1s, disk: { nodes: all } }', 'does nothing: expected tornWrites'],
-    ['{ id: a, at: 1s, compute: { nodes: all, fail: 0% } }', 'compute.fail: does nothing: the probability must be above 0%'],
+    [
+      '{ id: a, at: 1s, compute: { nodes: all, fail: 0% } }',
+      'compute.fail: does nothing: the probability must be above 0%',
+    ],
     ['{ id: a, at: 1s, compute: { nodes: all } }', 'compute.fail'],
     ['{ id: a, at: 1s, compute: { nodes: all, fail: 130% } }', 'lies outside 0% to 100%'],
     ['{ id: a, at: 1s, clock: { nodes: all } }', 'expected jump or drift'],
@@ -175,7 +257,10 @@ describe('bad input is named with file, line, key and the nearest right word', (
 
   it.each([
     ['a: [1, 2\nb: 3', /^base\.yaml:2:1: this is not valid YAML: /u],
-    ['a: 1\na: 2', /^base\.yaml:2:1: this is not valid YAML: the key "a" appears twice, first in line 1: keep one of them$/u],
+    [
+      'a: 1\na: 2',
+      /^base\.yaml:2:1: this is not valid YAML: the key "a" appears twice, first in line 1: keep one of them$/u,
+    ],
     ['a: &x 1\nb: *x', /^base\.yaml:1:\d+: anchors/u],
     ['a: !secret 1', /tag/iu],
     ['- 1', /^base\.yaml:1:1: expected keys and values/u],
@@ -193,7 +278,9 @@ describe('bad input is named with file, line, key and the nearest right word', (
   it('counts rounds only where a measure does', () => {
     const text = changed('client: 2', 'client: 2, gossiper: 2').replace('accuracy: ">= 0.90"', 'reach: ">= 90%"');
     expect(problemsOf(text)).toHaveLength(1);
-    expect(problemsOf(text)[0]).toContain('expect.2.eventually.within: this measure is not reported by round: expected a duration');
+    expect(problemsOf(text)[0]).toContain(
+      'expect.2.eventually.within: this measure is not reported by round: expected a duration',
+    );
   });
 
   it('names all that is wrong, in the order of the file', () => {

@@ -20,25 +20,34 @@ expect: [{ sometimes: a round closed without full attendance }]
 /** The most aggregators that were down or had not recovered at one time. */
 function mostAtOnce(seed: number, faults: readonly Fault[]): number {
   const run = simulate({
-    seed, counts: chaosCounts, faults, environment: wideArea, virtualTimeMaxUs: 20_000_000,
+    seed,
+    counts: chaosCounts,
+    faults,
+    environment: wideArea,
+    virtualTimeMaxUs: 20_000_000,
     sections: { training: { rounds: 12, dimensions: 16, quorum: '50%' } },
   });
   // A restart comes later than the kill, so that a node counts for somewhat longer than this.
   const kills = run.of('world-killed');
-  const struckAt = (moment: number) => kills.filter(({ at }) => at <= moment && moment < at + recoveryUs).map(({ node }) => node);
+  const struckAt = (moment: number) =>
+    kills.filter(({ at }) => at <= moment && moment < at + recoveryUs).map(({ node }) => node);
   return Math.max(...kills.map(({ at }) => new Set(struckAt(at)).size));
 }
 
 /** The same faults, none of which looks at the others. */
-const heedless = (faults: readonly Fault[]): Fault[] => faults.map((fault) => {
-  if (fault.trigger.kind === 'time') return fault;
-  const { atOnce: _, ...trigger } = fault.trigger;
-  return { ...fault, trigger };
-});
+const heedless = (faults: readonly Fault[]): Fault[] =>
+  faults.map((fault) => {
+    if (fault.trigger.kind === 'time') return fault;
+    const { atOnce: _, ...trigger } = fault.trigger;
+    return { ...fault, trigger };
+  });
 
 // Seeds that strike whoever leads, at observations.
-it.each([7, 9, 10])('the faults of seed %i strike two at one time, and would strike three if they did not look', (seed) => {
-  const { faults } = resolved(text, [], { seed });
-  expect(mostAtOnce(seed, faults)).toBe(2);
-  expect(mostAtOnce(seed, heedless(faults))).toBe(3);
-});
+it.each([7, 9, 10])(
+  'the faults of seed %i strike two at one time, and would strike three if they did not look',
+  (seed) => {
+    const { faults } = resolved(text, [], { seed });
+    expect(mostAtOnce(seed, faults)).toBe(2);
+    expect(mostAtOnce(seed, heedless(faults))).toBe(3);
+  },
+);

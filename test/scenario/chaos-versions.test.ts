@@ -10,16 +10,21 @@ import { testSeed } from '../support/seed.ts';
 import { resolved } from './reading.ts';
 import { registry } from './roles.ts';
 
-const textOf = (chaos: object, others: object = {}): string => JSON.stringify({
-  name: 'stormy', draws: 3, nodes: { bootstrap: 1, aggregator: 5, worker: 4, client: 2 }, training: { rounds: 200 },
-  chaos: { until: '100s', strikes: 40, atOnce: { aggregator: 2 }, at: ['round-opened', 'update-counted'], ...chaos },
-  expect: [{ sometimes: 'a round closed without full attendance' }], ...others,
-});
+const textOf = (chaos: object, others: object = {}): string =>
+  JSON.stringify({
+    name: 'stormy',
+    draws: 3,
+    nodes: { bootstrap: 1, aggregator: 5, worker: 4, client: 2 },
+    training: { rounds: 200 },
+    chaos: { until: '100s', strikes: 40, atOnce: { aggregator: 2 }, at: ['round-opened', 'update-counted'], ...chaos },
+    expect: [{ sometimes: 'a round closed without full attendance' }],
+    ...others,
+  });
 const seedsFrom = (first: number): number[] => Array.from({ length: 30 }, (_, index) => first + index);
 const drawn = (chaos: object, others: object = {}, firstSeed = testSeed): Fault[] =>
   seedsFrom(firstSeed).flatMap((seed) => resolved(textOf(chaos, others), [], { seed }).faults);
 const rolesOf = (who: Selection): string =>
-  (who.kind === 'state' ? who.role : [...new Set(who.nodes.map((node) => node.split('-')[0]))].join('+'));
+  who.kind === 'state' ? who.role : [...new Set(who.nodes.map((node) => node.split('-')[0]))].join('+');
 const aimed = { aim: { aggregator: 'leader' } };
 
 test.each([1, 2])('version %i draws the faults that commit 1f64f5b0 drew', (draws) => {
@@ -72,7 +77,14 @@ test('faults await early and late occurrences, and no field that an observation 
 
 test('no fault is stronger than `strength`', () => {
   const strength = {
-    loss: '1%', delay: '2ms', break: '0%', slow: 2.5, fail: '0.5%', slowDisk: 3.5, drift: '7ppm', jump: '1s',
+    loss: '1%',
+    delay: '2ms',
+    break: '0%',
+    slow: 2.5,
+    fail: '0.5%',
+    slowDisk: 3.5,
+    drift: '7ppm',
+    jump: '1s',
   };
   const text = JSON.stringify(drawn({ strength, swarm: '0%', kinds: ['link', 'slow', 'compute', 'disk', 'clock'] }));
   const bounds = { loss: 0.01, delayUs: 2_000, factor: 2.5, fail: 0.005, slowFactor: 3.5, driftPpm: 7, jumpUs: 1e6 };

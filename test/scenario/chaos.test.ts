@@ -3,10 +3,9 @@ import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
-import { toYaml } from '../../src/scenario/write.ts';
-import { chaosKinds, chaosKindsDefault, chaosWords } from '../../src/scenario/chaos/words.ts';
-import type { ChaosKind } from '../../src/scenario/chaos/words.ts';
+import { chaosKinds, chaosKindsDefault, chaosWords, type ChaosKind } from '../../src/scenario/chaos/words.ts';
 import { faultKind } from '../../src/scenario/fault-kinds.ts';
+import { toYaml } from '../../src/scenario/write.ts';
 import { problemsOf, resolved } from './reading.ts';
 import { registry } from './roles.ts';
 
@@ -17,7 +16,8 @@ ${faults}chaos: ${chaos}
 expect: [{ sometimes: a round closed without full attendance }]
 `;
 
-const wide = '{ until: 14s, strikes: 20..40, atOnce: { aggregator: 2, worker: all, bootstrap: 1 }, ' +
+const wide =
+  '{ until: 14s, strikes: 20..40, atOnce: { aggregator: 2, worker: all, bootstrap: 1 }, ' +
   'dead: { aggregator: 2, worker: 2 }, aim: { aggregator: leader }, at: [round-opened, update-counted], recovery: 2s }';
 const wideText = textWith(wide);
 const faultsOf = (seed: number, text = wideText): readonly Fault[] => resolved(text, [], { seed }).faults;
@@ -30,7 +30,8 @@ const lengthOf = ({ effect }: Fault): number => {
   return ('forUs' in effect ? effect.forUs : undefined) ?? Infinity;
 };
 const namesOf = (kinds: readonly ChaosKind[]): string[] => kinds.map(({ name }) => name);
-const dies = ({ effect }: Fault): boolean => (effect.kind === 'kill' || effect.kind === 'powerOff') && effect.restartAfterUs === undefined;
+const dies = ({ effect }: Fault): boolean =>
+  (effect.kind === 'kill' || effect.kind === 'powerOff') && effect.restartAfterUs === undefined;
 
 describe('the faults of a seed', () => {
   it('are drawn, stand after those of the file, and are the same for the same seed only', () => {
@@ -53,7 +54,11 @@ describe('the faults of a seed', () => {
   it('leave roles alone that are not named, and let no more die than may', () => {
     for (const { faults } of firstSeeds) {
       expect(JSON.stringify(faults)).not.toContain('client-');
-      for (const [role, deadMax] of [['aggregator', 2], ['worker', 2], ['bootstrap', 0]] as const) {
+      for (const [role, deadMax] of [
+        ['aggregator', 2],
+        ['worker', 2],
+        ['bootstrap', 0],
+      ] as const) {
         const dead = faults.filter(dies).flatMap(({ effect }) => {
           const who = 'who' in effect ? effect.who : undefined;
           return who?.kind === 'state' ? ['aggregator-by-state', 'aggregator-by-state'] : who!.nodes;
@@ -73,7 +78,9 @@ describe('the faults of a seed', () => {
         return aggregatorsOf(fault).map((node) => ({ node, fromUs: trigger.atUs, toUs }));
       });
       for (const { fromUs: moment } of strikes) {
-        const struck = new Set(strikes.filter(({ fromUs, toUs }) => fromUs <= moment && moment < toUs).map(({ node }) => node));
+        const struck = new Set(
+          strikes.filter(({ fromUs, toUs }) => fromUs <= moment && moment < toUs).map(({ node }) => node),
+        );
         expect(struck.size, `seed ${seed}`).toBeLessThanOrEqual(2);
       }
     }
@@ -96,16 +103,20 @@ describe('the faults of a seed', () => {
   });
 
   it('stand in the resolved file as data, which resolves to the same scenario', () => {
-    fc.assert(fc.property(fc.nat({ max: 1_000_000 }), (seed) => {
-      const scenario = resolved(wideText, [], { seed });
-      const text = toYaml(scenario, registry);
-      expect(text).not.toContain('chaos:');
-      expect(resolved(text)).toEqual(scenario);
-    }), { numRuns: 10 });
+    fc.assert(
+      fc.property(fc.nat({ max: 1_000_000 }), (seed) => {
+        const scenario = resolved(wideText, [], { seed });
+        const text = toYaml(scenario, registry);
+        expect(text).not.toContain('chaos:');
+        expect(resolved(text)).toEqual(scenario);
+      }),
+      { numRuns: 10 },
+    );
   });
 
   it('make tasks fail only where that is asked for, no more often than may be, and at observations too', () => {
-    const words = '{ until: 14s, strikes: 30, kinds: [compute], strength: { fail: 20% }, atOnce: { aggregator: 2, worker: all }, ' +
+    const words =
+      '{ until: 14s, strikes: 30, kinds: [compute], strength: { fail: 20% }, atOnce: { aggregator: 2, worker: all }, ' +
       'aim: { aggregator: leader }, at: [round-opened] }';
     const faults = firstSeeds.slice(0, 15).flatMap(({ seed }) => faultsOf(seed, textWith(words)));
     const chances = faults.map(({ effect }) => (effect.kind === 'compute' ? effect.compute.fail : 0));
@@ -115,7 +126,9 @@ describe('the faults of a seed', () => {
   });
 
   it('keep a lying disk to the few that are struck over and over', () => {
-    const text = textWith('{ until: 14s, swarm: 0%, strikes: 30, kinds: [kill, lyingSync], atOnce: { aggregator: 2 } }');
+    const text = textWith(
+      '{ until: 14s, swarm: 0%, strikes: 30, kinds: [kill, lyingSync], atOnce: { aggregator: 2 } }',
+    );
     for (const { seed } of firstSeeds.slice(0, 15)) {
       const [lies, ...kills] = faultsOf(seed, text);
       expect(lies!.effect).toMatchObject({ kind: 'disk', disk: { lyingSync: true } });
@@ -139,20 +152,48 @@ function aggregatorsOf({ effect }: Fault): string[] {
 
 describe('words of chaos that cannot be drawn', () => {
   it.each([
-    ['a kind', 'atOnce: { worker: all }, kinds: [kil]', /chaos\.kinds\.0: unknown kind of fault "kil".*did you mean "kill"\?/u],
+    [
+      'a kind',
+      'atOnce: { worker: all }, kinds: [kil]',
+      /chaos\.kinds\.0: unknown kind of fault "kil".*did you mean "kill"\?/u,
+    ],
     ['a role', 'atOnce: { wroker: all }', /chaos\.atOnce\.wroker: unknown role "wroker"; did you mean "worker"\?/u],
     ['a role without nodes', 'atOnce: { gossiper: 1 }', /chaos\.atOnce\.gossiper: matches nothing/u],
     ['too many nodes', 'atOnce: { aggregator: 6 }', /chaos\.atOnce\.aggregator: asks for 6 nodes .* there are only 5/u],
     ['nobody', 'atOnce: {}', /chaos\.atOnce: names no role/u],
-    ['a range without a unit', 'atOnce: { worker: all }, lasting: 1..3', /chaos\.lasting: expected a range of durations/u],
+    [
+      'a range without a unit',
+      'atOnce: { worker: all }, lasting: 1..3',
+      /chaos\.lasting: expected a range of durations/u,
+    ],
     ['a range backwards', 'atOnce: { worker: all }, strikes: 9..3', /chaos\.strikes: .*ends before it begins/u],
     ['no strike', 'atOnce: { worker: all }, strikes: 0..3', /chaos\.strikes: at least 1 fault must be drawn/u],
-    ['more dead than struck', 'atOnce: { aggregator: 1 }, dead: { aggregator: 2 }', /chaos\.dead\.aggregator: lets 2 die/u],
-    ['dead of another role', 'atOnce: { aggregator: 1 }, dead: { worker: 2 }', /chaos\.dead\.worker: atOnce does not name/u],
-    ['dead without a crash', 'atOnce: { worker: all }, dead: { worker: 1 }, kinds: [pause]', /chaos\.dead: no node can die/u],
-    ['a state', 'atOnce: { aggregator: 2 }, aim: { aggregator: leadr }', /chaos\.aim\.aggregator: .*did you mean "leader"\?/u],
+    [
+      'more dead than struck',
+      'atOnce: { aggregator: 1 }, dead: { aggregator: 2 }',
+      /chaos\.dead\.aggregator: lets 2 die/u,
+    ],
+    [
+      'dead of another role',
+      'atOnce: { aggregator: 1 }, dead: { worker: 2 }',
+      /chaos\.dead\.worker: atOnce does not name/u,
+    ],
+    [
+      'dead without a crash',
+      'atOnce: { worker: all }, dead: { worker: 1 }, kinds: [pause]',
+      /chaos\.dead: no node can die/u,
+    ],
+    [
+      'a state',
+      'atOnce: { aggregator: 2 }, aim: { aggregator: leadr }',
+      /chaos\.aim\.aggregator: .*did you mean "leader"\?/u,
+    ],
     ['a state of one', 'atOnce: { aggregator: 1 }, aim: { aggregator: leader }', /atOnce must allow 2/u],
-    ['an observation', 'atOnce: { worker: all }, at: [round-opend]', /chaos\.at\.0: unknown observation .*did you mean "round-opened"\?/u],
+    [
+      'an observation',
+      'atOnce: { worker: all }, at: [round-opend]',
+      /chaos\.at\.0: unknown observation .*did you mean "round-opened"\?/u,
+    ],
     ['a kind twice', 'atOnce: { worker: all }, kinds: [kill, kill]', /chaos\.kinds\.1: "kill" appears twice/u],
   ])('%s', (_, words, message) => {
     const problems = problemsOf(textWith(`{ until: 9s, ${words} }`));
@@ -172,11 +213,15 @@ describe('words of chaos that cannot be drawn', () => {
   it('an id that a drawn fault has', () => {
     const id = faultsOf(1)[0]!.id;
     const text = textWith(wide, `faults:\n  - { id: ${id}, at: 1s, kill: { client: 1 } }\n`);
-    expect(problemsOf(text)).toEqual([expect.stringContaining(`the id "${id}" is already used by a fault that chaos draws`)]);
+    expect(problemsOf(text)).toEqual([
+      expect.stringContaining(`the id "${id}" is already used by a fault that chaos draws`),
+    ]);
   });
 
   it('all kinds can be named', () => {
-    expect(problemsOf(textWith(`{ until: 9s, atOnce: { worker: all }, kinds: [${namesOf(chaosKinds()).join(', ')}] }`))).toEqual([]);
+    expect(
+      problemsOf(textWith(`{ until: 9s, atOnce: { worker: all }, kinds: [${namesOf(chaosKinds()).join(', ')}] }`)),
+    ).toEqual([]);
   });
 });
 

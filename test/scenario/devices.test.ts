@@ -1,7 +1,7 @@
 /** The key `devices`: profiles, overrides, its written form and its refusals. */
 import { expect, it } from 'vitest';
-import { toYaml } from '../../src/scenario/write.ts';
 import { liveRefusals } from '../../src/live/service/honoured.ts';
+import { toYaml } from '../../src/scenario/write.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
 
 const text = `name: fleet
@@ -26,14 +26,22 @@ it('a later entry overrides keys, and a profile all of them', async () => {
 it('a resolved scenario keeps its devices, less those of nodes that shrinking has removed', async () => {
   const { scenario, registry } = await scenarioOf(text, {});
   expect((await scenarioOf(toYaml(scenario, registry), {})).scenario).toEqual(scenario);
-  const fewer = await scenarioOf(toYaml({ ...scenario, faults: [], nodes: { ...scenario.nodes, worker: [1, 3] } }, registry), {});
+  const fewer = await scenarioOf(
+    toYaml({ ...scenario, faults: [], nodes: { ...scenario.nodes, worker: [1, 3] } }, registry),
+    {},
+  );
   expect(fewer.scenario.weather.devices!.map(({ nodes }) => nodes)).toEqual([['worker-01'], ['worker-03']]);
-  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries)).toEqual([expect.stringContaining('read their real device')]);
+  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries)).toEqual([
+    expect.stringContaining('read their real device'),
+  ]);
 });
 
 it.each([
-  [{ speed: '0 FLOP/s' }, 'greater than 0'], [{ cooling: '0s' }, 'longer than 0us'], [{ profile: 'phnoe' }, 'phone'],
-  [{ charge: { least: '9%', most: '1%' } }, 'greater than most'], [{ nodes: { worker: 'training' } }, 'for the whole run'],
+  [{ speed: '0 FLOP/s' }, 'greater than 0'],
+  [{ cooling: '0s' }, 'longer than 0us'],
+  [{ profile: 'phnoe' }, 'phone'],
+  [{ charge: { least: '9%', most: '1%' } }, 'greater than most'],
+  [{ nodes: { worker: 'training' } }, 'for the whole run'],
   [{ nodes: { worker: '7..9' } }, 'matches nothing'],
 ])('%o is refused', async (entry, words) => {
   await expect(scenarioOf(text, { set: { devices: [{ nodes: 'all', ...entry }] } })).rejects.toThrow(words);

@@ -10,7 +10,10 @@ import { registry } from './roles.ts';
 test('version 1 is the scenario without the key, also for the ids of hunts and live networks', () => {
   expect(resolved(baseText, ['draws=1'])).toStrictEqual(resolved(baseText));
   expect(resolved(baseText)).not.toHaveProperty('draws');
-  expect([1, 2].map((draws) => wordsWithoutPaths({ name: 'a', draws }, registry))).toEqual([{ name: 'a' }, { name: 'a', draws: 2 }]);
+  expect([1, 2].map((draws) => wordsWithoutPaths({ name: 'a', draws }, registry))).toEqual([
+    { name: 'a' },
+    { name: 'a', draws: 2 },
+  ]);
 });
 
 test.each([1, 2, 3])('version %i is written, read again, and given to every node', (version) => {

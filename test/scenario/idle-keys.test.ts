@@ -6,8 +6,7 @@ import { systems } from '../../src/actors/systems.ts';
 import { idleFrameworkKeys } from '../../src/scenario/idle-framework-keys.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
-import { runScenario, scenarioOf } from '../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../src/testing/run-scenario.ts';
+import { runScenario, scenarioOf, type ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { fixtures as folder, folderWith } from './data/own-data.ts';
@@ -23,7 +22,9 @@ function resultsOf({ verdict, observations, measures, execution }: ScenarioRun):
 
 test.each(idleCases)('$title: the keys with a warning change no result', async ({ scenario, idle: set }) => {
   expect((await scenarioOf(scenario)).idleKeys).toEqual([]);
-  expect((await scenarioOf(scenario, { set })).idleKeys.map(({ path }) => path).sort()).toEqual(Object.keys(set).sort());
+  expect((await scenarioOf(scenario, { set })).idleKeys.map(({ path }) => path).sort()).toEqual(
+    Object.keys(set).sort(),
+  );
   const plain = await runScenario(scenario, { folder });
   expect(plain.verdict).not.toBe('crash');
   expect(resultsOf(await runScenario(scenario, { folder, set }))).toEqual(resultsOf(plain));
@@ -37,7 +38,9 @@ test('each rule applies in some case', async () => {
   const unused = rules.filter((_, at) => spies[at]!.mock.results.every(({ value }) => value === undefined));
   expect(unused.map(({ keys }) => keys)).toEqual([]);
   const { scenario, registry } = await scenarioOf(idleCases[0]!.scenario);
-  const common = idleFrameworkKeys(scenario, registry).flatMap(({ each, keys }) => keys.map((key) => (each ? `${each}.0.${key}` : key)));
+  const common = idleFrameworkKeys(scenario, registry).flatMap(({ each, keys }) =>
+    keys.map((key) => (each ? `${each}.0.${key}` : key)),
+  );
   expect(idleCases.flatMap(({ idle }) => Object.keys(idle))).toEqual(expect.arrayContaining(common));
 });
 
@@ -53,21 +56,39 @@ const files = {
   'package.json': '{}',
   'package-lock.json': '{}',
   'a.yaml': [
-    'name: a', 'nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }', 'training:', '  clippingRadius: 1',
-    '  smoothing: 1', '  model: quadratic', '  rounds: 1', 'expect: [{ sometimes: round-evaluated }]',
+    'name: a',
+    'nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }',
+    'training:',
+    '  clippingRadius: 1',
+    '  smoothing: 1',
+    '  model: quadratic',
+    '  rounds: 1',
+    'expect: [{ sometimes: round-evaluated }]',
   ].join('\n'),
   'study.yaml': [
-    'name: rules', 'about: Two rules.', 'scenario: a.yaml', 'seeds: 1..1', 'measures: [loss]',
+    'name: rules',
+    'about: Two rules.',
+    'scenario: a.yaml',
+    'seeds: 1..1',
+    'measures: [loss]',
     'axes: { rule: { path: training.aggregate, values: [mean, geometric-median] } }',
   ].join('\n'),
 };
-const warning = 'a.yaml:4:3: training.clippingRadius: has no effect, because aggregate is not centered-clipping: '
-  + 'remove it, or set aggregate to centered-clipping';
+const warning =
+  'a.yaml:4:3: training.clippingRadius: has no effect, because aggregate is not centered-clipping: ' +
+  'remove it, or set aggregate to centered-clipping';
 
 test.each([
-  'run a.yaml --no-report --threads 1', 'hunt a.yaml --seeds 1..1 --jobs 1', 'why a.yaml', 'shrink a.yaml',
-  'deploy a.yaml --target systemd --out net', 'privacy inventory a.yaml',
-  'privacy notice a.yaml', 'privacy plan a.yaml', 'market estimate a.yaml', 'chain init a.yaml',
+  'run a.yaml --no-report --threads 1',
+  'hunt a.yaml --seeds 1..1 --jobs 1',
+  'why a.yaml',
+  'shrink a.yaml',
+  'deploy a.yaml --target systemd --out net',
+  'privacy inventory a.yaml',
+  'privacy notice a.yaml',
+  'privacy plan a.yaml',
+  'market estimate a.yaml',
+  'chain init a.yaml',
 ])('orrery %s shows the warning once, with its line and remedy', async (line) => {
   const { stderr } = await orreryHere(line.split(' '), { folder: folderWith(files) });
   expect(stderr.split(warning), stderr).toHaveLength(2);

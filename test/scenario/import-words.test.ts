@@ -8,11 +8,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { repositoryRoot } from '../tidy/sources.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
 
 const define = `import { act, defineRole, roleSetup } from '${join(repositoryRoot, 'src/actors/define.ts')}';\n`;
-const parts = 'about: \'\', protocols: [], knows: [], tasks: []';
+const parts = "about: '', protocols: [], knows: [], tasks: []";
 const chart = (target: string): string =>
   `roleSetup().createMachine({ id: 'mine', initial: 'a', states: { a: { on: { restored: '${target}' } }, b: {} } })`;
 
@@ -38,14 +38,29 @@ const cases: Readonly<Record<string, readonly [text: string, ...said: string[]]>
     'package.ts:1 imports "no-such-package", and no such package is installed: npm install',
   ],
   'other.ts': ['export const other = 1;\n', 'has no role: its default export must come from defineRole'],
-  'unexported.ts': ["import { b } from './other.ts';\nexport default b;\n", "does not provide an export named 'b' (unexported.ts:1)"],
+  'unexported.ts': [
+    "import { b } from './other.ts';\nexport default b;\n",
+    "does not provide an export named 'b' (unexported.ts:1)",
+  ],
   'enum.ts': [
     'enum Phase { idle }\nexport default Phase;\n',
-    'enum is not supported in strip-only mode (enum.ts:1): Node only strips types', 'object of constants',
+    'enum is not supported in strip-only mode (enum.ts:1): Node only strips types',
+    'object of constants',
   ],
-  'namespace.ts': ['namespace N { export const x = 1; }\nexport default N;\n', '(namespace.ts:1)', 'a file of their own'],
-  'parameter.ts': ['class P { constructor(private x: number) {} }\nexport default P;\n', '(parameter.ts:1)', 'declare the field'],
-  'throws.ts': ["const a = 1;\nthrow new Error('no such luck\\nat all');\n", 'cannot be imported: no such luck at all (throws.ts:2)'],
+  'namespace.ts': [
+    'namespace N { export const x = 1; }\nexport default N;\n',
+    '(namespace.ts:1)',
+    'a file of their own',
+  ],
+  'parameter.ts': [
+    'class P { constructor(private x: number) {} }\nexport default P;\n',
+    '(parameter.ts:1)',
+    'declare the field',
+  ],
+  'throws.ts': [
+    "const a = 1;\nthrow new Error('no such luck\\nat all');\n",
+    'cannot be imported: no such luck at all (throws.ts:2)',
+  ],
   'text.ts': ["throw 'a text';\n", 'cannot be imported: a text'],
   'nothing.ts': ['const a = 1;\n', 'exports nothing: write `export default defineRole({ … })`'],
   'another.ts': [
@@ -54,17 +69,20 @@ const cases: Readonly<Record<string, readonly [text: string, ...said: string[]]>
   ],
   'nameless.ts': [
     `${define}export default defineRole({ ${parts}, machine: ${chart('b')} });\n`,
-    'a role has no name: write defineRole', '(nameless.ts:2)',
+    'a role has no name: write defineRole',
+    '(nameless.ts:2)',
   ],
   'half.ts': [
     `${define}export default defineRole({ name: 'mine', machine: ${chart('b')} });\n`,
-    'does not list its protocols', '(half.ts:2)',
+    'does not list its protocols',
+    '(half.ts:2)',
   ],
   'promise.ts': ['export default (async () => ({}))();\n', 'exports a promise instead of a role'],
   'action.ts': [`${define}\nexport const go = act(async () => ({}));\n`, 'an action is `async`', '(action.ts:3)'],
   'common/role.ts': [
     "import { other } from '../other.ts';\nexport default other;\n",
-    '(role.ts:1): it is read as CommonJS; write "type": "module" in', 'common/package.json',
+    '(role.ts:1): it is read as CommonJS; write "type": "module" in',
+    'common/package.json',
   ],
   'common/exports.js': ['export default 1;\n', '(exports.js:1): it is read as CommonJS; write "type": "module" in'],
   'common.cts': ['export default 1;\n', 'common.cts is a CommonJS file by its name; name it common.mts'],
@@ -86,7 +104,9 @@ it('say what is wrong, where, and what to write', async () => {
   const flags = ['--no-warnings', '--input-type=module', '--eval', program];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: folder });
   const said = JSON.parse(stdout) as Record<string, string>;
-  const wrong = Object.entries(cases).filter(([file, [, ...words]]) => words.some((part) => !String(said[file]).includes(part)));
+  const wrong = Object.entries(cases).filter(([file, [, ...words]]) =>
+    words.some((part) => !String(said[file]).includes(part)),
+  );
   expect(Object.fromEntries(wrong.map(([file]) => [file, said[file]]))).toEqual({});
   expect(said['Syntax.ts']).toBe('does not exist; did you mean syntax.ts?');
 });

@@ -3,17 +3,16 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { removeFaultKind } from '../../src/faults/registry.ts';
 import { findDataset } from '../../src/ml/data/datasets.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';
-import { loadScenario, withRolesSeenFrom } from '../../src/scenario/load.ts';
-import type { LoadRequest } from '../../src/scenario/load.ts';
-import { createRegistry } from '../../src/scenario/registry.ts';
+import { loadScenario, withRolesSeenFrom, type LoadRequest } from '../../src/scenario/load.ts';
 import { problemText } from '../../src/scenario/problems.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
 import { toYaml } from '../../src/scenario/write.ts';
+import { systemsOf } from '../support/systems-of.ts';
 import { baseText, resolved, withFault } from './reading.ts';
 import { registry, roles, training } from './roles.ts';
-import { systemsOf } from '../support/systems-of.ts';
-import { removeFaultKind } from '../../src/faults/registry.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -31,7 +30,10 @@ async function load(text: string, request: Partial<LoadRequest> = {}) {
   const file = join(folder, 'base.yaml');
   writeFileSync(file, text);
   const loaded = await loadScenario({ file, overrides: [], systems: systemsOf(roles), ...request });
-  const problems = loaded.kind === 'refused' ? loaded.problems.map((problem) => problemText(problem).replaceAll(`${folder}/`, '')) : [];
+  const problems =
+    loaded.kind === 'refused'
+      ? loaded.problems.map((problem) => problemText(problem).replaceAll(`${folder}/`, ''))
+      : [];
   return { loaded, problems };
 }
 
@@ -39,7 +41,10 @@ describe('loading a scenario file', () => {
   it('resolves it and says where its keys stand', async () => {
     const { loaded } = await load(baseText);
     expect(loaded).toMatchObject({ kind: 'loaded', scenario: { name: 'base' }, notes: [] });
-    expect(loaded.kind === 'loaded' && loaded.place(['training', 'rounds'])).toMatchObject({ at: { line: 4 }, path: 'training.rounds' });
+    expect(loaded.kind === 'loaded' && loaded.place(['training', 'rounds'])).toMatchObject({
+      at: { line: 4 },
+      path: 'training.rounds',
+    });
   });
 
   it('gives a run that was stored before there was a limit for standing still none', async () => {
@@ -67,7 +72,9 @@ describe('loading a scenario file', () => {
   it('adds roles from files, relative to the scenario', async () => {
     mkdirSync(join(folder, 'own'));
     writeFileSync(join(folder, 'own/auditor.ts'), ownRole);
-    const text = baseText.replace('client: 2', 'client: 2, auditor: 2').concat('roles: { auditor: ./own/auditor.ts }\n');
+    const text = baseText
+      .replace('client: 2', 'client: 2, auditor: 2')
+      .concat('roles: { auditor: ./own/auditor.ts }\n');
     const { loaded, problems } = await load(text);
     expect(problems).toEqual([]);
     expect(loaded).toMatchObject({ scenario: { nodes: { auditor: [0, 1] }, roles: { auditor: './own/auditor.ts' } } });
@@ -94,15 +101,39 @@ describe('loading a scenario file', () => {
     ['does not exist', undefined, 'base.yaml:12:10: roles.auditor: ./auditor.ts does not exist'],
     ['throws', 'throw new Error("no such luck\\nat all");', './auditor.ts cannot be imported: no such luck'],
     ['has no role', 'export default 3;', './auditor.ts has no role: its default export must come from defineRole'],
-    ['has a hole among its protocols', ownRole.replace("about:", 'protocols: [null], about:'), '"protocols" is not a list of protocols'],
-    ['has a protocol without messages', ownRole.replace('about:', "protocols: [{ name: 'x' }], about:"), 'whose "protocols"'],
-    ['has a hole among its tasks', ownRole.replace("about:", 'tasks: [undefined], about:'), 'whose "tasks" is not a list of tasks'],
-    ['knows numbers', ownRole.replace("about:", 'knows: [1], about:'), 'whose "knows" is not a list of role names'],
-    ['knows the keys of numbers', ownRole.replace("about:", 'knowsKeysOf: [1], about:'), 'whose "knowsKeysOf" is not a list of role names'],
-    ['has a hole among its phrases', ownRole.replace("about:", 'phrases: [null], about:'), 'whose "phrases" has the wrong form'],
-    ['has records of numbers', ownRole.replace("about:", 'records: { said: 3 }, about:'), 'whose "records" has the wrong form'],
-    ['has an empty section', ownRole.replace("about:", 'section: {}, about:'), 'whose "section" has the wrong form'],
-    ['has a chart that is none', ownRole.replace("about:", 'machine: {}, about:'), 'has no role'],
+    [
+      'has a hole among its protocols',
+      ownRole.replace('about:', 'protocols: [null], about:'),
+      '"protocols" is not a list of protocols',
+    ],
+    [
+      'has a protocol without messages',
+      ownRole.replace('about:', "protocols: [{ name: 'x' }], about:"),
+      'whose "protocols"',
+    ],
+    [
+      'has a hole among its tasks',
+      ownRole.replace('about:', 'tasks: [undefined], about:'),
+      'whose "tasks" is not a list of tasks',
+    ],
+    ['knows numbers', ownRole.replace('about:', 'knows: [1], about:'), 'whose "knows" is not a list of role names'],
+    [
+      'knows the keys of numbers',
+      ownRole.replace('about:', 'knowsKeysOf: [1], about:'),
+      'whose "knowsKeysOf" is not a list of role names',
+    ],
+    [
+      'has a hole among its phrases',
+      ownRole.replace('about:', 'phrases: [null], about:'),
+      'whose "phrases" has the wrong form',
+    ],
+    [
+      'has records of numbers',
+      ownRole.replace('about:', 'records: { said: 3 }, about:'),
+      'whose "records" has the wrong form',
+    ],
+    ['has an empty section', ownRole.replace('about:', 'section: {}, about:'), 'whose "section" has the wrong form'],
+    ['has a chart that is none', ownRole.replace('about:', 'machine: {}, about:'), 'has no role'],
     ['has another name', ownRole.replace("'auditor'", "'author'"), 'defines the role "author", not "auditor"'],
   ])('a role file that %s', async (_what, content, message) => {
     if (content !== undefined) writeFileSync(join(folder, 'auditor.ts'), content);
@@ -135,7 +166,9 @@ describe('loading a scenario file', () => {
     writeFileSync(join(folder, 'verdict.json'), '{}');
     expect(await problemOf(folder)).toMatch(/; it is a run, which `orrery replay \S+` repeats$/u);
     writeFileSync(join(folder, 'grid.yaml'), 'name: grid\nscenario: calm.yaml\naxes: {}\nseeds: 3\n');
-    expect(await problemOf(join(folder, 'grid.yaml'))).toMatch(/grid\.yaml: is a study: `orrery study \S+grid\.yaml` runs it$/u);
+    expect(await problemOf(join(folder, 'grid.yaml'))).toMatch(
+      /grid\.yaml: is a study: `orrery study \S+grid\.yaml` runs it$/u,
+    );
     writeFileSync(join(folder, 'bytes.yaml'), new Uint8Array([0xff, 0xfe, 0x00]));
     expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(/is not UTF-8 text$/u);
     writeFileSync(join(folder, 'large.yaml'), 'x'.repeat(1_048_577));
@@ -150,19 +183,25 @@ describe('loading a scenario file', () => {
 });
 
 describe('data files', () => {
-  const asking = createRegistry(systemsOf(
-    roles.map((role) => ({
-      ...role,
-      protocols: role.protocols.map((protocol) => (protocol === training ? withFiles : protocol)),
-    })),
-  ));
+  const asking = createRegistry(
+    systemsOf(
+      roles.map((role) => ({
+        ...role,
+        protocols: role.protocols.map((protocol) => (protocol === training ? withFiles : protocol)),
+      })),
+    ),
+  );
   const place = () => ({ at: { file: 'base.yaml', line: 4, column: 1 }, path: 'training' });
 
   it('are read by the names that sections give', async () => {
     writeFileSync(join(folder, 'images.gz'), new Uint8Array([1, 2, 3]));
     const read = await readDataFiles(resolved(baseText), asking, place, folder);
     expect(read.kind === 'read' && read.files.get('images.gz')).toEqual(Buffer.from([1, 2, 3]));
-    expect(await readDataFiles(resolved(baseText), registry, place, undefined)).toEqual({ kind: 'read', files: new Map(), notes: [] });
+    expect(await readDataFiles(resolved(baseText), registry, place, undefined)).toEqual({
+      kind: 'read',
+      files: new Map(),
+      notes: [],
+    });
   });
 
   it('that are not the published ones of their name are used, and noted', async () => {
@@ -179,7 +218,9 @@ describe('data files', () => {
       const read = await readDataFiles(resolved(baseText), asking, place, from);
       return read.kind === 'refused' ? problemText(read.problems[0]!) : '';
     };
-    expect(await problem(folder)).toContain('base.yaml:4:1: training: needs the data file images.gz, which is not in the data folder');
+    expect(await problem(folder)).toContain(
+      'base.yaml:4:1: training: needs the data file images.gz, which is not in the data folder',
+    );
     expect(await problem(undefined)).toContain('no data folder is set: set ORRERY_DATA=FOLDER');
     expect(await problem([folder, join(folder, 'other')].join(delimiter))).toContain('in none of the data folders');
   });
@@ -191,19 +232,26 @@ describe('data files', () => {
       const asks = { ...training, section: { ...training.section!, files: () => [name] } };
       return createRegistry(systemsOf(roles.slice(0, 4).map((role) => ({ ...role, protocols: [asks] }))));
     };
-    const read = (name: string) => readDataFiles(resolved(baseText), asksFor(name), place, [first, second].join(delimiter));
+    const read = (name: string) =>
+      readDataFiles(resolved(baseText), asksFor(name), place, [first, second].join(delimiter));
     writeFileSync(join(second, 'own/table.csv'), 'second');
     expect(await read('own/table.csv')).toMatchObject({ files: new Map([['own/table.csv', Buffer.from('second')]]) });
     writeFileSync(join(first, 'own/table.csv'), 'first');
     expect(await read('own/table.csv')).toMatchObject({ files: new Map([['own/table.csv', Buffer.from('first')]]) });
     for (const outside of ['../second/own/table.csv', join(second, 'own/table.csv'), 'own//table.csv']) {
       const refused = await read(outside);
-      expect(refused.kind === 'refused' && refused.problems[0]!.message).toMatch(/which is not a path under a data folder$/u);
+      expect(refused.kind === 'refused' && refused.problems[0]!.message).toMatch(
+        /which is not a path under a data folder$/u,
+      );
     }
   });
 
-  it('of one\'s own are read from the folder that the scenario names first, then from data folders, then from its own', async () => {
-    const [beside, named, data] = ['a b', 'named', 'data'].map((name) => join(folder, name)) as [string, string, string];
+  it("of one's own are read from the folder that the scenario names first, then from data folders, then from its own", async () => {
+    const [beside, named, data] = ['a b', 'named', 'data'].map((name) => join(folder, name)) as [
+      string,
+      string,
+      string,
+    ];
     for (const one of [beside, named, data]) {
       mkdirSync(one);
       writeFileSync(join(one, 'images.gz'), one);
@@ -217,7 +265,9 @@ describe('data files', () => {
       expect(await readText()).toBe(one);
       rmSync(join(one, 'images.gz'));
     }
-    expect(await readText()).toContain(`images.gz, which is not in the data folder ${data}; nor is it in ${named} or ${beside}`);
+    expect(await readText()).toContain(
+      `images.gz, which is not in the data folder ${data}; nor is it in ${named} or ${beside}`,
+    );
     mkdirSync(join(beside, 'images.gz'));
     expect(await readText()).toContain('which is not a file');
   });

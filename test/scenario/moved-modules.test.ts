@@ -10,10 +10,13 @@ const source = (path: string): string => JSON.stringify(join(repositoryRoot, 'sr
 
 test('a CommonJS file requires a module by its public name and by its former path', () => {
   const file = join(temporaryFolder(), 'role.cjs');
-  writeFileSync(file, `
+  writeFileSync(
+    file,
+    `
     require(${source('scenario/moved-modules.ts')}).findMovedModules();
     const names = ['orrery/checker/frontier', ${source('checker/waiting-states.ts')}];
     process.stdout.write(names.map((name) => require(name) === require(${source('checker/frontier.ts')})).join());
-  `);
+  `,
+  );
   expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('true,true');
 });

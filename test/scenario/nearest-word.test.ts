@@ -24,7 +24,11 @@ describe('nearest word', () => {
   });
 
   it('names what the word is a part of, when nothing is near', () => {
-    const phrases = ['a round closed without full attendance', 'a round closed without full attendance, twice', 'a bootstrap returned'];
+    const phrases = [
+      'a round closed without full attendance',
+      'a round closed without full attendance, twice',
+      'a bootstrap returned',
+    ];
     expect(nearestWord('a round closed', phrases)).toBe(phrases[0]);
     expect(nearestWord('Timeout', ['rounds', 'roundTimeoutOfAll'])).toBe('roundTimeoutOfAll');
     expect(nearestWord('ring', ['a ring that goes round'])).toBeUndefined();

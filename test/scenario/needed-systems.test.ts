@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { systemsOnDemand as onDemand } from '../../src/scenario/systems-on-demand.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { PreparedSource } from '../../src/analysis/processes/prepared-source.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { isUnloaded, loadSystems } from '../../src/scenario/needed-systems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
+import { systemsOnDemand as onDemand } from '../../src/scenario/systems-on-demand.ts';
 import { scenarioFiles } from '../support/shipped-scenarios.ts';
 
 const isLoaded = (system: (typeof systems)[number]): boolean => !isUnloaded(system);
@@ -38,11 +38,15 @@ test('every shipped scenario means the same as among all systems', async () => {
 });
 
 test.each([
-  'nodes.validatr=4', 'training.rounds=3', 'trainng.rounds=3', 'wrap={ gossiper: { count: 1, as: forger } }',
-  'faults=[{ id: a, at: 1s, kill: { worker: 1 } }]', 'expect=[{ always: one model per round }]',
+  'nodes.validatr=4',
+  'training.rounds=3',
+  'trainng.rounds=3',
+  'wrap={ gossiper: { count: 1, as: forger } }',
+  'faults=[{ id: a, at: 1s, kill: { worker: 1 } }]',
+  'expect=[{ always: one model per round }]',
 ])('%s is refused in the same words', async (override) => {
   const meaning = await meaningOf('scenarios/rumours.yaml', [override], onDemand);
-  expect(meaning).toEqual({ ...await meaningOf('scenarios/rumours.yaml', [override], systems), kind: 'refused' });
+  expect(meaning).toEqual({ ...(await meaningOf('scenarios/rumours.yaml', [override], systems)), kind: 'refused' });
 });
 
 test('the process of a study knows the measures of every system, whatever its runs use', async () => {

@@ -1,9 +1,8 @@
 /** Reads scenario text in tests: the resolved scenario, or the problems as lines. */
 import { assert } from '../../src/kernel/assert.ts';
-import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { problemText } from '../../src/scenario/problems.ts';
-import { openScenario, resolveScenario } from '../../src/scenario/resolve.ts';
-import type { ResolveOptions } from '../../src/scenario/resolve.ts';
+import { openScenario, resolveScenario, type ResolveOptions } from '../../src/scenario/resolve.ts';
+import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { registry } from './roles.ts';
 
 export const baseText = `name: base
@@ -42,6 +41,9 @@ export function resolved(
   const opened = openScenario(text, 'base.yaml', overrides);
   assert(opened.kind === 'opened', opened.kind === 'refused' ? opened.problems.map(problemText).join('\n') : '');
   const resolution = resolveScenario(opened.root, vocabulary, options);
-  assert(resolution.kind === 'resolved', resolution.kind === 'refused' ? resolution.problems.map(problemText).join('\n') : '');
+  assert(
+    resolution.kind === 'resolved',
+    resolution.kind === 'refused' ? resolution.problems.map(problemText).join('\n') : '',
+  );
   return resolution.scenario;
 }

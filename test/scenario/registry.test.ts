@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { defineRole } from '../../src/actors/define.ts';
 import { defineProtocol } from '../../src/protocols/define.ts';
 import { createRegistry, RegistryClash, vocabularyOf } from '../../src/scenario/registry.ts';
-import { registry, roles, training } from './roles.ts';
 import { systemsOf } from '../support/systems-of.ts';
+import { registry, roles, training } from './roles.ts';
 
 const worker = roles.find(({ name }) => name === 'worker')!;
 
@@ -11,10 +11,17 @@ describe('the registry', () => {
   it('joins what roles and their protocols bring', () => {
     expect([...registry.roles.keys()]).toEqual(['aggregator', 'bootstrap', 'client', 'gossiper', 'worker']);
     expect([...registry.sections.keys()]).toEqual(['training']);
-    expect(registry.properties.get('an update counts once')).toMatchObject({ standing: 'invariant', owner: 'protocol training' });
+    expect(registry.properties.get('an update counts once')).toMatchObject({
+      standing: 'invariant',
+      owner: 'protocol training',
+    });
     expect(registry.measures.get('accuracy')?.roundField).toBe('round');
     expect([...registry.records.keys()]).toEqual(['round-closed', 'round-opened', 'rumour-heard', 'update-counted']);
-    expect(registry.recordBounds.get('round-opened')?.({ training: { rounds: 7 } })).toEqual({ field: 'round', min: 1, max: 7 });
+    expect(registry.recordBounds.get('round-opened')?.({ training: { rounds: 7 } })).toEqual({
+      field: 'round',
+      min: 1,
+      max: 7,
+    });
     expect(registry.recordBounds.get('round-opened')?.({})).toBeUndefined();
   });
 

@@ -3,10 +3,10 @@ import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { builtInKeys } from '../../src/scenario/registry.ts';
-import { rankedByHash } from '../../src/scenario/selectors.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
+import { builtInKeys } from '../../src/scenario/registry.ts';
 import { decodeStrictly } from '../../src/scenario/schema-problems.ts';
+import { rankedByHash } from '../../src/scenario/selectors.ts';
 import { baseText, resolved, withFault } from './reading.ts';
 import { registry } from './roles.ts';
 
@@ -36,7 +36,12 @@ describe('a resolved scenario', () => {
       loss: 0.005,
       bandwidthBitsPerSecond: 100_000_000,
     });
-    expect(scenario.faults[0]!.trigger).toEqual({ kind: 'record', record: 'round-opened', where: { round: 5 }, offsetUs: 0 });
+    expect(scenario.faults[0]!.trigger).toEqual({
+      kind: 'record',
+      record: 'round-opened',
+      where: { round: 5 },
+      offsetUs: 0,
+    });
     expect(scenario.expect).toEqual([
       { kind: 'always', phrase: 'one model per round' },
       { kind: 'sometimes', phrase: 'a round closed without full attendance' },
@@ -50,7 +55,7 @@ describe('a resolved scenario', () => {
     expect(resolved(`seed: 3\n${baseText}`, [], { seed: 7 }).seed).toBe(3);
   });
 
-  it('selects a region as a whole, and another node more changes nobody\'s region', () => {
+  it("selects a region as a whole, and another node more changes nobody's region", () => {
     const regions = 'latency: { regions: { names: [eu, us], median: [[10ms, 90ms], [90ms, 12ms]], sigma: 0.1 } }';
     const text = withFault('{ id: blackout, at: round 5, kill: { region: eu } }').replace('loss: 0.5%', regions);
     const blackout = (words: string): readonly string[] => {
@@ -71,7 +76,8 @@ describe('a resolved scenario', () => {
   });
 
   it('reads every latency', () => {
-    const latency = (words: string): unknown => resolved(baseText.replace('loss: 0.5%', `latency: ${words}`)).weather.network.latency;
+    const latency = (words: string): unknown =>
+      resolved(baseText.replace('loss: 0.5%', `latency: ${words}`)).weather.network.latency;
     expect(latency('5ms')).toEqual({ kind: 'constant', valueUs: 5_000 });
     expect(latency('{ constant: 5ms }')).toEqual({ kind: 'constant', valueUs: 5_000 });
     expect(latency('{ uniform: { min: 1ms, max: 2ms } }')).toEqual({ kind: 'uniform', minUs: 1_000, maxUs: 2_000 });
@@ -106,13 +112,29 @@ describe('a resolved scenario', () => {
       who: two,
       restartAfterUs: 2_000_000,
     });
-    expect(effectOf('{ id: a, at: 1s, restart: { ids: [worker-04, worker-03] } }')).toEqual({ kind: 'restart', who: two });
-    expect(effectOf('{ id: a, at: 1s, pause: { worker: 3..4 }, for: 1s }')).toEqual({ kind: 'pause', who: two, forUs: 1_000_000 });
-    expect(effectOf('{ id: a, at: 1s, slow: { nodes: { worker: 3..4 }, factor: 10 } }')).toEqual({ kind: 'slow', who: two, factor: 10 });
-    expect(effectOf('{ id: a, at: 1s, compute: { nodes: { worker: 3..4 }, fail: 30% }, for: 2s }')).toEqual({
-      kind: 'compute', who: two, compute: { fail: 0.3 }, forUs: 2_000_000,
+    expect(effectOf('{ id: a, at: 1s, restart: { ids: [worker-04, worker-03] } }')).toEqual({
+      kind: 'restart',
+      who: two,
     });
-    expect(effectOf('{ id: a, at: 1s, clock: { nodes: { worker: 3..4 }, jump: -5s } }')).toMatchObject({ clock: { jumpUs: -5_000_000 } });
+    expect(effectOf('{ id: a, at: 1s, pause: { worker: 3..4 }, for: 1s }')).toEqual({
+      kind: 'pause',
+      who: two,
+      forUs: 1_000_000,
+    });
+    expect(effectOf('{ id: a, at: 1s, slow: { nodes: { worker: 3..4 }, factor: 10 } }')).toEqual({
+      kind: 'slow',
+      who: two,
+      factor: 10,
+    });
+    expect(effectOf('{ id: a, at: 1s, compute: { nodes: { worker: 3..4 }, fail: 30% }, for: 2s }')).toEqual({
+      kind: 'compute',
+      who: two,
+      compute: { fail: 0.3 },
+      forUs: 2_000_000,
+    });
+    expect(effectOf('{ id: a, at: 1s, clock: { nodes: { worker: 3..4 }, jump: -5s } }')).toMatchObject({
+      clock: { jumpUs: -5_000_000 },
+    });
     expect(effectOf('{ id: a, at: 1s, disk: { nodes: { worker: 3..4 }, bitRot: 1%, full: true } }')).toMatchObject({
       disk: { bitRot: 0.01, full: true },
     });
@@ -124,7 +146,9 @@ describe('a resolved scenario', () => {
       from: { kind: 'nodes', nodes: ['worker-03'] },
       to: { kind: 'nodes', nodes: ['aggregator-00'] },
     });
-    expect(effectOf('{ id: a, at: 1s, link: { from: all, to: all, delay: 1ms, loss: 5%, messages: [Submit] }, for: 2s }')).toMatchObject({
+    expect(
+      effectOf('{ id: a, at: 1s, link: { from: all, to: all, delay: 1ms, loss: 5%, messages: [Submit] }, for: 2s }'),
+    ).toMatchObject({
       link: { delayUs: 1_000, loss: 0.05 },
       messages: ['Submit'],
       forUs: 2_000_000,
@@ -164,7 +188,10 @@ describe('drawn selections', () => {
       fc.property(fc.nat(), fc.nat({ max: 39 }), (seed, removed) => {
         const key = seedKey(seed, 0);
         const whole = rankedByHash(ids, key);
-        const fewer = rankedByHash(ids.filter((_, index) => index !== removed), key);
+        const fewer = rankedByHash(
+          ids.filter((_, index) => index !== removed),
+          key,
+        );
         expect(fewer).toEqual(whole.filter((id) => id !== ids[removed]));
       }),
     );
@@ -172,15 +199,24 @@ describe('drawn selections', () => {
 });
 
 it('sections may take none of the keys of the house, but for one that came later', () => {
-  const { properties } = (scenarioJsonSchema(registry)['$defs'] as { Scenario: { properties: Record<string, unknown> } }).Scenario;
+  const { properties } = (
+    scenarioJsonSchema(registry)['$defs'] as { Scenario: { properties: Record<string, unknown> } }
+  ).Scenario;
   const keys = Object.keys(properties).filter((key) => !registry.sections.has(key));
-  expect(keys.sort()).toEqual([...builtInKeys, 'cryptography', 'dataFolder', 'programFolder', 'draws', 'warm', 'radio', 'devices'].sort());
+  expect(keys.sort()).toEqual(
+    [...builtInKeys, 'cryptography', 'dataFolder', 'programFolder', 'draws', 'warm', 'radio', 'devices'].sort(),
+  );
 });
 
 it('tells of a schema that fails by itself, as one does that another copy of its library made', () => {
-  const broken = Schema.String.check(Schema.makeFilter((): boolean => {
-    throw new Error('of another copy');
-  }));
+  const broken = Schema.String.check(
+    Schema.makeFilter((): boolean => {
+      throw new Error('of another copy');
+    }),
+  );
   const message = expect.stringMatching(/^cannot be read, because its schema fails: .*npm dedupe/su);
-  expect(decodeStrictly(broken, 'text', ['ring'])).toEqual({ kind: 'refused', problems: [{ path: ['ring'], message }] });
+  expect(decodeStrictly(broken, 'text', ['ring'])).toEqual({
+    kind: 'refused',
+    problems: [{ path: ['ring'], message }],
+  });
 });

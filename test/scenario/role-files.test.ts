@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { importKnownRole, importRole, roleFileDigest } from '../../src/scenario/role-files.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { importKnownRole, importRole, roleFileDigest } from '../../src/scenario/role-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const registerFile = fileURLToPath(new URL('../../examples/single-copy-register.ts', import.meta.url));
@@ -15,8 +15,12 @@ describe('a role file', () => {
     for (const name of ['single-copy-server', 'register-client']) {
       expect(await importKnownRole(registerFile, name)).toMatchObject({ name });
     }
-    expect(await importRole(registerFile, 'nobody')).toMatch(/^exports no role "nobody", but "register-client", "single-copy-server"$/u);
-    await expect(importKnownRole(join(registerFile, '..', 'none.ts'), 'nobody')).rejects.toThrow(/none\.ts does not exist$/u);
+    expect(await importRole(registerFile, 'nobody')).toMatch(
+      /^exports no role "nobody", but "register-client", "single-copy-server"$/u,
+    );
+    await expect(importKnownRole(join(registerFile, '..', 'none.ts'), 'nobody')).rejects.toThrow(
+      /none\.ts does not exist$/u,
+    );
   });
 
   it('that has changed since it was imported is refused, because its old code would run', async () => {
@@ -32,9 +36,14 @@ describe('a role file', () => {
     const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
     const digest = (): string => toHex(roleFileDigest(join(folder, 'role.ts')));
     write('alone.ts', 'export default 1;\n');
-    expect(roleFileDigest(join(folder, 'alone.ts'))).toEqual(sha256Node(new TextEncoder().encode('export default 1;\n')));
+    expect(roleFileDigest(join(folder, 'alone.ts'))).toEqual(
+      sha256Node(new TextEncoder().encode('export default 1;\n')),
+    );
     mkdirSync(join(folder, 'parts'));
-    write('role.ts', "// taken from './parts'\nimport { words } from './words.ts';\nexport * from './gone.ts';\nexport default words;\n");
+    write(
+      'role.ts',
+      "// taken from './parts'\nimport { words } from './words.ts';\nexport * from './gone.ts';\nexport default words;\n",
+    );
     write('words.ts', "import './role.ts';\nexport const words = await import('./far.ts');\n");
     write('far.ts', 'export const far = 1;\n');
     write('beside.ts', 'export const beside = 1;\n');

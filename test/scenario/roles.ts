@@ -3,10 +3,8 @@
  * datagram protocol to tell transports apart. They run nowhere.
  */
 import * as Schema from 'effect/Schema';
-import { defineRole, roleSetup } from '../../src/actors/define.ts';
-import type { RoleDefinition } from '../../src/actors/define.ts';
-import { irrelevant } from '../../src/kernel/properties.ts';
-import type { Property, PropertyKind } from '../../src/kernel/properties.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../../src/actors/define.ts';
+import { irrelevant, type Property, type PropertyKind } from '../../src/kernel/properties.ts';
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { DurationUs, Share, withDefault } from '../../src/protocols/quantities.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
@@ -22,8 +20,15 @@ export const training = defineProtocol({
   version: 1,
   transport: 'stream',
   tolerates: { crash: 'any worker', byzantine: 'nobody' },
-  messages: [defineMessage('Submit', { round: Schema.Int }, ['round']), defineMessage('Accept', { round: Schema.Int }, ['round'])],
-  records: { 'round-opened': 'A round began.', 'round-closed': 'A round ended.', 'update-counted': 'An update was counted.' },
+  messages: [
+    defineMessage('Submit', { round: Schema.Int }, ['round']),
+    defineMessage('Accept', { round: Schema.Int }, ['round']),
+  ],
+  records: {
+    'round-opened': 'A round began.',
+    'round-closed': 'A round ended.',
+    'update-counted': 'An update was counted.',
+  },
   section: {
     key: 'training',
     about: 'What is trained, and in how many rounds.',
@@ -38,7 +43,15 @@ export const training = defineProtocol({
   },
   invariants: [property('an update counts once', 'always')],
   phrases: [property('one model per round', 'always'), property('a round closed without full attendance', 'sometimes')],
-  measures: [{ name: 'accuracy', about: 'Share of right answers.', kind: 'round-closed', field: 'accuracy', roundField: 'round' }],
+  measures: [
+    {
+      name: 'accuracy',
+      about: 'Share of right answers.',
+      kind: 'round-closed',
+      field: 'accuracy',
+      roundField: 'round',
+    },
+  ],
 });
 
 const gossip = defineProtocol({

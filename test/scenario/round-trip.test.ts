@@ -20,7 +20,9 @@ const moment = fc.oneof(
   duration,
   fc.integer({ min: 1, max: 20 }).map((round) => `round ${round}`),
   fc.tuple(fc.integer({ min: 1, max: 20 }), duration).map(([round, offset]) => `round ${round} + ${offset}`),
-  duration.map((after) => `{ record: update-counted, where: { worker: worker-03, late: true, round: 3 }, after: ${after} }`),
+  duration.map(
+    (after) => `{ record: update-counted, where: { worker: worker-03, late: true, round: 3 }, after: ${after} }`,
+  ),
   duration.map((before) => `{ record: round-opened, where: { round: 3 }, before: ${before} }`),
 );
 const effect = fc.oneof(
@@ -60,9 +62,17 @@ const latency = fc.oneof(
   duration.map((span) => `{ regions: { names: [eu, us], median: [[1ms, ${span}], [${span}, 1ms]], sigma: 0.2 } }`),
 );
 const scenarioText = fc
-  .record({ faults: fc.array(fc.tuple(moment, effect), { maxLength: 6 }), latency, loss: chance, quorum: chance, stagger: duration })
+  .record({
+    faults: fc.array(fc.tuple(moment, effect), { maxLength: 6 }),
+    latency,
+    loss: chance,
+    quorum: chance,
+    stagger: duration,
+  })
   .map(({ faults, latency: delay, loss, quorum, stagger }) => {
-    const lines = faults.map(([at, words], index) => `  - { id: fault-${index}, at: ${at}, ${words}, drawn: ${index % 2 === 1} }`);
+    const lines = faults.map(
+      ([at, words], index) => `  - { id: fault-${index}, at: ${at}, ${words}, drawn: ${index % 2 === 1} }`,
+    );
     return [
       'name: generated',
       'nodes: { aggregator: 1, worker: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 17, 23, 40, 99], client: 2, bootstrap: 0 }',
@@ -107,7 +117,9 @@ describe('scenario.resolved.yaml', () => {
 });
 
 it('writes the faults of a large network in a file that is small enough to be read again', () => {
-  const scenario = resolved(withFault('{ id: cut, at: 2s, partition: [{ worker: 100..19999 }, rest] }'), ['nodes.worker=45000']);
+  const scenario = resolved(withFault('{ id: cut, at: 2s, partition: [{ worker: 100..19999 }, rest] }'), [
+    'nodes.worker=45000',
+  ]);
   const text = toYaml(scenario, registry);
   expect(text.length).toBeLessThan(5_000);
   expect(resolved(text).faults).toEqual(scenario.faults);

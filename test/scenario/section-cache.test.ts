@@ -1,7 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import type { SectionDefinition } from '../../src/protocols/define.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
@@ -12,8 +11,10 @@ const shipped = createRegistry(systems);
 const text = 'name: cached\nnodes: { gossiper: 4 }\nexpect: [{ sometimes: gossiper-started }]\n';
 
 function cacheOfGossip() {
-  const prepare = vi.fn<NonNullable<SectionDefinition['prepare']>>((section, input) =>
-    ({ ...section, data: input.write(Uint8Array.of(7)) }));
+  const prepare = vi.fn<NonNullable<SectionDefinition['prepare']>>((section, input) => ({
+    ...section,
+    data: input.write(Uint8Array.of(7)),
+  }));
   const sections = new Map(shipped.sections).set('gossip', { ...shipped.sections.get('gossip')!, prepare });
   const usual = { seed: 1, sets: [] as string[], registry: { ...shipped, sections }, files: new Map() };
   const cache = new SectionCache();
@@ -47,7 +48,10 @@ test("what a user's task does to prepared data stays within its run", () => {
 test('other options, nodes, files or roles are prepared anew', () => {
   const { prepare, run, registry } = cacheOfGossip();
   const changes = [
-    { sets: ['gossip.rumours=17'] }, { sets: ['nodes.gossiper=5'] }, { files: new Map() }, { registry: { ...registry } },
+    { sets: ['gossip.rumours=17'] },
+    { sets: ['nodes.gossiper=5'] },
+    { files: new Map() },
+    { registry: { ...registry } },
   ];
   for (const change of changes) {
     run();

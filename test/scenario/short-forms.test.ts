@@ -30,15 +30,26 @@ test.each<[string, unknown, unknown]>([
 });
 
 test.each([
-  'training.secureAggregation', 'training.privacy', 'training.consent', 'training.selection', 'training.earlyStopping',
-  'ledger.market', 'chaos', 'warm',
+  'training.secureAggregation',
+  'training.privacy',
+  'training.consent',
+  'training.selection',
+  'training.earlyStopping',
+  'ledger.market',
+  'chaos',
+  'warm',
 ])('%s can be switched off', async (path) => {
   for (const off of ['off', false]) expect(await resolved({ [path]: off })).toEqual(await resolved({}));
 });
 
-test.each([['secagg+', 'secagg+'], [true, 'secagg']])('--set below the short form %j keeps it', async (short, protocol) => {
+test.each([
+  ['secagg+', 'secagg+'],
+  [true, 'secagg'],
+])('--set below the short form %j keeps it', async (short, protocol) => {
   const key = 'training.secureAggregation';
-  expect(await resolved({ [key]: short, [`${key}.groups`]: 2 })).toEqual(await resolved({ [key]: { protocol, groups: 2 } }));
+  expect(await resolved({ [key]: short, [`${key}.groups`]: 2 })).toEqual(
+    await resolved({ [key]: { protocol, groups: 2 } }),
+  );
 });
 
 test('a wrong or incomplete short form says what to write', async () => {
@@ -47,27 +58,36 @@ test('a wrong or incomplete short form says what to write', async () => {
 });
 
 test('a swarm is told that it has no privacy', () => {
-  expect(problemsOf(JSON.stringify({ ...base, nodes: { 'swarm-peer': 2 } }), ['swarm.privacy.epsilon=1'], registry))
-    .toEqual([expect.stringContaining('no such option; remove it, or change nodes to roles that use training')]);
+  expect(
+    problemsOf(JSON.stringify({ ...base, nodes: { 'swarm-peer': 2 } }), ['swarm.privacy.epsilon=1'], registry),
+  ).toEqual([expect.stringContaining('no such option; remove it, or change nodes to roles that use training')]);
 });
 
 const networks = new Map(idleCases.map(({ scenario }) => [Object.keys(scenario['nodes'] ?? {}).join(), scenario]));
 
-test.each([...networks])('among %s, the hint for each key of the schema names a section that takes it', (_, scenario) => {
-  const { ast } = scenarioSchema(registry);
-  const tops = AST.isObjects(ast) ? ast.propertySignatures : [];
-  const keysBySection = new Map(tops.map(({ name, type }) => [String(name), keysOf(type)]));
-  const keys = [...keysBySection.values()].flat().filter((key) => !keysBySection.has(key));
-  const misplaced = Object.fromEntries(keys.map((key) => [key, true]));
-  const problemsWith = (more: object): string[] =>
-    problemsOf(JSON.stringify({ ...more, name: 'a', nodes: scenario['nodes'], expect: scenario['expect'] }), [], registry);
-  const hints = problemsWith({ ...misplaced, start: misplaced }).flatMap((problem) => {
-    const [, key, several, one] = /unknown key "(.*?)"(?:: it belongs under (.*)|; did you mean "(.*)\.)/u.exec(problem) ?? [];
-    return (several ?? one)?.split(' or ').map((section) => ({ section, key })) ?? [];
-  });
-  expect(hints.length).toBeGreaterThan(50);
-  expect(hints.filter(({ section, key = '' }) => !keysBySection.get(section)?.includes(key))).toEqual([]);
-  // These two have required keys, and any scenario may have them.
-  const named = hints.map(({ section }) => section).filter((section) => !['chaos', 'warm'].includes(section));
-  expect(problemsWith(Object.fromEntries(named.map((section) => [section, {}])))).toEqual([]);
-});
+test.each([...networks])(
+  'among %s, the hint for each key of the schema names a section that takes it',
+  (_, scenario) => {
+    const { ast } = scenarioSchema(registry);
+    const tops = AST.isObjects(ast) ? ast.propertySignatures : [];
+    const keysBySection = new Map(tops.map(({ name, type }) => [String(name), keysOf(type)]));
+    const keys = [...keysBySection.values()].flat().filter((key) => !keysBySection.has(key));
+    const misplaced = Object.fromEntries(keys.map((key) => [key, true]));
+    const problemsWith = (more: object): string[] =>
+      problemsOf(
+        JSON.stringify({ ...more, name: 'a', nodes: scenario['nodes'], expect: scenario['expect'] }),
+        [],
+        registry,
+      );
+    const hints = problemsWith({ ...misplaced, start: misplaced }).flatMap((problem) => {
+      const [, key, several, one] =
+        /unknown key "(.*?)"(?:: it belongs under (.*)|; did you mean "(.*)\.)/u.exec(problem) ?? [];
+      return (several ?? one)?.split(' or ').map((section) => ({ section, key })) ?? [];
+    });
+    expect(hints.length).toBeGreaterThan(50);
+    expect(hints.filter(({ section, key = '' }) => !keysBySection.get(section)?.includes(key))).toEqual([]);
+    // These two have required keys, and any scenario may have them.
+    const named = hints.map(({ section }) => section).filter((section) => !['chaos', 'warm'].includes(section));
+    expect(problemsWith(Object.fromEntries(named.map((section) => [section, {}])))).toEqual([]);
+  },
+);

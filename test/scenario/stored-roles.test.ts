@@ -2,9 +2,8 @@
 import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { copiesOfRoles, storedRolesAt, unchangedOriginal } from '../../src/scenario/stored-roles.ts';
-import type { RoleCopies } from '../../src/scenario/stored-roles.ts';
 import { limits } from '../../src/kernel/limits.ts';
+import { copiesOfRoles, storedRolesAt, unchangedOriginal, type RoleCopies } from '../../src/scenario/stored-roles.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function write(folder: string, files: Readonly<Record<string, string>>): void {
@@ -30,10 +29,19 @@ describe('the copies of role files', () => {
         import './beside.ts'; import x from '../table.json' with { type: 'json' };
         import '../node_modules/p/p.js'; import '../../elsewhere.ts';
         import keys from './api-token.json' with { type: 'json' }; new URL('../.env', import.meta.url); import './not-there.ts';`,
-      'project/a/beside.ts': "export * from './role.ts';", 'project/table.json': '{}', 'project/node_modules/p/p.js': '',
-      'project/a/api-token.json': '{}', 'project/.env': 'SECRET=1', 'project/a/unused.ts': '', 'elsewhere.ts': '',
+      'project/a/beside.ts': "export * from './role.ts';",
+      'project/table.json': '{}',
+      'project/node_modules/p/p.js': '',
+      'project/a/api-token.json': '{}',
+      'project/.env': 'SECRET=1',
+      'project/a/unused.ts': '',
+      'elsewhere.ts': '',
     });
-    const copies = copiesOfRoles({ role: join(project, 'a', 'role.ts') }, join(project, 'runs', 'x', '1'), join(project, 'x.yaml'));
+    const copies = copiesOfRoles(
+      { role: join(project, 'a', 'role.ts') },
+      join(project, 'runs', 'x', '1'),
+      join(project, 'x.yaml'),
+    );
     expect(namesOf(copies)).toEqual(['roles/a/beside.ts', 'roles/a/role.ts', 'roles/package.json', 'roles/table.json']);
     expect(copies.paths).toEqual({ role: './roles/a/role.ts' });
     expect(copies.notes).toEqual([expect.stringMatching(/^Not copied into the run folder, .* and others\.$/u)]);
@@ -42,7 +50,14 @@ describe('the copies of role files', () => {
   it('have the modules about tokens and shared secrets, and none that holds some', () => {
     const root = temporaryFolder();
     const names = [
-      'token-ring.ts', 'token.ts', 'secret-sharing.ts', 'private-sets.js', 'secrets.ts', 'api.credentials.ts', '.hidden.ts', 'api-key.ts',
+      'token-ring.ts',
+      'token.ts',
+      'secret-sharing.ts',
+      'private-sets.js',
+      'secrets.ts',
+      'api.credentials.ts',
+      '.hidden.ts',
+      'api-key.ts',
     ];
     const text = names.map((name) => `import './${name}';`).join(' ');
     write(root, { 'package.json': '{}', 'role.ts': text, ...Object.fromEntries(names.map((name) => [name, ''])) });
@@ -55,19 +70,41 @@ describe('the copies of role files', () => {
     const root = temporaryFolder();
     const harmless = ['environment.json', 'events.json', 'inventory.csv', 'keyed.json', 'weights.bin'];
     const secret = [
-      '.env.local', 'prod.env', 'env.json', '.npmrc', 'passwd', 'Passwords.txt', 'apikey.txt', 'api_keys.json', 'id_ed25519', 'server.pem',
-      'server.key', 'service-account.json', 'client_secret.json',
+      '.env.local',
+      'prod.env',
+      'env.json',
+      '.npmrc',
+      'passwd',
+      'Passwords.txt',
+      'apikey.txt',
+      'api_keys.json',
+      'id_ed25519',
+      'server.pem',
+      'server.key',
+      'service-account.json',
+      'client_secret.json',
     ];
     const text = [...harmless, ...secret].map((name) => `new URL('./${name}', import.meta.url);`).join(' ');
-    write(root, { 'package.json': '{}', 'role.ts': text, ...Object.fromEntries([...harmless, ...secret].map((name) => [name, ''])) });
+    write(root, {
+      'package.json': '{}',
+      'role.ts': text,
+      ...Object.fromEntries([...harmless, ...secret].map((name) => [name, ''])),
+    });
     const copies = copiesOfRoles({ role: join(root, 'role.ts') }, join(root, 'run'), join(root, 'x.yaml'));
     expect(namesOf(copies)).toEqual([...harmless, 'package.json', 'role.ts'].sort().map((name) => `roles/${name}`));
   });
 
   it('are none where they would be too large, or the role itself is not of the project', () => {
     const root = temporaryFolder();
-    write(root, { 'project/package.json': '{}', 'project/large.ts': ' '.repeat(limits.storedRoleBytesMax + 1), 'other.ts': '' });
-    for (const [file, why] of [['project/large.ts', 'exceeds the limit'], ['other.ts', 'outside of']] as const) {
+    write(root, {
+      'project/package.json': '{}',
+      'project/large.ts': ' '.repeat(limits.storedRoleBytesMax + 1),
+      'other.ts': '',
+    });
+    for (const [file, why] of [
+      ['project/large.ts', 'exceeds the limit'],
+      ['other.ts', 'outside of'],
+    ] as const) {
       const copies = copiesOfRoles({ role: join(root, file) }, join(root, 'run'), join(root, 'project', 'x.yaml'));
       expect(copies).toEqual({ files: [], paths: {}, notes: [expect.stringContaining(why)] });
     }
@@ -77,16 +114,21 @@ describe('the copies of role files', () => {
     const root = temporaryFolder();
     write(root, { 'project/package.json': '{}', 'project/role.ts': "import './words.ts';", 'project/words.ts': 'one' });
     const original = join(root, 'project', 'role.ts');
-    const runs = ['project/runs/x/1', 'project/runs/x/1-branch-1', 'away/run'].map((name) => join(root, name)) as [string, string, string];
+    const runs = ['project/runs/x/1', 'project/runs/x/1-branch-1', 'away/run'].map((name) => join(root, name)) as [
+      string,
+      string,
+      string,
+    ];
     let from = original;
     for (const run of runs) {
       store(run, copiesOfRoles({ role: from }, run, join(root, 'project', 'x.yaml')));
       from = join(run, 'roles', 'role.ts');
     }
-    const originals = (): (string | undefined)[] => runs.map((run) => {
-      const copy = join(run, 'roles', 'role.ts');
-      return unchangedOriginal(copy, storedRolesAt(copy)!);
-    });
+    const originals = (): (string | undefined)[] =>
+      runs.map((run) => {
+        const copy = join(run, 'roles', 'role.ts');
+        return unchangedOriginal(copy, storedRolesAt(copy)!);
+      });
     expect(originals()).toEqual([original, original, original]);
     writeFileSync(join(root, 'project', 'words.ts'), 'two');
     expect(originals()).toEqual([undefined, undefined, undefined]);

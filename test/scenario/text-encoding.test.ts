@@ -21,7 +21,8 @@ it.each([
 it('a letter of an older encoding is named with its place', () => {
   const bytes = Uint8Array.from('name: a\nabout: f\u00FCr alle\n', (letter) => letter.charCodeAt(0));
   expect(decodeText(bytes)).toEqual({
-    kind: 'refused', at: { line: 2, column: 9 },
+    kind: 'refused',
+    at: { line: 2, column: 9 },
     message: 'is not UTF-8 text: found the byte 0xFC, which is "ü" in Windows-1252; save the file as UTF-8',
   });
   expect(decodeText(Uint8Array.of(0x89, 0x50, 0, 0, 0xff))).toMatchObject({ message: 'is not text' });

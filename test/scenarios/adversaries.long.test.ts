@@ -10,14 +10,16 @@ const gradients = 'scenarios/byzantine-gradients.yaml';
 const control = 'scenarios/byzantine-gradients-mean.yaml';
 
 describe('ten of forty workers', () => {
-  test.each([['ipm', 'factor=100'], ['sign-flip', 'factor=1'], ['gaussian', 'deviation=1']])(
-    'that do %s with %s are left out by Multi-Krum, and the model learns', async (as, option) => {
-      const set = [`wrap.worker.as=${as}`, `wrap.worker.${option}`];
-      const verdict = await verdictOf(gradients, 1, 'trained', { set });
-      expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds: 20 });
-      expect(verdict.accuracy).toBeGreaterThanOrEqual(0.85);
-    },
-  );
+  test.each([
+    ['ipm', 'factor=100'],
+    ['sign-flip', 'factor=1'],
+    ['gaussian', 'deviation=1'],
+  ])('that do %s with %s are left out by Multi-Krum, and the model learns', async (as, option) => {
+    const set = [`wrap.worker.as=${as}`, `wrap.worker.${option}`];
+    const verdict = await verdictOf(gradients, 1, 'trained', { set });
+    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds: 20 });
+    expect(verdict.accuracy).toBeGreaterThanOrEqual(0.85);
+  });
 
   test('that know the honest ruin the mean', async () => {
     const verdict = await verdictOf(control, 1, 'trained');
@@ -32,12 +34,21 @@ describe.each(breakingScenarioFiles('scenarios/**/*.yaml'))('%s', (file) => {
   });
 });
 
-describe.each([['mean', 0, 0], ['multi-krum', 3, 0.8]] as const)('against the rule %s', (aggregate, byzantine, accuracyMin) => {
+describe.each([
+  ['mean', 0, 0],
+  ['multi-krum', 3, 0.8],
+] as const)('against the rule %s', (aggregate, byzantine, accuracyMin) => {
   const ofWorkers = [...builtinAdversaries.values()].filter(({ roles }) => roles?.includes('worker') ?? true);
   test.each(ofWorkers.map(({ name }) => name))('three of twelve workers that do %s stop nothing', async (as) => {
     const set = [
-      'nodes.worker=12', 'nodes.aggregator=3', 'training.rounds=4', 'training.quorum=50%', `training.aggregate=${aggregate}`,
-      `training.byzantine=${byzantine}`, `wrap.worker={ as: ${as}, count: 3 }`, 'committee={ checkpointEvery: 1 }',
+      'nodes.worker=12',
+      'nodes.aggregator=3',
+      'training.rounds=4',
+      'training.quorum=50%',
+      `training.aggregate=${aggregate}`,
+      `training.byzantine=${byzantine}`,
+      `wrap.worker={ as: ${as}, count: 3 }`,
+      'committee={ checkpointEvery: 1 }',
       'expect=[{ eventually: training finished }, { sometimes: the committee took a checkpoint }]',
     ];
     const verdict = await verdictOf(gradients, 1, 'trained', { set });

@@ -8,16 +8,20 @@ import { join } from 'node:path';
 import { describe, expect, it, test } from 'vitest';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
-import { execute } from '../../src/run/execute.ts';
-import type { Execution } from '../../src/run/execute.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { execute, type Execution } from '../../src/run/execute.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { breakingScenarioFiles, faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
-import { simulate } from '../support/simulate.ts';
-import type { Simulated, Simulation } from '../support/simulate.ts';
+import { simulate, type Simulated, type Simulation } from '../support/simulate.ts';
 import {
-  attendances, committeeOfFive, expectOneModelARound, expectPassed, expectPassing, ids, namesIn,
+  attendances,
+  committeeOfFive,
+  expectOneModelARound,
+  expectPassed,
+  expectPassing,
+  ids,
+  namesIn,
 } from '../support/training-stories.ts';
 import { wrapped } from '../support/wrapped-nodes.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -40,20 +44,32 @@ describe('scenarios that break promises on purpose', () => {
 
   test('twins that are not cut apart break nothing, which is not what was said', async () => {
     const set = ['faults=[]', 'training.rounds=4'];
-    expect(await verdictOf('scenarios/twin-aggregator.yaml', 1, 'surrogate', { set })).toMatchObject({ verdict: 'fail' });
+    expect(await verdictOf('scenarios/twin-aggregator.yaml', 1, 'surrogate', { set })).toMatchObject({
+      verdict: 'fail',
+    });
   });
 });
 
 const counts: Simulation['counts'] = { bootstrap: 3, aggregator: 3, worker: 12, client: 1 };
 const liars = ['worker-02', 'worker-07', 'worker-08'];
 /** All that flips labels needs some. */
-const names = [...builtinAdversaries.values()].filter(({ roles }) => roles?.includes('worker') ?? true)
-  .map(({ name }) => name).filter((name) => name !== 'label-flip');
+const names = [...builtinAdversaries.values()]
+  .filter(({ roles }) => roles?.includes('worker') ?? true)
+  .map(({ name }) => name)
+  .filter((name) => name !== 'label-flip');
 
-describe.each([['mean', 0], ['multi-krum', 3]] as const)('against the rule %s', (aggregate, byzantine) => {
+describe.each([
+  ['mean', 0],
+  ['multi-krum', 3],
+] as const)('against the rule %s', (aggregate, byzantine) => {
   it.each(names)('three liars of twelve that do %s stop nothing', (as) => {
     const training = { rounds: 4, quorum: '50%', aggregate, byzantine };
-    const run = simulate({ counts, wrap: wrapped(as, liars, counts), sections: { training }, phrases: ['training finished'] });
+    const run = simulate({
+      counts,
+      wrap: wrapped(as, liars, counts),
+      sections: { training },
+      phrases: ['training finished'],
+    });
     expectPassed(run, counts['client']);
     expectOneModelARound(run, 4);
     expect(run.faultHits['wrap.worker']).toBeGreaterThan(0);
@@ -89,8 +105,15 @@ describe('one scenario with liars', () => {
     const loaded = await loadScenario({ file: join(repositoryRoot, gradients), overrides, systems });
     if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
     return execute(loaded.scenario, loaded.registry, {
-      files: new Map(), gunzip: (bytes) => bytes, sha256: sha256Node, runnerFor: (blobs) => new InlineRunner(blobs),
-      wallSeconds: () => 0, yieldTurn: () => Promise.resolve(), signal: new AbortController().signal, onProgress: () => {}, pure: false,
+      files: new Map(),
+      gunzip: (bytes) => bytes,
+      sha256: sha256Node,
+      runnerFor: (blobs) => new InlineRunner(blobs),
+      wallSeconds: () => 0,
+      yieldTurn: () => Promise.resolve(),
+      signal: new AbortController().signal,
+      onProgress: () => {},
+      pure: false,
     });
   }
 
@@ -108,7 +131,9 @@ test('ten workers of twenty that sign two digests are all proved and removed, an
   const twenty = { ...committeeOfFive, worker: 20 };
   const ten = ids('worker', 20).filter((_, index) => index % 2 === 1);
   const run = expectPassing({
-    counts: twenty, wrap: wrapped('equivocation', ten, twenty), sections: { training: { rounds: 8, quorum: '50%' } },
+    counts: twenty,
+    wrap: wrapped('equivocation', ten, twenty),
+    sections: { training: { rounds: 8, quorum: '50%' } },
     phrases: ['training finished', 'an equivocation was proved'],
   });
   expect(namesIn(run, 'equivocation-proved', 'worker')).toEqual(ten);
@@ -121,7 +146,8 @@ describe('silence', () => {
   const quiet = { roundTimeout: 4, joinTimeout: 10 };
   const training = { rounds: 4, roundTimeout: `${quiet.roundTimeout}s`, joinTimeout: `${quiet.joinTimeout}s` };
   const run: Simulated = expectPassing({
-    wrap: wrapped('silence', liars, committeeOfFive), sections: { training },
+    wrap: wrapped('silence', liars, committeeOfFive),
+    sections: { training },
     phrases: ['training finished', 'a round was overdue', 'a round closed without full attendance'],
   });
 

@@ -8,8 +8,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const runner = new TrialRunner();
@@ -18,7 +18,9 @@ const runner = new TrialRunner();
 async function endOf(file: string): Promise<string> {
   const loaded = await loadScenario({ file: join(repositoryRoot, file), overrides: [], systems });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  const { verdict, findings } = trialEnd(await runner.execute(loaded.scenario, { registry: loaded.registry, files: new Map() }));
+  const { verdict, findings } = trialEnd(
+    await runner.execute(loaded.scenario, { registry: loaded.registry, files: new Map() }),
+  );
   return verdict === 'pass' ? 'pass' : `${verdict}: ${findings[0]!.property || findings[0]!.message}`;
 }
 
@@ -39,6 +41,8 @@ for (const file of files.filter((one) => !isFixed(one))) {
     const property = /^# "(?<property>[^"]+)" is broken/u.exec(textOf(file))?.groups?.['property'];
     const end = await endOf(file);
     expect(end).not.toBe('pass');
-    expect(end).toContain(property ?? /^# (?:The run|It) ends as (?<verdict>[a-z]+)/u.exec(textOf(file))!.groups!['verdict']!);
+    expect(end).toContain(
+      property ?? /^# (?:The run|It) ends as (?<verdict>[a-z]+)/u.exec(textOf(file))!.groups!['verdict']!,
+    );
   });
 }

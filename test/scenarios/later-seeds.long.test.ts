@@ -1,6 +1,7 @@
 /**
- * The later nineteen of the twenty seeds over which every scenario that ships keeps its promises; see test/scenarios.test.ts.
- * Each run of the tests takes a sample of them, and a smaller one for a scenario of many events.
+ * The later nineteen of the twenty seeds over which every scenario that ships keeps its promises; see
+ * test/scenarios.test.ts. Each run of the tests takes a sample of them, and a smaller one for a scenario of many
+ * events.
  */
 import { describe, expect, test } from 'vitest';
 import { pinnedLines } from '../support/pinned-traces.ts';

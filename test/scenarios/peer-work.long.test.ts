@@ -33,14 +33,20 @@ test('the training finishes under every kind of fault', async () => {
   expect(reached.size).toBe(3);
 });
 
-test.each(['hardened', 'compatible'])('real cryptography gives the rounds of the stand-ins, with the handshake %s', async (handshake) => {
-  const roundsWith = async (set: object): Promise<readonly unknown[]> => {
-    const run = await runScenario(shipped, { set: { ...set, 'sessions.handshake': handshake }, records: ['peer-round-closed'] });
-    expect([run.findings, run.observations.length]).toEqual([[], 20]);
-    return run.observations.map(({ at, data }) => [at, data]);
-  };
-  expect(await roundsWith({ cryptography: 'real' })).toEqual(await roundsWith({}));
-});
+test.each(['hardened', 'compatible'])(
+  'real cryptography gives the rounds of the stand-ins, with the handshake %s',
+  async (handshake) => {
+    const roundsWith = async (set: object): Promise<readonly unknown[]> => {
+      const run = await runScenario(shipped, {
+        set: { ...set, 'sessions.handshake': handshake },
+        records: ['peer-round-closed'],
+      });
+      expect([run.findings, run.observations.length]).toEqual([[], 20]);
+      return run.observations.map(({ at, data }) => [at, data]);
+    };
+    expect(await roundsWith({ cryptography: 'real' })).toEqual(await roundsWith({}));
+  },
+);
 
 test('its steps are pure', async () => {
   expect(await verdictOf(shipped, 1, 'trained', { pure: true })).toMatchObject({ findings: [], verdict: 'pass' });

@@ -1,10 +1,12 @@
-/** docs/learning/robust-learning.md as a user follows it: rules and attacks in whole runs, a rule from a file, the report of weakened attacks. */
+/**
+ * docs/learning/robust-learning.md as a user follows it: rules and attacks in whole runs, a rule from a file, the
+ * report of weakened attacks.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { weakenedKind } from '../../src/actors/learning/adversaries/weakened.ts';
-import { runScenario } from '../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -21,19 +23,24 @@ function run(training: object, attack: object, rule = block('ts')): Promise<Scen
   };
   return runScenario(block('yaml'), { folder, set });
 }
-const causesIn = ({ observations }: ScenarioRun) =>
-  [...new Set(observations.filter(({ kind }) => kind === weakenedKind).map(({ data }) => data['cause']))];
+const causesIn = ({ observations }: ScenarioRun) => [
+  ...new Set(observations.filter(({ kind }) => kind === weakenedKind).map(({ data }) => data['cause'])),
+];
 
 test('the scenario of the page passes', async () => {
   expect(await runScenario(block('yaml'))).toMatchObject({ verdict: 'pass', findings: [] });
 });
 
 test.each(
-  ['mean', 'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', './mine.ts'].map((aggregate) => ({ aggregate })),
+  ['mean', 'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', './mine.ts'].map((aggregate) => ({
+    aggregate,
+  })),
 )('under IPM, digits are learned by every rule but the mean: %j', async (rule) => {
   const { findings, measures } = await run({ model: 'softmax', ...rule }, { as: 'ipm' });
   expect(findings).toEqual([]);
-  expect(measures['accuracy']).toSatisfy((accuracy: number) => (rule.aggregate === 'mean' ? accuracy < 0.3 : accuracy > 0.8));
+  expect(measures['accuracy']).toSatisfy((accuracy: number) =>
+    rule.aggregate === 'mean' ? accuracy < 0.3 : accuracy > 0.8,
+  );
 });
 
 test('the median after bucketing withstands IPM, though less well: 3 liars spoil up to 3 of 8 buckets', async () => {
@@ -47,16 +54,25 @@ test('FLTrust withstands flipped labels in a model with batch normalisation', as
   expect(measures['accuracy']).toBeGreaterThan(0.8);
 });
 
-test.each(['min-max', 'min-sum', 'mimic', 'fang', 'optimal-alie', 'optimal-ipm'])('%s harms Meamed at full strength', async (as) => {
-  const attack = { as, ...(as.startsWith('optimal') && { search: 'wide' }) };
-  const [calm, attacked] = [await run({ aggregate: 'meamed' }, { as, count: 0 }), await run({ aggregate: 'meamed' }, attack)];
-  expect([attacked.findings, causesIn(attacked), attacked.faultHits['wrap.worker']]).toEqual([[], [], 12]);
-  expect(attacked.measures['loss']).toBeGreaterThan(calm.measures['loss']!);
-});
+test.each(['min-max', 'min-sum', 'mimic', 'fang', 'optimal-alie', 'optimal-ipm'])(
+  '%s harms Meamed at full strength',
+  async (as) => {
+    const attack = { as, ...(as.startsWith('optimal') && { search: 'wide' }) };
+    const [calm, attacked] = [
+      await run({ aggregate: 'meamed' }, { as, count: 0 }),
+      await run({ aggregate: 'meamed' }, attack),
+    ];
+    expect([attacked.findings, causesIn(attacked), attacked.faultHits['wrap.worker']]).toEqual([[], [], 12]);
+    expect(attacked.measures['loss']).toBeGreaterThan(calm.measures['loss']!);
+  },
+);
 
 test.each([
-  { aggregate: 'fltrust', strategy: 'fedadam' }, { aggregate: './mine.ts', preAggregate: 'bucketing' }, { aggregate: 'centered-clipping' },
-  { aggregate: 'mean', preAggregate: 'nnm', strategy: 'scaffold' }, { aggregate: 'monna', trustedWorker: 'worker-01' },
+  { aggregate: 'fltrust', strategy: 'fedadam' },
+  { aggregate: './mine.ts', preAggregate: 'bucketing' },
+  { aggregate: 'centered-clipping' },
+  { aggregate: 'mean', preAggregate: 'nnm', strategy: 'scaffold' },
+  { aggregate: 'monna', trustedWorker: 'worker-01' },
 ])('an optimised attack tries out %j', async (training) => {
   expect(await run(training, { as: 'optimal-alie' })).toMatchObject({ findings: [], faultHits: { 'wrap.worker': 12 } });
 });
@@ -64,22 +80,38 @@ test.each([
 test('a rule that fails in a later round stops the training with its message', async () => {
   const rule = 'export default (updates, { round }) => updates[0].fill(round < 3 ? 0 : NaN);';
   const { observations } = await run({ aggregate: './mine.ts' }, { as: 'zero' }, rule);
-  expect(JSON.stringify(observations.find(({ kind }) => kind === 'training-stopped'))).toContain('in round 3, returned NaN');
+  expect(JSON.stringify(observations.find(({ kind }) => kind === 'training-stopped'))).toContain(
+    'in round 3, returned NaN',
+  );
 });
 
 test('an attack without the honest workers that it needs is refused', async () => {
-  await expect(run({}, { as: 'mimic', victim: 12 })).rejects.toThrow('13 must stay honest, and 15 workers − 3 Byzantine = 12');
+  await expect(run({}, { as: 'mimic', victim: 12 })).rejects.toThrow(
+    '13 must stay honest, and 15 workers − 3 Byzantine = 12',
+  );
   await expect(run({}, { as: 'min-max', count: 14 })).rejects.toThrow('2 must stay honest');
 });
 
 test('the report says where an attack was clamped, and the run replays', async () => {
   const folder = temporaryFolder();
   const [file, out, report] = [join(folder, 'poisoned.yaml'), join(folder, 'run'), join(folder, 'report.html')];
-  writeFileSync(file, block('yaml').replace('min-max', 'scaling, factor: 1000000').replace('trimmed-mean', './mine.ts')
-    .replace('softmax', 'bowl').replace('0.8', '0.1'));
+  writeFileSync(
+    file,
+    block('yaml')
+      .replace('min-max', 'scaling, factor: 1000000')
+      .replace('trimmed-mean', './mine.ts')
+      .replace('softmax', 'bowl')
+      .replace('0.8', '0.1'),
+  );
   writeFileSync(join(folder, 'mine.ts'), block('ts'));
-  for (const words of [['run', file, '--out', out], ['replay', out], ['report', out, '--out', report]]) {
+  for (const words of [
+    ['run', file, '--out', out],
+    ['replay', out],
+    ['report', out, '--out', report],
+  ]) {
     expect(await orreryHere(words, { folder })).toMatchObject({ exitCode: 0 });
   }
-  expect(readFileSync(report, 'utf8')).toMatch(/Weakened attacks.*scaling.*clamped.*1–4.*of 1000 coordinates were cut to ±64/su);
+  expect(readFileSync(report, 'utf8')).toMatch(
+    /Weakened attacks.*scaling.*clamped.*1–4.*of 1000 coordinates were cut to ±64/su,
+  );
 });

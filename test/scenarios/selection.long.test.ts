@@ -12,8 +12,9 @@ it('ten thousand clients keep their promises', async () => {
 
 it('Oort finishes sooner than a random selection where half of the workers straggle', async () => {
   const timeBy = async (by: string): Promise<number> =>
-    (await verdictOf('scenarios/straggling-half.yaml', 1, 'surrogate', { set: [`training.selection.by=${by}`] })).virtualSeconds;
-  expect(await timeBy('oort')).toBeLessThan(0.75 * await timeBy('random'));
+    (await verdictOf('scenarios/straggling-half.yaml', 1, 'surrogate', { set: [`training.selection.by=${by}`] }))
+      .virtualSeconds;
+  expect(await timeBy('oort')).toBeLessThan(0.75 * (await timeBy('random')));
 });
 
 it('the example of the manual selects phones, waits, selects tablets and finishes early', async () => {
@@ -21,9 +22,16 @@ it('the example of the manual selects phones, waits, selects tablets and finishe
   const [scenario, traces] = [...manual.matchAll(/```\w+\n(.*?)```/gsu)].map((block) => block[1]!);
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'devices.csv'), traces!);
-  const { verdict, observations } = await runScenario(scenario!, { folder, records: ['workers-selected', 'selection-delayed'] });
+  const { verdict, observations } = await runScenario(scenario!, {
+    folder,
+    records: ['workers-selected', 'selection-delayed'],
+  });
   expect(verdict).toBe('pass');
-  const story = observations.flatMap(({ data }) =>
-    (data['workers'] as string[] | undefined)?.map((worker) => (/[02468]$/u.test(worker) ? 'phone' : 'tablet')) ?? ['none']);
+  const story = observations.flatMap(
+    ({ data }) =>
+      (data['workers'] as string[] | undefined)?.map((worker) => (/[02468]$/u.test(worker) ? 'phone' : 'tablet')) ?? [
+        'none',
+      ],
+  );
   expect(story.filter((one, index) => one !== story[index - 1])).toEqual(['phone', 'none', 'tablet']);
 });

@@ -1,4 +1,7 @@
-/** The scenario stolen-device tells the ratchet from weaker modes and from a planted bug, and its failures shrink and replay. */
+/**
+ * The scenario stolen-device tells the ratchet from weaker modes and from a planted bug, and its failures shrink and
+ * replay.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -34,10 +37,13 @@ function project(scenario = shipped) {
 
 const stolenAt = (moment: string) => shipped.replace(/ at: .*/u, ` at: ${moment}`);
 const withFault = (fault: string) => stolenAt('8s').replace('faults:\n', `faults:\n  - ${fault}\n`);
-const lost = (when: string) => new RegExp(`the intruder knows "message \\d+ to \\S+ in chat \\w+, ${when} the theft from peer-00"`, 'u');
+const lost = (when: string) =>
+  new RegExp(`the intruder knows "message \\d+ to \\S+ in chat \\w+, ${when} the theft from peer-00"`, 'u');
 
 test('the ratchet passes and replays, also when the device is stolen while it is off', async () => {
-  const { orrery, run } = project(withFault('{ id: off, at: 7s, powerOff: peer-00, restart: 2s }').replace(/.*read a later.*\n/u, ''));
+  const { orrery, run } = project(
+    withFault('{ id: off, at: 7s, powerOff: peer-00, restart: 2s }').replace(/.*read a later.*\n/u, ''),
+  );
   expect((await run()).stdout).toContain('verdict=pass');
   expect((await orrery('replay')).exitCode).toBe(0);
 });
@@ -50,7 +56,9 @@ test.each(['symmetric', 'rsa'])('mode %s loses earlier messages', async (mode) =
 
 test('fixed keys lose messages after a round trip too', async () => {
   const { run } = project(stolenAt('{ observe: chat-stored }'));
-  expect((await run('--set sessions.mode=symmetric --set chat.members=2')).stderr).toMatch(lost('written a round trip after'));
+  expect((await run('--set sessions.mode=symmetric --set chat.members=2')).stderr).toMatch(
+    lost('written a round trip after'),
+  );
 });
 
 test('a ratchet that keeps old chain keys loses earlier messages', async () => {
@@ -80,5 +88,6 @@ test('the thief survives a checkpoint, before and after the theft', () => {
   const run = { counts: { peer: 2 }, sections: { chat: { groups: 1 } }, faults, virtualTimeMaxUs: 15_000_000 };
   const { trace, inputs, observations } = simulate(run);
   expect(observations.map(({ data }) => data['period'])).toContain('healed');
-  for (const share of [0.3, 0.6]) expect(simulate({ ...run, restoreAfter: Math.floor(inputs * share) }).trace).toBe(trace);
+  for (const share of [0.3, 0.6])
+    expect(simulate({ ...run, restoreAfter: Math.floor(inputs * share) }).trace).toBe(trace);
 });

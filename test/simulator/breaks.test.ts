@@ -2,10 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { said, speech, upTo, words } from '../support/puppet.ts';
-import type { Part } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { said, speech, upTo, words, type Part } from '../support/puppet.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
 
 const talker = 'puppet-00';
 const listener = 'puppet-01';
@@ -16,20 +14,31 @@ function talk(setting: Setting, listening: Part = {}): SimulatedRun {
   return simulated({ parts: { [talker]: { lives }, [listener]: listening }, ...setting });
 }
 
-const reasonsAt = (run: SimulatedRun, node: string) => run.inputsOf(node, 'linkDown').map((one) => contentOf(one)['reason']);
+const reasonsAt = (run: SimulatedRun, node: string) =>
+  run.inputsOf(node, 'linkDown').map((one) => contentOf(one)['reason']);
 const expectPrefix = (numbers: readonly number[]) => expect(numbers).toEqual(upTo(numbers.length));
 
 /** Words that arrived over two connections: a prefix over the first, and all from some word on over the second. */
 function expectOneGap(numbers: readonly number[]): void {
   const gap = numbers.findIndex((number, index) => number !== index);
-  expect(gap < 0 ? upTo(200).slice(0, numbers.length) : [...upTo(gap), ...upTo(200).slice(numbers[gap])]).toEqual(numbers);
+  expect(gap < 0 ? upTo(200).slice(0, numbers.length) : [...upTo(gap), ...upTo(200).slice(numbers[gap])]).toEqual(
+    numbers,
+  );
 }
 
 describe('a break', () => {
-  const breaking = (seed: number) => talk({
-    seed, network: { latency: { kind: 'constant', valueUs: 400_000 } },
-    faults: [fault('break', { kind: 'link', from: nodes(talker), to: nodes(listener), link: { break: 1 }, forUs: 50_000 }, 2_975_000)],
-  });
+  const breaking = (seed: number) =>
+    talk({
+      seed,
+      network: { latency: { kind: 'constant', valueUs: 400_000 } },
+      faults: [
+        fault(
+          'break',
+          { kind: 'link', from: nodes(talker), to: nodes(listener), link: { break: 1 }, forUs: 50_000 },
+          2_975_000,
+        ),
+      ],
+    });
 
   test('delivers a prefix of what is in flight, loses the rest, tells both ends, and the next send dials anew', () => {
     const sizes = new Set<number>();
@@ -58,7 +67,12 @@ test('a blob that a dead machine was still sending arrives by no other frame tha
     // The line takes five seconds for the blob, and the listener has not noticed the silence by then.
     const network = { bandwidthBitsPerSecond: 80_000, keepAliveUs: 20_000_000 };
     const steps = [0, 1, 2].map((number) => words(500, listener, [number], () => said(number, ref)));
-    const run = new SimulatedRun({ seed, network, faults: [death], parts: { [talker]: { lives: [steps] }, [listener]: {} } });
+    const run = new SimulatedRun({
+      seed,
+      network,
+      faults: [death],
+      parts: { [talker]: { lives: [steps] }, [listener]: {} },
+    });
     run.blobs.put(cargo);
     run.world.begin();
     run.finish();
@@ -68,7 +82,8 @@ test('a blob that a dead machine was still sending arrives by no other frame tha
 });
 
 describe('a cut', () => {
-  const cut = (forUs: number) => fault('cut', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs }, 2_000_000);
+  const cut = (forUs: number) =>
+    fault('cut', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs }, 2_000_000);
 
   test('that heals before the keep-alive loses nothing', () => {
     const run = talk({ faults: [cut(3_500_000)] });
@@ -98,7 +113,11 @@ describe('a cut', () => {
 
   test('delivers no more than a prefix when it heals after one end gave up and before the other', () => {
     for (const seed of upTo(8)) {
-      const run = talk({ seed, faults: [cut(4_500_000)], network: { latency: { kind: 'uniform', minUs: 1_000, maxUs: 900_000 } } });
+      const run = talk({
+        seed,
+        faults: [cut(4_500_000)],
+        network: { latency: { kind: 'uniform', minUs: 1_000, maxUs: 900_000 } },
+      });
       expectOneGap(run.numbersAt(listener, 'Said'));
     }
   });
@@ -128,7 +147,9 @@ describe('the end of a node', () => {
   });
 
   test('a machine that is back before the keep-alive resets whoever still sends to it', () => {
-    const run = talk({ faults: [fault('dark', { kind: 'powerOff', who: nodes(listener), restartAfterUs: 1_000_000 }, 3_000_000)] });
+    const run = talk({
+      faults: [fault('dark', { kind: 'powerOff', who: nodes(listener), restartAfterUs: 1_000_000 }, 3_000_000)],
+    });
     expect(reasonsAt(run, talker)).toEqual(['reset']);
     const [at] = run.timesAt(talker, 'linkDown');
     expect(at).toBeGreaterThanOrEqual(4_000_000);
@@ -145,9 +166,9 @@ describe('the end of a node', () => {
       faults: [fault('dark', { kind: 'powerOff', who: nodes(listener), restartAfterUs: 1_000_000 }, 1_000_000)],
     });
     expect(reasonsAt(run, talker)).toEqual(['replaced']);
-    expect(run.given.filter((one) => one.node === talker && one.type.startsWith('link')).map(({ type }) => type)).toEqual(
-      ['linkUp', 'linkDown', 'linkUp'],
-    );
+    expect(
+      run.given.filter((one) => one.node === talker && one.type.startsWith('link')).map(({ type }) => type),
+    ).toEqual(['linkUp', 'linkDown', 'linkUp']);
     expect(run.numbersAt(talker, 'Said')).toEqual([1]);
   });
 
@@ -170,7 +191,11 @@ describe('the end of a node', () => {
 
   test('words of a node that left in a cut arrive when it heals, and then its farewell', () => {
     const lives = [[words(5, listener, [0]), { ...words(2_500, listener, upTo(5)), finish: true }]];
-    const cut = fault('cut', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 2_000_000 }, 2_000_000);
+    const cut = fault(
+      'cut',
+      { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 2_000_000 },
+      2_000_000,
+    );
     const run = simulated({ parts: { [talker]: { lives }, [listener]: {} }, faults: [cut] });
     expect(run.numbersAt(listener, 'Said')).toEqual([0, ...upTo(5)]);
     expect(reasonsAt(run, listener)).toEqual(['closed']);
@@ -180,7 +205,8 @@ describe('the end of a node', () => {
     const sizes = new Set<number>();
     for (const seed of upTo(12)) {
       const run = talk({
-        seed, network: { latency: { kind: 'constant', valueUs: 500_000 } },
+        seed,
+        network: { latency: { kind: 'constant', valueUs: 500_000 } },
         faults: [fault('kill', { kind: 'kill', who: nodes(talker) }, 4_000_000)],
       });
       const numbers = run.numbersAt(listener, 'Said');
@@ -195,7 +221,10 @@ describe('the end of a node', () => {
 describe('dialing', () => {
   test('a node that has not started, or has died, refuses at once', () => {
     const kill = fault('kill', { kind: 'kill', who: nodes(listener) }, 1_000);
-    const run = simulated({ parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} }, faults: [kill] });
+    const run = simulated({
+      parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} },
+      faults: [kill],
+    });
     expect(run.timesAt(talker, 'linkDown')).toEqual([80_000]);
     expect(reasonsAt(run, talker)).toEqual(['refused']);
     expect(run.fates('undialed')).toHaveLength(1);
@@ -203,7 +232,10 @@ describe('dialing', () => {
 
   test('a paused node keeps its dialer waiting until the time-out', () => {
     const pause = fault('pause', { kind: 'pause', who: nodes(listener), forUs: 10_000_000 }, 1_000);
-    const run = simulated({ parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} }, faults: [pause] });
+    const run = simulated({
+      parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} },
+      faults: [pause],
+    });
     expect(run.timesAt(talker, 'linkDown')).toEqual([3_050_000]);
     expect(reasonsAt(run, talker)).toEqual(['timeout']);
   });
@@ -218,7 +250,10 @@ describe('dialing', () => {
 
   test('a dial that outlives its cut connects', () => {
     const cut = fault('cut', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 1_000_000 });
-    const run = simulated({ parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} }, faults: [cut] });
+    const run = simulated({
+      parts: { [talker]: { lives: [[words(50, listener, [0])]] }, [listener]: {} },
+      faults: [cut],
+    });
     expect(run.numbersAt(listener, 'Said')).toEqual([0]);
     expect(run.inputsOf(talker, 'linkDown')).toEqual([]);
   });

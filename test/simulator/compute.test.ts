@@ -1,21 +1,29 @@
 /** Tasks in virtual time: when results come, when they do not, and that whoever computes leaves no mark. */
 import { describe, expect, test } from 'vitest';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import type { TaskRunner } from '../../src/host/task-runner.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { TaskCache } from '../../src/compute/task-cache.ts';
+import type { TaskRunner } from '../../src/host/task-runner.ts';
+import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { LateRunner } from '../support/late-runner.ts';
 import { doubling, speech, upTo } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
-const compute = (key: string, value: number, work = 500_000) =>
-  ({ type: 'compute' as const, task: 'test/double', key, input: { work, value } });
+const compute = (key: string, value: number, work = 500_000) => ({
+  type: 'compute' as const,
+  task: 'test/double',
+  key,
+  input: { work, value },
+});
 /** At 1 Mflop/s: half a second. */
 const parts = {
-  [first]: { lives: [[{ afterMs: 100, commands: [compute('a', 4), compute('b', -1)] }], [{ afterMs: 100, commands: [compute('a', 5)] }]] },
+  [first]: {
+    lives: [
+      [{ afterMs: 100, commands: [compute('a', 4), compute('b', -1)] }],
+      [{ afterMs: 100, commands: [compute('a', 5)] }],
+    ],
+  },
   [second]: { lives: [speech(first, upTo(20), 50)] },
 };
 
@@ -36,9 +44,17 @@ describe('a task', () => {
   test('is answered at its virtual due time and not before, whatever came in between', () => {
     const run = simulated({ parts });
     expect(run.timesAt(first, 'computed')).toEqual([600_000]);
-    expect(contentOf(run.inputsOf(first, 'computed')[0]!)).toEqual({ type: 'computed', task: 'test/double', key: 'a', result: 8 });
+    expect(contentOf(run.inputsOf(first, 'computed')[0]!)).toEqual({
+      type: 'computed',
+      task: 'test/double',
+      key: 'a',
+      result: 8,
+    });
     expect(contentOf(run.inputsOf(first, 'computeFailed')[0]!)).toEqual({
-      type: 'computeFailed', task: 'test/double', key: 'b', reason: 'a negative number is not doubled',
+      type: 'computeFailed',
+      task: 'test/double',
+      key: 'b',
+      reason: 'a negative number is not doubled',
     });
     expect(run.timesAt(first, 'Said').some((at) => at > 100_000 && at < 600_000)).toBe(true);
   });
@@ -62,8 +78,15 @@ describe('a task', () => {
   });
 
   test('asked for twice with one key, one after the other, draws twice', () => {
-    const lives = [[{ afterMs: 100, commands: [compute('a', 1)] }, { afterMs: 900, commands: [compute('a', 1)] }]];
-    const dice = simulated({ parts: { [first]: { lives } } }).inputsOf(first, 'computed').map(({ input }) => input.dice);
+    const lives = [
+      [
+        { afterMs: 100, commands: [compute('a', 1)] },
+        { afterMs: 900, commands: [compute('a', 1)] },
+      ],
+    ];
+    const dice = simulated({ parts: { [first]: { lives } } })
+      .inputsOf(first, 'computed')
+      .map(({ input }) => input.dice);
     expect(dice).toHaveLength(2);
     expect(dice[0]).not.toBe(dice[1]);
   });
@@ -76,7 +99,9 @@ describe('a task', () => {
 
   test('that nobody needs any more is not waited for', async () => {
     const kill = fault('kill', { kind: 'kill', who: nodes(first) }, 300_000);
-    const { waits } = await awaited(new SimulatedRun({ parts, faults: [kill], runnerFor: (blobs) => new LateRunner(blobs) }));
+    const { waits } = await awaited(
+      new SimulatedRun({ parts, faults: [kill], runnerFor: (blobs) => new LateRunner(blobs) }),
+    );
     expect(waits).toBe(0);
   });
 
@@ -99,9 +124,14 @@ describe('a task', () => {
 
 describe('a task cache', () => {
   const cacheOf = (bytesMax: number) => new TaskCache({ sha256: sha256Node, numerics: 'none', bytesMax });
-  const lives = upTo(1).map(() => upTo(8).map((index) => ({ afterMs: 600, commands: [compute(`k${index}`, index % 3)] })));
+  const lives = upTo(1).map(() =>
+    upTo(8).map((index) => ({ afterMs: 600, commands: [compute(`k${index}`, index % 3)] })),
+  );
   const repeated = { [first]: { lives }, [second]: { lives } };
-  const over = (cache: TaskCache) => (blobs: BlobStore): TaskRunner => cache.over(new InlineRunner(blobs), blobs);
+  const over =
+    (cache: TaskCache) =>
+    (blobs: BlobStore): TaskRunner =>
+      cache.over(new InlineRunner(blobs), blobs);
 
   test('changes no hash, empty or full, roomy or with no room at all', () => {
     const plain = simulated({ parts: repeated }).hashes();

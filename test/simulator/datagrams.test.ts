@@ -1,8 +1,7 @@
 /** Datagrams: loss, doubling, overtaking, alteration, the MTU; and what faults make of them. */
 import { describe, expect, test } from 'vitest';
 import { posted, speech, upTo, words } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { contentOf, fault, nodes, simulated, type Setting } from '../support/sim-world.ts';
 
 const sender = 'puppet-00';
 const receiver = 'puppet-01';
@@ -60,7 +59,9 @@ describe('datagrams', () => {
     expect(altered).toBeGreaterThan(count * 0.4);
     expect(rejected).toBeGreaterThan(altered * 0.3);
     expect(run.inputsOf(receiver, 'Posted')).toHaveLength(count - rejected);
-    const intact = run.inputsOf(receiver, 'Posted').filter((one) => (contentOf(one)['message'] as { text: string }).text === '').length;
+    const intact = run
+      .inputsOf(receiver, 'Posted')
+      .filter((one) => (contentOf(one)['message'] as { text: string }).text === '').length;
     expect(intact).toBeGreaterThanOrEqual(count - altered);
   });
 
@@ -92,7 +93,10 @@ describe('datagrams', () => {
   });
 
   test.each([
-    ['loss', { loss: 0.2 }], ['duplicate', { duplicate: 0.2 }], ['corrupt', { corrupt: 0.2 }], ['reorder', { reorder: 0.2 }],
+    ['loss', { loss: 0.2 }],
+    ['duplicate', { duplicate: 0.2 }],
+    ['corrupt', { corrupt: 0.2 }],
+    ['reorder', { reorder: 0.2 }],
     ['tamper', { tamper: 0.2 }],
   ] as const)('are hit by a fault of %s about as often as it says, and it is counted', (_, link) => {
     const run = post({ faults: [fault('odd', { kind: 'link', ...path, link })] });

@@ -3,13 +3,19 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
 import { upTo } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
-import type { SimulatedRun } from '../support/sim-world.ts';
+import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
-const compute = (key: string, value = 1) => ({ type: 'compute' as const, task: 'test/double', key, input: { work: 50_000, value } });
+const compute = (key: string, value = 1) => ({
+  type: 'compute' as const,
+  task: 'test/double',
+  key,
+  input: { work: 50_000, value },
+});
 /** Tasks of 50 ms, begun every 100 ms. */
-const working = (keys: readonly string[]) => ({ lives: [keys.map((key) => ({ afterMs: 100, commands: [compute(key)] }))] });
+const working = (keys: readonly string[]) => ({
+  lives: [keys.map((key) => ({ afterMs: 100, commands: [compute(key)] }))],
+});
 const keys = upTo(200).map((number) => `task-${number}`);
 
 const flaky = (fail: number, id = 'flaky', more: { forUs?: number } = {}, atUs = 0): Fault =>
@@ -17,7 +23,12 @@ const flaky = (fail: number, id = 'flaky', more: { forUs?: number } = {}, atUs =
 const failedOf = (run: SimulatedRun, node: string = first) =>
   run.inputsOf(node, 'computeFailed').map((given) => String(contentOf(given)['key']));
 const runOf = (faults: readonly Fault[], named = keys, seed = 1) =>
-  simulated({ seed, faults, parts: { [first]: working(named), [second]: working(named) }, virtualTimeMaxUs: 60_000_000 });
+  simulated({
+    seed,
+    faults,
+    parts: { [first]: working(named), [second]: working(named) },
+    virtualTimeMaxUs: 60_000_000,
+  });
 
 describe('a task of a node whose device fails', () => {
   test('brings deviceFailed at its due time while the fault lasts, and its result before and after', () => {
@@ -28,7 +39,10 @@ describe('a task of a node whose device fails', () => {
       { type: 'computeFailed', task: 'test/double', key: 'task-2', reason: 'deviceFailed' },
     ]);
     expect(run.timesAt(first, 'computeFailed')).toEqual([250_000, 350_000]);
-    expect([run.hits('flaky'), run.timesAt(second, 'computed')]).toEqual([2, [150_000, 250_000, 350_000, 450_000, 550_000]]);
+    expect([run.hits('flaky'), run.timesAt(second, 'computed')]).toEqual([
+      2,
+      [150_000, 250_000, 350_000, 450_000, 550_000],
+    ]);
   });
 
   test('fails with the chance of the strongest fault, which alone counts the hit', () => {
@@ -64,13 +78,22 @@ describe('a task of a node whose device fails', () => {
 describe('the draw of a task', () => {
   test('is its own: a weaker fault fails a subset, and a task that is taken away changes no other', () => {
     const chances = fc.tuple(fc.integer({ min: 1, max: 99 }), fc.integer({ min: 1, max: 99 }));
-    fc.assert(fc.property(chances, fc.nat({ max: 199 }), fc.nat({ max: 1_000 }), ([one, other], gone, seed) => {
-      const [weak, strong] = [Math.min(one, other) / 100, Math.max(one, other) / 100];
-      const stronger = failedOf(runOf([flaky(strong)], keys, seed));
-      expect(stronger).toEqual(expect.arrayContaining(failedOf(runOf([flaky(weak)], keys, seed))));
-      const fewer = failedOf(runOf([flaky(strong)], keys.filter((_, index) => index !== gone), seed));
-      expect(fewer).toEqual(stronger.filter((key) => key !== keys[gone]));
-    }), { numRuns: 8 });
+    fc.assert(
+      fc.property(chances, fc.nat({ max: 199 }), fc.nat({ max: 1_000 }), ([one, other], gone, seed) => {
+        const [weak, strong] = [Math.min(one, other) / 100, Math.max(one, other) / 100];
+        const stronger = failedOf(runOf([flaky(strong)], keys, seed));
+        expect(stronger).toEqual(expect.arrayContaining(failedOf(runOf([flaky(weak)], keys, seed))));
+        const fewer = failedOf(
+          runOf(
+            [flaky(strong)],
+            keys.filter((_, index) => index !== gone),
+            seed,
+          ),
+        );
+        expect(fewer).toEqual(stronger.filter((key) => key !== keys[gone]));
+      }),
+      { numRuns: 8 },
+    );
   });
 
   test('is not that of another node', () => {

@@ -1,22 +1,28 @@
 /** Triggers, selections, spans and hits of faults. */
 import { describe, expect, test } from 'vitest';
-import type { Trigger } from '../../src/faults/faults.ts';
 import type { IssuedCommand } from '../../src/actors/define.ts';
+import type { Trigger } from '../../src/faults/faults.ts';
 import { said, speech, upTo, words } from '../support/puppet.ts';
 import { fault, nodes, simulated } from '../support/sim-world.ts';
 
 const [first, second, third] = ['puppet-00', 'puppet-01', 'puppet-02'] as const;
 const mark = (kind: string, data: Record<string, number> = {}): IssuedCommand => ({ type: 'record', kind, data });
-const onRecord = (record: string, where: Record<string, number> = {}, offsetUs = 0): Trigger =>
-  ({ kind: 'record', record, where, offsetUs });
+const onRecord = (record: string, where: Record<string, number> = {}, offsetUs = 0): Trigger => ({
+  kind: 'record',
+  record,
+  where,
+  offsetUs,
+});
 const killTimes = (run: ReturnType<typeof simulated>) => run.of('world-killed').map(({ node, at }) => [node, at]);
 
 /** A node that records rounds 1, 2, 3 at 1, 2 and 3 seconds, and sends a word right behind each record. */
 const rounds = {
-  lives: [upTo(3).map((index) => ({
-    afterMs: 1_000,
-    commands: [mark('round', { number: index + 1 }), { type: 'send' as const, to: second, message: said(index + 1) }],
-  }))],
+  lives: [
+    upTo(3).map((index) => ({
+      afterMs: 1_000,
+      commands: [mark('round', { number: index + 1 }), { type: 'send' as const, to: second, message: said(index + 1) }],
+    })),
+  ],
 };
 
 describe('a trigger', () => {
@@ -35,11 +41,17 @@ describe('a trigger', () => {
 
   test('that is a record with an offset strikes so much later', () => {
     const kill = fault('k', { kind: 'kill', who: nodes(third) }, onRecord('round', { number: 2 }, 250_000));
-    expect(killTimes(simulated({ parts: { [first]: rounds, [second]: {}, [third]: {} }, faults: [kill] }))).toEqual([[third, 2_250_000]]);
+    expect(killTimes(simulated({ parts: { [first]: rounds, [second]: {}, [third]: {} }, faults: [kill] }))).toEqual([
+      [third, 2_250_000],
+    ]);
   });
 
   test('strikes before the step’s remaining commands leave: they meet the fault, or never leave', () => {
-    const gate = fault('gate', { kind: 'gate', from: nodes(first), to: nodes(second), forUs: 500_000 }, onRecord('round', { number: 2 }));
+    const gate = fault(
+      'gate',
+      { kind: 'gate', from: nodes(first), to: nodes(second), forUs: 500_000 },
+      onRecord('round', { number: 2 }),
+    );
     const held = simulated({ parts: { [first]: rounds, [second]: {} }, faults: [gate] });
     expect(held.timesAt(second, 'Said')[1]).toBeGreaterThan(2_500_000);
     const kill = fault('kill', { kind: 'kill', who: nodes(first) }, onRecord('round', { number: 2 }));
@@ -49,7 +61,13 @@ describe('a trigger', () => {
   });
 
   test('that has an end begins nothing after it, and at the end itself it does', () => {
-    const until = (beforeUs: number): Trigger => ({ kind: 'record', record: 'round', where: { number: 2 }, offsetUs: 100, beforeUs });
+    const until = (beforeUs: number): Trigger => ({
+      kind: 'record',
+      record: 'round',
+      where: { number: 2 },
+      offsetUs: 100,
+      beforeUs,
+    });
     const killed = (beforeUs: number) => {
       const kill = fault('k', { kind: 'kill', who: nodes(third) }, until(beforeUs));
       return killTimes(simulated({ parts: { [first]: rounds, [second]: {}, [third]: {} }, faults: [kill] }));
@@ -60,10 +78,12 @@ describe('a trigger', () => {
 
   test('that leaves room begins nothing where too many would be struck at one time', () => {
     // The third node has nothing to do; the first one records.
-    const strike = (state: string, number: number, most: number, forUs: number) => fault(
-      state, { kind: 'pause', who: { kind: 'state', role: 'puppet', state }, forUs: 1 },
-      { kind: 'record', record: 'round', where: { number }, offsetUs: 1, atOnce: { nodes: most, forUs } },
-    );
+    const strike = (state: string, number: number, most: number, forUs: number) =>
+      fault(
+        state,
+        { kind: 'pause', who: { kind: 'state', role: 'puppet', state }, forUs: 1 },
+        { kind: 'record', record: 'round', where: { number }, offsetUs: 1, atOnce: { nodes: most, forUs } },
+      );
     const hits = (most: number, forUs: number) => {
       const faults = [strike('idle', 1, most, forUs), strike('acting', 2, most, forUs)];
       const run = simulated({ parts: { [first]: rounds, [third]: {} }, faults });
@@ -89,7 +109,10 @@ describe('a selection by state', () => {
     const strike = (id: string, state: string, atUs: number) =>
       fault(id, { kind: 'pause', who: { kind: 'state', role: 'puppet', state }, forUs: 1 }, atUs);
     const faults = [
-      strike('early', 'acting', 100_000), strike('late', 'acting', 700_000), strike('tag', 'idle', 700_000), strike('none', 'done', 1),
+      strike('early', 'acting', 100_000),
+      strike('late', 'acting', 700_000),
+      strike('tag', 'idle', 700_000),
+      strike('none', 'done', 1),
     ];
     const run = simulated({ parts, faults });
     expect(['early', 'late', 'tag', 'none'].map((id) => run.hits(id))).toEqual([2, 1, 2, 0]);
@@ -106,7 +129,11 @@ describe('a selection by state', () => {
 
 describe('the span of a fault', () => {
   test('ends after `for`, counted from its beginning', () => {
-    const cut = fault('cut', { kind: 'partition', sides: [nodes(first), nodes(second)], forUs: 300_000 }, onRecord('round', { number: 1 }));
+    const cut = fault(
+      'cut',
+      { kind: 'partition', sides: [nodes(first), nodes(second)], forUs: 300_000 },
+      onRecord('round', { number: 1 }),
+    );
     const lives = [[words(500, second, [0]), ...rounds.lives[0]!]];
     const run = simulated({ parts: { [first]: { lives }, [second]: {} }, faults: [cut] });
     expect(run.numbersAt(second, 'Said')).toEqual([0, 1, 2, 3]);
@@ -144,17 +171,29 @@ describe('the span of a fault', () => {
 
 describe('a link fault', () => {
   test('concerns the kinds of messages that it names, and no others', () => {
-    const link = { kind: 'link', from: nodes(first), to: nodes(second), link: { delayUs: 300_000 }, messages: ['Sang'] } as const;
-    const run = simulated({ parts: { [first]: { lives: [speech(second, upTo(5), 100)] }, [second]: {} }, faults: [fault('l', link)] });
+    const link = {
+      kind: 'link',
+      from: nodes(first),
+      to: nodes(second),
+      link: { delayUs: 300_000 },
+      messages: ['Sang'],
+    } as const;
+    const run = simulated({
+      parts: { [first]: { lives: [speech(second, upTo(5), 100)] }, [second]: {} },
+      faults: [fault('l', link)],
+    });
     expect(run.hits('l')).toBe(0);
   });
 
   test('of delay adds to the delay of another', () => {
-    const slower = (id: string, delayUs: number) => fault(id, { kind: 'link', from: nodes(first), to: nodes(second), link: { delayUs } });
+    const slower = (id: string, delayUs: number) =>
+      fault(id, { kind: 'link', from: nodes(first), to: nodes(second), link: { delayUs } });
     const parts = { [first]: { lives: [speech(second, upTo(5), 1_000)] }, [second]: {} };
     const calm = simulated({ parts });
     const run = simulated({ parts, faults: [slower('one', 30_000), slower('two', 40_000)] });
-    expect(run.timesAt(second, 'Said').map((at, index) => at - calm.timesAt(second, 'Said')[index]!)).toEqual(upTo(5).map(() => 70_000));
+    expect(run.timesAt(second, 'Said').map((at, index) => at - calm.timesAt(second, 'Said')[index]!)).toEqual(
+      upTo(5).map(() => 70_000),
+    );
     expect([run.hits('one'), run.hits('two')]).toEqual([5, 5]);
   });
 });

@@ -8,11 +8,9 @@ import { describe, expect, test } from 'vitest';
 import { ringMember, ringProtocol, ringStarter } from '../../examples/ring/ring.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import { identifiedInputs } from '../support/identities.ts';
-import type { IdentifiedInput } from '../support/identities.ts';
+import { identifiedInputs, type IdentifiedInput } from '../support/identities.ts';
 import { posted, protocols, said, speech, upTo } from '../support/puppet.ts';
-import { fault, nodes, simulated } from '../support/sim-world.ts';
-import type { Setting, SimulatedRun } from '../support/sim-world.ts';
+import { fault, nodes, simulated, type Setting, type SimulatedRun } from '../support/sim-world.ts';
 
 const seed = 5;
 const members = [makeNodeId('ring-starter', 0), ...upTo(4).map((index) => makeNodeId('ring-member', index))];
@@ -82,14 +80,17 @@ describe('a lost frame that is taken back', () => {
     expect([...after.keys()].filter((identity) => !before.has(identity))).toContain(frame);
     const shared = [...before.values()].filter(({ identity }) => after.has(identity));
     expect(shared.length).toBeGreaterThan(before.size * 0.9);
-    const dice = (inputs: ReadonlyMap<string, IdentifiedInput>) => shared.map(({ identity }) => [identity, inputs.get(identity)!.dice]);
+    const dice = (inputs: ReadonlyMap<string, IdentifiedInput>) =>
+      shared.map(({ identity }) => [identity, inputs.get(identity)!.dice]);
     expect(dice(after)).toEqual(dice(before));
   });
 
   test.each(lost)('%s: every other datagram keeps its latency and its fate', (frame) => {
     const run = takenBack(frame);
     const after = identified(run);
-    const datagrams = [...before.values()].filter(({ travelUs, identity }) => travelUs !== undefined && !isStreamed(identity));
+    const datagrams = [...before.values()].filter(
+      ({ travelUs, identity }) => travelUs !== undefined && !isStreamed(identity),
+    );
     const shared = datagrams.filter(({ identity }) => after.has(identity));
     expect(shared.length).toBeGreaterThan(datagrams.length * 0.9);
     // A microsecond or two is what a frame waits behind another that uses the same wire.
@@ -119,12 +120,20 @@ describe('a named frame', () => {
 
   test('can be dropped or delayed against all chance, rules included', () => {
     const frame = 'puppet-00#0>puppet-01 Said number=70 /0';
-    const hold = fault('hold', { kind: 'link', from: nodes('puppet-00'), to: nodes('puppet-01'), link: { delayUs: 30_000 } });
+    const hold = fault('hold', {
+      kind: 'link',
+      from: nodes('puppet-00'),
+      to: nodes('puppet-01'),
+      link: { delayUs: 30_000 },
+    });
     const dropped = simulated({ ...setting, faults: [hold, fault('one', { kind: 'frame', frame, verdict: 'drop' })] });
     expect(dropped.numbersAt('puppet-01', 'Said')).toEqual(upTo(150).filter((number) => number !== 70));
     expect([dropped.fates('dropped'), dropped.hits('one')]).toEqual([[frame], 1]);
     const calm = { parts, seed };
-    const delayed = simulated({ ...calm, faults: [fault('one', { kind: 'frame', frame, verdict: 'delay', delayUs: 123_000 })] });
+    const delayed = simulated({
+      ...calm,
+      faults: [fault('one', { kind: 'frame', frame, verdict: 'delay', delayUs: 123_000 })],
+    });
     expect(delayed.timesAt('puppet-01', 'Said')[70]! - simulated(calm).timesAt('puppet-01', 'Said')[70]!).toBe(123_000);
     expect(delayed.hits('one')).toBe(1);
   });
@@ -145,7 +154,11 @@ describe('what does nothing', () => {
   test('as a fault that never fires changes no record', () => {
     const neverSaid = { kind: 'record', record: 'never-said', where: {}, offsetUs: 0 } as const;
     const never = fault('never', { kind: 'kill', who: nodes('puppet-00') }, neverSaid);
-    const unused = fault('unused', { kind: 'frame', frame: 'puppet-00#0>puppet-01 Said number=7777 /0', verdict: 'drop' });
+    const unused = fault('unused', {
+      kind: 'frame',
+      frame: 'puppet-00#0>puppet-01 Said number=7777 /0',
+      verdict: 'drop',
+    });
     const link = { loss: 1, hold: true };
     const elsewhere = fault('elsewhere', { kind: 'link', from: nodes('puppet-02'), to: nodes('puppet-00'), link });
     const sides = [nodes('puppet-02'), nodes('puppet-00', 'puppet-01')];
@@ -167,17 +180,22 @@ describe('a reseed', () => {
   const parts = { 'puppet-00': { lives: [speech('puppet-01', upTo(100), 15)] }, 'puppet-01': {} };
   const atUs = 700_000;
   const [plain, reseeded] = [[], [{ atUs, salt: 9 }]].map((reseed) => simulated({ seed, parts, reseed }));
-  const diceBy = (run: SimulatedRun, node: string) => run.inputsOf(node).map(({ input, atUs: at }) => ({ dice: input.dice, at }));
+  const diceBy = (run: SimulatedRun, node: string) =>
+    run.inputsOf(node).map(({ input, atUs: at }) => ({ dice: input.dice, at }));
 
   test('changes nothing that was created before it: timers that are armed, frames under way', () => {
     const [timers, before] = [diceBy(reseeded!, 'puppet-00'), diceBy(plain!, 'puppet-00')];
     // The timer that is armed at the moment of the reseed fires after it, with its old draws.
     const armedBefore = timers.filter(({ at }) => at < atUs + 15_000).length;
     expect(timers.slice(0, armedBefore)).toEqual(before.slice(0, armedBefore));
-    expect(timers.slice(armedBefore).map(({ dice }) => dice)).not.toEqual(before.slice(armedBefore).map(({ dice }) => dice));
+    expect(timers.slice(armedBefore).map(({ dice }) => dice)).not.toEqual(
+      before.slice(armedBefore).map(({ dice }) => dice),
+    );
     const [frames, framesBefore] = [diceBy(reseeded!, 'puppet-01'), diceBy(plain!, 'puppet-01')];
     const sentBefore = frames.filter(({ at }) => at < atUs + 10_000).length;
     expect(frames.slice(0, sentBefore)).toEqual(framesBefore.slice(0, sentBefore));
-    expect(frames.slice(sentBefore).some(({ dice }, index) => dice === framesBefore[sentBefore + index]!.dice)).toBe(false);
+    expect(frames.slice(sentBefore).some(({ dice }, index) => dice === framesBefore[sentBefore + index]!.dice)).toBe(
+      false,
+    );
   });
 });

@@ -1,8 +1,7 @@
 /** Wires: transmission delay apart from latency, queues at both ends, slow links, regions. */
 import { describe, expect, test } from 'vitest';
 import type { Latency } from '../../src/faults/environment.ts';
-import { said, sang, speech, upTo, words } from '../support/puppet.ts';
-import type { Part, Word } from '../support/puppet.ts';
+import { said, sang, speech, upTo, words, type Part, type Word } from '../support/puppet.ts';
 import { fault, nodes, simulated } from '../support/sim-world.ts';
 
 const [first, second, third] = ['puppet-00', 'puppet-01', 'puppet-02'] as const;
@@ -21,7 +20,11 @@ describe('bandwidth', () => {
   });
 
   test('is shared by the channels of a pair', () => {
-    const commands = [said(1, big(1).text), sang(2, big(2).text)].map((message) => ({ type: 'send' as const, to: second, message }));
+    const commands = [said(1, big(1).text), sang(2, big(2).text)].map((message) => ({
+      type: 'send' as const,
+      to: second,
+      message,
+    }));
     const lives = [[words(5, second, [0]), { afterMs: 1_000, commands }]];
     const run = simulated({ parts: { [first]: { lives }, [second]: {} }, network: narrow });
     expectNear(run.timesAt(second, 'Sang')[0]! - run.timesAt(second, 'Said')[1]!, wireUs);
@@ -37,14 +40,29 @@ describe('bandwidth', () => {
   });
 
   test('makes one sender to two receivers take twice as long', () => {
-    const steps = [words(5, second, [0]), words(0, third, [0]), words(1_000, second, upTo(5), big), words(0, third, upTo(5), big)];
+    const steps = [
+      words(5, second, [0]),
+      words(0, third, [0]),
+      words(1_000, second, upTo(5), big),
+      words(0, third, upTo(5), big),
+    ];
     const run = simulated({ parts: { [first]: { lives: [steps] }, [second]: {}, [third]: {} }, network: narrow });
     expectNear(run.timesAt(third, 'Said').at(-1)! - 1_005_000, 10 * wireUs + 10_000);
   });
 
   test('of one slow link holds up that link and no other', () => {
-    const steps = [words(5, second, [0]), words(0, third, [0]), words(1_000, second, [1], big), words(0, third, [1], big)];
-    const slow = fault('slow', { kind: 'link', from: nodes(first), to: nodes(second), link: { bandwidthBitsPerSecond: 1e6 } });
+    const steps = [
+      words(5, second, [0]),
+      words(0, third, [0]),
+      words(1_000, second, [1], big),
+      words(0, third, [1], big),
+    ];
+    const slow = fault('slow', {
+      kind: 'link',
+      from: nodes(first),
+      to: nodes(second),
+      link: { bandwidthBitsPerSecond: 1e6 },
+    });
     const run = simulated({ parts: { [first]: { lives: [steps] }, [second]: {}, [third]: {} }, faults: [slow] });
     expectNear(run.timesAt(second, 'Said')[1]!, 1_005_000 + wireUs + 10_000);
     expectNear(run.timesAt(third, 'Said')[1]!, 1_005_000 + 10_000);
@@ -62,7 +80,10 @@ describe('bandwidth', () => {
 
 describe('latency', () => {
   const spread = (latency: Latency) => {
-    const run = simulated({ parts: { [first]: { lives: [speech(second, upTo(500), 100)] }, [second]: {} }, network: { latency } });
+    const run = simulated({
+      parts: { [first]: { lives: [speech(second, upTo(500), 100)] }, [second]: {} },
+      network: { latency },
+    });
     const sent = run.timesAt(first, 'linkUp')[0]!;
     const late = run.timesAt(second, 'Said').map((at, index) => at - (index + 1) * 100_000);
     return late.slice(Math.ceil(sent / 100_000) + 1).toSorted((a, b) => a - b);
@@ -82,8 +103,18 @@ describe('latency', () => {
   });
 
   test('of regions is that of the pair of regions, and a node keeps its region whoever else is there', () => {
-    const latency = { kind: 'regions', regions: ['near', 'far'], medianUs: [[1_000, 200_000], [200_000, 1_000]], sigma: 0 } as const;
-    const parts = Object.fromEntries(upTo(6).map((index) => [`puppet-0${index}`, { lives: [[words(50, 'puppet-09', [index])]] }]));
+    const latency = {
+      kind: 'regions',
+      regions: ['near', 'far'],
+      medianUs: [
+        [1_000, 200_000],
+        [200_000, 1_000],
+      ],
+      sigma: 0,
+    } as const;
+    const parts = Object.fromEntries(
+      upTo(6).map((index) => [`puppet-0${index}`, { lives: [[words(50, 'puppet-09', [index])]] }]),
+    );
     const linkTimes = (more: Record<string, Part>) => {
       const run = simulated({ parts: { ...parts, 'puppet-09': {}, ...more }, network: { latency } });
       return upTo(6).map((index) => run.timesAt(`puppet-0${index}`, 'linkUp')[0]);

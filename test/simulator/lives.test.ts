@@ -2,16 +2,22 @@
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
 import { posted, said, speech, upTo, words } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
-import type { SimulatedRun } from '../support/sim-world.ts';
+import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
 const ticks = (run: SimulatedRun, node: string) =>
-  run.inputsOf(node).filter(({ type }) => type.startsWith('xstate.after')).map(({ atUs }) => atUs);
-const pause = (id: string, atUs: number, forUs: number) => fault(id, { kind: 'pause', who: nodes(second), forUs }, atUs);
+  run
+    .inputsOf(node)
+    .filter(({ type }) => type.startsWith('xstate.after'))
+    .map(({ atUs }) => atUs);
+const pause = (id: string, atUs: number, forUs: number) =>
+  fault(id, { kind: 'pause', who: nodes(second), forUs }, atUs);
 
 describe('a paused node', () => {
-  const parts = { [first]: { lives: [speech(second, upTo(30), 100)] }, [second]: { lives: [speech(first, upTo(3), 1_000)] } };
+  const parts = {
+    [first]: { lives: [speech(second, upTo(30), 100)] },
+    [second]: { lives: [speech(first, upTo(3), 1_000)] },
+  };
 
   test('handles nothing, and all of it afterwards, in order', () => {
     const run = simulated({ parts, faults: [pause('nap', 500_000, 1_700_000)] });
@@ -50,7 +56,11 @@ describe('service time', () => {
     const lives = [[words(5, second, [0]), words(500, second, upTo(10))]];
     const part = { lives: [[{ afterMs: 2_000, commands: [compute] }]] };
     const slow = fault('slow', { kind: 'slow', who: nodes(second), factor: 4 }, 100_000);
-    const run = simulated({ parts: { [first]: { lives }, [second]: part }, device: { serviceUs: 5_000 }, faults: [slow] });
+    const run = simulated({
+      parts: { [first]: { lives }, [second]: part },
+      device: { serviceUs: 5_000 },
+      faults: [slow],
+    });
     const times = run.timesAt(second, 'Said').slice(1);
     expect(times[9]! - times[0]!).toBe(9 * 20_000);
     expect(run.timesAt(second, 'computed')[0]! - ticks(run, second)[0]!).toBe(400_000);
@@ -68,24 +78,45 @@ describe('service time', () => {
   test('returns to normal when the fault is over', () => {
     const lives = [[words(5, second, [0]), words(500, second, upTo(10))]];
     const slow = fault('slow', { kind: 'slow', who: nodes(second), factor: 4, forUs: 300_000 }, 100_000);
-    const run = simulated({ parts: { [first]: { lives }, [second]: {} }, device: { serviceUs: 5_000 }, faults: [slow] });
+    const run = simulated({
+      parts: { [first]: { lives }, [second]: {} },
+      device: { serviceUs: 5_000 },
+      faults: [slow],
+    });
     const times = run.timesAt(second, 'Said').slice(1);
     expect(times[9]! - times[0]!).toBe(9 * 5_000);
   });
 
   test('of start delays restored, and whatever start brought about comes after its step', () => {
     const run = simulated({ parts: { [first]: {} }, device: { serviceUs: 5_000 } });
-    expect(run.inputsOf(first).map(({ type, atUs }) => [type, atUs])).toEqual([['start', 0], ['restored', 5_000]]);
+    expect(run.inputsOf(first).map(({ type, atUs }) => [type, atUs])).toEqual([
+      ['start', 0],
+      ['restored', 5_000],
+    ]);
   });
 });
 
 describe('a mailbox', () => {
   test('that is full rejects messages and counts them, but loses no timer and no answer', () => {
     const compute = { type: 'compute' as const, task: 'test/double', key: 'a', input: { work: 3_000_000, value: 1 } };
-    const part = { lives: [[{ afterMs: 1, commands: [compute] }, { afterMs: 4_000, commands: [] }]] };
+    const part = {
+      lives: [
+        [
+          { afterMs: 1, commands: [compute] },
+          { afterMs: 4_000, commands: [] },
+        ],
+      ],
+    };
     const surplus = 25;
     const fifth = upTo((limits.mailboxInputsMax + surplus) / 5);
-    const flood = upTo(5).map((turn) => words(10, second, fifth.map((number) => number + turn * fifth.length), posted));
+    const flood = upTo(5).map((turn) =>
+      words(
+        10,
+        second,
+        fifth.map((number) => number + turn * fifth.length),
+        posted,
+      ),
+    );
     const run = simulated({
       parts: { [first]: { lives: [flood] }, [second]: part },
       faults: [pause('nap', 10_000, 8_000_000)],
@@ -108,8 +139,12 @@ describe('death', () => {
   });
 
   test('comes once: a second kill of a dead node hits nothing and brings nobody back earlier', () => {
-    const kill = (id: string, atUs: number, restartAfterUs: number) => fault(id, { kind: 'kill', who: nodes(first), restartAfterUs }, atUs);
-    const run = simulated({ parts: { [first]: {} }, faults: [kill('one', 1_000_000, 2_000_000), kill('two', 1_500_000, 100_000)] });
+    const kill = (id: string, atUs: number, restartAfterUs: number) =>
+      fault(id, { kind: 'kill', who: nodes(first), restartAfterUs }, atUs);
+    const run = simulated({
+      parts: { [first]: {} },
+      faults: [kill('one', 1_000_000, 2_000_000), kill('two', 1_500_000, 100_000)],
+    });
     expect(run.timesAt(first, 'start')).toEqual([0, 3_000_000]);
     expect([run.hits('one'), run.hits('two')]).toEqual([1, 0]);
   });
@@ -129,7 +164,9 @@ describe('death', () => {
     const slow = fault('slow', { kind: 'slow', who: nodes(second), factor: 1_000, forUs: 200_000 }, 400_000);
     const kill = fault('kill', { kind: 'kill', who: nodes(second), restartAfterUs: 1_000 }, 700_000);
     const run = simulated({
-      parts: { [first]: { lives }, [second]: {} }, device: { serviceUs: 10_000 }, faults: [slow, kill],
+      parts: { [first]: { lives }, [second]: {} },
+      device: { serviceUs: 10_000 },
+      faults: [slow, kill],
     });
     const times = run.timesAt(second, 'Said');
     expect(run.numbersAt(second, 'Said').slice(-2)).toEqual([4, 5]);
@@ -149,10 +186,16 @@ describe('death', () => {
 
   test('by its own record lets nothing out that comes behind the record', () => {
     const commands = [
-      { type: 'send' as const, to: second, message: said(1) }, { type: 'record' as const, kind: 'doomed', data: {} },
-      { type: 'send' as const, to: second, message: said(2) }, { type: 'save' as const, key: 'a', value: 1, ticket: '' },
+      { type: 'send' as const, to: second, message: said(1) },
+      { type: 'record' as const, kind: 'doomed', data: {} },
+      { type: 'send' as const, to: second, message: said(2) },
+      { type: 'save' as const, key: 'a', value: 1, ticket: '' },
     ];
-    const kill = fault('kill', { kind: 'kill', who: nodes(first) }, { kind: 'record', record: 'doomed', where: {}, offsetUs: 0 });
+    const kill = fault(
+      'kill',
+      { kind: 'kill', who: nodes(first) },
+      { kind: 'record', record: 'doomed', where: {}, offsetUs: 0 },
+    );
     const lives = [[words(5, second, [0]), { afterMs: 500, commands }]];
     const run = simulated({ parts: { [first]: { lives }, [second]: {} }, faults: [kill] });
     expect(run.numbersAt(second, 'Said')).not.toContain(2);

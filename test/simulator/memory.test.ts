@@ -39,10 +39,13 @@ describe('many names leave nothing on the heap', () => {
 
   test.each<[string, (number: number) => void]>([
     ['of hashed keys', (number) => void destinations.of('worker-01', 'Bye').nextOfNumber(-1 - number)],
-    ['of a node that starts again and again', (number) => {
-      destinations.begin(number);
-      destinations.drawKeyOf(destinations.of('worker-01', 'Hello'), { text: 'round=1', number: 1 }, 0);
-    }],
+    [
+      'of a node that starts again and again',
+      (number) => {
+        destinations.begin(number);
+        destinations.drawKeyOf(destinations.of('worker-01', 'Hello'), { text: 'round=1', number: 1 }, 0);
+      },
+    ],
     ['of declared keys', (number) => void destinations.of('worker-01', 'Hello').nextOfNumber(number)],
     ['of what stands', (number) => chance.standing(`worker-${number} device`)],
     ['of saves, tasks and links', (number) => chance.ofNode('worker-00', number, `save model-${number}`, 0)],

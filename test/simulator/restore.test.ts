@@ -1,23 +1,32 @@
 /** The world is a value: checkpoints, restores and slices leave no mark on the trace. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { posted, sang, speech, upTo, words } from '../support/puppet.ts';
-import type { Part } from '../support/puppet.ts';
-import { fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { posted, sang, speech, upTo, words, type Part } from '../support/puppet.ts';
+import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
 
 const [a, b, c, lead] = ['puppet-00', 'puppet-01', 'puppet-02', 'lead-00'] as const;
 
 const saves = upTo(5).map((index) => ({ type: 'save' as const, key: `key-${index}`, value: index, ticket: '' }));
-const compute = (key: string) => ({ type: 'compute' as const, task: 'test/double', key, input: { work: 900_000, value: 21 } });
+const compute = (key: string) => ({
+  type: 'compute' as const,
+  task: 'test/double',
+  key,
+  input: { work: 900_000, value: 21 },
+});
 
 /** A node that talks, saves and computes all the time, in each of its lives. */
 function busy(peer: string, other: string): Part {
   const life = (number: number) => [
-    ...speech(peer, upTo(20), 40), { afterMs: 10, commands: [...saves, compute(`first-${number}`)] },
-    ...speech(other, upTo(20), 40, sang), words(30, peer, upTo(10), posted),
+    ...speech(peer, upTo(20), 40),
+    { afterMs: 10, commands: [...saves, compute(`first-${number}`)] },
+    ...speech(other, upTo(20), 40, sang),
+    words(30, peer, upTo(10), posted),
     { afterMs: 300, commands: [compute(`second-${number}`), ...saves] },
-    ...speech(peer, upTo(20).map((index) => index + 20), 40),
+    ...speech(
+      peer,
+      upTo(20).map((index) => index + 20),
+      40,
+    ),
   ];
   return { lives: upTo(3).map(life) };
 }
@@ -25,22 +34,39 @@ function busy(peer: string, other: string): Part {
 /** Everything that can be in force at once: a cut, a gate, stalls, pauses, drift, a slow node, deaths. */
 const everything: Setting = {
   parts: {
-    [a]: busy(b, c), [b]: busy(c, a), [c]: busy(a, b),
+    [a]: busy(b, c),
+    [b]: busy(c, a),
+    [c]: busy(a, b),
     [lead]: { lives: [[words(100, a, upTo(5)), { afterMs: 6_000, commands: [], finish: true }]] },
   },
   network: {
-    loss: 0.05, duplicate: 0.05, reorder: 0.05, corrupt: 0.02, bandwidthBitsPerSecond: 2e6, keepAliveUs: 900_000,
+    loss: 0.05,
+    duplicate: 0.05,
+    reorder: 0.05,
+    corrupt: 0.02,
+    bandwidthBitsPerSecond: 2e6,
+    keepAliveUs: 900_000,
     latency: { kind: 'exponential', meanUs: 25_000, minUs: 500 },
   },
-  device: { serviceUs: 700, sigma: 0.4 }, disk: { saveUs: 30_000 }, clock: { skewMaxUs: 5_000, driftMaxPpm: 300 },
+  device: { serviceUs: 700, sigma: 0.4 },
+  disk: { saveUs: 30_000 },
+  clock: { skewMaxUs: 5_000, driftMaxPpm: 300 },
   startStaggerUs: 7_000,
   reseed: [{ atUs: 1_234_567, salt: 3 }],
   faults: [
     fault('cut', { kind: 'partition', sides: [nodes(a), nodes(b, c)], forUs: 1_400_000 }, 600_000),
     fault('gate', { kind: 'gate', from: nodes(b), to: nodes(c), forUs: 900_000 }, 500_000),
-    fault('narrow', {
-      kind: 'link', from: nodes(c), to: nodes(a), link: { bandwidthBitsPerSecond: 20_000, tamper: 0.1 }, forUs: 1_000_000,
-    }, 300_000),
+    fault(
+      'narrow',
+      {
+        kind: 'link',
+        from: nodes(c),
+        to: nodes(a),
+        link: { bandwidthBitsPerSecond: 20_000, tamper: 0.1 },
+        forUs: 1_000_000,
+      },
+      300_000,
+    ),
     fault('stall', { kind: 'disk', who: nodes(a, b), disk: { stall: true }, forUs: 700_000 }, 800_000),
     fault('lie', { kind: 'disk', who: nodes(c), disk: { lyingSync: true, tornWrites: true } }, 100_000),
     fault('nap', { kind: 'pause', who: nodes(b), forUs: 400_000 }, 900_000),
@@ -88,19 +114,22 @@ describe('a busy world', () => {
   });
 
   test('saved as a value at any moment is changed by none of the worlds that go on from it', () => {
-    fc.assert(fc.property(fc.integer({ min: 1, max: whole.events - 1 }), (cutAt) => {
-      const first = new SimulatedRun(everything);
-      first.world.begin();
-      first.world.advance(cutAt);
-      const [shared, asBytes] = [first.world.save(), first.save()];
-      first.finish();
-      for (const _ of upTo(2)) {
-        const next = new SimulatedRun(everything).resume(asBytes);
-        next.world.load(shared);
-        next.finish();
-        expect(next.hashes()).toEqual(whole.hashes);
-      }
-    }), { numRuns: 8 });
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: whole.events - 1 }), (cutAt) => {
+        const first = new SimulatedRun(everything);
+        first.world.begin();
+        first.world.advance(cutAt);
+        const [shared, asBytes] = [first.world.save(), first.save()];
+        first.finish();
+        for (const _ of upTo(2)) {
+          const next = new SimulatedRun(everything).resume(asBytes);
+          next.world.load(shared);
+          next.finish();
+          expect(next.hashes()).toEqual(whole.hashes);
+        }
+      }),
+      { numRuns: 8 },
+    );
   });
 
   test('branches from the start of another world as from its own, with its own seed and faults', () => {

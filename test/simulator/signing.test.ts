@@ -5,17 +5,14 @@ import { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
 import { encodeCommands, Fold } from '../../src/host/fold.ts';
 import type { SignerPort } from '../../src/host/ports.ts';
 import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
-import type { Value } from '../../src/kernel/codec.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import { isSignedBy } from '../../src/protocols/signed-frames.ts';
-import type { SignedFrame } from '../../src/protocols/signed-frames.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { isSignedBy, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { TracedInputs } from '../../src/run/traced-input.ts';
 import { RememberingSigner } from '../../src/simulator/signing.ts';
 import { identitiesOf, publicKeysOf } from '../support/signatures.ts';
-import { fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Given, Setting } from '../support/sim-world.ts';
+import { fault, nodes, simulated, SimulatedRun, type Given, type Setting } from '../support/sim-world.ts';
 import { pledgeRounds, witnesses } from '../support/witness.ts';
 
 const seed = 1;
@@ -29,13 +26,14 @@ const proofIn = ({ input }: Given): SignedFrame => (input.event as unknown as { 
 function countedSigner(): { signer: SignerPort; counts: { signed: number; verified: number } } {
   const counts = { signed: 0, verified: 0 };
   const identities = new SimulatedIdentities({
-    seed, sha256: sha256Node,
+    seed,
+    sha256: sha256Node,
     scheme: {
       signerOf: (secret) => {
         const { publicKey, sign } = ed25519Node.signerOf(secret);
-        return { publicKey, sign: (bytes) => (counts.signed += 1, sign(bytes)) };
+        return { publicKey, sign: (bytes) => ((counts.signed += 1), sign(bytes)) };
       },
-      verify: (...parts) => (counts.verified += 1, ed25519Node.verify(...parts)),
+      verify: (...parts) => ((counts.verified += 1), ed25519Node.verify(...parts)),
     },
   });
   return { signer: new RememberingSigner(identities, sha256Node), counts };
@@ -77,9 +75,12 @@ describe('the input record of a signed message', () => {
   it('lacks the signature, which follows from the seed: what is read from it is what the actor was given', () => {
     const run = simulated({ others });
     const traced = new TracedInputs({ seed });
-    const pledged = run.given.flatMap((given, index) => (given.type === 'Pledged' ? [{ given, record: run.inputRecords[index]! }] : []));
+    const pledged = run.given.flatMap((given, index) =>
+      given.type === 'Pledged' ? [{ given, record: run.inputRecords[index]! }] : [],
+    );
     expect(pledged.length).toBeGreaterThan(3);
-    for (const { given, record } of pledged) expect(JSON.stringify(record.value)).not.toContain(proofIn(given).signature);
+    for (const { given, record } of pledged)
+      expect(JSON.stringify(record.value)).not.toContain(proofIn(given).signature);
     expect(run.inputRecords.map((record) => traced.of(record))).toEqual(run.given.map(({ input }) => input));
   });
 });
@@ -103,22 +104,25 @@ describe('a signed frame that is altered on its way', () => {
 });
 
 describe('a checkpoint with signed frames on their way', () => {
-  it.each([[[]], [[tampering]]])('goes on to the same end, with a signer that remembers nothing: faults %j', (faults) => {
-    const setting: Setting = { others, faults };
-    const whole = simulated(setting).hashes();
-    const begun = new SimulatedRun(setting);
-    begun.world.begin();
-    let inFlight = 0;
-    for (let step = 0; begun.world.advance(4).kind === 'budget'; step += 1) {
-      const saved = begun.save();
-      if (holdsSignature(saved.world, begun)) inFlight += 1;
-      if (step % 3 !== 0) continue;
-      const resumed = new SimulatedRun(setting).resume(saved);
-      resumed.finish();
-      expect(resumed.hashes()).toEqual(whole);
-    }
-    expect(inFlight).toBeGreaterThan(3);
-  });
+  it.each([[[]], [[tampering]]])(
+    'goes on to the same end, with a signer that remembers nothing: faults %j',
+    (faults) => {
+      const setting: Setting = { others, faults };
+      const whole = simulated(setting).hashes();
+      const begun = new SimulatedRun(setting);
+      begun.world.begin();
+      let inFlight = 0;
+      for (let step = 0; begun.world.advance(4).kind === 'budget'; step += 1) {
+        const saved = begun.save();
+        if (holdsSignature(saved.world, begun)) inFlight += 1;
+        if (step % 3 !== 0) continue;
+        const resumed = new SimulatedRun(setting).resume(saved);
+        resumed.finish();
+        expect(resumed.hashes()).toEqual(whole);
+      }
+      expect(inFlight).toBeGreaterThan(3);
+    },
+  );
 
   /** Whether a checkpoint holds a signature that no actor has been given yet. */
   function holdsSignature(world: Uint8Array, { given }: SimulatedRun): boolean {
@@ -132,7 +136,12 @@ describe('the inputs of a run with signed frames', () => {
   it('fold to the same commands', () => {
     const run = simulated({ others, faults: [tampering] });
     const folds = new Map(others.map(({ id, role, config }) => [id, new Fold(role, id, config)]));
-    const folded = run.given.flatMap(({ node, input }) => folds.get(node)!.take(input).filter(({ type }) => type === 'send'));
+    const folded = run.given.flatMap(({ node, input }) =>
+      folds
+        .get(node)!
+        .take(input)
+        .filter(({ type }) => type === 'send'),
+    );
     const sent = run.sends.map(({ to, message }) => ({ type: 'send' as const, to, message }));
     expect(toHex(encodeCommands(folded))).toBe(toHex(encodeCommands(sent)));
     expect(sent.length).toBeGreaterThan(20);
@@ -143,7 +152,10 @@ describe('the signer of the simulator', () => {
   it('signs each text once and verifies nothing that arrives as it left', () => {
     const { signer, counts } = countedSigner();
     const run = simulated({ others, signer });
-    expect(counts).toEqual({ signed: run.sends.filter(({ message }) => message.kind === 'Pledged').length, verified: 0 });
+    expect(counts).toEqual({
+      signed: run.sends.filter(({ message }) => message.kind === 'Pledged').length,
+      verified: 0,
+    });
     const text = Uint8Array.of(1);
     expect(signer.sign('witness-00', text)).toEqual(signer.sign('witness-00', text));
     expect(signer.sign('witness-01', text)).not.toEqual(signer.sign('witness-00', text));
@@ -168,7 +180,10 @@ describe('the signer of the simulator', () => {
 
   it('keeps its secrets out of checkpoint, configuration and inputs', () => {
     const secrets: Uint8Array[] = [];
-    const scheme = { ...ed25519Pure, signerOf: (secret: Uint8Array) => (secrets.push(secret), ed25519Node.signerOf(secret)) };
+    const scheme = {
+      ...ed25519Pure,
+      signerOf: (secret: Uint8Array) => (secrets.push(secret), ed25519Node.signerOf(secret)),
+    };
     const identities = new SimulatedIdentities({ seed, sha256: sha256Node, scheme });
     const run = new SimulatedRun({ others, signer: new RememberingSigner(identities, sha256Node) });
     run.world.begin();

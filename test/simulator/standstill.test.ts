@@ -2,10 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { IssuedCommand } from '../../src/actors/define.ts';
 import type { Fault } from '../../src/faults/faults.ts';
-import { said, speech, upTo, words } from '../support/puppet.ts';
-import type { Step } from '../support/puppet.ts';
-import { simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
+import { said, speech, upTo, words, type Step } from '../support/puppet.ts';
+import { simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
 
 const stalledAfterUs = 10_000_000;
 const lead = 'lead-00';
@@ -16,8 +14,10 @@ const beats = speech(lead, upTo(400), 500);
 /** A run in which a node beats, and another one is awaited that does `steps`. */
 function run(steps: readonly Step[], setting: Setting = {}): SimulatedRun {
   return simulated({
-    virtualTimeMaxUs: 200_000_000, stalledAfterUs,
-    ...setting, parts: { [lead]: { lives: [steps] }, [other]: { lives: [beats] }, ...setting.parts },
+    virtualTimeMaxUs: 200_000_000,
+    stalledAfterUs,
+    ...setting,
+    parts: { [lead]: { lives: [steps] }, [other]: { lives: [beats] }, ...setting.parts },
   });
 }
 
@@ -25,9 +25,16 @@ const endOf = ({ world }: SimulatedRun) => {
   const end = world.advance(1);
   return [end.kind === 'done' ? end.why : end.kind, Math.round(world.now / 1_000_000)];
 };
-const note = (afterMs: number, number: number): Step => ({ afterMs, commands: [{ type: 'record', kind: 'noted', data: { number } }] });
-const atSecond = (second: number, effect: Fault['effect']): Fault =>
-  ({ id: 'fault', drawn: false, trigger: { kind: 'time', atUs: second * 1_000_000 }, effect });
+const note = (afterMs: number, number: number): Step => ({
+  afterMs,
+  commands: [{ type: 'record', kind: 'noted', data: { number } }],
+});
+const atSecond = (second: number, effect: Fault['effect']): Fault => ({
+  id: 'fault',
+  drawn: false,
+  trigger: { kind: 'time', atUs: second * 1_000_000 },
+  effect,
+});
 const finish: Step = { afterMs: 10, commands: [], finish: true };
 
 describe('a run ends as stalled', () => {
@@ -44,7 +51,11 @@ describe('a run ends as stalled', () => {
   });
 
   test('at the same moment after it was restored', () => {
-    const setting: Setting = { virtualTimeMaxUs: 200_000_000, stalledAfterUs, parts: { [lead]: {}, [other]: { lives: [beats] } } };
+    const setting: Setting = {
+      virtualTimeMaxUs: 200_000_000,
+      stalledAfterUs,
+      parts: { [lead]: {}, [other]: { lives: [beats] } },
+    };
     const first = new SimulatedRun(setting);
     first.world.begin();
     first.world.advance(20);
@@ -66,7 +77,10 @@ describe('a run goes on', () => {
 
   test('until a fault has come that is yet to come', () => {
     const restart = atSecond(70, { kind: 'restart', who: { kind: 'nodes', nodes: [lead] } });
-    expect(endOf(run([], { faults: [restart], parts: { [lead]: { lives: [[], [finish]] } } }))).toEqual(['concluded', 70]);
+    expect(endOf(run([], { faults: [restart], parts: { [lead]: { lives: [[], [finish]] } } }))).toEqual([
+      'concluded',
+      70,
+    ]);
   });
 
   test('until a fault is over', () => {
@@ -75,9 +89,16 @@ describe('a run goes on', () => {
   });
 
   test('while a task is computed, or a message is on a slow line', () => {
-    const compute: IssuedCommand = { type: 'compute', task: 'test/double', key: 'long', input: { work: 40_000_000, value: 1 } };
+    const compute: IssuedCommand = {
+      type: 'compute',
+      task: 'test/double',
+      key: 'long',
+      input: { work: 40_000_000, value: 1 },
+    };
     expect(endOf(run([{ afterMs: 10, commands: [compute] }]))).toEqual(['stalled', 51]);
-    const slow = run([words(10, other, [1], (number) => said(number, 'x'.repeat(5_000)))], { network: { bandwidthBitsPerSecond: 1_000 } });
+    const slow = run([words(10, other, [1], (number) => said(number, 'x'.repeat(5_000)))], {
+      network: { bandwidthBitsPerSecond: 1_000 },
+    });
     expect(slow.timesAt(other, 'Said')[0]).toBeGreaterThan(40_000_000);
   });
 

@@ -1,15 +1,13 @@
 /** Disks: what is acknowledged, what a crash keeps, and what declared faults take away. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/built-in-invariants.ts';
-import { limits } from '../../src/kernel/limits.ts';
 import type { DiskFault } from '../../src/faults/faults.ts';
+import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/built-in-invariants.ts';
 import type { Value } from '../../src/kernel/codec.ts';
+import { limits } from '../../src/kernel/limits.ts';
 import { Disk } from '../../src/simulator/storage.ts';
-import { upTo } from '../support/puppet.ts';
-import type { Part, Step } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
-import type { Setting, SimulatedRun } from '../support/sim-world.ts';
+import { upTo, type Part, type Step } from '../support/puppet.ts';
+import { contentOf, fault, nodes, simulated, type Setting, type SimulatedRun } from '../support/sim-world.ts';
 
 const keeper = 'puppet-00';
 const save = (key: string, value: Value, ticket = '') => ({ type: 'save' as const, key, value, ticket });
@@ -18,7 +16,8 @@ const busy: Step = { afterMs: 100, commands: upTo(20).map((index) => save(`key-$
 const slowDisk = { saveUs: 10_000 };
 const diskFault = (disk: DiskFault, forUs?: number) =>
   fault('disk', { kind: 'disk', who: nodes(keeper), disk, ...(forUs === undefined ? {} : { forUs }) });
-const kill = (atUs: number) => fault(`kill ${atUs}`, { kind: 'kill', who: nodes(keeper), restartAfterUs: 50_000 }, atUs);
+const kill = (atUs: number) =>
+  fault(`kill ${atUs}`, { kind: 'kill', who: nodes(keeper), restartAfterUs: 50_000 }, atUs);
 
 function kept(part: Part, setting: Setting): SimulatedRun {
   const run = simulated({ parts: { [keeper]: part }, ...setting });
@@ -39,8 +38,12 @@ function expectHousePromises(run: SimulatedRun): void {
 
 type Restored = { records: Record<string, Value>; damaged: string[] };
 const restored = (run: SimulatedRun, life = 1) => contentOf(run.inputsOf(keeper, 'restored')[life]!) as Restored;
-const recordsAfter = (run: SimulatedRun) => Object.keys(restored(run).records).map((key) => Number(key.slice(4))).toSorted((a, b) => a - b);
-const acknowledgedKeys = (run: SimulatedRun) => run.inputsOf(keeper, 'saved').map((one) => String(contentOf(one)['key']));
+const recordsAfter = (run: SimulatedRun) =>
+  Object.keys(restored(run).records)
+    .map((key) => Number(key.slice(4)))
+    .toSorted((a, b) => a - b);
+const acknowledgedKeys = (run: SimulatedRun) =>
+  run.inputsOf(keeper, 'saved').map((one) => String(contentOf(one)['key']));
 
 describe('a disk', () => {
   test('acknowledges saves in order, one after the other', () => {
@@ -69,7 +72,10 @@ describe('a disk', () => {
   test('that reorders keeps any subset', () => {
     let holes = 0;
     for (const seed of upTo(10)) {
-      const run = kept({ lives: [[busy]] }, { seed, disk: slowDisk, faults: [diskFault({ reorder: true }), kill(155_000)] });
+      const run = kept(
+        { lives: [[busy]] },
+        { seed, disk: slowDisk, faults: [diskFault({ reorder: true }), kill(155_000)] },
+      );
       const numbers = recordsAfter(run);
       expect(numbers.slice(0, 5)).toEqual(upTo(5));
       if (numbers.some((number, index) => number !== index)) holes += 1;
@@ -81,7 +87,10 @@ describe('a disk', () => {
   test('with torn writes brings one key back damaged, never its bytes', () => {
     let torn = 0;
     for (const seed of upTo(10)) {
-      const run = kept({ lives: [[busy]] }, { seed, disk: slowDisk, faults: [diskFault({ tornWrites: true }), kill(155_000)] });
+      const run = kept(
+        { lives: [[busy]] },
+        { seed, disk: slowDisk, faults: [diskFault({ tornWrites: true }), kill(155_000)] },
+      );
       const { records, damaged } = restored(run);
       expect(damaged.length).toBe(run.hits('disk'));
       for (const key of damaged) expect(records).not.toHaveProperty(key);
@@ -103,7 +112,12 @@ describe('a disk', () => {
   });
 
   test('that is full fails saves, and keeps what it had', () => {
-    const lives = [[{ afterMs: 10, commands: [save('key-1', 1)] }, { afterMs: 100, commands: [save('key-1', 2, 'second')] }]];
+    const lives = [
+      [
+        { afterMs: 10, commands: [save('key-1', 1)] },
+        { afterMs: 100, commands: [save('key-1', 2, 'second')] },
+      ],
+    ];
     const full = fault('disk', { kind: 'disk', who: nodes(keeper), disk: { full: true }, forUs: 100_000 }, 50_000);
     const run = kept({ lives }, { faults: [full, kill(500_000)] });
     const [failure] = run.inputsOf(keeper, 'saveFailed').map(contentOf);
@@ -177,17 +191,34 @@ describe('a disk', () => {
   });
 
   test('forgets a removed record and remembers that it was removed', () => {
-    const lives = [[{ afterMs: 10, commands: [save('key-1', 1), save('key-2', 2)] }, { afterMs: 10, commands: [save('key-1', null)] }]];
+    const lives = [
+      [
+        { afterMs: 10, commands: [save('key-1', 1), save('key-2', 2)] },
+        { afterMs: 10, commands: [save('key-1', null)] },
+      ],
+    ];
     const run = kept({ lives }, { faults: [kill(100_000)] });
     expect(restored(run).records).toEqual({ 'key-2': 2 });
     expect(run.of('world-restored')[0]!.data).toMatchObject({ removed: { 'key-1': 3 }, revisions: { 'key-2': 2 } });
   });
 
   test('keeps its promises at whatever moment the node dies', () => {
-    const moments = [fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 100_000, max: 400_000 }), fc.boolean(), fc.boolean()] as const;
+    const moments = [
+      fc.integer({ min: 0, max: 1e6 }),
+      fc.integer({ min: 100_000, max: 400_000 }),
+      fc.boolean(),
+      fc.boolean(),
+    ] as const;
     const keeps = fc.property(...moments, (seed, at, tornWrites, powerOff) => {
-      const death = fault('death', { kind: powerOff ? 'powerOff' : 'kill', who: nodes(keeper), restartAfterUs: 10_000 }, at);
-      const again = { afterMs: 30, commands: upTo(10).map((index) => save(`key-${index}`, index % 2 === 0 ? null : -index)) };
+      const death = fault(
+        'death',
+        { kind: powerOff ? 'powerOff' : 'kill', who: nodes(keeper), restartAfterUs: 10_000 },
+        at,
+      );
+      const again = {
+        afterMs: 30,
+        commands: upTo(10).map((index) => save(`key-${index}`, index % 2 === 0 ? null : -index)),
+      };
       const faults = [diskFault({ tornWrites }), death, kill(at + 130_000)];
       const run = kept({ lives: [[busy, again], [again], [again]] }, { seed, disk: slowDisk, faults });
       expect(run.inputsOf(keeper, 'start')).toHaveLength(3);

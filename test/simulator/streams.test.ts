@@ -8,7 +8,8 @@ import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
 const talker = 'puppet-00';
 const listener = 'puppet-01';
 const path = { from: nodes(talker), to: nodes(listener) };
-const isAscending = (numbers: readonly number[]) => numbers.every((number, index) => index === 0 || numbers[index - 1]! < number);
+const isAscending = (numbers: readonly number[]) =>
+  numbers.every((number, index) => index === 0 || numbers[index - 1]! < number);
 
 describe('streams', () => {
   test('a first word travels three trips of a handshake and one of its own', () => {
@@ -21,40 +22,69 @@ describe('streams', () => {
 
   test('a word that answers linkUp comes behind the words that waited for the dial', () => {
     const reactions = { linkUp: [{ type: 'send', to: listener, message: said(9) }] } as const;
-    const run = simulated({ parts: { [talker]: { lives: [[words(5, listener, [0, 1])]], reactions }, [listener]: {} } });
+    const run = simulated({
+      parts: { [talker]: { lives: [[words(5, listener, [0, 1])]], reactions }, [listener]: {} },
+    });
     expect(run.numbersAt(listener, 'Said')).toEqual([0, 1, 9]);
   });
 
   test('each channel keeps its order under loss, delay, holds and cuts', () => {
     let stalled = 0;
-    const keepsOrder = fc.property(fc.integer({ min: 0, max: 1_000_000 }), fc.integer({ min: 0, max: 3 }), (seed, phase) => {
-      const run = simulated({
-        seed,
-        parts: {
-          [talker]: { lives: [[...speech(listener, upTo(60), 13), ...speech(listener, upTo(60), 13, sang)]] },
-          [listener]: { lives: [speech(talker, upTo(100), 17)] },
-        },
-        network: { latency: { kind: 'exponential', meanUs: 30_000, minUs: 100 }, loss: 0.05, bandwidthBitsPerSecond: 1e6 },
-        faults: [
-          fault('slow-path', { kind: 'link', ...path, link: { delayUs: 70_000 }, forUs: 300_000 }, 200_000),
-          fault('hold', { kind: 'link', from: nodes(listener), to: nodes(talker), link: { hold: true }, forUs: 250_000 }, 300_000 + phase),
-          fault('cut', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 333_000 }, 600_000 + phase * 50_000),
-          fault('cut again', { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 60_000 }, 950_000 + phase * 50_000),
-        ],
-      });
-      for (const [node, kind] of [[listener, 'Said'], [listener, 'Sang'], [talker, 'Said']] as const) {
-        const numbers = run.numbersAt(node, kind);
-        expect(numbers).toEqual(upTo(node === talker ? 100 : 60));
-      }
-      expect(run.inputsOf(talker, 'linkDown')).toEqual([]);
-      stalled += run.fates('stalled').length;
-    });
+    const keepsOrder = fc.property(
+      fc.integer({ min: 0, max: 1_000_000 }),
+      fc.integer({ min: 0, max: 3 }),
+      (seed, phase) => {
+        const run = simulated({
+          seed,
+          parts: {
+            [talker]: { lives: [[...speech(listener, upTo(60), 13), ...speech(listener, upTo(60), 13, sang)]] },
+            [listener]: { lives: [speech(talker, upTo(100), 17)] },
+          },
+          network: {
+            latency: { kind: 'exponential', meanUs: 30_000, minUs: 100 },
+            loss: 0.05,
+            bandwidthBitsPerSecond: 1e6,
+          },
+          faults: [
+            fault('slow-path', { kind: 'link', ...path, link: { delayUs: 70_000 }, forUs: 300_000 }, 200_000),
+            fault(
+              'hold',
+              { kind: 'link', from: nodes(listener), to: nodes(talker), link: { hold: true }, forUs: 250_000 },
+              300_000 + phase,
+            ),
+            fault(
+              'cut',
+              { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 333_000 },
+              600_000 + phase * 50_000,
+            ),
+            fault(
+              'cut again',
+              { kind: 'partition', sides: [nodes(talker), nodes(listener)], forUs: 60_000 },
+              950_000 + phase * 50_000,
+            ),
+          ],
+        });
+        for (const [node, kind] of [
+          [listener, 'Said'],
+          [listener, 'Sang'],
+          [talker, 'Said'],
+        ] as const) {
+          const numbers = run.numbersAt(node, kind);
+          expect(numbers).toEqual(upTo(node === talker ? 100 : 60));
+        }
+        expect(run.inputsOf(talker, 'linkDown')).toEqual([]);
+        stalled += run.fates('stalled').length;
+      },
+    );
     fc.assert(keepsOrder, { numRuns: 12 });
     expect(stalled).toBeGreaterThan(0);
   });
 
   test('k losses in a row cost rto · (2^k − 1), and whatever is behind waits too', () => {
-    const parts = { [talker]: { lives: [[words(5, listener, [0]), ...speech(listener, upTo(200), 100)]] }, [listener]: {} };
+    const parts = {
+      [talker]: { lives: [[words(5, listener, [0]), ...speech(listener, upTo(200), 100)]] },
+      [listener]: {},
+    };
     const calm = simulated({ parts });
     const lossy = simulated({ parts, network: { loss: 0.3 } });
     expect(lossy.numbersAt(listener, 'Said')).toEqual(calm.numbersAt(listener, 'Said'));
@@ -74,15 +104,25 @@ describe('streams', () => {
   });
 
   test('a loss on one channel also holds up the other channel of the pair', () => {
-    const lives = [[words(5, listener, [0]), { afterMs: 100, commands: [
-      { type: 'send' as const, to: listener, message: said(1) }, { type: 'send' as const, to: listener, message: sang(2) },
-    ] }]];
+    const lives = [
+      [
+        words(5, listener, [0]),
+        {
+          afterMs: 100,
+          commands: [
+            { type: 'send' as const, to: listener, message: said(1) },
+            { type: 'send' as const, to: listener, message: sang(2) },
+          ],
+        },
+      ],
+    ];
     const seeds = upTo(60);
     let heldUp = 0;
     for (const seed of seeds) {
       const run = simulated({ seed, parts: { [talker]: { lives }, [listener]: {} }, network: { loss: 0.2 } });
       const lost = run.fates('retransmitted');
-      if (!lost.some((frame) => frame.includes('Said number=1')) || lost.some((frame) => frame.includes('Sang'))) continue;
+      if (!lost.some((frame) => frame.includes('Said number=1')) || lost.some((frame) => frame.includes('Sang')))
+        continue;
       heldUp += 1;
       expect(run.timesAt(listener, 'Sang')[0]!).toBeGreaterThanOrEqual(run.timesAt(listener, 'Said').at(-1)!);
     }
@@ -91,8 +131,13 @@ describe('streams', () => {
 
   test('a stream that cannot deliver breaks after the stall limit, and not before', () => {
     const run = simulated({
-      parts: { [talker]: { lives: [[words(5, listener, [0]), words(1_000, listener, [1]), words(500, listener, [2])]] }, [listener]: {} },
-      faults: [fault('dead-path', { kind: 'link', from: nodes(talker), to: nodes(listener), link: { loss: 1 } }, 500_000)],
+      parts: {
+        [talker]: { lives: [[words(5, listener, [0]), words(1_000, listener, [1]), words(500, listener, [2])]] },
+        [listener]: {},
+      },
+      faults: [
+        fault('dead-path', { kind: 'link', from: nodes(talker), to: nodes(listener), link: { loss: 1 } }, 500_000),
+      ],
     });
     expect(run.numbersAt(listener, 'Said')).toEqual([0]);
     expect(run.fates('lost')).toHaveLength(2);
@@ -103,8 +148,15 @@ describe('streams', () => {
   });
 
   test('a one-way gate holds words one way and leaves the link up', () => {
-    const parts = { [talker]: { lives: [speech(listener, upTo(20), 100)] }, [listener]: { lives: [speech(talker, upTo(20), 100)] } };
-    const gate = fault('gate', { kind: 'gate', from: nodes(talker), to: nodes(listener), forUs: 20_000_000 }, 1_000_000);
+    const parts = {
+      [talker]: { lives: [speech(listener, upTo(20), 100)] },
+      [listener]: { lives: [speech(talker, upTo(20), 100)] },
+    };
+    const gate = fault(
+      'gate',
+      { kind: 'gate', from: nodes(talker), to: nodes(listener), forUs: 20_000_000 },
+      1_000_000,
+    );
     const run = simulated({ parts, faults: [gate] });
     expect(run.numbersAt(listener, 'Said')).toEqual(upTo(20));
     expect(run.timesAt(listener, 'Said').filter((at) => at > 1_010_001 && at < 21_000_000)).toEqual([]);
@@ -116,7 +168,10 @@ describe('streams', () => {
   test('a slow path that began first does not open a gate', () => {
     const slow = fault('slow', { kind: 'link', from: nodes(talker), to: nodes(listener), link: { delayUs: 50_000 } });
     const gate = fault('gate', { kind: 'gate', from: nodes(talker), to: nodes(listener) }, 500_000);
-    const run = simulated({ parts: { [talker]: { lives: [speech(listener, upTo(20), 100)] }, [listener]: {} }, faults: [slow, gate] });
+    const run = simulated({
+      parts: { [talker]: { lives: [speech(listener, upTo(20), 100)] }, [listener]: {} },
+      faults: [slow, gate],
+    });
     expect(run.numbersAt(listener, 'Said')).toEqual(upTo(4));
   });
 
@@ -124,7 +179,11 @@ describe('streams', () => {
     const gate = fault('gate', { kind: 'gate', from: nodes(talker), to: nodes(listener) }, 100_000);
     const lives = [[words(5, listener, [0]), words(200, listener, upTo(limits.sendQueueFramesMax + 3))]];
     const held = simulated({ parts: { [talker]: { lives }, [listener]: {} }, faults: [gate] });
-    expect(held.inputsOf(talker, 'sendRefused').map((one) => contentOf(one)['reason'])).toEqual(['queueFull', 'queueFull', 'queueFull']);
+    expect(held.inputsOf(talker, 'sendRefused').map((one) => contentOf(one)['reason'])).toEqual([
+      'queueFull',
+      'queueFull',
+      'queueFull',
+    ]);
     const atOnce = [[words(5, listener, upTo(limits.sendQueueFramesMax + 2))]];
     const dialing = simulated({ parts: { [talker]: { lives: atOnce }, [listener]: {} } });
     expect(dialing.inputsOf(talker, 'sendRefused')).toHaveLength(2);
@@ -159,7 +218,10 @@ describe('streams', () => {
 
   test('what tampers with a frame changes its content, and the receiver counts what it rejects', () => {
     const tamper = fault('tamper', { kind: 'link', from: nodes(talker), to: nodes(listener), link: { tamper: 1 } });
-    const run = simulated({ parts: { [talker]: { lives: [speech(listener, upTo(60), 20)] }, [listener]: {} }, faults: [tamper] });
+    const run = simulated({
+      parts: { [talker]: { lives: [speech(listener, upTo(60), 20)] }, [listener]: {} },
+      faults: [tamper],
+    });
     const rejected = run.rejected('schema') + run.rejected('unknownKind');
     const arrived = run.numbersAt(listener, 'Said');
     expect(run.hits('tamper')).toBe(60);
@@ -172,7 +234,10 @@ describe('streams', () => {
   test('chances that a stream does not have hit nothing on it', () => {
     const link = { duplicate: 1, corrupt: 1, reorder: 1 };
     const odd = fault('odd', { kind: 'link', from: nodes(talker), to: nodes(listener), link });
-    const run = simulated({ parts: { [talker]: { lives: [speech(listener, upTo(10), 20)] }, [listener]: {} }, faults: [odd] });
+    const run = simulated({
+      parts: { [talker]: { lives: [speech(listener, upTo(10), 20)] }, [listener]: {} },
+      faults: [odd],
+    });
     expect(run.numbersAt(listener, 'Said')).toEqual(upTo(10));
     expect(run.hits('odd')).toBe(0);
   });

@@ -6,29 +6,29 @@
  */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import type { OptionValues } from '../../src/actors/adversaries/options.ts';
 import type { Tap } from '../../src/actors/adversaries/define.ts';
+import type { OptionValues } from '../../src/actors/adversaries/options.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { planted, wrappingOf } from '../support/planted-adversary.ts';
-import { configOf, puppet, sang, speech, upTo, words } from '../support/puppet.ts';
-import type { Part } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
-import type { Setting } from '../support/sim-world.ts';
-import { simulate } from '../support/simulate.ts';
-import type { Simulation } from '../support/simulate.ts';
+import { configOf, puppet, sang, speech, upTo, words, type Part } from '../support/puppet.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { simulate, type Simulation } from '../support/simulate.ts';
 import { wrapped } from '../support/wrapped-nodes.ts';
 
 const [a, b, c, liar, fellow] = ['puppet-00', 'puppet-01', 'puppet-02', 'puppet-03', 'puppet-04'] as const;
 /** Says three things to another, one to itself, and sings to the other. */
-const talk = (from: NodeId, to: NodeId): Part =>
-  ({ lives: [[...speech(to, upTo(3), 50), words(5, from, [9]), words(5, to, [7], sang)]] });
+const talk = (from: NodeId, to: NodeId): Part => ({
+  lives: [[...speech(to, upTo(3), 50), words(5, from, [9]), words(5, to, [7], sang)]],
+});
 const honest: Readonly<Record<NodeId, Part>> = { [a]: talk(a, b), [b]: talk(b, c), [c]: talk(c, a) };
 
 /** A world of three that talk, and of two liars that listen by a tap; the fellow talks, too. */
 function withTap(tap: Tap, more: Setting = {}, kinds = ['Said'], isFellowMute = false): Setting {
   const definition = planted({
-    start: () => null, tap, overhears: tap === 'own' ? [] : kinds,
+    start: () => null,
+    tap,
+    overhears: tap === 'own' ? [] : kinds,
     notice: (_, event) => ({ say: [{ type: 'record', kind: 'noticed', data: event }] }),
   });
   const wrapping = wrappingOf(definition, { liars: [liar, fellow], honest: [a, b, c] });
@@ -39,13 +39,22 @@ function withTap(tap: Tap, more: Setting = {}, kinds = ['Said'], isFellowMute = 
 
 const overheardBy = (run: SimulatedRun, node: NodeId) => run.inputsOf(node, 'overheard');
 /** Sender, receiver, kind and number of the frames that a node overheard, with their moment. */
-const heardBy = (run: SimulatedRun, node: NodeId): string[] => overheardBy(run, node).map((one) => {
-  const { from, to, message } = contentOf(one) as unknown as { from: string; to: string; message: { kind: string; number: number } };
-  return `${one.atUs} ${from}>${to} ${message.kind} ${message.number}`;
-}).sort();
-const sentBy = (run: SimulatedRun, who: readonly NodeId[], kinds = ['Said']): string[] => run.sends
-  .filter(({ from, message }) => who.includes(from) && kinds.includes(message.kind))
-  .map(({ atUs, from, to, message }) => `${atUs} ${from}>${to} ${message.kind} ${String(message['number'])}`).sort();
+const heardBy = (run: SimulatedRun, node: NodeId): string[] =>
+  overheardBy(run, node)
+    .map((one) => {
+      const { from, to, message } = contentOf(one) as unknown as {
+        from: string;
+        to: string;
+        message: { kind: string; number: number };
+      };
+      return `${one.atUs} ${from}>${to} ${message.kind} ${message.number}`;
+    })
+    .sort();
+const sentBy = (run: SimulatedRun, who: readonly NodeId[], kinds = ['Said']): string[] =>
+  run.sends
+    .filter(({ from, message }) => who.includes(from) && kinds.includes(message.kind))
+    .map(({ atUs, from, to, message }) => `${atUs} ${from}>${to} ${message.kind} ${String(message['number'])}`)
+    .sort();
 
 describe('a tap', () => {
   it.each<[Tap, readonly NodeId[], readonly NodeId[]]>([
@@ -62,7 +71,10 @@ describe('a tap', () => {
 
   it('traffic shows the ends, times and size of each frame that arrives, and nothing of its content', () => {
     const run = simulated(withTap('traffic'));
-    const seen = run.of('noticed').filter(({ node }) => node === liar).map(({ data }) => data);
+    const seen = run
+      .of('noticed')
+      .filter(({ node }) => node === liar)
+      .map(({ data }) => data);
     const arrived = [a, b, c, fellow].flatMap((to) => run.inputsOf(to, 'Said').map(({ atUs }) => `${to} ${atUs}`));
     expect(seen.map(({ to, arrivedAt }) => `${String(to)} ${String(arrivedAt)}`).sort()).toEqual(arrived.sort());
     for (const sighting of seen) {
@@ -76,9 +88,16 @@ describe('a tap', () => {
     expect(heardBy(run, liar)).toEqual(sentBy(run, [a, b, c, fellow], ['Sang']));
   });
 
-  const cut = fault('cut', { kind: 'partition', sides: [nodes(a), nodes(b, c, liar, fellow)], forUs: 3_000_000 }, 10_000);
+  const cut = fault(
+    'cut',
+    { kind: 'partition', sides: [nodes(a), nodes(b, c, liar, fellow)], forUs: 3_000_000 },
+    10_000,
+  );
   const lost = fault('dark', { kind: 'powerOff', who: nodes(b) }, 80_000);
-  it.each([['a cut stalls', cut], ['that is lost', lost]])('hears a frame %s', (_, one) => {
+  it.each([
+    ['a cut stalls', cut],
+    ['that is lost', lost],
+  ])('hears a frame %s', (_, one) => {
     const run = simulated(withTap('allHonest', { faults: [one] }));
     expect(run.hits(one.id)).toBeGreaterThan(0);
     const toB = run.sends.filter(({ from, to, message }) => from === a && to === b && message.kind === 'Said');
@@ -98,17 +117,26 @@ describe('a tap', () => {
 });
 
 describe('an idle tap', () => {
-  const environment: Setting = { network: { loss: 0.05, latency: { kind: 'exponential', meanUs: 20_000, minUs: 500 } } };
+  const environment: Setting = {
+    network: { loss: 0.05, latency: { kind: 'exponential', meanUs: 20_000, minUs: 500 } },
+  };
   const busy: Setting = { ...environment, device: { serviceUs: 300 } };
-  const inputsOfHonest = (run: SimulatedRun) => run.given.filter(({ node }) => node !== liar && node !== fellow)
-    .map(({ node, atUs, input }) => ({ node, atUs, input: input as { readonly event: InputEvent } }));
+  const inputsOfHonest = (run: SimulatedRun) =>
+    run.given
+      .filter(({ node }) => node !== liar && node !== fellow)
+      .map(({ node, atUs, input }) => ({ node, atUs, input: input as { readonly event: InputEvent } }));
 
   // What is overheard takes its adversary's own time, so that one that listens and talks may talk later.
-  it.each([['takes no time', environment, false], ['takes time, and liars say nothing', busy, true]])(
-    'changes no input of anybody else, neither its moment nor its dice, where an input %s', (_, given, isFellowMute) => {
+  it.each([
+    ['takes no time', environment, false],
+    ['takes time, and liars say nothing', busy, true],
+  ])(
+    'changes no input of anybody else, neither its moment nor its dice, where an input %s',
+    (_, given, isFellowMute) => {
       for (const seed of [1, 2, 3, 4, 5]) {
-        const [without, listening] = (['own', 'allHonest'] as const)
-          .map((tap) => simulated(withTap(tap, { ...given, seed }, ['Said'], isFellowMute)));
+        const [without, listening] = (['own', 'allHonest'] as const).map((tap) =>
+          simulated(withTap(tap, { ...given, seed }, ['Said'], isFellowMute)),
+        );
         expect(inputsOfHonest(listening!)).toEqual(inputsOfHonest(without!));
         expect(overheardBy(listening!, liar).length).toBeGreaterThan(10);
       }
@@ -135,12 +163,16 @@ describe('a training with adversaries', () => {
   const liars = ['worker-01', 'worker-06'];
   const sides = [['aggregator-00'], ['aggregator-01']];
   const story = (as: string, who: readonly NodeId[], options: OptionValues = {}): Simulation => ({
-    counts, wrap: wrapped(as, who, counts, options), virtualTimeMaxUs: 6_000_000,
+    counts,
+    wrap: wrapped(as, who, counts, options),
+    virtualTimeMaxUs: 6_000_000,
     sections: { training: { rounds: 3, aggregate: 'median', byzantine: 2 } },
   });
   const stories: readonly (readonly [string, Simulation])[] = [
-    ['ipm', story('ipm', liars)], ['stale-replay', story('stale-replay', liars)],
-    ['twins of a member', story('twins', ['aggregator-02'], { sides })], ['twins of workers', story('twins', liars)],
+    ['ipm', story('ipm', liars)],
+    ['stale-replay', story('stale-replay', liars)],
+    ['twins of a member', story('twins', ['aggregator-02'], { sides })],
+    ['twins of workers', story('twins', liars)],
   ];
 
   it.each(stories)('%s: cut in two at any moment, it ends as it would have', (_, simulation) => {

@@ -4,15 +4,25 @@
  * An altered action may ask what the honest one would do, context and commands, and says what is done
  * instead, so that a planted fault is as long as the fault itself.
  */
-import { act, defineRole } from '../../src/actors/define.ts';
-import type { Effects, IssuedCommand, RoleAction, RoleDefinition } from '../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  type Effects,
+  type IssuedCommand,
+  type RoleAction,
+  type RoleDefinition,
+} from '../../src/actors/define.ts';
 
 /** Context and event of an action. */
 type Given<Context, Event> = { readonly context: Context; readonly event: Event };
 
 /** The part of an action that `act` makes which says what it does (see src/actors/define.ts). */
 type Resolving<Context, Event> = {
-  resolve(scope: null, snapshot: object, given: Given<Context, Event>): readonly [object, { commands: readonly IssuedCommand[] }];
+  resolve(
+    scope: null,
+    snapshot: object,
+    given: Given<Context, Event>,
+  ): readonly [object, { commands: readonly IssuedCommand[] }];
 };
 
 /** What an honest action does: the whole context after it, and its commands. */

@@ -3,16 +3,46 @@ import { fc } from '@fast-check/vitest';
 
 /** What may stand in the place of any part of a value. */
 const replacements: readonly unknown[] = [
-  undefined, null, true, 0, -0, -1, 0.5, 1, 2 ** 31, 2 ** 53 - 1, 2 ** 53, Number.NaN, Infinity, -Infinity, '', 'x'.repeat(70), '0', [],
-  Object.assign([], { length: 1 }), {}, new Uint8Array(3), new Uint8Array(64), Buffer.from('ab'), new Uint16Array(3),
-  Symbol('part'), 1n, new Date(0), new Map(), Object('a'), () => true,
+  undefined,
+  null,
+  true,
+  0,
+  -0,
+  -1,
+  0.5,
+  1,
+  2 ** 31,
+  2 ** 53 - 1,
+  2 ** 53,
+  Number.NaN,
+  Infinity,
+  -Infinity,
+  '',
+  'x'.repeat(70),
+  '0',
+  [],
+  Object.assign([], { length: 1 }),
+  {},
+  new Uint8Array(3),
+  new Uint8Array(64),
+  Buffer.from('ab'),
+  new Uint16Array(3),
+  Symbol('part'),
+  1n,
+  new Date(0),
+  new Map(),
+  Object('a'),
+  () => true,
 ];
 
 type Change = (map: object, name: string) => unknown;
 
 const described = (map: object, change: (descriptor: PropertyDescriptor) => PropertyDescriptor): object => {
   const descriptors = Object.entries(Object.getOwnPropertyDescriptors(map)) as [string, PropertyDescriptor][];
-  return Object.defineProperties({}, Object.fromEntries(descriptors.map(([name, descriptor]) => [name, change(descriptor)])));
+  return Object.defineProperties(
+    {},
+    Object.fromEntries(descriptors.map(([name, descriptor]) => [name, change(descriptor)])),
+  );
 };
 
 /** Other forms of a map or a list, with a field too few, too many, or one that is there in another way. */
@@ -45,7 +75,11 @@ const changes: Readonly<Record<string, Change>> = {
 };
 
 /** Walks into a value by steps, as far as it goes, and puts there what the change makes of the part. */
-function alteredAt(value: unknown, steps: readonly number[], change: (part: unknown, name: string) => unknown): unknown {
+function alteredAt(
+  value: unknown,
+  steps: readonly number[],
+  change: (part: unknown, name: string) => unknown,
+): unknown {
   const [step = 0, ...further] = steps;
   const isInside = typeof value === 'object' && value !== null && !ArrayBuffer.isView(value);
   const names = isInside ? Object.keys(value) : [];
@@ -58,9 +92,15 @@ function alteredAt(value: unknown, steps: readonly number[], change: (part: unkn
 /** The value with one alteration, somewhere in it. */
 export function alteredFrom(values: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
   const steps = fc.array(fc.nat(12), { minLength: 1, maxLength: 5 });
-  const replaced = fc.tuple(values, steps, fc.constantFrom(...replacements))
+  const replaced = fc
+    .tuple(values, steps, fc.constantFrom(...replacements))
     .map(([value, at, replacement]) => alteredAt(value, at, () => replacement));
-  const changed = fc.tuple(values, steps, fc.constantFrom(...Object.keys(changes))).map(([value, at, change]) =>
-    alteredAt(value, at, (part, name) => (typeof part === 'object' && part !== null ? changes[change]!(part, name) : [part])));
+  const changed = fc
+    .tuple(values, steps, fc.constantFrom(...Object.keys(changes)))
+    .map(([value, at, change]) =>
+      alteredAt(value, at, (part, name) =>
+        typeof part === 'object' && part !== null ? changes[change]!(part, name) : [part],
+      ),
+    );
   return fc.oneof(replaced, changed);
 }

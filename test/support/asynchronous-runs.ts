@@ -22,15 +22,25 @@ interface Parts {
 /** Throws if the scenario is refused. */
 export async function asynchronousRun({ workers = 4, asynchronous, givenRoles = [], seed = 1, ...others }: Parts) {
   const text = JSON.stringify({
-    name: 'small', draws: 2, nodes: { 'parameter-server': 1, 'async-worker': workers }, network: { profile: 'wan' },
+    name: 'small',
+    draws: 2,
+    nodes: { 'parameter-server': 1, 'async-worker': workers },
+    network: { profile: 'wan' },
     asynchronous: { model: 'bowl', dimensions: 16, rounds: 12, buffer: 3, localSteps: 3, ...asynchronous },
-    expect: [{ sometimes: 'buffer-applied' }, { eventually: 'the last buffer was applied' }], limits: { virtualTime: '20m' }, ...others,
+    expect: [{ sometimes: 'buffer-applied' }, { eventually: 'the last buffer was applied' }],
+    limits: { virtualTime: '20m' },
+    ...others,
   });
   const loaded = await loadScenario({ file, text, overrides: [], systems, seed, givenRoles });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   const observations: Observation[] = [];
   const { verdict, measures = {} } = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice: false, replayLine: '-',
+    scenarioFile: file,
+    files: new Map(),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice: false,
+    replayLine: '-',
     onObservation: (observation) => void observations.push(observation),
   });
   const of = (kind: string): Observation[] => observations.filter((observation) => observation.kind === kind);

@@ -5,7 +5,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { onTestFinished } from 'vitest';
 
-/** Where the machine that everybody reaches stands. Addresses that are set aside for examples count as private with libp2p. */
+/**
+ * Where the machine that everybody reaches stands. Addresses that are set aside for examples count as private with
+ * libp2p.
+ */
 export const publicHost = '198.41.0.1';
 
 const ip = (...words: readonly string[]): void => void execFileSync('ip', words, { stdio: 'pipe' });
@@ -54,7 +57,11 @@ const rules = `table ip router {
 }`;
 
 /** Lays a wire between two namespaces; the second end gets the address. */
-function connect([fromSpace, from]: readonly [string, string], [toSpace, to]: readonly [string, string], address: string): void {
+function connect(
+  [fromSpace, from]: readonly [string, string],
+  [toSpace, to]: readonly [string, string],
+  address: string,
+): void {
   ip('-n', fromSpace, 'link', 'add', from, 'type', 'veth', 'peer', 'name', to, 'netns', toSpace);
   ip('-n', toSpace, 'addr', 'add', address, 'dev', to);
   ip('-n', fromSpace, 'link', 'set', from, 'up');

@@ -1,3 +1,4 @@
+import type { Environment } from '../../src/faults/environment.ts';
 /**
  * Committees in which a minority has broken disks, and how long the sound majority went without a leader.
  *
@@ -5,15 +6,12 @@
  * when, and whether these members restart meanwhile. All other members are sound and hear each other.
  */
 import type { DiskFault, Fault, FaultEffect, Trigger } from '../../src/faults/faults.ts';
-import type { Environment } from '../../src/faults/environment.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';
 import { survives } from '../../src/protocols/raft/rules.ts';
 import { Draws, only } from './chaos-draws.ts';
-import { simulate, wideArea } from './simulate.ts';
+import { simulate, wideArea, type Simulated, type Simulation } from './simulate.ts';
 import { inRound, theLeader } from './training-stories.ts';
-import type { Simulated, Simulation } from './simulate.ts';
 
 /** The first fault of a member begins in one of these rounds; what is broken for good stays so until the run ends. */
 const roundsMax = 20;
@@ -30,16 +28,23 @@ export function brokenDisks(seed: number): BrokenDisks {
   const count = draws.pick('members', [3, 5]);
   const members = Array.from({ length: count }, (_, place) => makeNodeId('aggregator', place));
   const many = draws.between('broken', 1, survives(count) + 1);
-  const order = members.toSorted((a, b) => draws.between(`place of ${a}`, 0, 1e6) - draws.between(`place of ${b}`, 0, 1e6));
+  const order = members.toSorted(
+    (a, b) => draws.between(`place of ${a}`, 0, 1e6) - draws.between(`place of ${b}`, 0, 1e6),
+  );
   const broken = order.slice(0, many);
   const latency = draws.pick('latency', [wideArea.network.latency, { kind: 'constant', valueUs: 500 } as const]);
-  const faults = draws.chance('leaders', 0.5) ? leaderFaultsOf(draws, many) : broken.flatMap((node) => faultsOf(draws, node));
+  const faults = draws.chance('leaders', 0.5)
+    ? leaderFaultsOf(draws, many)
+    : broken.flatMap((node) => faultsOf(draws, node));
   return { environment: { ...wideArea, network: { ...wideArea.network, latency } }, members, faults };
 }
 
 function diskFaultOf(draws: Draws, name: string): DiskFault {
   return draws.pick<DiskFault>(`${name} disk`, [
-    { stall: true }, { full: true }, { slowFactor: draws.between(`${name} factor`, 10, 3_000) }, { full: true, slowFactor: 100 },
+    { stall: true },
+    { full: true },
+    { slowFactor: draws.between(`${name} factor`, 10, 3_000) },
+    { full: true, slowFactor: 100 },
   ]);
 }
 
@@ -48,7 +53,10 @@ const drawnFault = (trigger: Trigger, effect: FaultEffect, id: string): Fault =>
 /** One leader after the other has a broken disk from then on. */
 function leaderFaultsOf(draws: Draws, many: number): Fault[] {
   return Array.from({ length: many }, (_, turn) => {
-    const moment = inRound(draws.between(`leader ${turn}`, 1, roundsMax), draws.between(`leader ${turn} offset`, 0, 30_000));
+    const moment = inRound(
+      draws.between(`leader ${turn}`, 1, roundsMax),
+      draws.between(`leader ${turn} offset`, 0, 30_000),
+    );
     const disk = diskFaultOf(draws, `leader ${turn}`);
     return drawnFault(moment, { kind: 'disk', who: theLeader, disk, forUs: runUsMax }, `leader-${turn}`);
   });
@@ -65,7 +73,13 @@ function faultsOf(draws: Draws, node: NodeId): Fault[] {
     const disk = diskFaultOf(draws, name);
     const forUs = draws.between(`${name} for`, 200_000, 8_000_000);
     const forGood = turn === last && draws.chance(`${name} for good`, 0.7);
-    faults.push(drawnFault(inRound(round, sinceUs), { kind: 'disk', who: only(node), disk, forUs: forGood ? runUsMax : forUs }, name));
+    faults.push(
+      drawnFault(
+        inRound(round, sinceUs),
+        { kind: 'disk', who: only(node), disk, forUs: forGood ? runUsMax : forUs },
+        name,
+      ),
+    );
     if (draws.chance(`${name} restarts`, 0.4)) {
       const restartAfterUs = draws.between(`${name} down`, 10_000, 3_000_000);
       const crash = inRound(round, sinceUs + draws.between(`${name} crash`, 0, forUs));
@@ -80,10 +94,16 @@ function faultsOf(draws: Draws, node: NodeId): Fault[] {
 const leaderlessUsMax = 8_000_000;
 
 /** What a run on the broken disks of a seed lacks: a leader for too long, or something of a whole training. */
-export function shortcomingsOnBrokenDisks(seed: number, roles: NonNullable<Simulation['roles']> = []): readonly string[] {
+export function shortcomingsOnBrokenDisks(
+  seed: number,
+  roles: NonNullable<Simulation['roles']> = [],
+): readonly string[] {
   const { members, faults, environment } = brokenDisks(seed);
   const run = simulate({
-    seed, faults, roles, environment,
+    seed,
+    faults,
+    roles,
+    environment,
     counts: { bootstrap: 1, aggregator: members.length, worker: 4, client: 1 },
     sections: { training: { rounds: roundsMax, dimensions: 16, quorum: '50%' } },
     phrases: ['training finished'],

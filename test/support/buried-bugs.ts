@@ -7,18 +7,15 @@
  * account.
  */
 import { stringify } from 'yaml';
-import { frameIdentityText } from '../../src/host/frames.ts';
-import type { Frame } from '../../src/host/frames.ts';
-import { childKey, drawUniform, purposes, seedKey } from '../../src/kernel/draws.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
-import { openScenario, resolveScenario } from '../../src/scenario/resolve.ts';
-import { problemText } from '../../src/scenario/problems.ts';
 import { RunNotes } from '../../src/analysis/shrink/run-notes.ts';
+import { frameIdentityText, type Frame } from '../../src/host/frames.ts';
+import { childKey, drawUniform, purposes, seedKey } from '../../src/kernel/draws.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { TrialRunner } from '../../src/run/trial.ts';
-import { keeperRegistry, symptoms } from './keeper-and-tickers.ts';
-import type { Plot, Symptom } from './keeper-and-tickers.ts';
+import { problemText } from '../../src/scenario/problems.ts';
+import { openScenario, resolveScenario } from '../../src/scenario/resolve.ts';
+import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
+import { keeperRegistry, symptoms, type Plot, type Symptom } from './keeper-and-tickers.ts';
 
 /** A bug with what shrinking has to find of it. */
 export interface BuriedBug {
@@ -64,9 +61,15 @@ function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): Faul
   const at = `${draws.between(`${id} at`, 600, 2_400)}ms`;
   const who = { id: node };
   const long = `${draws.between(`${id} for`, 1_300, 1_900)}ms`;
-  if (symptom === 'jump') return { id, at, clock: { nodes: who, jump: `${draws.pick(`${id} way`, ['', '-'])}${long}` } };
+  if (symptom === 'jump')
+    return { id, at, clock: { nodes: who, jump: `${draws.pick(`${id} way`, ['', '-'])}${long}` } };
   if (symptom === 'life') {
-    return { id, at, [draws.pick(`${id} kind`, ['kill', 'powerOff'])]: who, restart: `${draws.between(`${id} back`, 200, 900)}ms` };
+    return {
+      id,
+      at,
+      [draws.pick(`${id} kind`, ['kill', 'powerOff'])]: who,
+      restart: `${draws.between(`${id} back`, 200, 900)}ms`,
+    };
   }
   const keeperOnly = { from: who, to: { keeper: 'all' } };
   return draws.pick<FaultWords>(`${id} kind`, [
@@ -106,29 +109,37 @@ export async function buriedBug(number: number): Promise<BuriedBug> {
   const mask = { node: masking, symptom: draws.pick('mask', symptoms) };
   const unmask = { node: unmasking, symptom: draws.pick('unmask', symptoms) };
   const telltale = [...needs, mask, unmask];
-  const places = Array.from({ length: faultsMax }, (_, place) => `fault-${String(place + 1).padStart(2, '0')}`)
-    .sort((a, b) => draws.uniform(`place ${a}`) - draws.uniform(`place ${b}`));
+  const places = Array.from({ length: faultsMax }, (_, place) => `fault-${String(place + 1).padStart(2, '0')}`).sort(
+    (a, b) => draws.uniform(`place ${a}`) - draws.uniform(`place ${b}`),
+  );
   const faults = places
     .map((id, place) => {
       const sign = telltale[place];
-      return sign === undefined ? idleFault(draws.pick(`${id} node`, idle), id, draws) : showing(sign.symptom, sign.node, id, draws);
+      return sign === undefined
+        ? idleFault(draws.pick(`${id} node`, idle), id, draws)
+        : showing(sign.symptom, sign.node, id, draws);
     })
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  const textOf = (late: Plot['late']): string => stringify({
-    name: `buried-bug-${number}`,
-    seed: number,
-    nodes: { keeper: 1, ticker: tickerCount },
-    plot: { needs, mask, unmask, late },
-    network: { latency: '20ms', loss: '6%' },
-    faults,
-    expect: [{ sometimes: 'a ticker was heard' }],
-    limits: { virtualTime: '20s' },
-  });
+  const textOf = (late: Plot['late']): string =>
+    stringify({
+      name: `buried-bug-${number}`,
+      seed: number,
+      nodes: { keeper: 1, ticker: tickerCount },
+      plot: { needs, mask, unmask, late },
+      network: { latency: '20ms', loss: '6%' },
+      faults,
+      expect: [{ sometimes: 'a ticker was heard' }],
+      limits: { virtualTime: '20s' },
+    });
   const nobody = { node: first, number: 0, afterUs: 20_000_000 };
   const late = await lateWord(scenarioOf(textOf(nobody)), new Set(quiet), draws);
   const text = textOf(late.word);
   return {
-    text, scenario: scenarioOf(text), faults: places.slice(0, 3).sort(), unmasking: places[4]!, frame: late.frame,
+    text,
+    scenario: scenarioOf(text),
+    faults: places.slice(0, 3).sort(),
+    unmasking: places[4]!,
+    frame: late.frame,
     nodes: ['keeper-00', ...[first, second, third, late.word.node].sort()],
   };
 }

@@ -14,8 +14,13 @@ export interface Canary {
   readonly property: string;
 }
 
-const canary = (name: string, section: string, property: string, verdict: VerdictClass = 'fail'): Canary =>
-  ({ name, file: `canaries/${name}/${name}.yaml`, healthy: `${section}.planted=false`, verdict, property });
+const canary = (name: string, section: string, property: string, verdict: VerdictClass = 'fail'): Canary => ({
+  name,
+  file: `canaries/${name}/${name}.yaml`,
+  healthy: `${section}.planted=false`,
+  verdict,
+  property,
+});
 
 export const canaries: readonly Canary[] = [
   canary('clock-trust', 'leases', 'a lease is used by its holder alone'),

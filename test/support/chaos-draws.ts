@@ -1,9 +1,7 @@
 /** What chaos is drawn with: named draws of a seed, the nodes that there are, and the shape of a drawn fault. */
 import type { Fault, FaultEffect, Selection } from '../../src/faults/faults.ts';
-import { childKey, drawUniform, purposes, seedKey } from '../../src/kernel/draws.ts';
-import type { DrawKey } from '../../src/kernel/draws.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { childKey, drawUniform, purposes, seedKey, type DrawKey } from '../../src/kernel/draws.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';
 
 export const chaosCounts = { bootstrap: 3, aggregator: 5, worker: 8, client: 2 } as const;
@@ -50,5 +48,9 @@ export const ids = (role: keyof typeof chaosCounts): readonly NodeId[] =>
   Array.from({ length: chaosCounts[role] }, (_, index) => makeNodeId(role, index));
 export const only = (...nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes });
 
-export const faultAt = (id: string, atUs: Micros, effect: FaultEffect): Fault =>
-  ({ id, drawn: true, trigger: { kind: 'time', atUs }, effect });
+export const faultAt = (id: string, atUs: Micros, effect: FaultEffect): Fault => ({
+  id,
+  drawn: true,
+  trigger: { kind: 'time', atUs },
+  effect,
+});

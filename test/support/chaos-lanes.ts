@@ -11,8 +11,7 @@
 import type { DiskFault, Fault, FaultEffect, Selection, Trigger } from '../../src/faults/faults.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';
-import { faultAt, ids, only, safetyPhaseUs } from './chaos-draws.ts';
-import type { Draws } from './chaos-draws.ts';
+import { faultAt, ids, only, safetyPhaseUs, type Draws } from './chaos-draws.ts';
 
 const strikeKinds = ['kill', 'powerOff', 'pause', 'partition', 'gate', 'slow', 'full', 'stall', 'slowDisk'] as const;
 type StrikeKind = (typeof strikeKinds)[number];
@@ -26,7 +25,10 @@ const leader: Selection = { kind: 'state', role: 'aggregator', state: 'leader' }
 /** Everybody but clients. */
 const everybody: Selection = only(...ids('bootstrap'), ...ids('aggregator'), ...ids('worker'));
 
-/** Whom the lanes strike: any member, whoever leads (at steps of commits, or by time), or the one that each has for itself. */
+/**
+ * Whom the lanes strike: any member, whoever leads (at steps of commits, or by time), or the one that each has for
+ * itself.
+ */
 type Prey = 'anybody' | 'leader' | 'leader at steps' | readonly [NodeId, NodeId];
 type Plan = {
   readonly draws: Draws;
@@ -47,7 +49,10 @@ export function strikesOnCommittee(draws: Draws): { readonly faults: readonly Fa
   const throughout = { atUs: 0, forUs: 2 * safetyPhaseUs };
   const disks: Fault[] = [];
   if (lies) disks.push(diskFault({ id: 'lies', who: only(...prey), ...throughout }, { lyingSync: true }));
-  if (tears) disks.push(diskFault({ id: 'torn', who: only(...ids('aggregator'), ...ids('worker')), ...throughout }, { tornWrites: true }));
+  if (tears)
+    disks.push(
+      diskFault({ id: 'torn', who: only(...ids('aggregator'), ...ids('worker')), ...throughout }, { tornWrites: true }),
+    );
   return { trustDisk, faults: [...disks, ...strikesOf(plan)] };
 }
 
@@ -58,7 +63,13 @@ function strikesOf(plan: Plan): Fault[] {
 
 function pairOf(draws: Draws): readonly [NodeId, NodeId] {
   const first = draws.pick('first of the pair', ids('aggregator'));
-  return [first, draws.pick('second of the pair', ids('aggregator').filter((node) => node !== first))];
+  return [
+    first,
+    draws.pick(
+      'second of the pair',
+      ids('aggregator').filter((node) => node !== first),
+    ),
+  ];
 }
 
 /** Strikes one after another, and perhaps a death at the end. */
@@ -71,7 +82,10 @@ function laneOf(plan: Plan, lane: 0 | 1): Fault[] {
     const forUs = draws.between(`${name} for`, 100_000, draws.pick(`${name} long`, [800_000, 3_000_000]));
     const who = victimOf(plan, lane, name);
     if (turn > 0 && draws.chance(`${name} dies`, 0.15)) {
-      return [...faults, faultAt(`${name}-dies`, atUs, { kind: draws.pick(`${name} death`, ['kill', 'powerOff']), who })];
+      return [
+        ...faults,
+        faultAt(`${name}-dies`, atUs, { kind: draws.pick(`${name} death`, ['kill', 'powerOff']), who }),
+      ];
     }
     const kind = draws.pick(`${name} kind`, kinds);
     faults.push(strike(plan, kind, { id: `${name}-${kind}`, who, atUs, forUs }));
@@ -85,20 +99,26 @@ function laneOf(plan: Plan, lane: 0 | 1): Fault[] {
 const steps = ['round-opened', 'round-merging', 'round-proposed', 'round-closed'] as const;
 
 function stepOf(draws: Draws, id: string, round: number): Trigger {
-  const offsetUs = draws.pick(`${id} offset`, [0, draws.between(`${id} soon`, 1, 60_000), draws.between(`${id} later`, 1, 500_000)]);
+  const offsetUs = draws.pick(`${id} offset`, [
+    0,
+    draws.between(`${id} soon`, 1, 60_000),
+    draws.between(`${id} later`, 1, 500_000),
+  ]);
   return { kind: 'record', record: draws.pick(`${id} step`, steps), where: { round }, offsetUs };
 }
 
 /** Whoever leads is struck in most rounds, and the next leader in the next. */
 function strikesAtSteps(plan: Plan): Fault[] {
   const { draws, kinds } = plan;
-  return [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].filter((round) => draws.chance(`strike in ${round}`, 0.7)).map((round) => {
-    const name = `step-${round}`;
-    const kind = draws.pick(`${name} kind`, kinds);
-    const forUs = draws.between(`${name} for`, 50_000, stepStrikeUsMax);
-    const id = `${name}-${kind}`;
-    return { ...strike(plan, kind, { id, who: leader, atUs: 0, forUs }), trigger: stepOf(draws, id, round) };
-  });
+  return [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]
+    .filter((round) => draws.chance(`strike in ${round}`, 0.7))
+    .map((round) => {
+      const name = `step-${round}`;
+      const kind = draws.pick(`${name} kind`, kinds);
+      const forUs = draws.between(`${name} for`, 50_000, stepStrikeUsMax);
+      const id = `${name}-${kind}`;
+      return { ...strike(plan, kind, { id, who: leader, atUs: 0, forUs }), trigger: stepOf(draws, id, round) };
+    });
 }
 
 function victimOf({ draws, prey }: Plan, lane: 0 | 1, name: string): Selection {
@@ -133,7 +153,8 @@ function strike(plan: Plan, kind: StrikeKind, one: Strike): Fault {
   }
 }
 
-const diskFault = ({ id, who, atUs, forUs }: Strike, disk: DiskFault): Fault => faultAt(id, atUs, { kind: 'disk', who, disk, forUs });
+const diskFault = ({ id, who, atUs, forUs }: Strike, disk: DiskFault): Fault =>
+  faultAt(id, atUs, { kind: 'disk', who, disk, forUs });
 
 /** A victim that is known by name may be cut off together with some workers. */
 function withCompany({ draws }: Plan, { id, who }: Strike): Selection {
@@ -141,7 +162,10 @@ function withCompany({ draws }: Plan, { id, who }: Strike): Selection {
   return only(...who.nodes, ...ids('worker').filter((worker) => draws.chance(`${id} with ${worker}`, 0.2)));
 }
 
-/** A crash at its time or, of a fixed pair, at a step of a commit: whatever else happens then, it happens to the same two. */
+/**
+ * A crash at its time or, of a fixed pair, at a step of a commit: whatever else happens then, it happens to the same
+ * two.
+ */
 function crash({ draws, prey }: Plan, { id, atUs }: Strike, effect: FaultEffect): Fault {
   const fault = faultAt(id, atUs, effect);
   if (typeof prey === 'string' || draws.chance(`${id} by time`, 0.5)) return fault;

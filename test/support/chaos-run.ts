@@ -2,8 +2,7 @@
 import type { Environment } from '../../src/faults/environment.ts';
 import { Draws, chaosCounts } from './chaos-draws.ts';
 import { chaosOf } from './chaos.ts';
-import { simulate, wideArea } from './simulate.ts';
-import type { Simulated, Simulation } from './simulate.ts';
+import { simulate, wideArea, type Simulated, type Simulation } from './simulate.ts';
 
 export const chaosRounds = 10;
 function environmentOf(draws: Draws): Environment {
@@ -28,7 +27,11 @@ export function runChaos(seed: number, changes: Partial<Simulation> = {}, aggreg
   const draws = new Draws(seed);
   const { faults, trustDisk } = chaosOf(seed);
   return simulate({
-    seed, counts: chaosCounts, faults, environment: environmentOf(draws), sections: sectionsOf(draws, trustDisk, aggregate),
+    seed,
+    counts: chaosCounts,
+    faults,
+    environment: environmentOf(draws),
+    sections: sectionsOf(draws, trustDisk, aggregate),
     phrases: ['training finished'],
     virtualTimeMaxUs: 240_000_000,
     ...changes,
@@ -42,6 +45,7 @@ export function shortcomingsOf(run: Simulated): readonly string[] {
     found.push(`the run ended by ${JSON.stringify(run.end)} after ${run.virtualUs} µs`);
   }
   const closed = new Set(run.of('round-closed').map(({ data }) => data['round']));
-  for (let round = 1; round <= chaosRounds; round += 1) if (!closed.has(round)) found.push(`round ${round} was never closed`);
+  for (let round = 1; round <= chaosRounds; round += 1)
+    if (!closed.has(round)) found.push(`round ${round} was never closed`);
   return found;
 }

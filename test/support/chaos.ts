@@ -22,7 +22,9 @@ export interface Chaos {
 export function chaosOf(seed: number): Chaos {
   const draws = new Draws(seed);
   const { faults, trustDisk } = strikesOnCommittee(draws);
-  const elsewhere = [strikesOnWorkers, strikesOnLinks, strikesOnClocks, strikeOnBootstrap].flatMap((strikes) => strikes(draws));
+  const elsewhere = [strikesOnWorkers, strikesOnLinks, strikesOnClocks, strikeOnBootstrap].flatMap((strikes) =>
+    strikes(draws),
+  );
   return { trustDisk, faults: [...faults, ...elsewhere] };
 }
 
@@ -30,17 +32,20 @@ function strikesOnWorkers(draws: Draws): Fault[] {
   const kinds = (['kill', 'powerOff', 'pause', 'slow'] as const).filter((kind) => draws.has(`worker ${kind}`));
   if (kinds.length === 0) return [];
   let dead = 0;
-  return ids('worker').filter((node) => draws.chance(`strike ${node}`, 0.6)).map((node) => {
-    const kind = draws.pick(`${node} kind`, kinds);
-    const forUs = draws.between(`${node} for`, 300_000, 6_000_000);
-    const id = `${node}-${kind}`;
-    const at = draws.moment(node);
-    if (kind === 'pause') return faultAt(id, at, { kind, who: only(node), forUs });
-    if (kind === 'slow') return faultAt(id, at, { kind, who: only(node), factor: draws.between(`${node} factor`, 2, 300), forUs });
-    const staysDead = dead < deadWorkersMax && draws.chance(`${node} dies`, 0.3);
-    if (staysDead) dead += 1;
-    return faultAt(id, at, { kind, who: only(node), ...(staysDead ? {} : { restartAfterUs: forUs }) });
-  });
+  return ids('worker')
+    .filter((node) => draws.chance(`strike ${node}`, 0.6))
+    .map((node) => {
+      const kind = draws.pick(`${node} kind`, kinds);
+      const forUs = draws.between(`${node} for`, 300_000, 6_000_000);
+      const id = `${node}-${kind}`;
+      const at = draws.moment(node);
+      if (kind === 'pause') return faultAt(id, at, { kind, who: only(node), forUs });
+      if (kind === 'slow')
+        return faultAt(id, at, { kind, who: only(node), factor: draws.between(`${node} factor`, 2, 300), forUs });
+      const staysDead = dead < deadWorkersMax && draws.chance(`${node} dies`, 0.3);
+      if (staysDead) dead += 1;
+      return faultAt(id, at, { kind, who: only(node), ...(staysDead ? {} : { restartAfterUs: forUs }) });
+    });
 }
 
 function strikesOnLinks(draws: Draws): Fault[] {
@@ -60,19 +65,29 @@ function strikesOnLinks(draws: Draws): Fault[] {
 
 function strikesOnClocks(draws: Draws): Fault[] {
   if (!draws.has('clocks')) return [];
-  return [...ids('aggregator'), ...ids('worker')].filter((node) => draws.chance(`clock ${node}`, 0.3)).map((node) => {
-    const id = `clock-${node}`;
-    const jumpUs = draws.between(`${id} jump`, -3_600_000_000, 3_600_000_000);
-    const driftPpm = draws.between(`${id} drift`, -50_000, 50_000);
-    const forUs = draws.between(`${id} for`, 500_000, 6_000_000);
-    return faultAt(id, draws.moment(id), { kind: 'clock', who: only(node), clock: { jumpUs, driftPpm }, forUs });
-  });
+  return [...ids('aggregator'), ...ids('worker')]
+    .filter((node) => draws.chance(`clock ${node}`, 0.3))
+    .map((node) => {
+      const id = `clock-${node}`;
+      const jumpUs = draws.between(`${id} jump`, -3_600_000_000, 3_600_000_000);
+      const driftPpm = draws.between(`${id} drift`, -50_000, 50_000);
+      const forUs = draws.between(`${id} for`, 500_000, 6_000_000);
+      return faultAt(id, draws.moment(id), { kind: 'clock', who: only(node), clock: { jumpUs, driftPpm }, forUs });
+    });
 }
 
 /** Any one of three bootstraps may die. */
 function strikeOnBootstrap(draws: Draws): Fault[] {
   if (!draws.has('bootstrap')) return [];
   const kind = draws.pick('bootstrap kind', ['kill', 'powerOff'] as const);
-  const restart = draws.chance('bootstrap restart', 0.5) ? { restartAfterUs: draws.between('bootstrap for', 300_000, 5_000_000) } : {};
-  return [faultAt('bootstrap-dies', draws.moment('bootstrap'), { kind, who: only(draws.pick('bootstrap', ids('bootstrap'))), ...restart })];
+  const restart = draws.chance('bootstrap restart', 0.5)
+    ? { restartAfterUs: draws.between('bootstrap for', 300_000, 5_000_000) }
+    : {};
+  return [
+    faultAt('bootstrap-dies', draws.moment('bootstrap'), {
+      kind,
+      who: only(draws.pick('bootstrap', ids('bootstrap'))),
+      ...restart,
+    }),
+  ];
 }

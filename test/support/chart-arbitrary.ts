@@ -5,8 +5,7 @@
  * A chart is drawn as a shape first, whose numbers choose among what there is; so that it shrinks well.
  */
 import { fc } from '@fast-check/vitest';
-import { and, assign, emit, not, or, setup, stateIn } from 'xstate';
-import type { AnyStateMachine } from 'xstate';
+import { and, assign, emit, not, or, setup, stateIn, type AnyStateMachine } from 'xstate';
 import { act, raise, record } from '../../src/actors/define.ts';
 
 export interface ActionShape {
@@ -16,7 +15,9 @@ export interface ActionShape {
 
 interface TransitionShape {
   readonly event: number;
-  /** States by number, from `besideFrom` on those beside its own; none for a transition that stays, or forbids others. */
+  /**
+   * States by number, from `besideFrom` on those beside its own; none for a transition that stays, or forbids others.
+   */
   readonly targets: readonly number[];
   readonly reenter: boolean;
   readonly guard: number;
@@ -46,7 +47,19 @@ const descriptors = ['go', 'disk.full', 'disk.*', '*'];
 const delays = ['10', 'soon', 'later'];
 
 const drawnAction = fc.record<ActionShape>({
-  does: fc.constantFrom('adds', 'adds', 'says', 'says', 'nothing', 'raises', 'assigns', 'emits', 'named', 'named', 'fails'),
+  does: fc.constantFrom(
+    'adds',
+    'adds',
+    'says',
+    'says',
+    'nothing',
+    'raises',
+    'assigns',
+    'emits',
+    'named',
+    'named',
+    'fails',
+  ),
   label: fc.nat(9),
 });
 const someActions = fc.array(drawnAction, { maxLength: 2 });
@@ -72,8 +85,17 @@ function stateWith(levels: number, types: readonly StateShape['type'][], insideM
   const inner = ['plain', 'plain', 'plain', 'plain', 'parallel', 'final', 'final'] as const;
   return fc.record<StateShape>({
     type: fc.constantFrom(...types),
-    inside: levels === 0 ? fc.constant([]) : fc.array(stateWith(levels - 1, inner, 0), { minLength: insideMin, maxLength: 3 }),
-    initial: fc.nat(3), transitions: upTo(3), onDone: upTo(1), entry: someActions, exit: someActions, always: seldom(1), after: seldom(2),
+    inside:
+      levels === 0
+        ? fc.constant([])
+        : fc.array(stateWith(levels - 1, inner, 0), { minLength: insideMin, maxLength: 3 }),
+    initial: fc.nat(3),
+    transitions: upTo(3),
+    onDone: upTo(1),
+    entry: someActions,
+    exit: someActions,
+    always: seldom(1),
+    after: seldom(2),
   });
 }
 
@@ -81,24 +103,34 @@ function stateWith(levels: number, types: readonly StateShape['type'][], insideM
 export const chartShape: fc.Arbitrary<StateShape> = stateWith(3, ['plain', 'parallel'], 1);
 
 const add = act<Counted, never>(({ context, event }) => ({
-  context: { count: context.count + 1 }, commands: [record('added', { to: context.count, by: (event as Given['event']).type })],
+  context: { count: context.count + 1 },
+  commands: [record('added', { to: context.count, by: (event as Given['event']).type })],
 }));
 
 function actionOf({ does, label }: ActionShape): unknown {
   switch (does) {
-    case 'adds': return add;
-    case 'named': return 'add';
-    case 'says': return act<Counted, never>(({ context, event }) => ({
-      commands: [record('said', { label, count: context.count, on: (event as Given['event']).type })],
-    }));
-    case 'nothing': return act<Counted, never>(() => ({}));
-    case 'raises': return raise<Counted, { type: string }>(() => ({ type: eventTypes[label % eventTypes.length]! }));
-    case 'assigns': return assign<Counted, never, undefined, never, never>({ count: ({ context }) => context.count + label });
-    case 'emits': return emit(({ context }: Given) => record('emitted', { label, count: context.count }) as never);
-    case 'fails': return act<Counted, never>(({ context, event }) => {
-      if (context.count % 4 === 3 && (event as Given['event']).type === 'disk.slow') throw new Error(`the action ${label} failed`);
-      return {};
-    });
+    case 'adds':
+      return add;
+    case 'named':
+      return 'add';
+    case 'says':
+      return act<Counted, never>(({ context, event }) => ({
+        commands: [record('said', { label, count: context.count, on: (event as Given['event']).type })],
+      }));
+    case 'nothing':
+      return act<Counted, never>(() => ({}));
+    case 'raises':
+      return raise<Counted, { type: string }>(() => ({ type: eventTypes[label % eventTypes.length]! }));
+    case 'assigns':
+      return assign<Counted, never, undefined, never, never>({ count: ({ context }) => context.count + label });
+    case 'emits':
+      return emit(({ context }: Given) => record('emitted', { label, count: context.count }) as never);
+    case 'fails':
+      return act<Counted, never>(({ context, event }) => {
+        if (context.count % 4 === 3 && (event as Given['event']).type === 'disk.slow')
+          throw new Error(`the action ${label} failed`);
+        return {};
+      });
   }
 }
 
@@ -106,10 +138,19 @@ function actionOf({ does, label }: ActionShape): unknown {
 function guardOf(guard: number, ids: readonly string[]): unknown {
   const even = ({ context }: Given): boolean => context.count % 2 === 0;
   const forms = [
-    undefined, undefined, undefined, even, 'few', { type: 'above', params: { least: 3 } },
-    { type: 'above', params: ({ context }: Given) => ({ least: context.count - 1 }) }, 'alias',
-    not('few' as never), and(['few' as never, even as never]), or([even as never, stateIn(`#${ids[guard % ids.length]!}`) as never]),
-    ({ event }: Given) => event.type === 'go', () => false,
+    undefined,
+    undefined,
+    undefined,
+    even,
+    'few',
+    { type: 'above', params: { least: 3 } },
+    { type: 'above', params: ({ context }: Given) => ({ least: context.count - 1 }) },
+    'alias',
+    not('few' as never),
+    and(['few' as never, even as never]),
+    or([even as never, stateIn(`#${ids[guard % ids.length]!}`) as never]),
+    ({ event }: Given) => event.type === 'go',
+    () => false,
     ({ context, event }: Given) => {
       if (context.count % 4 === 2 && event.type === 'disk.full') throw new Error('a guard failed');
       return true;
@@ -150,14 +191,23 @@ function stateOf(shape: StateShape, id: string, ids: readonly string[]): object 
   if (type === 'final') return { id, type, entry, exit };
   const made = (one: TransitionShape): object => ({
     ...(one.targets.length === 0 ? {} : { target: one.targets.map((target) => `#${targetOf(target, id, ids)}`) }),
-    reenter: one.reenter, guard: guardOf(one.guard, ids), actions: one.actions.map(actionOf),
+    reenter: one.reenter,
+    guard: guardOf(one.guard, ids),
+    actions: one.actions.map(actionOf),
   });
-  const grouped = (names: readonly string[], all: readonly TransitionShape[]): object => Object.fromEntries(
-    names.map((each, index) => [each, all.filter((one) => one.event % names.length === index).map(made)] as const)
-      .filter(([, group]) => group.length > 0),
-  );
+  const grouped = (names: readonly string[], all: readonly TransitionShape[]): object =>
+    Object.fromEntries(
+      names
+        .map((each, index) => [each, all.filter((one) => one.event % names.length === index).map(made)] as const)
+        .filter(([, group]) => group.length > 0),
+    );
   return {
-    id, entry, exit, tags: [`tag-${id.length}`], on: grouped(descriptors, transitions), after: grouped(delays, after),
+    id,
+    entry,
+    exit,
+    tags: [`tag-${id.length}`],
+    on: grouped(descriptors, transitions),
+    after: grouped(delays, after),
     ...(always.length === 0 ? {} : { always: always.map(made) }),
     ...(onDone.length === 0 ? {} : { onDone: onDone.map(made) }),
     ...insideOf(shape, id, ids, initial),

@@ -1,7 +1,6 @@
 /** What a small committee can come to, explored whole: for comparisons of the networks that a proof may assume. */
 import type { CommitteeBounds, Network } from '../../examples/round-commit/actions.ts';
-import { Committee } from '../../examples/round-commit/committee.ts';
-import type { State } from '../../examples/round-commit/committee.ts';
+import { Committee, type State } from '../../examples/round-commit/committee.ts';
 import { keyOfMemory } from '../../examples/round-commit/memories.ts';
 import { canonicalSeat, firstSeat } from '../../examples/round-commit/seat.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
@@ -10,18 +9,31 @@ import { makeNodeId } from '../../src/kernel/ids.ts';
 
 const members = [0, 1, 2].map((place) => makeNodeId('aggregator', place));
 const quiet: CommitteeBounds = {
-  terms: 2, candidacies: 0, heartbeats: 0, refusals: 0, crashes: 0, cuts: 0, proposals: 0, network: 'echoes', disks: 'prompt',
+  terms: 2,
+  candidacies: 0,
+  heartbeats: 0,
+  refusals: 0,
+  crashes: 0,
+  cuts: 0,
+  proposals: 0,
+  network: 'echoes',
+  disks: 'prompt',
 };
 
 /** All that members with their disks, and the promises about them, can come to, whatever is on its way then. */
 function outcomesOf(bounds: Partial<CommitteeBounds>, begins: 'fresh' | 'led'): ReadonlySet<string> {
   const options = { electionTimeout: 0, heartbeatEvery: 0, checkpointEvery: 5, quorum: 2, trustDisk: true };
   const committee = new Committee(members, { ...quiet, ...bounds }, options);
-  const fresh = committee.begin(members.map((node) => firstSeat(node, members)), []);
+  const fresh = committee.begin(
+    members.map((node) => firstSeat(node, members)),
+    [],
+  );
   const first = begins === 'fresh' ? fresh : committee.settled(fresh, 0);
   const seatKeys: string[] = [];
   const keyOf = (state: State): string => {
-    const seats = members.map((_, place) => (seatKeys[state[place]!] ??= toHex(encode(canonicalSeat(committee.seatAt(state, place))))));
+    const seats = members.map(
+      (_, place) => (seatKeys[state[place]!] ??= toHex(encode(canonicalSeat(committee.seatAt(state, place))))),
+    );
     const term = Math.min(...members.map((_, place) => committee.seatAt(state, place).state.term));
     const { memories } = committee.parts;
     return [...seats, keyOfMemory(memories.memory(memories.electionsSince(state.at(-2)!, term)))].join(' ');

@@ -1,23 +1,29 @@
 /** Checks of examples/round-commit, where else they begin, and the bugs that they must find. */
-import { roundCommit } from '../../examples/round-commit.ts';
-import type { Alterations, RoundCommitValues } from '../../examples/round-commit.ts';
-import { blobOf, modelNumber, roundCommand } from '../../examples/round-commit/seat.ts';
-import type { Plant, SeatOptions } from '../../examples/round-commit/seat.ts';
+import { roundCommit, type Alterations, type RoundCommitValues } from '../../examples/round-commit.ts';
+import { blobOf, modelNumber, roundCommand, type Plant, type SeatOptions } from '../../examples/round-commit/seat.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
+import { turnOf, type HeldEntry, type Outcome } from '../../src/protocols/learning/round-commit/committee.ts';
 import { advanceCommit } from '../../src/protocols/raft/commitment.ts';
 import { standForElection, takeStoredVote } from '../../src/protocols/raft/elections.ts';
-import type { HeldEntry, Outcome } from '../../src/protocols/learning/round-commit/committee.ts';
 import { entryAt, heldIndex, voteIsStored } from '../../src/protocols/raft/rules.ts';
-import { change, note } from '../../src/protocols/raft/turn.ts';
-import { turnOf } from '../../src/protocols/learning/round-commit/committee.ts';
-import type { Turn } from '../../src/protocols/raft/turn.ts';
+import { change, note, type Turn } from '../../src/protocols/raft/turn.ts';
 import { committeeOptions, CommitteeWorld } from './committee-world.ts';
 
 /** Nothing happens but what a check asks for. */
 const quiet: RoundCommitValues = {
-  begins: 'led', members: 3, terms: 1, candidacies: 0, proposals: 0, crashes: 0, cuts: 0, heartbeats: 0, refusals: 0,
-  network: 'streams', disks: 'prompt', trustDisks: true,
+  begins: 'led',
+  members: 3,
+  terms: 1,
+  candidacies: 0,
+  proposals: 0,
+  crashes: 0,
+  cuts: 0,
+  heartbeats: 0,
+  refusals: 0,
+  network: 'streams',
+  disks: 'prompt',
+  trustDisks: true,
 };
 
 /** The model with these values in place of nothing. */
@@ -36,7 +42,8 @@ export interface Checked {
 }
 
 export function check(
-  values: Partial<RoundCommitValues>, alterations: Alterations & { readonly symmetry?: boolean } = {},
+  values: Partial<RoundCommitValues>,
+  alterations: Alterations & { readonly symmetry?: boolean } = {},
 ): Checked {
   const model = committeeModel(values, alterations);
   const whole = new ModelCheck(model, 'bfs', { ...wholeExploration, symmetry: alterations.symmetry ?? false });
@@ -47,7 +54,10 @@ export function check(
   const broken = whole.verdicts().find(({ kind, verdict }) => kind === 'always' && verdict === 'fails');
   if (broken === undefined) return known;
   const { property, because, path } = broken;
-  return { ...known, violation: { property, because, path: path!.steps.map(({ action }) => model.actionText(action)) } };
+  return {
+    ...known,
+    violation: { property, because, path: path!.steps.map(({ action }) => model.actionText(action)) },
+  };
 }
 
 /** A check that begins where a world stands, with nothing in flight. */
@@ -71,8 +81,14 @@ export function freshCommittee(count: number): CommitteeWorld {
 function figure8(): CommitteeWorld {
   const world = freshCommittee(3);
   const held = (index: number, term: number): HeldEntry => ({
-    index, term, decree: roundCommand(term, index), model: blobOf(modelNumber(term)),
-    evidence: null, verified: true, stored: true, disputed: false,
+    index,
+    term,
+    decree: roundCommand(term, index),
+    model: blobOf(modelNumber(term)),
+    evidence: null,
+    verified: true,
+    stored: true,
+    disputed: false,
   });
   const logs = [[held(1, 1), held(2, 2)], [held(1, 1)], [held(1, 1), held(2, 3)]];
   for (const [place, node] of world.members.entries()) {
@@ -139,6 +155,11 @@ export const countsEarlierTerms: Plant = (outcome) =>
     change(turn, { commitIndex: next });
     for (let index = commitIndex + 1; index <= next; index += 1) {
       const entry = entryAt(turn.state, index)!;
-      note(turn, 'entry-committed', { index, term: entry.term, ...turn.contents.describe(entry), members: members.length });
+      note(turn, 'entry-committed', {
+        index,
+        term: entry.term,
+        ...turn.contents.describe(entry),
+        members: members.length,
+      });
     }
   });

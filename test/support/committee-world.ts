@@ -1,30 +1,51 @@
+import {
+  acknowledgeSave,
+  applySave,
+  beat,
+  crash,
+  decide,
+  firstSeat,
+  hear,
+  proposeTo,
+  restart,
+  type Reaction,
+  type Seat,
+  type SeatOptions,
+} from '../../examples/round-commit/seat.ts';
 /**
  * A committee in a world that a test plays by hand: frames in order between any two members, disks
  * that answer when told, crashes, lies of disks, cuts. The promises of the protocol are judged at every
  * observation, every frame must be one of its words, and every record must fit a disk.
  */
 import { assert } from '../../src/kernel/assert.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../src/kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../src/kernel/contract.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import type { LogCommand, RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
-import { askStandings, electionTimedOut } from '../../src/protocols/learning/round-commit/committee.ts';
-import type { RoundCommitState } from '../../src/protocols/learning/round-commit/committee.ts';
-import { roundCommitMessages } from '../../src/protocols/learning/round-commit/messages.ts';
+import {
+  askStandings,
+  electionTimedOut,
+  type RoundCommitState,
+} from '../../src/protocols/learning/round-commit/committee.ts';
+import {
+  roundCommitMessages,
+  type LogCommand,
+  type RoundCommitMessage,
+} from '../../src/protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../src/protocols/learning/round-commit/protocol.ts';
-import { acknowledgeSave, applySave, beat, crash, decide, firstSeat, hear, proposeTo, restart } from '../../examples/round-commit/seat.ts';
-import type { Reaction, Seat, SeatOptions } from '../../examples/round-commit/seat.ts';
 import { observed } from './observations.ts';
 
 export const committeeOptions: SeatOptions = {
-  electionTimeout: 800_000, heartbeatEvery: 200_000, checkpointEvery: 5, quorum: 0, trustDisk: true,
+  electionTimeout: 800_000,
+  heartbeatEvery: 200_000,
+  checkpointEvery: 5,
+  quorum: 0,
+  trustDisk: true,
 };
 
-export const committeeOf = (count: number): NodeId[] => Array.from({ length: count }, (_, index) => makeNodeId('aggregator', index));
+export const committeeOf = (count: number): NodeId[] =>
+  Array.from({ length: count }, (_, index) => makeNodeId('aggregator', index));
 
 export class CommitteeWorld {
   readonly members: readonly NodeId[];
@@ -78,7 +99,10 @@ export class CommitteeWorld {
   #take(node: NodeId, { seat, sent, recorded, rejected }: Reaction): void {
     const fresh = seat.pending.filter((save) => !this.seat(node).pending.includes(save));
     for (const { key, value } of fresh) {
-      assert(value === null || encode(value).length <= limits.inlineValueBytesMax, `the record ${key} does not fit a disk`);
+      assert(
+        value === null || encode(value).length <= limits.inlineValueBytesMax,
+        `the record ${key} does not fit a disk`,
+      );
     }
     this.#seats.set(node, seat);
     this.rejections.push(...rejected.map(({ reason }) => reason));
@@ -135,7 +159,10 @@ export class CommitteeWorld {
   }
 
   timeOut(node: NodeId): void {
-    this.#take(node, decide(this.seat(node), (state) => electionTimedOut(state), this.options));
+    this.#take(
+      node,
+      decide(this.seat(node), (state) => electionTimedOut(state), this.options),
+    );
   }
 
   beat(node: NodeId): void {
@@ -188,7 +215,8 @@ export class CommitteeWorld {
   /** Cuts these members off from the others; nobody when the list is empty. */
   cut(nodes: readonly NodeId[]): void {
     this.#cut = new Set(nodes);
-    for (const a of this.members) for (const b of this.members) if (this.#isApart(a, b)) this.#flying.delete(`${a} ${b}`);
+    for (const a of this.members)
+      for (const b of this.members) if (this.#isApart(a, b)) this.#flying.delete(`${a} ${b}`);
   }
 
   /** A crash that keeps the first saves under way, and of those that were acknowledged loses the last `forgotten`. */
@@ -200,7 +228,10 @@ export class CommitteeWorld {
       this.#acknowledged.set(node, history);
       seat = { ...seat, records: history.reduce<ValueMap>(applySave, {}) };
     } else {
-      this.#acknowledged.set(node, [...(this.#acknowledged.get(node) ?? []), ...this.seat(node).pending.slice(0, kept)]);
+      this.#acknowledged.set(node, [
+        ...(this.#acknowledged.get(node) ?? []),
+        ...this.seat(node).pending.slice(0, kept),
+      ]);
     }
     this.#seats.set(node, seat);
   }

@@ -4,10 +4,10 @@
  * It speaks the same messages as compute/compute-thread and computes nothing that takes long.
  */
 import { parentPort } from 'node:worker_threads';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
 import { runTask } from '../../src/compute/inline-runner.ts';
 import type { FromThread, NamedBlob, ToThread } from '../../src/compute/thread-messages.ts';
+import { BlobStore } from '../../src/kernel/blobs.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
 import { doubling } from './puppet.ts';
 
 /** A value at which a thread dies without a word, one at which its task throws, one at which it hangs. */

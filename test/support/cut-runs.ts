@@ -24,15 +24,19 @@ function cutsBetween(network: CutNetwork, victim: string, role: string, lasting:
     '<': { gate: { from: far, to: near } },
   };
   const moments = { midway: network.midway, ...(state === undefined && { 'the start': '0s' }) };
-  return Object.entries(moments).flatMap(([moment, at]) => Object.entries(effects).map(([sign, effect]) => ({
-    title: `${victim} ${sign} ${role} from ${moment} for ${lasting.for ?? 'good'}`,
-    faults: [{ id: 'cut', at, ...effect, ...lasting }],
-  })));
+  return Object.entries(moments).flatMap(([moment, at]) =>
+    Object.entries(effects).map(([sign, effect]) => ({
+      title: `${victim} ${sign} ${role} from ${moment} for ${lasting.for ?? 'good'}`,
+      faults: [{ id: 'cut', at, ...effect, ...lasting }],
+    })),
+  );
 }
 
 export function cutsOf(network: CutNetwork): Cut[] {
-  const listed = (cuts: CutNetwork['lasting'], lasting: { for?: string }): Cut[] => Object.entries(cuts)
-    .flatMap(([victim, roles]) => roles.flatMap((role) => cutsBetween(network, victim, role, lasting)));
+  const listed = (cuts: CutNetwork['lasting'], lasting: { for?: string }): Cut[] =>
+    Object.entries(cuts).flatMap(([victim, roles]) =>
+      roles.flatMap((role) => cutsBetween(network, victim, role, lasting)),
+    );
   return [...listed(network.lasting, {}), ...listed(network.healing, { for: network.healsAfter })];
 }
 
@@ -51,7 +55,9 @@ export async function runCut({ name, words, goal }: Work, faults: readonly objec
   const tasks = new Map<string, number>();
   let missing = goal.count;
   const witness: Witness = {
-    input() {}, fate() {}, hit() {},
+    input() {},
+    fate() {},
+    hit() {},
     command(_step, node, command) {
       if (command.type !== 'compute') return;
       const work = `${node} ${command.task} ${JSON.stringify(command.input)}`;
@@ -68,7 +74,8 @@ export async function runCut({ name, words, goal }: Work, faults: readonly objec
   const execution = await trials.execute(scenario, { registry, files: data.files, witness, signal: done.signal });
   const failures = trialEnd(execution).findings.filter((finding) => ['fail', 'crash'].includes(finding.class));
   return {
-    missing, observations,
+    missing,
+    observations,
     failures: failures.map(({ property, message }) => `${property}: ${message}`),
     /** How often each node computed each task with one input. */
     tasks,

@@ -7,9 +7,8 @@ import { WebSocket } from 'ws';
 import { systems } from '../../src/actors/systems.ts';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import type { Job, LiveMessage } from '../../src/explorer/api.ts';
+import { serveExplorer, type ExplorerServer } from '../../src/explorer/explorer-server.ts';
 import { Explorer } from '../../src/explorer/explorer.ts';
-import { serveExplorer } from '../../src/explorer/explorer-server.ts';
-import type { ExplorerServer } from '../../src/explorer/explorer-server.ts';
 
 /** The ring of the examples, to be written into a folder of scenarios; it ends after so many tokens and laps. */
 export const ringScenario = (name: string, { tokens = 4, laps = 3 } = {}): string => `
@@ -47,9 +46,12 @@ export class ExplorerClient {
   constructor() {
     mkdirSync(join(this.root, 'scenarios'));
     this.explorer = new Explorer({
-      root: this.root, version: '0',
+      root: this.root,
+      version: '0',
       engine: {
-        executeScenario: engine.executeScenario, systems, dataFolder: undefined,
+        executeScenario: engine.executeScenario,
+        systems,
+        dataFolder: undefined,
         runLine: (file) => `npx orrery run ${file}`,
       },
     });
@@ -78,7 +80,9 @@ export class ExplorerClient {
       const asking = request({ host: '127.0.0.1', port: this.address.port, path, method, headers }, (response) => {
         const parts: Buffer[] = [];
         response.on('data', (part: Buffer) => void parts.push(part));
-        response.on('end', () => done({ status: response.statusCode!, headers: response.headers, bytes: Buffer.concat(parts) }));
+        response.on('end', () =>
+          done({ status: response.statusCode!, headers: response.headers, bytes: Buffer.concat(parts) }),
+        );
       });
       asking.on('error', failed);
       asking.end(body === undefined ? undefined : JSON.stringify(body));
@@ -87,7 +91,10 @@ export class ExplorerClient {
 
   /** Asks as the page does; an answer that is a refusal fails the test. */
   async bytes(path: string, asking: Asking = {}): Promise<ArrayBuffer> {
-    const { status, bytes } = await this.ask(`/api/${path}`, { ...asking, headers: { authorization: `Bearer ${this.#token}` } });
+    const { status, bytes } = await this.ask(`/api/${path}`, {
+      ...asking,
+      headers: { authorization: `Bearer ${this.#token}` },
+    });
     if (status !== 200) throw new Error(`${status}: ${(JSON.parse(bytes.toString()) as { message: string }).message}`);
     return new Uint8Array(bytes).buffer;
   }

@@ -1,8 +1,8 @@
 /** Scenarios for tests and figures of the explorer. */
 
 /**
- * Fifty nodes that hand a token round. No datagram is lost, so that what the last line but one asks for never happens, until
- * somebody takes a message away.
+ * Fifty nodes that hand a token round. No datagram is lost, so that what the last line but one asks for never happens,
+ * until somebody takes a message away.
  */
 export const carefulRing = `
 name: careful-ring
@@ -43,7 +43,10 @@ expect:
 limits: { virtualTime: 20s }
 `;
 
-/** The leader of view 3 misses two validators, and only the unheard validator-00 sees its notarization. Two later leaders lie. */
+/**
+ * The leader of view 3 misses two validators, and only the unheard validator-00 sees its notarization. Two later
+ * leaders lie.
+ */
 export const forksAndProofs = `
 name: forks-and-proofs
 draws: 2

@@ -8,16 +8,13 @@
  * bytes; breadth first, so the path to a violation is the shortest one.
  */
 import type { NodeSpecification } from '../../src/host/node.ts';
-import { persistSnapshot, prepareMachine, startStep, step } from '../../src/host/step.ts';
-import type { StepResult } from '../../src/host/step.ts';
+import { persistSnapshot, prepareMachine, startStep, step, type StepResult } from '../../src/host/step.ts';
 import type { Snapshot } from '../../src/host/stepper/stepper.ts';
 import { assert, InvariantViolation, present } from '../../src/kernel/assert.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../src/kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { InputEvent, Message } from '../../src/kernel/contract.ts';
-import { compareText } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { compareText, type NodeId } from '../../src/kernel/ids.ts';
 import type { Property } from '../../src/kernel/properties.ts';
 import { heard } from './signatures.ts';
 
@@ -86,7 +83,14 @@ class Explorer {
   first(budgets: Budgets): State {
     const unrestored = this.#nodes.map(({ id }) => id);
     const properties = this.#properties.map((property) => property.start());
-    const begun: State = { snapshots: [], timers: this.#nodes.map(() => []), frames: [], unrestored, budgets, properties };
+    const begun: State = {
+      snapshots: [],
+      timers: this.#nodes.map(() => []),
+      frames: [],
+      unrestored,
+      budgets,
+      properties,
+    };
     return this.#nodes.reduce((state, { id, role, config }, index) => {
       prepareMachine(role.machine);
       return this.#after(state, index, startStep(role, { self: id, incarnation: 0, config, ...standstill }));
@@ -135,22 +139,31 @@ class Explorer {
   }
 
   #roleOf(id: NodeId): NodeSpecification['role'] {
-    return present(this.#nodes.find((node) => node.id === id), `node ${id}, to which a frame is addressed,`).role;
+    return present(
+      this.#nodes.find((node) => node.id === id),
+      `node ${id}, to which a frame is addressed,`,
+    ).role;
   }
 
   #firings(state: State): Action[] {
     if (state.budgets.firings === 0) return [];
-    return state.timers.flatMap((armed, node) => armed.map(([id, event], index) => {
-      const fired = { ...spend(state, 'firings'), timers: state.timers.with(node, without(armed, index)) };
-      const { id: owner } = this.#nodes[node]!;
-      return { name: `${owner} fired ${id}`, take: () => this.#give(fired, owner, { type: event }) };
-    }));
+    return state.timers.flatMap((armed, node) =>
+      armed.map(([id, event], index) => {
+        const fired = { ...spend(state, 'firings'), timers: state.timers.with(node, without(armed, index)) };
+        const { id: owner } = this.#nodes[node]!;
+        return { name: `${owner} fired ${id}`, take: () => this.#give(fired, owner, { type: event }) };
+      }),
+    );
   }
 
   #give(state: State, id: NodeId, event: InputEvent): State {
     const index = this.#nodes.findIndex((node) => node.id === id);
     assert(index >= 0, `a frame is addressed to ${id}, who is not here`);
-    return this.#after(state, index, step(this.#nodes[index]!.role, id, state.snapshots[index]!, { ...standstill, event }));
+    return this.#after(
+      state,
+      index,
+      step(this.#nodes[index]!.role, id, state.snapshots[index]!, { ...standstill, event }),
+    );
   }
 
   /** The state after one node's step. Throws `Violation` when a property does not hold in it. */
@@ -161,7 +174,8 @@ class Explorer {
     let armed = state.timers[index]!;
     for (const command of commands) {
       if (command.type === 'send') frames.push({ from: id, to: command.to, message: command.message });
-      else if (command.type === 'arm') armed = [...armed.filter(([timer]) => timer !== command.id), [command.id, command.event]];
+      else if (command.type === 'arm')
+        armed = [...armed.filter(([timer]) => timer !== command.id), [command.id, command.event]];
       else if (command.type === 'cancel') armed = armed.filter(([timer]) => timer !== command.id);
       else if (command.type === 'record') this.#observe(properties, id, role.name, command.kind, command.data);
       else assert(command.type === 'reject', `the explorer has no ${command.type}`);
@@ -175,7 +189,8 @@ class Explorer {
     for (const [index, property] of this.#properties.entries()) {
       if (!property.watches.includes(kind)) continue;
       const outcome = property.observe(states[index]!, { sequence: 0, at: 0, node, role, honest: true, kind, data });
-      if (outcome.applies && !outcome.holds) throw new Violation(outcome.because ?? 'it does not hold', { property: property.name });
+      if (outcome.applies && !outcome.holds)
+        throw new Violation(outcome.because ?? 'it does not hold', { property: property.name });
     }
   }
 }
@@ -194,7 +209,10 @@ function pathTo(arrival: Arrival | undefined): string[] {
 /** Explores everything within the budgets, or up to the first violation of an `always`. */
 export function explore(nodes: readonly NodeSpecification[], budgets: Budgets): Exploration {
   const invariants = new Set(nodes.flatMap(({ role }) => role.protocols.flatMap((protocol) => protocol.invariants)));
-  const explorer = new Explorer(nodes, [...invariants].filter(({ kind }) => kind === 'always'));
+  const explorer = new Explorer(
+    nodes,
+    [...invariants].filter(({ kind }) => kind === 'always'),
+  );
   const first = explorer.first(budgets);
   const seen = new Set([explorer.fingerprint(first)]);
   let level: [State, Arrival | undefined][] = [[first, undefined]];
@@ -214,7 +232,11 @@ export function explore(nodes: readonly NodeSpecification[], budgets: Budgets): 
           seen.add(fingerprint);
         } catch (error) {
           if (!(error instanceof Violation)) throw error;
-          const violation = { property: String(error.context['property']), because: error.message, path: pathTo(arrival) };
+          const violation = {
+            property: String(error.context['property']),
+            because: error.message,
+            path: pathTo(arrival),
+          };
           return { uniqueStates: seen.size, transitions, depth: arrival.depth, concluded, violation };
         }
       }

@@ -4,8 +4,16 @@ import { verdictOf } from './shipped-scenarios.ts';
 
 /** Attempts a second and sources, each enough to overwhelm a node without controls. */
 const strengths: Readonly<Record<FloodKind, readonly [number, number]>> = {
-  sybil: [1_000, 32], eclipse: [500, 32], slowloris: [500, 8], replay: [1_000, 8], dials: [2_000, 8],
-  wants: [1_000, 4], grafts: [4_000, 4], oversize: [300, 4], duplicates: [20_000, 4], forgeries: [15_000, 4],
+  sybil: [1_000, 32],
+  eclipse: [500, 32],
+  slowloris: [500, 8],
+  replay: [1_000, 8],
+  dials: [2_000, 8],
+  wants: [1_000, 4],
+  grafts: [4_000, 4],
+  oversize: [300, 4],
+  duplicates: [20_000, 4],
+  forgeries: [15_000, 4],
 };
 
 /** The setting that leaves one flood, from 2 s to 6 s, and the restart of the workers. */

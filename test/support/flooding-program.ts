@@ -1,10 +1,10 @@
 /**
  * A program that puts one kind of load on a listener on loopback, until its parent ends it or leaves.
  *
- * It is sent one `Order`, and reports the number of its attempts several times a second. Strangers call from 127.1.0.0/16.
+ * It is sent one `Order`, and reports the number of its attempts several times a second. Strangers call from
+ * 127.1.0.0/16.
  */
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectSecurely } from 'node:tls';
 import type { Connection } from '@libp2p/interface';
@@ -42,7 +42,9 @@ const ignore = (): void => {};
 const addressOf = (number: number, networks: number): string =>
   `127.1.${number % networks}.${1 + (Math.floor(number / networks) % 250)}`;
 
-/** New connections a second, at most. No listener serves new clients while it has more connections than it can refuse. */
+/**
+ * New connections a second, at most. No listener serves new clients while it has more connections than it can refuse.
+ */
 const connectionsPerSecond = 500;
 let nextTurnMs = 0;
 
@@ -62,7 +64,8 @@ function repeat(workers: number, attempt: (number: number) => Promise<unknown>):
   for (let worker = 0; worker < workers; worker += 1) void work();
 }
 
-const closed = (socket: Socket | WebSocket): Promise<unknown> => new Promise((resolve) => void socket.once('close', resolve));
+const closed = (socket: Socket | WebSocket): Promise<unknown> =>
+  new Promise((resolve) => void socket.once('close', resolve));
 
 function call({ port }: Order, localAddress: string): Socket {
   return connect({ host: '127.0.0.1', port, localAddress }).on('error', ignore).resume();
@@ -72,18 +75,30 @@ const webSocket = ({ port }: Order, localAddress: string): WebSocket =>
   new WebSocket(`ws://127.0.0.1:${port}/ws`, { localAddress }).on('error', ignore);
 
 const envelope = (message: Message, signature?: string): Uint8Array =>
-  encodeEnvelope({ incarnation: 0, key: '', occurrence: 0, cause: 0, bytes: encode(message), ...(signature && { signature }) });
+  encodeEnvelope({
+    incarnation: 0,
+    key: '',
+    occurrence: 0,
+    cause: 0,
+    bytes: encode(message),
+    ...(signature && { signature }),
+  });
 
 const asked = envelope({ kind: 'Asked', number: 0 });
 /** The last byte keeps the scalar in range, so that the whole check runs. */
 const forged = envelope({ kind: 'Sworn' }, `58${'66'.repeat(31)}${randomBytes(31).toString('hex')}00`);
 const frames = '/orrery/asking/1';
 
-/** Goes through the handshake of a listener as far as a stranger can. At a WebSocket listener it then stays, and says nothing. */
+/**
+ * Goes through the handshake of a listener as far as a stranger can. At a WebSocket listener it then stays, and says
+ * nothing.
+ */
 async function shakeHands(order: Order, from: string): Promise<unknown> {
   if (order.name === 'websocket') return closed(webSocket(order, from));
   if (order.name === 'tunnel') {
-    const socket = connectSecurely({ socket: call(order, from), rejectUnauthorized: false }).on('error', ignore).resume();
+    const socket = connectSecurely({ socket: call(order, from), rejectUnauthorized: false })
+      .on('error', ignore)
+      .resume();
     return closed(socket.end('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'));
   }
   const peer = await RawPeer.of(randomBytes(32), from);
@@ -91,16 +106,25 @@ async function shakeHands(order: Order, from: string): Promise<unknown> {
 }
 
 /** Has each member repeat an attempt on its connection, which it opens again when the node has ended it. */
-async function asMembers(order: Order, workers: number, attempt: (connection: Connection) => Promise<unknown>): Promise<void> {
+async function asMembers(
+  order: Order,
+  workers: number,
+  attempt: (connection: Connection) => Promise<unknown>,
+): Promise<void> {
   for (const [index, secret] of order.members.entries()) {
     const peer = await RawPeer.of(Buffer.from(secret, 'hex'), `127.2.${index}.1`);
     await peer.node.handle('/orrery/blobs/1', (stream) => stream.close());
     await peer.node.handle(frames, (stream) => stream.addEventListener('message', ignore));
     repeat(1, async () => {
       const connection = await peer.connect(order.address);
-      await Promise.all(Array.from({ length: workers }, async () => {
-        for (; connection.status === 'open'; attempts += 1) await attempt(connection).catch(ignore).then(() => sleep(1));
-      }));
+      await Promise.all(
+        Array.from({ length: workers }, async () => {
+          for (; connection.status === 'open'; attempts += 1)
+            await attempt(connection)
+              .catch(ignore)
+              .then(() => sleep(1));
+        }),
+      );
     });
   }
 }
@@ -144,26 +168,31 @@ function sendFrames(order: Order, frame: Uint8Array): unknown {
 }
 
 const loads: Readonly<Record<FloodKind, (order: Order) => unknown>> = {
-  sybil: (order) => repeat(order.name === 'websocket' ? 150 : 32, (number) => shakeHands(order, addressOf(number, 250))),
+  sybil: (order) =>
+    repeat(order.name === 'websocket' ? 150 : 32, (number) => shakeHands(order, addressOf(number, 250))),
   eclipse: (order) => repeat(1_200, (number) => closed(call(order, addressOf(number, 250)))),
-  slowloris: (order) => repeat(1_200, (number) => {
-    const socket = call(order, addressOf(number % 32, 32));
-    const start = Buffer.from(order.recorded, 'hex');
-    let sent = 0;
-    const drip = setInterval(() => socket.write(start.subarray(sent, (sent += 1))), 1_000);
-    return closed(socket).finally(() => clearInterval(drip));
-  }),
-  replay: (order) => repeat(32, (number) => closed(call(order, addressOf(number % 32, 32)).end(Buffer.from(order.recorded, 'hex')))),
+  slowloris: (order) =>
+    repeat(1_200, (number) => {
+      const socket = call(order, addressOf(number % 32, 32));
+      const start = Buffer.from(order.recorded, 'hex');
+      let sent = 0;
+      const drip = setInterval(() => socket.write(start.subarray(sent, (sent += 1))), 1_000);
+      return closed(socket).finally(() => clearInterval(drip));
+    }),
+  replay: (order) =>
+    repeat(32, (number) => closed(call(order, addressOf(number % 32, 32)).end(Buffer.from(order.recorded, 'hex')))),
   dials: (order) => repeat(32, (number) => closed(call(order, addressOf(number % 32, 32)).end())),
   wants: async (order) => {
-    const unsent = (): Uint8Array => envelope({ kind: 'Offered', blob: { blob: randomBytes(32).toString('hex'), bytes: 1_000 } });
+    const unsent = (): Uint8Array =>
+      envelope({ kind: 'Offered', blob: { blob: randomBytes(32).toString('hex'), bytes: 1_000 } });
     await asMembers({ ...order, members: order.members.slice(0, 1) }, 1, (connection) => pour(connection, unsent));
     await asMembers({ ...order, members: order.members.slice(1) }, 12, (connection) => want(connection, order));
   },
-  grafts: (order) => asMembers(order, 16, async (connection) => {
-    const stream = await connection.newStream([frames, '/orrery/directory/1', '/orrery/unknown/1'][attempts % 3]!);
-    stream.abort(new Error('once more'));
-  }),
+  grafts: (order) =>
+    asMembers(order, 16, async (connection) => {
+      const stream = await connection.newStream([frames, '/orrery/directory/1', '/orrery/unknown/1'][attempts % 3]!);
+      stream.abort(new Error('once more'));
+    }),
   oversize: (order) => sendFrames(order, new Uint8Array(order.name === 'libp2p' ? 100_000 : 2_000_000)),
   duplicates: (order) => sendFrames(order, asked),
   forgeries: (order) => sendFrames(order, forged),

@@ -5,8 +5,7 @@
  * `enough` is sent when it has been made a good many times. Without a parent, and after ten minutes in any
  * case, the program ends. Each attack comes from an address of its own, as if from somebody else.
  */
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '@libp2p/interface';
 import { encode } from '../../src/kernel/codec.ts';
@@ -39,7 +38,9 @@ type Attack = (target: Target, isWanted: () => boolean) => Promise<void>;
 
 function rawSocket({ address }: Target): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ port: portOf(address), host: '127.0.0.1', localAddress: ownAddress }, () => resolve(socket));
+    const socket = connect({ port: portOf(address), host: '127.0.0.1', localAddress: ownAddress }, () =>
+      resolve(socket),
+    );
     socket.on('error', reject).setTimeout(20_000, () => socket.destroy());
   });
 }
@@ -50,7 +51,13 @@ const noise = (length: number): Uint8Array => new Uint8Array(randomBytes(length)
 /** A frame that names one more blob, as large as blobs may be. */
 function largeBlobNamed(): Uint8Array {
   const value = { blob: Buffer.from(noise(32)).toString('hex'), bytes: limits.blobBytesMax };
-  return encodeEnvelope({ incarnation: 0, key: 'a=1', occurrence: 0, cause: 0, bytes: encode({ kind: 'Told', value }) });
+  return encodeEnvelope({
+    incarnation: 0,
+    key: 'a=1',
+    occurrence: 0,
+    cause: 0,
+    bytes: encode({ kind: 'Told', value }),
+  });
 }
 
 let member: Promise<RawPeer> | undefined;
@@ -150,7 +157,8 @@ async function attack(target: Target, name: string, isWanted: () => boolean): Pr
     if (round === roundsMin) process.send!('enough');
     const isOver = sleep(50);
     await Promise.race([attacks[name]!(target, isWanted).catch(() => {}), isOver]);
-    // The attack goes on but slows down. Otherwise the two processes' shares of the processor would decide whether a dial ends in time.
+    // The attack goes on but slows down. Otherwise the two processes' shares of the processor would decide whether a
+    // dial ends in time.
     await sleep(Math.max(0, round - 3 * roundsMin));
   }
 }

@@ -8,8 +8,7 @@
 import type { Value } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { declaredKey } from '../../src/protocols/define.ts';
-import type { MessageDefinition, ProtocolDefinition } from '../../src/protocols/define.ts';
+import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../../src/protocols/define.ts';
 import type { Commanded, Given, SimulatedRun } from './sim-world.ts';
 
 /** One input, named as it would be in any run that has it. */
@@ -72,7 +71,12 @@ class IdentityReader {
   }
 
   input(given: Given, cause: number | null | undefined): IdentifiedInput {
-    const { node, input: { event, dice }, sequence, type } = given;
+    const {
+      node,
+      input: { event, dice },
+      sequence,
+      type,
+    } = given;
     if (type === 'start') this.#incarnations.set(node, event['incarnation'] as number);
     this.#steps.set(node, sequence);
     const life = `${node}#${this.#incarnations.get(node)}`;
@@ -92,13 +96,17 @@ class IdentityReader {
 }
 
 /** Every input of a run that speaks these protocols, by its identity. Throws when two inputs have one. */
-export function identifiedInputs(run: SimulatedRun, protocols: readonly ProtocolDefinition[]): Map<string, IdentifiedInput> {
+export function identifiedInputs(
+  run: SimulatedRun,
+  protocols: readonly ProtocolDefinition[],
+): Map<string, IdentifiedInput> {
   const reader = new IdentityReader(protocols);
   const found = new Map<string, IdentifiedInput>();
   const commands = run.commands[Symbol.iterator]();
   let next = commands.next();
   for (const given of run.given) {
-    for (; next.done !== true && next.value.sequence < given.sequence; next = commands.next()) reader.command(next.value);
+    for (; next.done !== true && next.value.sequence < given.sequence; next = commands.next())
+      reader.command(next.value);
     const identified = reader.input(given, run.causes.get(given.sequence));
     if (found.has(identified.identity)) throw new Error(`two inputs are ${identified.identity}`);
     found.set(identified.identity, identified);

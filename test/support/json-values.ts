@@ -11,6 +11,12 @@ export const { value: anyValue } = fc.letrec<{ value: Value }>((tie) => ({
   value: fc.oneof(
     { depthSize: 'small' },
     fc.constantFrom<Value>(null, true, false, NaN, -Infinity, -0, 1e9, 2 ** 31, 1e10, 9e15 - 1),
-    fc.double(), fc.maxSafeInteger(), fc.nat(), text, fc.uint8Array(), fc.array(tie('value')), fc.dictionary(text, tie('value')),
+    fc.double(),
+    fc.maxSafeInteger(),
+    fc.nat(),
+    text,
+    fc.uint8Array(),
+    fc.array(tie('value')),
+    fc.dictionary(text, tie('value')),
   ),
 }));

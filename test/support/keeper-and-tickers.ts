@@ -7,11 +7,17 @@
  * unless an unmasking one was struck too.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleDefinition, RoleEvent } from '../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  record,
+  roleSetup,
+  send,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { satisfied, violated, factOf } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { satisfied, violated, factOf, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../../src/protocols/define.ts';
 import { withDefault } from '../../src/protocols/quantities.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
@@ -34,16 +40,29 @@ export interface Plot {
 }
 
 const heard: Property<null> = {
-  name: 'a ticker was heard', kind: 'sometimes', watches: ['heard'], start: () => null, observe: () => satisfied,
+  name: 'a ticker was heard',
+  kind: 'sometimes',
+  watches: ['heard'],
+  start: () => null,
+  observe: () => satisfied,
 };
 const neverFooled: Property<null> = {
-  name: 'the keeper is not fooled', kind: 'always', watches: ['heard', 'fooled'], start: () => null,
+  name: 'the keeper is not fooled',
+  kind: 'always',
+  watches: ['heard', 'fooled'],
+  start: () => null,
   observe: (_, observation) =>
-    observation.kind === 'heard' ? satisfied : violated('a late word fooled the keeper', factOf(observation, 'the keeper was fooled')),
+    observation.kind === 'heard'
+      ? satisfied
+      : violated('a late word fooled the keeper', factOf(observation, 'the keeper was fooled')),
 };
 
 const telling = defineProtocol({
-  name: 'telling', about: 'How tickers are.', version: 1, transport: 'stream', tolerates: { crash: 'all', byzantine: 'all' },
+  name: 'telling',
+  about: 'How tickers are.',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: 'all', byzantine: 'all' },
   messages: [defineMessage('Told', { number: CountSchema, life: CountSchema, skew: Schema.Int }, ['number'])],
   records: { heard: 'a ticker was heard', fooled: 'the keeper drew the wrong conclusion' },
   section: {
@@ -58,39 +77,67 @@ const telling = defineProtocol({
     }),
     sizes: ['ticks'],
   },
-  invariants: [neverFooled], phrases: [heard], measures: [],
+  invariants: [neverFooled],
+  phrases: [heard],
+  measures: [],
 });
 
 type TickerContext = { readonly number: number; readonly ticks: number; readonly life: number };
 
 const tell = act<TickerContext, RoleEvent<Told>>(({ context: { number, life }, event }) => {
   const { at, mono } = event as unknown as { at: number; mono: number };
-  return { context: { number: number + 1 }, commands: [send('keeper-00', { kind: 'Told', number, life, skew: at - mono })] };
+  return {
+    context: { number: number + 1 },
+    commands: [send('keeper-00', { kind: 'Told', number, life, skew: at - mono })],
+  };
 });
 
 export const ticker: RoleDefinition = defineRole({
-  name: 'ticker', about: 'Tells how it is.', protocols: [telling], knows: [], tasks: [],
+  name: 'ticker',
+  about: 'Tells how it is.',
+  protocols: [telling],
+  knows: [],
+  tasks: [],
   machine: roleSetup<TickerContext, RoleEvent<Told>>()
     .extend({ delays: { tick: 100 }, guards: { enough: ({ context }) => context.number >= context.ticks } })
     .createMachine({
-      context: ({ input }) => ({ number: 0, ticks: (input.config['plot'] as { ticks: number }).ticks, life: input.incarnation }),
+      context: ({ input }) => ({
+        number: 0,
+        ticks: (input.config['plot'] as { ticks: number }).ticks,
+        life: input.incarnation,
+      }),
       initial: 'telling',
       states: {
-        telling: { after: { tick: [{ guard: 'enough', target: 'done' }, { target: 'telling', reenter: true, actions: tell }] } },
+        telling: {
+          after: {
+            tick: [
+              { guard: 'enough', target: 'done' },
+              { target: 'telling', reenter: true, actions: tell },
+            ],
+          },
+        },
         done: { type: 'final' },
       },
     }),
 });
 
 type Heard = { readonly at: number; readonly life: number; readonly skew: number };
-type KeeperContext = { readonly plot: Plot; readonly last: Readonly<Record<NodeId, Heard>>; readonly signs: readonly string[] };
+type KeeperContext = {
+  readonly plot: Plot;
+  readonly last: Readonly<Record<NodeId, Heard>>;
+  readonly signs: readonly string[];
+};
 
 const silenceUs = 1_000_000;
 const jumpUs = 1_000_000;
 
 const listen = act<KeeperContext, RoleEvent<Told>>(({ context, event }) => {
   if (event.type !== 'Told') return {};
-  const { from, at, message: { number, life, skew } } = event;
+  const {
+    from,
+    at,
+    message: { number, life, skew },
+  } = event;
   const { plot, last } = context;
   const before = last[from];
   const seen = before === undefined ? [] : signsOf(before, { at, life, skew }).map((symptom) => `${from} ${symptom}`);
@@ -100,7 +147,11 @@ const listen = act<KeeperContext, RoleEvent<Told>>(({ context, event }) => {
   const fooled = isLate && plot.needs.every(has) && (!has(plot.mask) || has(plot.unmask));
   return {
     context: { signs, last: { ...last, [from]: { at, life, skew } } },
-    commands: fooled ? [record('fooled', { by: from, number })] : before === undefined ? [record('heard', { ticker: from })] : [],
+    commands: fooled
+      ? [record('fooled', { by: from, number })]
+      : before === undefined
+        ? [record('heard', { ticker: from })]
+        : [],
   };
 });
 
@@ -113,7 +164,12 @@ function signsOf(before: Heard, now: Heard): Symptom[] {
 }
 
 export const keeper: RoleDefinition = defineRole({
-  name: 'keeper', about: 'Listens to tickers.', protocols: [telling], knows: [], tasks: [], concludes: true,
+  name: 'keeper',
+  about: 'Listens to tickers.',
+  protocols: [telling],
+  knows: [],
+  tasks: [],
+  concludes: true,
   machine: roleSetup<KeeperContext, RoleEvent<Told>>()
     .extend({ delays: { end: 9_000 } })
     .createMachine({

@@ -54,10 +54,15 @@ export async function endOf(scenario: ResolvedScenario, registry: Registry) {
 
 /** One seed of the hunt. */
 export async function runWith(planted: string, seed: number) {
-  const loaded = await loadScenario({ file: knownFaultsFile, overrides: [`knownFaults.planted=${planted}`], systems, seed });
+  const loaded = await loadScenario({
+    file: knownFaultsFile,
+    overrides: [`knownFaults.planted=${planted}`],
+    systems,
+    seed,
+  });
   assert(loaded.kind === 'loaded');
   const { scenario, registry } = loaded;
-  return { scenario, registry, ...await endOf(scenario, registry) };
+  return { scenario, registry, ...(await endOf(scenario, registry)) };
 }
 
 export function checkMarket(values: Partial<Parameters<typeof market.build>[0]>) {
@@ -66,5 +71,9 @@ export function checkMarket(values: Partial<Parameters<typeof market.build>[0]>)
   while (!check.advance(100_000));
   if (check.crash !== null) throw check.crash.error;
   const broken = check.verdicts().find(({ kind, verdict }) => kind === 'always' && verdict === 'fails');
-  return { outcome: check.outcome(), broken: broken?.property, path: broken?.path?.steps.map(({ action }) => model.actionText(action)) };
+  return {
+    outcome: check.outcome(),
+    broken: broken?.property,
+    path: broken?.path?.steps.map(({ action }) => model.actionText(action)),
+  };
 }

@@ -1,6 +1,8 @@
-/** Layer servers, a client and an endpoint as processes on loopback, made by the commands of docs/systems/inference/serving-models.md. */
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+/**
+ * Layer servers, a client and an endpoint as processes on loopback, made by the commands of
+ * docs/systems/inference/serving-models.md.
+ */
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,8 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import OpenAI from 'openai';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { ControlClient } from '../../src/live/client/control-client.ts';
 import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
 import { freeRange } from './ports.ts';
@@ -50,14 +51,29 @@ export class LayerCluster {
   /** Resolves when every server serves its layers, and the endpoint is ready. */
   async start(): Promise<OpenAI> {
     const { model, spans, inference } = this.#plan;
-    writeFileSync(join(this.#folder, 'cluster.yaml'), JSON.stringify({
-      name: 'cluster', nodes: { 'layer-server': spans.length, 'inference-client': 1 }, inference: { model, ...inference },
-      placement: { servers: Object.fromEntries(spans.map((layers, index) => [serverAt(index), { layers }])) },
-      expect: [{ sometimes: 'a dead server was replaced' }],
-    }));
+    writeFileSync(
+      join(this.#folder, 'cluster.yaml'),
+      JSON.stringify({
+        name: 'cluster',
+        nodes: { 'layer-server': spans.length, 'inference-client': 1 },
+        inference: { model, ...inference },
+        placement: { servers: Object.fromEntries(spans.map((layers, index) => [serverAt(index), { layers }])) },
+        expect: [{ sometimes: 'a dead server was replaced' }],
+      }),
+    );
     writeFileSync(join(this.#folder, 'package.json'), '{}');
     const port = await freeRange(2 * spans.length + 2);
-    await outputOf(this.#folder, 'deploy', 'cluster.yaml', '--target', 'systemd', '--out', 'cluster', '--port', String(port));
+    await outputOf(
+      this.#folder,
+      'deploy',
+      'cluster.yaml',
+      '--target',
+      'systemd',
+      '--out',
+      'cluster',
+      '--port',
+      String(port),
+    );
     this.#spawn(clientNode, 'node', '--config', join(this.folderOf(clientNode), 'node.yaml'));
     await Promise.all(spans.map((_, index) => this.startServer(serverAt(index))));
     const endpoint = this.#spawn('endpoint', 'serve', model, '--node', 'cluster', '--port', '0');
@@ -77,7 +93,10 @@ export class LayerCluster {
   }
 
   #spawn(name: string, ...words: readonly string[]): ChildProcess {
-    const child = spawn(process.execPath, [launcher, ...words], { cwd: this.#folder, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, [launcher, ...words], {
+      cwd: this.#folder,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     let log = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)));
     child.on('close', () => (this.#failure ??= child.killed ? undefined : `${name} ended: ${log}`));

@@ -1,11 +1,9 @@
 /** Runs of examples/lease for tests of `why`: a keeper with or without its planted bug, among much chatter. */
 import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
+import { explain, type Explanation, type WhyAnswer } from '../../src/analysis/explain/explain.ts';
+import { findSubject, type Subject } from '../../src/analysis/explain/subject.ts';
 import { TrialRunner } from '../../src/run/trial.ts';
-import { explain } from '../../src/analysis/explain/explain.ts';
-import type { Explanation, WhyAnswer } from '../../src/analysis/explain/explain.ts';
-import { findSubject } from '../../src/analysis/explain/subject.ts';
-import type { Subject } from '../../src/analysis/explain/subject.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 export const leaseFile = join(repositoryRoot, 'examples', 'lease', 'lease.yaml');
@@ -59,7 +57,15 @@ export async function subjectOf({ seed, overrides = [] }: LeaseRun): Promise<Sub
 export async function askWhy(run: LeaseRun): Promise<WhyAnswer> {
   const { scenario, registry, files } = await subjectOf(run);
   const { property, depth = 4, signal = new AbortController().signal } = run;
-  return explain({ scenario, registry, files, trials: new TrialRunner(), depth, signal, ...(property === undefined ? {} : { property }) });
+  return explain({
+    scenario,
+    registry,
+    files,
+    trials: new TrialRunner(),
+    depth,
+    signal,
+    ...(property === undefined ? {} : { property }),
+  });
 }
 
 /** The explanation of a run that fails. */

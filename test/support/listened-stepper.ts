@@ -42,7 +42,12 @@ export class ListenedStepper {
   #listen(run: () => Snapshot): ShownStep {
     const took: (readonly object[])[] = [];
     const ignore = (): void => {};
-    this.#output.begin({ started: ignore, saved: ignore, passed: ignore, took: (transitions) => void took.push([...transitions]) });
+    this.#output.begin({
+      started: ignore,
+      saved: ignore,
+      passed: ignore,
+      took: (transitions) => void took.push([...transitions]),
+    });
     try {
       return { snapshot: run(), commands: this.#output.take(), took };
     } catch (error) {
@@ -51,9 +56,15 @@ export class ListenedStepper {
   }
 }
 
-/** What of a snapshot may show anywhere. Its value is a text here, because regions answer in the order in which they stand in it. */
-export const factsOf = (snapshot: Snapshot | undefined) => snapshot === undefined ? undefined : {
-  persisted: JSON.stringify(snapshot.machine.getPersistedSnapshot(snapshot)),
-  states: snapshot._nodes.map(({ id }) => id).sort(),
-  tags: [...snapshot.tags].sort(),
-};
+/**
+ * What of a snapshot may show anywhere. Its value is a text here, because regions answer in the order in which they
+ * stand in it.
+ */
+export const factsOf = (snapshot: Snapshot | undefined) =>
+  snapshot === undefined
+    ? undefined
+    : {
+        persisted: JSON.stringify(snapshot.machine.getPersistedSnapshot(snapshot)),
+        states: snapshot._nodes.map(({ id }) => id).sort(),
+        tags: [...snapshot.tags].sort(),
+      };

@@ -29,7 +29,10 @@ expect:
 function writeNodes(folder: string, nodes: readonly NodeId[]): void {
   const made = makeKeyFiles(join(folder, 'keys'), nodes);
   if (made.kind === 'refused') throw new Error('the keys of a test could not be made');
-  writeFileSync(join(folder, 'roster.json'), rosterText([...made.publicKeys].map(([id, publicKey]) => ({ id, publicKey, addresses: [] }))));
+  writeFileSync(
+    join(folder, 'roster.json'),
+    rosterText([...made.publicKeys].map(([id, publicKey]) => ({ id, publicKey, addresses: [] }))),
+  );
   for (const id of nodes) {
     mkdirSync(join(folder, 'nodes', id), { recursive: true });
     copyFileSync(join(folder, 'keys', keyFileOf(id)), join(folder, 'nodes', id, 'identity.pem'));
@@ -46,8 +49,12 @@ function configure(folder: string, id: NodeId, words: Readonly<Record<string, un
 /** Writes a network of a bootstrap, a client, and some aggregators and workers. */
 export async function writeLiveNetwork(
   folder: string,
-  { rounds = 3, workers = 2, aggregators = 1, settings = {} }:
-    { rounds?: number; workers?: number; aggregators?: number; settings?: Readonly<Record<string, unknown>> } = {},
+  {
+    rounds = 3,
+    workers = 2,
+    aggregators = 1,
+    settings = {},
+  }: { rounds?: number; workers?: number; aggregators?: number; settings?: Readonly<Record<string, unknown>> } = {},
 ): Promise<LiveNetworkFolder> {
   const indices = (length: number): number[] => Array.from({ length }, (_, index) => index);
   const nodes = nodeIdsOf({ bootstrap: [0], aggregator: indices(aggregators), worker: indices(workers), client: [0] });
@@ -56,7 +63,12 @@ export async function writeLiveNetwork(
   const ports = await freePorts(nodes.length);
   const addressOf = (id: NodeId): string => `/ip4/127.0.0.1/tcp/${ports[nodes.indexOf(id)]}`;
   for (const id of nodes) {
-    const words = { scenario: 'small.yaml', log: 'json', listen: [addressOf(id)], bootstrap: [addressOf('bootstrap-00')] };
+    const words = {
+      scenario: 'small.yaml',
+      log: 'json',
+      listen: [addressOf(id)],
+      bootstrap: [addressOf('bootstrap-00')],
+    };
     configure(folder, id, { ...words, ...settings });
   }
   return { folder, nodes };
@@ -68,8 +80,17 @@ export async function writeParcelNetwork(folder: string, parcels: number): Promi
   writeNodes(folder, nodes);
   const role = (name: string): string => relative(folder, join(repositoryRoot, 'test', 'contract', `${name}.ts`));
   const roles = { courier: role('courier'), depot: role('depot') };
-  const parts = { name: 'parcels', about: 'Couriers bring parcels.', roles, nodes: { courier: 2, depot: 1 }, parcels: { count: parcels } };
-  writeFileSync(join(folder, 'parcels.yaml'), JSON.stringify({ ...parts, expect: [{ sometimes: 'a parcel arrived' }] }));
+  const parts = {
+    name: 'parcels',
+    about: 'Couriers bring parcels.',
+    roles,
+    nodes: { courier: 2, depot: 1 },
+    parcels: { count: parcels },
+  };
+  writeFileSync(
+    join(folder, 'parcels.yaml'),
+    JSON.stringify({ ...parts, expect: [{ sometimes: 'a parcel arrived' }] }),
+  );
   const [first, second, depot] = await freePorts(3);
   for (const [index, port] of [first, second, depot].entries()) {
     const addresses = { listen: [`/ip4/127.0.0.1/tcp/${port}`], bootstrap: [`/ip4/127.0.0.1/tcp/${depot}`] };
@@ -78,7 +99,10 @@ export async function writeParcelNetwork(folder: string, parcels: number): Promi
   return { folder, nodes };
 }
 
-/** Writes `counting-00.yaml`: a node that needs nobody, says a few things and has finished. `said` is the expression of one. */
+/**
+ * Writes `counting-00.yaml`: a node that needs nobody, says a few things and has finished. `said` is the expression of
+ * one.
+ */
 export function writeCountingNode(folder: string, said: string): void {
   writeCountingRole(folder, said);
   writeNodes(folder, ['counting-00', 'counting-01']);

@@ -6,26 +6,25 @@
 import { onTestFinished } from 'vitest';
 import type { Frame } from '../../src/host/frames.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Medium, TransportLimits, TransportOptions } from '../../src/live/node/transport/options.ts';
 import { startTransport } from '../../src/live/node/transport/start-transport.ts';
 import type { ArrivedFrame, Peer, Transport } from '../../src/live/node/transport/transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
 import { freePort } from './ports.ts';
 
 /** Time-outs that a busy machine does not reach. A test that waits for one of them sets it. */
 const patientLimits: Partial<TransportLimits> = {
-  dialTimeoutMs: 120_000, handshakeTimeoutMs: 120_000, keepAliveTimeoutMs: 120_000,
+  dialTimeoutMs: 120_000,
+  handshakeTimeoutMs: 120_000,
+  keepAliveTimeoutMs: 120_000,
 };
 
 /** The secrets of test nodes: anybody can work them out. */
 export const secretOf = (node: NodeId): Uint8Array => sha256Node(encode(['a test node', node]));
-
 
 export class LiveNode {
   readonly id: NodeId;
@@ -55,8 +54,21 @@ export class LiveNode {
     const message = { kind: 'Told', value };
     const bytes = encode(message);
     return {
-      from: this.id, incarnation: 3, to, kind: 'Told', key: 'a=1', occurrence: this.#sent, drawKey: seedKey(1, 0), protocol,
-      transport: 'stream', message, bytes, sizeBytes: bytes.length, blobBytes: 0, urgent: false, cause: 7,
+      from: this.id,
+      incarnation: 3,
+      to,
+      kind: 'Told',
+      key: 'a=1',
+      occurrence: this.#sent,
+      drawKey: seedKey(1, 0),
+      protocol,
+      transport: 'stream',
+      message,
+      bytes,
+      sizeBytes: bytes.length,
+      blobBytes: 0,
+      urgent: false,
+      cause: 7,
     };
   }
 
@@ -101,8 +113,16 @@ export class LiveNodes {
     const { id, addresses } = this.peers[index]!;
     const node = new LiveNode(id);
     node.transport = await startTransport({
-      id, secret: secretOf(id), peers: this.peers, medium: this.#medium, listen: addresses, blobs: node.blobs,
-      protocols: [{ name: 'echo', version: 1 }, { name: 'other', version: 2 }],
+      id,
+      secret: secretOf(id),
+      peers: this.peers,
+      medium: this.#medium,
+      listen: addresses,
+      blobs: node.blobs,
+      protocols: [
+        { name: 'echo', version: 1 },
+        { name: 'other', version: 2 },
+      ],
       events: {
         arrived: async (frame) => {
           node.arrived.push(frame);

@@ -1,6 +1,8 @@
-/** A tunnel made by `orrery tunnel init` and run by the real command, with a silent relay on each route. Benchmarks use it too. */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+/**
+ * A tunnel made by `orrery tunnel init` and run by the real command, with a silent relay on each route. Benchmarks use
+ * it too.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,15 +10,13 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
+import { formatAddress, parseAddress, type CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { askStatus } from '../../src/apps/tunnels/cli/tunnel/status.ts';
-import { formatAddress, parseAddress } from '../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
 import type { ClientView } from '../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../src/apps/tunnels/configuration.ts';
 import { initTunnel } from '../../src/apps/tunnels/init.ts';
 import type { ServerView } from '../../src/apps/tunnels/server.ts';
-import { tcpRelay, udpRelay } from './silent-relay.ts';
-import type { SilentRelay } from './silent-relay.ts';
+import { tcpRelay, udpRelay, type SilentRelay } from './silent-relay.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
 
@@ -61,9 +61,17 @@ export class LiveTunnel {
     this.folder = folder;
   }
 
-  async start(plan: TunnelPlan): Promise<{ server: EndProcess<ServerView>; client: EndProcess<ClientView>; port: number }> {
+  async start(
+    plan: TunnelPlan,
+  ): Promise<{ server: EndProcess<ServerView>; client: EndProcess<ClientView>; port: number }> {
     const [host, { carriers, targetPort, both }] = ['127.0.0.1', plan];
-    await initTunnel(this.folder, { host, carriers, port: 1, target: { host, port: targetPort }, listen: { host, port: 0 } });
+    await initTunnel(this.folder, {
+      host,
+      carriers,
+      port: 1,
+      target: { host, port: targetPort },
+      listen: { host, port: 0 },
+    });
     editConfiguration(join(this.folder, 'server'), (words) => {
       for (const route of words.routes) route.address = withPort(route.address, 0);
       both?.(words);
@@ -84,10 +92,13 @@ export class LiveTunnel {
 
   async run<View extends ClientView | ServerView>(verb: 'serve' | 'connect', name: string): Promise<EndProcess<View>> {
     const folder = join(this.folder, name);
-    const child = spawn(process.execPath, [launcher, 'tunnel', verb, folder, '--json'], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, [launcher, 'tunnel', verb, folder, '--json'], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.#children.push(child);
     let output = '';
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
     const ended = once(child, 'close');
     const fail = (): never => {
       throw new Error(`orrery tunnel ${verb} has ended:\n${output}`);
@@ -96,10 +107,12 @@ export class LiveTunnel {
     const first = JSON.parse(String(line)) as View;
     if (!('end' in first)) await ended.then(fail);
     return {
-      child, first, output: () => output,
+      child,
+      first,
+      output: () => output,
       until: async (isWanted) => {
         for (; child.exitCode === null && child.signalCode === null; await sleep(25)) {
-          const view = await askStatus(folder) as View | undefined;
+          const view = (await askStatus(folder)) as View | undefined;
           if (view !== undefined && isWanted(view)) return view;
         }
         return ended.then(fail);

@@ -1,8 +1,7 @@
 /**
  * Stands between two nodes on loopback. It can fall silent, as a cable does, and remembers what was said.
  */
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
 export class LoopbackProxy {
   readonly #server: Server;
@@ -17,7 +16,10 @@ export class LoopbackProxy {
       near.on('data', (chunk) => this.heard.push(new Uint8Array(chunk)));
       near.pipe(far);
       far.pipe(near);
-      for (const [socket, other] of [[near, far], [far, near]] as const) {
+      for (const [socket, other] of [
+        [near, far],
+        [far, near],
+      ] as const) {
         this.#sockets.add(socket);
         socket.on('error', () => {}).on('close', () => void (this.#isSilent || other.destroy()));
       }

@@ -7,4 +7,6 @@ export const lowOrderKeys: readonly Uint8Array[] = [
   'e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800',
   '5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157',
   ...['ec', 'ed', 'ee'].map((first) => `${first}${'ff'.repeat(30)}7f`),
-].map(fromHex).flatMap((key) => [key, key.map((byte, index) => (index === 31 ? byte | 128 : byte))]);
+]
+  .map(fromHex)
+  .flatMap((key) => [key, key.map((byte, index) => (index === 31 ? byte | 128 : byte))]);

@@ -1,12 +1,10 @@
-/** A trace kept in memory: what a run folder would hold of one chain, as bytes. */
-import { concatBytes } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
 import { segmentLine, segmentTableEnd, segmentTableHead } from '../../src/judge/segment-table.ts';
-import { TraceWriter } from '../../src/judge/trace.ts';
-import type { TraceHashes } from '../../src/judge/trace.ts';
 import type { ChainName, RecordKind, TraceHeader } from '../../src/judge/trace-format.ts';
 import { TraceReader, bytesSource } from '../../src/judge/trace-reader.ts';
+import { TraceWriter, type TraceHashes } from '../../src/judge/trace.ts';
+/** A trace kept in memory: what a run folder would hold of one chain, as bytes. */
+import { concatBytes } from '../../src/kernel/bytes.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
 export const smallHeader: TraceHeader = {

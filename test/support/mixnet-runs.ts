@@ -15,7 +15,12 @@ export async function mixnetRun(path: string, seed: number, overrides: readonly 
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   const observations: Observation[] = [];
   const { verdict, measures = {} } = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice, replayLine: '-',
+    scenarioFile: file,
+    files: new Map(),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice,
+    replayLine: '-',
     onObservation: (observation) => void observations.push(observation),
   });
   const of = (kind: string): Observation[] => observations.filter((observation) => observation.kind === kind);

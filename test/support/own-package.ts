@@ -1,4 +1,7 @@
-/** Resolves `orrery` to the sources in tests that Node loads by itself, as the alias of vitest.config.ts does in the others. */
+/**
+ * Resolves `orrery` to the sources in tests that Node loads by itself, as the alias of vitest.config.ts does in the
+ * others.
+ */
 import { registerHooks } from 'node:module';
 
 const index = new URL('../../src/index.ts', import.meta.url).href;

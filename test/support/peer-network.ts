@@ -1,4 +1,6 @@
-/** Peers under test, joined by links that are named as a live transport names them. The test decides when frames arrive. */
+/**
+ * Peers under test, joined by links that are named as a live transport names them. The test decides when frames arrive.
+ */
 import * as Schema from 'effect/Schema';
 import { definePart } from '../../src/actors/peers/part.ts';
 import { peerWith } from '../../src/actors/peers/peer.ts';
@@ -7,8 +9,7 @@ import { readLink } from '../../src/kernel/address-ranges.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { actorHarness } from '../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../src/testing/actor-harness.ts';
+import { actorHarness, type ActorHarness } from '../../src/testing/actor-harness.ts';
 
 type Numbers = { readonly got: readonly number[]; readonly news: readonly string[] };
 
@@ -16,8 +17,16 @@ type Numbers = { readonly got: readonly number[]; readonly news: readonly string
 export const numbersPart = definePart<Numbers>({
   name: 'numbers',
   protocol: defineProtocol({
-    name: 'numbers', about: 'Numbers.', version: 1, transport: 'stream', tolerates: { crash: 'any', byzantine: 'any' }, records: {},
-    messages: [defineMessage('Number', { value: Schema.Int }, [], { sealed: true })], invariants: [], phrases: [], measures: [],
+    name: 'numbers',
+    about: 'Numbers.',
+    version: 1,
+    transport: 'stream',
+    tolerates: { crash: 'any', byzantine: 'any' },
+    records: {},
+    messages: [defineMessage('Number', { value: Schema.Int }, [], { sealed: true })],
+    invariants: [],
+    phrases: [],
+    measures: [],
   }),
   initial: () => ({ got: [], news: [] }),
   on: {
@@ -29,19 +38,26 @@ export const numbersPart = definePart<Numbers>({
   sessionDown(node, peer, reason) {
     node.state = { ...node.state, news: [...node.state.news, `${peer} ${reason}`] };
   },
-  operations: [{
-    name: 'numbers.send', about: 'Sends.', result: Schema.Struct({}),
-    input: Schema.Struct({ to: Schema.String, values: Schema.Array(Schema.Int) }),
-    run(node, { to, values }: { to: string; values: number[] }, id) {
-      for (const value of values) node.send(to, { kind: 'Number', value });
-      node.answer(id, {});
+  operations: [
+    {
+      name: 'numbers.send',
+      about: 'Sends.',
+      result: Schema.Struct({}),
+      input: Schema.Struct({ to: Schema.String, values: Schema.Array(Schema.Int) }),
+      run(node, { to, values }: { to: string; values: number[] }, id) {
+        for (const value of values) node.send(to, { kind: 'Number', value });
+        node.answer(id, {});
+      },
     },
-  }, {
-    name: 'numbers.introduce', about: 'Introduces.', result: Schema.Struct({}),
-    input: Schema.Struct({ key: Schema.String, address: Schema.String, by: Schema.optionalKey(Schema.String) }),
-    run: (node, { key, address, by }: { key: string; address: string; by?: string }, id) =>
-      node.answer(id, { ...node.introduce(key, address, by) }),
-  }],
+    {
+      name: 'numbers.introduce',
+      about: 'Introduces.',
+      result: Schema.Struct({}),
+      input: Schema.Struct({ key: Schema.String, address: Schema.String, by: Schema.optionalKey(Schema.String) }),
+      run: (node, { key, address, by }: { key: string; address: string; by?: string }, id) =>
+        node.answer(id, { ...node.introduce(key, address, by) }),
+    },
+  ],
 });
 
 const numbersRole = peerWith([numbersPart]);
@@ -147,7 +163,10 @@ export class PeerNetwork {
   deliver(count = Infinity, pick: (frames: number) => number = () => 0): void {
     for (let done = 0; done < count && this.flying.length > 0; done += 1) {
       const { peer, link } = this.flying[pick(this.flying.length)]!;
-      const [flight] = this.flying.splice(this.flying.findIndex((one) => one.peer === peer && one.link === link), 1);
+      const [flight] = this.flying.splice(
+        this.flying.findIndex((one) => one.peer === peer && one.link === link),
+        1,
+      );
       this.arrived.push(flight!);
       peer.hear(link, flight!.message);
     }
@@ -160,7 +179,10 @@ export class PeerNetwork {
 }
 
 /** Two peers that are each other's contacts. */
-export function friends(sessions: Record<string, unknown> = {}, ofBob = sessions): { net: PeerNetwork; ann: TestPeer; bob: TestPeer } {
+export function friends(
+  sessions: Record<string, unknown> = {},
+  ofBob = sessions,
+): { net: PeerNetwork; ann: TestPeer; bob: TestPeer } {
   const net = new PeerNetwork();
   const [ann, bob] = [net.add('ann', sessions), net.add('bob', ofBob)];
   ann.allow(bob);

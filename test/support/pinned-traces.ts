@@ -15,7 +15,10 @@ export const pinnedFile = fileURLToPath(new URL('../../scenarios/pinned-traces.t
 export const pinnedScenarios = (): readonly string[] => scenarioFiles('scenarios/**/*.yaml', 'examples/**/*.yaml');
 
 /** The line of a run. */
-export function lineOf(file: string, { trace, modelHash, events }: Pick<VerdictFile, 'trace' | 'modelHash' | 'events'>): string {
+export function lineOf(
+  file: string,
+  { trace, modelHash, events }: Pick<VerdictFile, 'trace' | 'modelHash' | 'events'>,
+): string {
   return `${file} ${trace} ${String(modelHash)} ${events}`;
 }
 

@@ -4,16 +4,12 @@
  * The clerk is the role that they host here: it notes whatever it learns, does what it is told, and has
  * one timer. What each copy of it noted shows what an adversary let through.
  */
-import { defineAdversary } from '../../src/actors/adversaries/define.ts';
-import type { AdversaryDefinition, Wrapping } from '../../src/actors/adversaries/define.ts';
-import { act, roleSetup } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleDefinition, RoleEvent } from '../../src/actors/define.ts';
+import { defineAdversary, type AdversaryDefinition, type Wrapping } from '../../src/actors/adversaries/define.ts';
+import { act, roleSetup, type IssuedCommand, type RoleDefinition, type RoleEvent } from '../../src/actors/define.ts';
 import { isFinished } from '../../src/host/actor.ts';
-import { AdversaryActor } from '../../src/host/adversary.ts';
-import type { AdversaryState } from '../../src/host/adversary.ts';
+import { AdversaryActor, type AdversaryState } from '../../src/host/adversary.ts';
 import type { StepCommand } from '../../src/host/stepper/stepper.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import type { Input, InputEvent } from '../../src/kernel/contract.ts';
 import { inputOf, roleOf, stamp } from './planted-role.ts';
 
@@ -23,8 +19,16 @@ type ClerkContext = { readonly noted: readonly Noted[] };
 type Told = RoleEvent & { readonly commands?: readonly IssuedCommand[] };
 
 const note = act<ClerkContext, Told>(({ context, event }) => {
-  const { at: _, mono: __, dice, ...told } = event as unknown as InputEvent & { at: number; mono: number; dice: number };
-  return { context: { noted: [...context.noted, { event: told as InputEvent, dice }] }, commands: event.commands ?? [] };
+  const {
+    at: _,
+    mono: __,
+    dice,
+    ...told
+  } = event as unknown as InputEvent & { at: number; mono: number; dice: number };
+  return {
+    context: { noted: [...context.noted, { event: told as InputEvent, dice }] },
+    commands: event.commands ?? [],
+  };
 });
 
 /** Awaits 250 ms when told to `wait`, ends when told to `finish`. */
@@ -47,7 +51,15 @@ export const clerk: RoleDefinition = roleOf(
 export function planted<Memory extends Value = null>(
   parts: Partial<AdversaryDefinition<Memory>> & Pick<AdversaryDefinition<Memory>, 'start'>,
 ): AdversaryDefinition {
-  const harmless = { name: 'planted', about: 'Planted by a test.', roles: null, tap: 'own', overhears: [], copies: 1, reads: {} } as const;
+  const harmless = {
+    name: 'planted',
+    about: 'Planted by a test.',
+    roles: null,
+    tap: 'own',
+    overhears: [],
+    copies: 1,
+    reads: {},
+  } as const;
   return defineAdversary<Memory>({ ...harmless, ...parts });
 }
 
@@ -57,7 +69,8 @@ export function wrappingOf(definition: AdversaryDefinition, more: Partial<Wrappi
 }
 
 /** What a told event asks a clerk for. */
-export const telling = (...commands: readonly IssuedCommand[]): InputEvent => ({ type: 'tell', commands } as unknown as InputEvent);
+export const telling = (...commands: readonly IssuedCommand[]): InputEvent =>
+  ({ type: 'tell', commands }) as unknown as InputEvent;
 
 export class SteppedAdversary {
   readonly #actor: AdversaryActor;

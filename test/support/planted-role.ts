@@ -1,8 +1,14 @@
 /** Roles that a test plants: one state, one reaction to every input, and the inputs to set it off. */
-import { act, defineRole, roleSetup } from '../../src/actors/define.ts';
-import type { Effects, RoleDefinition, RoleEvent } from '../../src/actors/define.ts';
-import type { Snapshot } from '../../src/host/stepper/stepper.ts';
+import {
+  act,
+  defineRole,
+  roleSetup,
+  type Effects,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import { prepareMachine, startStep } from '../../src/host/step.ts';
+import type { Snapshot } from '../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Input, InputEvent, Stamp } from '../../src/kernel/contract.ts';
 
@@ -16,11 +22,23 @@ export type Reaction = (args: { context: PlantedContext; event: RoleEvent }) => 
 
 /** A role around any chart, speaking no protocol unless told so. */
 export function roleOf(machine: RoleDefinition['machine'], more: Partial<RoleDefinition> = {}): RoleDefinition {
-  return defineRole({ name: 'planted', about: 'Planted by a test.', machine, protocols: [], knows: [], tasks: [], ...more });
+  return defineRole({
+    name: 'planted',
+    about: 'Planted by a test.',
+    machine,
+    protocols: [],
+    knows: [],
+    tasks: [],
+    ...more,
+  });
 }
 
 /** A role that answers every event in the same way. */
-export function reactingRole(react: Reaction, context: ValueMap = {}, more: Partial<RoleDefinition> = {}): RoleDefinition {
+export function reactingRole(
+  react: Reaction,
+  context: ValueMap = {},
+  more: Partial<RoleDefinition> = {},
+): RoleDefinition {
   const chart = roleSetup<PlantedContext, RoleEvent>().createMachine({
     id: 'planted',
     context,

@@ -1,7 +1,7 @@
 /**
- * A trainer written from docs/learning/trainers.md alone, which never repeats itself. Arguments: the number of weights, and how
- * worker-01 misbehaves in rounds 1, 2 and so on. Each start is noted in starts.txt.
- * With `blind` among them, its second evaluation fails.
+ * A trainer written from docs/learning/trainers.md alone, which never repeats itself. Arguments: the number of weights,
+ * and how worker-01 misbehaves in rounds 1, 2 and so on. Each start is noted in starts.txt. With `blind` among them,
+ * its second evaluation fails.
  */
 import { appendFileSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,11 +47,16 @@ for (;;) {
   while (!line.endsWith('\n')) line += String.fromCodePoint(read(1)[0]!);
   const { id, call, bytes, shared, worker, round } = JSON.parse(line);
   const body = shared ? new Uint8Array(readFileSync(join(folder, 'request'))) : read(bytes);
-  const weights = call === 'initialize' ? new Float32Array(Number(size)) : new Float32Array(body.buffer, 0, Number(size));
+  const weights =
+    call === 'initialize' ? new Float32Array(Number(size)) : new Float32Array(body.buffer, 0, Number(size));
   const misbehave = worker === 'worker-01' ? misbehaviours[misdeeds[round - 1] ?? ''] : undefined;
   if (misbehave !== undefined) misbehave(id, weights);
   else if (call === 'initialize') reply({ id, tensors: [{ name: 'w', shape: [weights.length] }] }, weights);
-  else if (call === 'train') reply({ id, loss: 1 }, weights.map((weight) => weight + Math.random()));
+  else if (call === 'train')
+    reply(
+      { id, loss: 1 },
+      weights.map((weight) => weight + Math.random()),
+    );
   else if (++evaluations === 2 && misdeeds.includes('blind')) say({ id, error: 'no GPU' });
   else say({ id, loss: weights.at(-1), accuracy: shared ? 1 : 0.5 });
 }

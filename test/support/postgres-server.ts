@@ -5,9 +5,17 @@
  * Programs are looked for on the path and where Debian puts them. PostgreSQL refuses to run as root,
  * so that root runs it as the user postgres or nobody.
  */
-import { spawn, spawnSync } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,7 +28,10 @@ const debianFolder = '/usr/lib/postgresql';
 /** The newest folder that has both programs; undefined where PostgreSQL is not installed. */
 function programsFolder(): string | undefined {
   const versions = existsSync(debianFolder) ? readdirSync(debianFolder).sort((a, b) => Number(b) - Number(a)) : [];
-  const folders = [...versions.map((version) => join(debianFolder, version, 'bin')), ...(process.env['PATH'] ?? '').split(delimiter)];
+  const folders = [
+    ...versions.map((version) => join(debianFolder, version, 'bin')),
+    ...(process.env['PATH'] ?? '').split(delimiter),
+  ];
   return folders.find((folder) => existsSync(join(folder, 'initdb')) && existsSync(join(folder, 'postgres')));
 }
 
@@ -104,7 +115,12 @@ export class PostgresServer {
 
   /** Starts it again after `halt`. */
   async resume(): Promise<void> {
-    const settings = ['fsync=off', 'full_page_writes=off', 'shared_buffers=16MB', `unix_socket_directories=${this.#folder}`];
+    const settings = [
+      'fsync=off',
+      'full_page_writes=off',
+      'shared_buffers=16MB',
+      `unix_socket_directories=${this.#folder}`,
+    ];
     const place = ['-D', join(this.#folder, 'data'), '-h', '127.0.0.1', '-p', String(this.#port)];
     const flags = [...place, ...settings.flatMap((one) => ['-c', one])];
     this.#process = spawn(join(programs!, 'postgres'), flags, { ...this.#spawnOptions(), stdio: 'ignore' });

@@ -8,18 +8,36 @@ import { orreryHere } from './orrery-here.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const publicRow = (row: number): string =>
-  [20 + 2 * row, 60 + (row * 7) % 30, 1.5 + (row % 5) / 10, ['north', 'south', 'west'][row % 3], row < 12 ? 'low' : 'high'].join();
+  [
+    20 + 2 * row,
+    60 + ((row * 7) % 30),
+    1.5 + (row % 5) / 10,
+    ['north', 'south', 'west'][row % 3],
+    row < 12 ? 'low' : 'high',
+  ].join();
 
-export const publicTable = ['age,pulse,height,site,label', ...Array.from({ length: 24 }, (_, row) => publicRow(row))].join('\n');
+export const publicTable = [
+  'age,pulse,height,site,label',
+  ...Array.from({ length: 24 }, (_, row) => publicRow(row)),
+].join('\n');
 
 export const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 2, samplingRate: '50%' };
 
-export const clinic = (training: object = {}, workers: number = 2): string => JSON.stringify({
-  name: 'clinic',
-  nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
-  training: { dataset: 'csv:public.csv', model: 'softmax', rounds: 2, localEpochs: 1, privacy, consent: { rows: 'enrolled' }, ...training },
-  expect: [{ sometimes: 'round-closed' }],
-});
+export const clinic = (training: object = {}, workers: number = 2): string =>
+  JSON.stringify({
+    name: 'clinic',
+    nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
+    training: {
+      dataset: 'csv:public.csv',
+      model: 'softmax',
+      rounds: 2,
+      localEpochs: 1,
+      privacy,
+      consent: { rows: 'enrolled' },
+      ...training,
+    },
+    expect: [{ sometimes: 'round-closed' }],
+  });
 
 export class PrivateProject {
   readonly folder: string;

@@ -6,13 +6,11 @@
  * protocol over streams, a second one over streams, and one over datagrams, and decides nothing.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleDefinition } from '../../src/actors/define.ts';
+import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../src/actors/define.ts';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { StartInput, Stamp } from '../../src/kernel/contract.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
-import { TaskRefused } from '../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskDefinition } from '../../src/kernel/tasks.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 
 export interface Step {
@@ -30,19 +28,35 @@ export interface Part {
   readonly reactions?: Readonly<Record<string, readonly IssuedCommand[]>>;
 }
 
-/** What a word says, or the blob that does; a long text goes in pieces, since a value above 1 KiB would have to be a blob. */
+/**
+ * What a word says, or the blob that does; a long text goes in pieces, since a value above 1 KiB would have to be a
+ * blob.
+ */
 type Text = string | readonly string[] | BlobRef;
 const fields = { number: CountSchema, text: Schema.Union([Schema.String, Schema.Array(Schema.String), BlobRefSchema]) };
-const inPieces = (text: Text): Text => (typeof text === 'string' && text.length > 1_000 ? text.match(/.{1,1000}/gsu)! : text);
+const inPieces = (text: Text): Text =>
+  typeof text === 'string' && text.length > 1_000 ? text.match(/.{1,1000}/gsu)! : text;
 
 function protocol(name: string, transport: 'stream' | 'datagram', kind: string) {
   return defineProtocol({
-    name, about: 'A word of a puppet.', version: 1, transport, tolerates: { crash: 'all', byzantine: 'all' },
-    messages: [defineMessage(kind, fields, ['number'])], records: {}, invariants: [], phrases: [], measures: [],
+    name,
+    about: 'A word of a puppet.',
+    version: 1,
+    transport,
+    tolerates: { crash: 'all', byzantine: 'all' },
+    messages: [defineMessage(kind, fields, ['number'])],
+    records: {},
+    invariants: [],
+    phrases: [],
+    measures: [],
   });
 }
 
-export const protocols = [protocol('talk', 'stream', 'Said'), protocol('song', 'stream', 'Sang'), protocol('post', 'datagram', 'Posted')];
+export const protocols = [
+  protocol('talk', 'stream', 'Said'),
+  protocol('song', 'stream', 'Sang'),
+  protocol('post', 'datagram', 'Posted'),
+];
 
 /** A task whose input says how long it takes and what comes out. */
 export const doubling: TaskDefinition = {
@@ -70,7 +84,9 @@ const perform = act<PuppetContext, PuppetEvent>(({ context }) => ({
   commands: context.steps[context.next]!.commands,
 }));
 
-const react = act<PuppetContext, PuppetEvent>(({ context, event }) => ({ commands: context.reactions[event.type] ?? [] }));
+const react = act<PuppetContext, PuppetEvent>(({ context, event }) => ({
+  commands: context.reactions[event.type] ?? [],
+}));
 
 function firstContext({ config, incarnation }: StartInput): PuppetContext {
   const { lives = [], reactions = {} } = config['part'] as unknown as Part;
@@ -93,7 +109,12 @@ const machine = roleSetup<PuppetContext, PuppetEvent>()
     states: {
       choosing: { always: [{ guard: 'scriptIsOver', target: 'resting' }, { target: 'acting' }] },
       acting: {
-        after: { nextStep: [{ guard: 'stepFinishes', target: 'done', actions: perform }, { target: 'choosing', actions: perform }] },
+        after: {
+          nextStep: [
+            { guard: 'stepFinishes', target: 'done', actions: perform },
+            { target: 'choosing', actions: perform },
+          ],
+        },
       },
       resting: { tags: 'idle' },
       done: { type: 'final' },
@@ -106,7 +127,10 @@ export const puppet: RoleDefinition = defineRole({ ...shared, name: 'puppet', ab
 
 /** A puppet whose end ends the run. */
 export const leadingPuppet: RoleDefinition = defineRole({
-  ...shared, name: 'lead', about: 'Ends the run when it is done.', concludes: true,
+  ...shared,
+  name: 'lead',
+  about: 'Ends the run when it is done.',
+  concludes: true,
 });
 
 /** A word of a puppet. */
@@ -125,12 +149,22 @@ export const posted = (number: number, text: Text = ''): Word => ({ kind: 'Poste
 export const configOf = (part: Part): ValueMap => ({ part: JSON.parse(JSON.stringify(part)) as ValueMap });
 
 /** One step that sends numbered words of one kind to a peer. */
-export function words(afterMs: number, to: string, numbers: readonly number[], word: (number: number) => Word = said): Step {
+export function words(
+  afterMs: number,
+  to: string,
+  numbers: readonly number[],
+  word: (number: number) => Word = said,
+): Step {
   return { afterMs, commands: numbers.map((number) => ({ type: 'send', to, message: word(number) })) };
 }
 
 /** Steps that send one word each, `everyMs` apart. */
-export function speech(to: string, numbers: readonly number[], everyMs: number, word?: (number: number) => Word): Step[] {
+export function speech(
+  to: string,
+  numbers: readonly number[],
+  everyMs: number,
+  word?: (number: number) => Word,
+): Step[] {
   return numbers.map((number) => words(everyMs, to, [number], word));
 }
 

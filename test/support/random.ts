@@ -4,8 +4,7 @@
  */
 import { relative } from 'node:path';
 import { expect, TestRunner } from 'vitest';
-import { seededRandom } from './seeded-random.ts';
-import type { SeededRandom } from './seeded-random.ts';
+import { seededRandom, type SeededRandom } from './seeded-random.ts';
 
 const streams = new Map<string, SeededRandom>();
 

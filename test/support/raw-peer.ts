@@ -6,8 +6,7 @@ import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { identify } from '@libp2p/identify';
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { noise } from '@libp2p/noise';
-import { tcp } from '@libp2p/tcp';
-import type { TCPSocketOptions } from '@libp2p/tcp';
+import { tcp, type TCPSocketOptions } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
@@ -19,7 +18,9 @@ export class RawPeer {
     this.node = node;
   }
 
-  /** `from` is the address of this machine that it connects from; one that `usesRelays` reaches nodes behind them, too. */
+  /**
+   * `from` is the address of this machine that it connects from; one that `usesRelays` reaches nodes behind them, too.
+   */
   static async of(secret: Uint8Array, from = '127.0.0.1', usesRelays = false): Promise<RawPeer> {
     // Handed on to the socket, though libp2p's types do not list it.
     const dialOpts: TCPSocketOptions & { localAddress: string } = { localAddress: from };

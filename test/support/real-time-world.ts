@@ -6,26 +6,21 @@
  * keep a journal. Delays and losses come from the machine's chance, so no two runs are alike; what
  * must be alike is each journal and its fold.
  */
-import { secretBytes } from '../../src/crypto/identity.ts';
-import type { Signer } from '../../src/crypto/identity.ts';
+import { secretBytes, type Signer } from '../../src/crypto/identity.ts';
 import type { FoldedStep, Incarnation } from '../../src/host/fold.ts';
-import { HostedNode } from '../../src/host/node.ts';
-import type { NodeSpecification } from '../../src/host/node.ts';
+import { decodeMessage, messageEvent, type Frame } from '../../src/host/frames.ts';
+import { HostedNode, type NodeSpecification } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
-import type { Frame } from '../../src/host/frames.ts';
-import { decodeMessage, messageEvent } from '../../src/host/frames.ts';
 import { persistSnapshot } from '../../src/host/step.ts';
 import type { StepCommand } from '../../src/host/stepper/stepper.ts';
 import { installTripwires } from '../../src/host/tripwires.ts';
 import { present } from '../../src/kernel/assert.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { encode, type Value } from '../../src/kernel/codec.ts';
 import type { ComputeCommand, Input, InputEvent, SaveCommand, Stamp } from '../../src/kernel/contract.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { parseNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { TaskRefused } from '../../src/kernel/tasks.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
@@ -136,13 +131,18 @@ export class RealTimeWorld {
 
   /** Keeps the snapshot of the step just taken, and ends the run with the last concluding node. */
   #answered({ node }: Resident): void {
-    present(this.#lifeOf(node.id).answers.at(-1), 'the step').snapshot = encode(persistSnapshot(node.role, node.charts[0]!));
+    present(this.#lifeOf(node.id).answers.at(-1), 'the step').snapshot = encode(
+      persistSnapshot(node.role, node.charts[0]!),
+    );
     const concluding = [...this.#residents.values()].filter((resident) => resident.node.role.concludes === true);
     if (concluding.every((resident) => resident.node.finished)) this.#ended.resolve();
   }
 
   #lifeOf(id: NodeId): JournaledLife {
-    return present(this.lives.findLast((life) => life.node === id), `life of ${id}`);
+    return present(
+      this.lives.findLast((life) => life.node === id),
+      `life of ${id}`,
+    );
   }
 
   #answerOf(id: NodeId): StepCommand[] {
@@ -186,7 +186,10 @@ export class RealTimeWorld {
   #compute(id: NodeId, { task, key, input }: ComputeCommand): void {
     const { node } = this.#resident(id);
     const { incarnation } = node;
-    const definition = present(node.role.tasks.find(({ name }) => name === task), `task ${task}`);
+    const definition = present(
+      node.role.tasks.find(({ name }) => name === task),
+      `task ${task}`,
+    );
     const context = { read: this.#blobs.get.bind(this.#blobs), write: this.#blobs.put.bind(this.#blobs) };
     this.#later(() => {
       try {

@@ -1,4 +1,7 @@
-/** Compares models with what `transformers` computed for them, as test/scenario/language-models/make-fixtures.py recorded it. */
+/**
+ * Compares models with what `transformers` computed for them, as test/scenario/language-models/make-fixtures.py
+ * recorded it.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChatMessage } from '../../src/ml/language/tokenizer.ts';
@@ -26,7 +29,11 @@ export function referenceOf(name: string): Reference {
 }
 
 /** The logits after each token. */
-export async function logitsOf(model: LanguageModel, precision: Precision, tokens: readonly number[]): Promise<Float32Array[]> {
+export async function logitsOf(
+  model: LanguageModel,
+  precision: Precision,
+  tokens: readonly number[],
+): Promise<Float32Array[]> {
   const { shape } = model;
   const piecesOf = await model.weights(precision);
   let activations = new Embedding(shape, precision, piecesOf(0)).embed(tokens, 0);
@@ -43,9 +50,15 @@ export interface Agreement {
   readonly perplexity: number;
 }
 
-export async function agreementOf(model: LanguageModel, precision: Precision, { tokens, logits }: Reference): Promise<Agreement> {
+export async function agreementOf(
+  model: LanguageModel,
+  precision: Precision,
+  { tokens, logits }: Reference,
+): Promise<Agreement> {
   const rows = await logitsOf(model, precision, tokens.slice(0, -1));
   const errors = rows.flatMap((row, at) => logits[at]!.map(([token, logit]) => Math.abs(row[token]! - logit)));
-  const losses = rows.map((row, at) => Math.log(row.reduce((sum, logit) => sum + Math.exp(logit - row[tokens[at + 1]!]!), 0)));
+  const losses = rows.map((row, at) =>
+    Math.log(row.reduce((sum, logit) => sum + Math.exp(logit - row[tokens[at + 1]!]!), 0)),
+  );
   return { largestError: Math.max(...errors), perplexity: Math.exp(losses.reduce((a, b) => a + b) / losses.length) };
 }

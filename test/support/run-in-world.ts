@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
+import type { RunResult } from '../../src/run/result.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
-import type { RunResult } from '../../src/run/result.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 export interface WorldRequest {
@@ -25,9 +25,16 @@ export async function runInWorld(file: string, request: WorldRequest): Promise<R
   const loaded = await loadScenario({ file, overrides: set, systems: engine.systems, world });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   return engine.executeScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: reached.signal, onProgress: () => {}, twice: false,
+    scenarioFile: file,
+    files: new Map(),
+    signal: reached.signal,
+    onProgress: () => {},
+    twice: false,
     ...(until && { onObservation: (observation: Observation) => void (until(observation) && reached.abort()) }),
-    pack, threads: 1, folder: join(place, 'run'), replayLine: `orrery run ${file} --world ${world}`,
+    pack,
+    threads: 1,
+    folder: join(place, 'run'),
+    replayLine: `orrery run ${file} --world ${world}`,
   });
 }
 

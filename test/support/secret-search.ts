@@ -11,9 +11,11 @@ export function holdsSecret(content: Buffer, secret: Uint8Array): boolean {
 
 /** The files under a folder that hold the secret. */
 export function filesWith(folder: string, secret: Uint8Array): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort().filter((name) => {
-    if (!statSync(join(folder, name)).isFile()) return false;
-    const content = readFileSync(join(folder, name));
-    return holdsSecret(name.endsWith('.gz') ? gunzipSync(content) : content, secret);
-  });
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .sort()
+    .filter((name) => {
+      if (!statSync(join(folder, name)).isFile()) return false;
+      const content = readFileSync(join(folder, name));
+      return holdsSecret(name.endsWith('.gz') ? gunzipSync(content) : content, secret);
+    });
 }

@@ -1,5 +1,6 @@
 /**
- * The explorer as a user has it: scenarios run from the command line in a folder of their own, and `orrery ui` that serves them.
+ * The explorer as a user has it: scenarios run from the command line in a folder of their own, and `orrery ui` that
+ * serves them.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -35,7 +36,8 @@ export class ExplorerFolder {
     // Role files import the sources beside them, so they stay where they are.
     symlinkSync(join(root, 'examples'), join(this.path, 'examples'), 'dir');
     mkdirSync(join(this.path, 'scenarios'));
-    for (const [name, text] of Object.entries(scenarios)) writeFileSync(join(this.path, 'scenarios', `${name}.yaml`), text);
+    for (const [name, text] of Object.entries(scenarios))
+      writeFileSync(join(this.path, 'scenarios', `${name}.yaml`), text);
   }
 
   /** Runs a command, and returns its standard output regardless of the exit code. */
@@ -52,7 +54,9 @@ export class ExplorerFolder {
 
   /** Begins a run, as somebody else would in another terminal; the answer ends it as Ctrl-C does. */
   begin(name: string, ...words: string[]): () => Promise<void> {
-    const command = spawn(process.execPath, [launcher, 'run', `scenarios/${name}.yaml`, '--quiet', ...words], { cwd: this.path });
+    const command = spawn(process.execPath, [launcher, 'run', `scenarios/${name}.yaml`, '--quiet', ...words], {
+      cwd: this.path,
+    });
     command.stdout.resume();
     command.stderr.resume();
     const exit = once(command, 'exit');

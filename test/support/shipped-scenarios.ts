@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
-import { readDataFiles } from '../../src/scenario/data/data-files.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
 import type { RunOptions } from '../../src/run/result.ts';
 import { simulateScenario } from '../../src/run/simulate.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -31,7 +31,9 @@ export const largeSwarm = 'scenarios/peers-come-and-go.yaml';
  */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
   const isLarge = (file: string): boolean => [largeScenario, largeMarket, largeMesh, largeSwarm].includes(file);
-  return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file)).sort();
+  return globSync(patterns, { cwd: root })
+    .filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file))
+    .sort();
 }
 
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -67,7 +69,10 @@ export async function verdictOf(
   file: string,
   seed: number,
   learning: 'surrogate' | 'trained',
-  { set = [], ...how }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire' | 'onObservation'> = {},
+  {
+    set = [],
+    ...how
+  }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire' | 'onObservation'> = {},
 ): Promise<VerdictFile> {
   const path = join(root, file);
   const surrogate = learning === 'surrogate' ? surrogateOf(file) : [];
@@ -79,7 +84,13 @@ export async function verdictOf(
   const read = 'inference' in scenario.sections ? await readDataFiles(scenario, registry, place, undefined) : undefined;
   const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
   const { verdict } = await simulateScenario(scenario, registry, {
-    scenarioFile: path, files, signal: new AbortController().signal, onProgress: () => {}, twice: false, replayLine: '-', ...how,
+    scenarioFile: path,
+    files,
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice: false,
+    replayLine: '-',
+    ...how,
   });
   return verdict;
 }

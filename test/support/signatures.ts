@@ -11,10 +11,9 @@ import { toHex } from '../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { bytesToSign } from '../../src/protocols/signed-frames.ts';
-import type { FrameStatement, SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { bytesToSign, type FrameStatement, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { RememberingSigner } from '../../src/simulator/signing.ts';
 
 /** The keys of a run of a seed. */
@@ -42,6 +41,8 @@ export function signedFrame(statement: FrameStatement): SignedFrame {
 
 /** What an actor of a role is given when it is told something. */
 export function heard(role: RoleDefinition, statement: FrameStatement): InputEvent {
-  const isSigned = role.protocols.some(({ messages }) => messages.some(({ kind, signed }) => signed && kind === statement.message.kind));
+  const isSigned = role.protocols.some(({ messages }) =>
+    messages.some(({ kind, signed }) => signed && kind === statement.message.kind),
+  );
   return messageEvent(isSigned ? signedFrame(statement) : statement);
 }

@@ -23,18 +23,35 @@ export function writeFiles(folder: string, files: Readonly<Record<string, string
 
 export function signedRelease() {
   const folder = temporaryFolder();
-  const [release, installed, secretFile] = [join(folder, 'release'), join(folder, 'node_modules', 'orrery'), join(folder, 'key')];
+  const [release, installed, secretFile] = [
+    join(folder, 'release'),
+    join(folder, 'node_modules', 'orrery'),
+    join(folder, 'key'),
+  ];
   writeFiles(folder, {
     'release/orrery-1.0.0.tgz': 'packed',
     'release/sbom.cdx.json': '{}',
-    'node_modules/orrery/package.json': JSON.stringify({ name: 'orrery', version: '1.0.0', dependencies: { direct: '1.0.0' } }),
+    'node_modules/orrery/package.json': JSON.stringify({
+      name: 'orrery',
+      version: '1.0.0',
+      dependencies: { direct: '1.0.0' },
+    }),
     'node_modules/orrery/bin/orrery.mjs': 'launcher',
     'node_modules/orrery/dist/index.js': 'code',
-    'node_modules/direct/package.json': JSON.stringify({ name: 'direct', version: '1.0.0', dependencies: { deep: '^2.0.0' } }),
+    'node_modules/direct/package.json': JSON.stringify({
+      name: 'direct',
+      version: '1.0.0',
+      dependencies: { deep: '^2.0.0' },
+    }),
     'node_modules/deep/package.json': JSON.stringify({ name: 'deep', version: '2.0.0' }),
   });
   const keyFile = makeSshKey(secretFile);
-  const facts = { version: '1.0.0', commit: 'c'.repeat(40), tar: { sha256: '0'.repeat(64) }, dependencies: ['deep@2.0.0', 'direct@1.0.0'] };
+  const facts = {
+    version: '1.0.0',
+    commit: 'c'.repeat(40),
+    tar: { sha256: '0'.repeat(64) },
+    dependencies: ['deep@2.0.0', 'direct@1.0.0'],
+  };
   signRelease(release, installed, facts, secretFile);
   return { folder, release, installed, keyFile, secretFile };
 }

@@ -1,9 +1,7 @@
 /** A relay on loopback that can go silent, as a censor's filter does: bytes vanish, and sockets stay open. */
-import { createSocket } from 'node:dgram';
-import type { Socket as DatagramSocket } from 'node:dgram';
+import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export interface SilentRelay {
   readonly port: number;
@@ -21,14 +19,18 @@ export async function tcpRelay(targetPort: number): Promise<SilentRelay> {
   let isSilent = false;
   const pass = (from: Socket, to: Socket): void => {
     sockets.add(from);
-    from.on('error', () => {}).on('data', (bytes) => {
-      if (!isSilent && !to.write(bytes)) from.pause();
-    });
+    from
+      .on('error', () => {})
+      .on('data', (bytes) => {
+        if (!isSilent && !to.write(bytes)) from.pause();
+      });
     to.on('drain', () => from.resume());
-    from.on('end', () => isSilent || to.end()).on('close', (hadError) => {
-      sockets.delete(from);
-      if (hadError && !isSilent) to.destroy();
-    });
+    from
+      .on('end', () => isSilent || to.end())
+      .on('close', (hadError) => {
+        sockets.delete(from);
+        if (hadError && !isSilent) to.destroy();
+      });
   };
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (caller) => {
     const callee = connect({ host, port: targetPort, allowHalfOpen: true, noDelay: true });
@@ -41,7 +43,8 @@ export async function tcpRelay(targetPort: number): Promise<SilentRelay> {
     isSilent = false;
   };
   return {
-    port: (server.address() as AddressInfo).port, restore,
+    port: (server.address() as AddressInfo).port,
+    restore,
     silence: () => void (isSilent = true),
     close: () => {
       server.close();
@@ -62,7 +65,8 @@ export async function udpRelay(targetPort: number): Promise<SilentRelay> {
   };
   front.on('message', (query, { port }) => {
     if (isSilent) return;
-    if (!callers.has(port)) callers.set(port, createSocket('udp4', (answer) => isSilent || front.send(answer, port, host)).bind(0, host));
+    if (!callers.has(port))
+      callers.set(port, createSocket('udp4', (answer) => isSilent || front.send(answer, port, host)).bind(0, host));
     callers.get(port)!.send(query, targetPort, host);
     forget(callersMax);
   });

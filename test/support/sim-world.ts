@@ -5,38 +5,47 @@
  * switches on by itself.
  */
 import type { RoleDefinition } from '../../src/actors/define.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
+import type {
+  DeviceEnvironment,
+  DiskEnvironment,
+  NetworkEnvironment,
+  Environment,
+} from '../../src/faults/environment.ts';
 import type { Fault, FaultEffect, Reseed, Selection, Trigger } from '../../src/faults/faults.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import type { SignerPort } from '../../src/host/ports.ts';
-import type { DeviceEnvironment, DiskEnvironment, NetworkEnvironment, Environment } from '../../src/faults/environment.ts';
-import { TraceWriter } from '../../src/judge/trace.ts';
-import type { TraceHashes } from '../../src/judge/trace.ts';
+import type { TaskRunner } from '../../src/host/task-runner.ts';
 import { recordKinds } from '../../src/judge/trace-format.ts';
 import type { TraceRecord } from '../../src/judge/trace-reader.ts';
+import { TraceWriter, type TraceHashes } from '../../src/judge/trace.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { CanonicalWriter } from '../../src/kernel/canonical-writer.ts';
-import { decode } from '../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../src/kernel/codec.ts';
+import { decode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { Input, Message } from '../../src/kernel/contract.ts';
-import { inIdOrder, parseNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import type { TaskRunner } from '../../src/host/task-runner.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import type { Watcher } from '../../src/simulator/recorder.ts';
 import type { Recording } from '../../src/simulator/recording.ts';
-import { SimWorld } from '../../src/simulator/world.ts';
-import type { Progress } from '../../src/simulator/world.ts';
-import { configOf, leadingPuppet, puppet } from './puppet.ts';
-import type { Part } from './puppet.ts';
+import { SimWorld, type Progress } from '../../src/simulator/world.ts';
+import { configOf, leadingPuppet, puppet, type Part } from './puppet.ts';
 import { signerOf } from './signatures.ts';
 
 export const calmNetwork: NetworkEnvironment = {
-  latency: { kind: 'constant', valueUs: 10_000 }, loss: 0, bandwidthBitsPerSecond: 1e12, duplicate: 0, reorder: 0, corrupt: 0,
-  mtuBytes: 1_200, retransmitUs: 200_000, stallLimitUs: 10_000_000, keepAliveUs: 4_000_000, dialTimeoutUs: 3_000_000,
+  latency: { kind: 'constant', valueUs: 10_000 },
+  loss: 0,
+  bandwidthBitsPerSecond: 1e12,
+  duplicate: 0,
+  reorder: 0,
+  corrupt: 0,
+  mtuBytes: 1_200,
+  retransmitUs: 200_000,
+  stallLimitUs: 10_000_000,
+  keepAliveUs: 4_000_000,
+  dialTimeoutUs: 3_000_000,
 };
 const calmDevice: DeviceEnvironment = { flopsPerSecond: 1_000_000, sigma: 0, serviceUs: 0 };
 const calmDisk: DiskEnvironment = { saveUs: 1_000, bytesMax: 1_000_000 };
@@ -100,7 +109,11 @@ export interface Sent {
 const roles: Readonly<Record<string, RoleDefinition>> = { puppet, lead: leadingPuppet };
 
 function specificationsOf({ parts = {}, others = [] }: Setting): NodeSpecification[] {
-  const puppets = Object.entries(parts).map(([id, part]) => ({ id, role: roles[parseNodeId(id)!.role]!, config: configOf(part) }));
+  const puppets = Object.entries(parts).map(([id, part]) => ({
+    id,
+    role: roles[parseNodeId(id)!.role]!,
+    config: configOf(part),
+  }));
   return [...puppets, ...others];
 }
 
@@ -125,15 +138,37 @@ export class SimulatedRun {
     this.#ids = inIdOrder(nodes.map(({ id }) => id));
     // One header for all runs, so that a hash differs only where a record does.
     this.#writer = new TraceWriter({ header: { scenario: null, seed: 0, nodes: [], data: {} }, sha256: sha256Node });
-    const tasks = new Map(nodes.flatMap(({ role }) => role.tasks).map((task): [string, TaskDefinition] => [task.name, task]));
-    const { seed = 1, faults = [], reseed = [], virtualTimeMaxUs = 60_000_000, eventsMax = 1_000_000, pure = false } = setting;
+    const tasks = new Map(
+      nodes.flatMap(({ role }) => role.tasks).map((task): [string, TaskDefinition] => [task.name, task]),
+    );
+    const {
+      seed = 1,
+      faults = [],
+      reseed = [],
+      virtualTimeMaxUs = 60_000_000,
+      eventsMax = 1_000_000,
+      pure = false,
+    } = setting;
     this.world = new SimWorld({
-      seed, salt: 0, nodes, faults, reseed, tasks, virtualTimeMaxUs, eventsMax, pure, pinned: [], blobs: this.blobs,
+      seed,
+      salt: 0,
+      nodes,
+      faults,
+      reseed,
+      tasks,
+      virtualTimeMaxUs,
+      eventsMax,
+      pure,
+      pinned: [],
+      blobs: this.blobs,
       signer: setting.signer ?? signerOf(seed),
       environment: {
-        network: { ...calmNetwork, ...setting.network }, device: { ...calmDevice, ...setting.device },
-        disk: { ...calmDisk, ...setting.disk }, clock: { skewMaxUs: 0, driftMaxPpm: 0, ...setting.clock },
-        startStaggerUs: setting.startStaggerUs ?? 0, ...(setting.radio && { radio: setting.radio }),
+        network: { ...calmNetwork, ...setting.network },
+        device: { ...calmDevice, ...setting.device },
+        disk: { ...calmDisk, ...setting.disk },
+        clock: { skewMaxUs: 0, driftMaxPpm: 0, ...setting.clock },
+        startStaggerUs: setting.startStaggerUs ?? 0,
+        ...(setting.radio && { radio: setting.radio }),
         ...(setting.devices && { devices: setting.devices }),
       },
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
@@ -153,7 +188,9 @@ export class SimulatedRun {
     const trace: Watcher['trace'] = {
       format: 2,
       kinds: recordKinds,
-      get sequence() { return writer.sequence; },
+      get sequence() {
+        return writer.sequence;
+      },
       open: (kind, at, node) => {
         this.#times.set(writer.sequence, at);
         opened = { kind, at, node };
@@ -161,7 +198,8 @@ export class SimulatedRun {
       },
       close: () => {
         const { kind, at, node } = opened;
-        if (kind === recordKinds.input) this.inputRecords.push({ node: this.#ids[node]!, value: decode(value.view().slice())! });
+        if (kind === recordKinds.input)
+          this.inputRecords.push({ node: this.#ids[node]!, value: decode(value.view().slice())! });
         if (kind === recordKinds.commands) this.#noteCommand(at, this.#ids[node]!, value.view());
         writer.append(kind as 1, at, node, value.view());
       },
@@ -215,7 +253,9 @@ export class SimulatedRun {
 
   /** Numbers of the messages of a kind that a node was given, in order. */
   numbersAt(node: NodeId, kind: string): number[] {
-    return this.inputsOf(node, kind).map(({ input }) => (input.event as unknown as { message: { number: number } }).message.number);
+    return this.inputsOf(node, kind).map(
+      ({ input }) => (input.event as unknown as { message: { number: number } }).message.number,
+    );
   }
 
   /** True times of the inputs of a type, in µs. */
@@ -229,7 +269,9 @@ export class SimulatedRun {
 
   /** Identities of the frames that met a fate, in the order in which they met it. */
   fates(name: string): string[] {
-    return this.of('world-frame-fate').filter(({ data }) => data['fate'] === name).map(({ data }) => String(data['frame']));
+    return this.of('world-frame-fate')
+      .filter(({ data }) => data['fate'] === name)
+      .map(({ data }) => String(data['frame']));
   }
 
   hits(id: string): number {

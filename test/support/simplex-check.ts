@@ -11,7 +11,11 @@ export const simplexModel = (values: Partial<Values>) =>
 /** `pass` means that every state was visited, each `always` holds and each `sometimes` was seen. */
 export function checkSimplex(values: Partial<Values>, statesMax: number = Infinity) {
   const model = simplexModel(values);
-  const check = new ModelCheck(model, 'bfs', { ...wholeExploration, statesMax, symmetry: model.symmetry !== undefined });
+  const check = new ModelCheck(model, 'bfs', {
+    ...wholeExploration,
+    statesMax,
+    symmetry: model.symmetry !== undefined,
+  });
   while (!check.advance(100_000));
   if (check.crash !== null) throw check.crash.error;
   const broken = check.verdicts().find(({ kind, verdict }) => kind === 'always' && verdict === 'fails');

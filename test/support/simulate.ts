@@ -1,47 +1,51 @@
+import { gunzipSync } from 'node:zlib';
 /**
  * Small simulations of the built-in roles for tests: real world, real judge, tasks on this thread.
  *
  * Everything is given as data and everything that happened comes back; nothing is written anywhere.
  */
 import * as Schema from 'effect/Schema';
-import { gunzipSync } from 'node:zlib';
 import type { Wrapping } from '../../src/actors/adversaries/define.ts';
 import { chain } from '../../src/actors/chain/system.ts';
+import type { RoleDefinition } from '../../src/actors/define.ts';
 import { inference } from '../../src/actors/inference/system.ts';
 import { market } from '../../src/actors/market/system.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
-import type { RoleDefinition } from '../../src/actors/define.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import type { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
+import type { Environment } from '../../src/faults/environment.ts';
 import type { Fault } from '../../src/faults/faults.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
-import type { Environment } from '../../src/faults/environment.ts';
-import { Evaluation } from '../../src/judge/evaluate.ts';
-import type { EvaluationSummary } from '../../src/judge/evaluate.ts';
 import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/built-in-invariants.ts';
+import { Evaluation, type EvaluationSummary } from '../../src/judge/evaluate.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Observation, Property } from '../../src/kernel/properties.ts';
-import { withoutModules } from '../../src/protocols/define.ts';
-import type { SectionDefinition } from '../../src/protocols/define.ts';
-import { createRegistry } from '../../src/scenario/registry.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { withoutModules, type SectionDefinition } from '../../src/protocols/define.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
 import type { Watcher } from '../../src/simulator/recorder.ts';
 import { RememberingSigner } from '../../src/simulator/signing.ts';
-import { SimWorld } from '../../src/simulator/world.ts';
-import type { Progress } from '../../src/simulator/world.ts';
+import { SimWorld, type Progress } from '../../src/simulator/world.ts';
 import { identitiesOf, publicKeysOf } from './signatures.ts';
 import { systemsOf } from './systems-of.ts';
 
 /** The wide-area profile, `wan`. */
 export const wideArea: Environment = {
   network: {
-    latency: { kind: 'logNormal', medianUs: 40_000, sigma: 0.4 }, loss: 0, bandwidthBitsPerSecond: 100_000_000,
-    duplicate: 0, reorder: 0, corrupt: 0, mtuBytes: 1_200, retransmitUs: 200_000, stallLimitUs: 10_000_000,
-    keepAliveUs: 5_000_000, dialTimeoutUs: 5_000_000,
+    latency: { kind: 'logNormal', medianUs: 40_000, sigma: 0.4 },
+    loss: 0,
+    bandwidthBitsPerSecond: 100_000_000,
+    duplicate: 0,
+    reorder: 0,
+    corrupt: 0,
+    mtuBytes: 1_200,
+    retransmitUs: 200_000,
+    stallLimitUs: 10_000_000,
+    keepAliveUs: 5_000_000,
+    dialTimeoutUs: 5_000_000,
   },
   device: { flopsPerSecond: 1_000_000_000, sigma: 0.3, serviceUs: 20 },
   disk: { saveUs: 2_000, bytesMax: 1_000_000_000 },
@@ -115,22 +119,35 @@ function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   if ('peer' in counts) return [[...roles, ...builtinRoles].find(({ name }) => name === 'peer')!];
   // The section of a ledger would be refused without validators, and that of inference without its model.
   // So would those of the other ways of training without their nodes.
-  const learnsOtherwise = ({ protocols }: RoleDefinition): boolean => protocols.some(({ records }) => 'round-finished' in records);
+  const learnsOtherwise = ({ protocols }: RoleDefinition): boolean =>
+    protocols.some(({ records }) => 'round-finished' in records);
   const unused = new Set([...chain.roles, ...market.roles, ...inference.roles]);
-  return builtinRoles.filter((role) => !unused.has(role) && (role.name in counts || !learnsOtherwise(role)))
+  return builtinRoles
+    .filter((role) => !unused.has(role) && (role.name in counts || !learnsOtherwise(role)))
     .map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 
-function specificationsOf(simulation: Simulation, blobs: BlobStore, identities: SimulatedIdentities): NodeSpecification[] {
+function specificationsOf(
+  simulation: Simulation,
+  blobs: BlobStore,
+  identities: SimulatedIdentities,
+): NodeSpecification[] {
   const { counts, wrap = {} } = simulation;
   const sections = configure(simulation, blobs);
-  const ids = (role: string): NodeId[] => Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
+  const ids = (role: string): NodeId[] =>
+    Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
   return rolesOf(simulation).flatMap((role) => {
     const known = Object.fromEntries(role.knows.map((name) => [name, ids(name)]));
-    const keys = role.knowsKeysOf === undefined ? {} : { publicKeys: publicKeysOf(role.knowsKeysOf.flatMap(ids), identities) };
+    const keys =
+      role.knowsKeysOf === undefined ? {} : { publicKeys: publicKeysOf(role.knowsKeysOf.flatMap(ids), identities) };
     return ids(role.name).map((id) => {
       const wrapping = wrap[id];
-      return { id, role, config: { ...sections, known, counts, ...keys }, ...(wrapping === undefined ? {} : { wrapping }) };
+      return {
+        id,
+        role,
+        config: { ...sections, known, counts, ...keys },
+        ...(wrapping === undefined ? {} : { wrapping }),
+      };
     });
   });
 }
@@ -160,7 +177,10 @@ export function simulate(simulation: Simulation): Simulated {
   const blobs = new BlobStore(sha256Node);
   const identities = identitiesOf(seed);
   const nodes = specificationsOf(simulation, blobs, identities);
-  const trace = new TraceWriter({ header: { scenario: null, seed, nodes: nodes.map(({ id }) => id), data: {} }, sha256: sha256Node });
+  const trace = new TraceWriter({
+    header: { scenario: null, seed, nodes: nodes.map(({ id }) => id), data: {} },
+    sha256: sha256Node,
+  });
   const evaluation = evaluationOf(simulation);
   const observations: Observation[] = [];
   const watcher: Watcher = {
@@ -173,23 +193,24 @@ export function simulate(simulation: Simulation): Simulated {
   };
   const tasks = createRegistry(systemsOf(rolesOf(simulation))).tasks;
   const pinned: Value[] = nodes.map(({ config }) => config);
-  const build = (): SimWorld => new SimWorld({
-    seed,
-    salt: 0,
-    nodes,
-    pure: simulation.pure ?? false,
-    environment: simulation.environment ?? wideArea,
-    faults: simulation.faults ?? [],
-    reseed: [],
-    tasks,
-    runner: new InlineRunner(blobs),
-    blobs,
-    signer: new RememberingSigner(identities, sha256Node),
-    pinned,
-    watcher,
-    virtualTimeMaxUs: simulation.virtualTimeMaxUs ?? 600_000_000,
-    eventsMax: 5_000_000,
-  });
+  const build = (): SimWorld =>
+    new SimWorld({
+      seed,
+      salt: 0,
+      nodes,
+      pure: simulation.pure ?? false,
+      environment: simulation.environment ?? wideArea,
+      faults: simulation.faults ?? [],
+      reseed: [],
+      tasks,
+      runner: new InlineRunner(blobs),
+      blobs,
+      signer: new RememberingSigner(identities, sha256Node),
+      pinned,
+      watcher,
+      virtualTimeMaxUs: simulation.virtualTimeMaxUs ?? 600_000_000,
+      eventsMax: 5_000_000,
+    });
   let world = build();
   world.begin();
   if (simulation.restoreAfter !== undefined) {
@@ -201,10 +222,20 @@ export function simulate(simulation: Simulation): Simulated {
     world.restore(bytes);
   }
   const end = world.advance(Infinity);
-  const summary = evaluation.finish({ sequence: trace.sequence, at: world.now, complete: true, because: 'every client had finished' });
+  const summary = evaluation.finish({
+    sequence: trace.sequence,
+    at: world.now,
+    complete: true,
+    because: 'every client had finished',
+  });
   const { counters } = world;
   return {
-    end, virtualUs: world.now, trace: trace.finish().trace, inputs: counters.inputs, observations, summary,
+    end,
+    virtualUs: world.now,
+    trace: trace.finish().trace,
+    inputs: counters.inputs,
+    observations,
+    summary,
     rejected: Object.fromEntries(counters.rejected),
     faultHits: Object.fromEntries(counters.faultHits),
     bytesByKind: Object.fromEntries(counters.bytesByKind),

@@ -10,7 +10,10 @@ export type Graph = readonly (readonly (number | null)[])[];
 
 /** A model that walks along a graph; `marked` are the states in which its property holds. */
 export function graphModel(
-  graph: Graph, kind: ModelProperty<number>['kind'], marked: ReadonlySet<number>, first: readonly number[] = [0],
+  graph: Graph,
+  kind: ModelProperty<number>['kind'],
+  marked: ReadonlySet<number>,
+  first: readonly number[] = [0],
 ): Model<number, number> {
   return {
     name: 'graph',
@@ -80,13 +83,16 @@ export const programs: fc.Arbitrary<Program> = fc.integer({ min: 2, max: 4 }).ch
     from: small,
     to: small,
     guard: fc.option(fc.record({ variable: fc.integer({ min: 0, max: 2 }), value: small })),
-    effect: fc.option(fc.oneof(
-      fc.record({ variable: fc.integer({ min: 0, max: 1 }), value: small }),
-      fc.record({ bit: fc.integer({ min: 0, max: bits - 1 }) }),
-    )),
+    effect: fc.option(
+      fc.oneof(
+        fc.record({ variable: fc.integer({ min: 0, max: 1 }), value: small }),
+        fc.record({ bit: fc.integer({ min: 0, max: bits - 1 }) }),
+      ),
+    ),
   });
   const condition = fc.record({
-    variable: fc.integer({ min: 0, max: sharedVariables + processes - 1 }), value: fc.integer({ min: 1, max: 2 }),
+    variable: fc.integer({ min: 0, max: sharedVariables + processes - 1 }),
+    value: fc.integer({ min: 1, max: 2 }),
   });
   const property = fc.record({
     kind: fc.constantFrom('always' as const, 'sometimes' as const),
@@ -106,14 +112,21 @@ type ProgramState = readonly number[];
 const nameOf = (variable: number): string => `variable ${variable}`;
 
 /** The model of a program, with a reduction that follows from its text. */
-export function programModel({ processes, lines, properties, isFine, isAimed }: Program): Model<ProgramState, ProgramLine> {
+export function programModel({
+  processes,
+  lines,
+  properties,
+  isFine,
+  isAimed,
+}: Program): Model<ProgramState, ProgramLine> {
   const placeOf = (process: number): number => sharedVariables + process;
   const fails = (state: ProgramState, line: ProgramLine): number | null => {
     if (state[placeOf(line.process)] !== line.from) return placeOf(line.process);
     return line.guard !== null && state[line.guard.variable] !== line.guard.value ? line.guard.variable : null;
   };
-  const groups = isFine ? lines.map((line) => groupOf([line])) : Array.from({ length: processes }, (_, process) =>
-    groupOf(lines.filter((line) => line.process === process)));
+  const groups = isFine
+    ? lines.map((line) => groupOf([line]))
+    : Array.from({ length: processes }, (_, process) => groupOf(lines.filter((line) => line.process === process)));
   const linesOf = (group: number): readonly ProgramLine[] =>
     isFine ? [lines[group]!] : lines.filter((line) => line.process === group);
   return {
@@ -129,7 +142,8 @@ export function programModel({ processes, lines, properties, isFine, isAimed }: 
       return changed;
     },
     properties: properties.map(({ kind, conditions }, index) => {
-      const isSo = (state: ProgramState): boolean => conditions.every(({ variable, value }) => state[variable] === value);
+      const isSo = (state: ProgramState): boolean =>
+        conditions.every(({ variable, value }) => state[variable] === value);
       const all = conditions.map(({ variable }) => nameOf(variable));
       const awaits = (state: ProgramState): readonly string[] => {
         const unmet = conditions.find(({ variable, value }) => state[variable] !== value);
@@ -147,11 +161,12 @@ export function programModel({ processes, lines, properties, isFine, isAimed }: 
     reduction: {
       groups,
       groupOf: (line) => (isFine ? lines.indexOf(line) : line.process),
-      awaits: (state, group) => linesOf(group).flatMap((line) => {
-        const failing = fails(state, line);
-        // A process's own place is changed by the process alone, which is the group where groups are whole processes.
-        return failing === null || (!isFine && failing === placeOf(line.process)) ? [] : [nameOf(failing)];
-      }),
+      awaits: (state, group) =>
+        linesOf(group).flatMap((line) => {
+          const failing = fails(state, line);
+          // A process's own place is changed by the process alone, which is the group where groups are whole processes.
+          return failing === null || (!isFine && failing === placeOf(line.process)) ? [] : [nameOf(failing)];
+        }),
     },
   };
 
@@ -168,15 +183,22 @@ export function programModel({ processes, lines, properties, isFine, isAimed }: 
 }
 
 /** The model of a program whose processes all have the lines of the first few, so that they are interchangeable. */
-export function interchangeableModel({ processes, lines, properties, ...rest }: Program): Model<ProgramState, ProgramLine> {
+export function interchangeableModel({
+  processes,
+  lines,
+  properties,
+  ...rest
+}: Program): Model<ProgramState, ProgramLine> {
   const everyProcess = Array.from({ length: processes }, (_, process) => process);
   const model = programModel({
     ...rest,
     processes,
     lines: everyProcess.flatMap((process) => lines.slice(0, 5).map((line) => ({ ...line, process }))),
     // Places of single processes are no matter for a property that has to say the same of renamed states.
-    properties: properties.map(({ kind, conditions }) => (
-      { kind, conditions: conditions.map(({ variable, value }) => ({ variable: variable % sharedVariables, value })) })),
+    properties: properties.map(({ kind, conditions }) => ({
+      kind,
+      conditions: conditions.map(({ variable, value }) => ({ variable: variable % sharedVariables, value })),
+    })),
   });
   return {
     ...model,

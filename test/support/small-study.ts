@@ -5,17 +5,17 @@
  */
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
-import { estimatesTable } from '../../src/report/study/tables.ts';
-import { csvOf } from '../../src/report/table.ts';
-import { startBackendOnNode } from '../../src/platform/backend.ts';
-import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
-import { createRegistry } from '../../src/scenario/registry.ts';
-import { readDataFiles } from '../../src/scenario/data/data-files.ts';
-import { problemText } from '../../src/scenario/problems.ts';
 import { RunMaker } from '../../src/analysis/processes/make-run.ts';
+import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
 import { planStudy } from '../../src/analysis/study/plan.ts';
 import { readStudy } from '../../src/analysis/study/study-file.ts';
 import { summarize } from '../../src/analysis/study/summary.ts';
+import { startBackendOnNode } from '../../src/platform/backend.ts';
+import { estimatesTable } from '../../src/report/study/tables.ts';
+import { csvOf } from '../../src/report/table.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
+import { problemText } from '../../src/scenario/problems.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
 
 /** The table of a study's small grid. Throws when the study is wrong, or needs data files. */
 export async function smallTable(study: string): Promise<string> {
@@ -33,6 +33,7 @@ export async function smallTable(study: string): Promise<string> {
   if (data.kind !== 'read') throw new Error(`${study} needs data files`);
   const options = { registry, files: data.files, measures: plan.measures };
   const entries: LedgerEntry[] = [];
-  for (const { scenario, key, id } of plan.runs) entries.push({ ...key, id, attempts: 1, ...(await maker.make(scenario, options)) });
+  for (const { scenario, key, id } of plan.runs)
+    entries.push({ ...key, id, attempts: 1, ...(await maker.make(scenario, options)) });
   return csvOf(estimatesTable(summarize(plan, entries)));
 }

@@ -1,7 +1,6 @@
 /** A SOCKS5 server for tests (RFC 1928, RFC 1929). It connects only to the loopback ports of its own table. */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import { freePort } from './ports.ts';
 
@@ -59,7 +58,8 @@ export class SocksServer {
     socket.write(Uint8Array.of(5, method));
     if (this.login !== undefined) {
       await read(socket, 1);
-      if (`${await readField(socket)}:${await readField(socket)}` !== this.login) return socket.end(Uint8Array.of(1, 1));
+      if (`${await readField(socket)}:${await readField(socket)}` !== this.login)
+        return socket.end(Uint8Array.of(1, 1));
       socket.write(Uint8Array.of(1, 0));
     }
     const host = (await read(socket, 4))[3] === 1 ? (await read(socket, 4)).join('.') : String(await readField(socket));
@@ -70,6 +70,9 @@ export class SocksServer {
     socket.write(reply(0));
     if (this.behaviour === 'pretends') return socket.once('data', () => socket.end('not the peer\r\n\r\n'));
     const onward = this.#kept(connect(port, '127.0.0.1')).on('close', () => socket.end());
-    return socket.on('close', () => onward.end()).pipe(onward).pipe(socket);
+    return socket
+      .on('close', () => onward.end())
+      .pipe(onward)
+      .pipe(socket);
   }
 }

@@ -1,3 +1,4 @@
+import { compute, type IssuedCommand, type RoleDefinition } from '../../src/actors/define.ts';
 /**
  * Workers that send something other than what they learned: what a committee must refuse or prove.
  *
@@ -7,8 +8,6 @@
 import { worker } from '../../src/actors/learning/worker.ts';
 import { submit, train, trainTask } from '../../src/actors/learning/worker/actions.ts';
 import type { WorkerContext, WorkerEvent } from '../../src/actors/learning/worker/context.ts';
-import { compute } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleDefinition } from '../../src/actors/define.ts';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
 import type { Message, SendCommand } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
@@ -29,7 +28,11 @@ const spoil: TaskDefinition = {
   small: () => true,
   run: (input, context) => {
     const { value, bytes } = input as SpoilInput;
-    return { update: context.write(new Uint8Array(new Float32Array(bytes / 4).fill(Number(value)).buffer)), samples: 200, loss: 0 };
+    return {
+      update: context.write(new Uint8Array(new Float32Array(bytes / 4).fill(Number(value)).buffer)),
+      samples: 200,
+      loss: 0,
+    };
   },
 };
 
@@ -40,11 +43,16 @@ export function workersThatSpoil(spoiled: readonly NodeId[], { value, extraBytes
   const planted = altered(train, (honestly, given) => {
     const { weights, round, presence } = given.context;
     if (!spoiled.includes(presence.self) || weights === null) return honestly(given);
-    return { commands: [compute(spoil.name, `round-${round}`, { weights, value: String(value), bytes: weights.bytes + extraBytes })] };
+    return {
+      commands: [
+        compute(spoil.name, `round-${round}`, { weights, value: String(value), bytes: weights.bytes + extraBytes }),
+      ],
+    };
   });
   const isTrainingOfRound = ({ context, event }: Step): boolean =>
     (event.type === 'computed' || event.type === 'computeFailed') &&
-    [trainTask, spoil.name].includes(event.task) && event.key === `round-${context.round}`;
+    [trainTask, spoil.name].includes(event.task) &&
+    event.key === `round-${context.round}`;
   return withActions({ ...worker, tasks: [...worker.tasks, spoil] }, { train: planted }, { isTrainingOfRound });
 }
 
@@ -54,7 +62,10 @@ export type Saying = SendCommand & { readonly message: UpdateSubmitted | UpdateC
 /** Workers of which some say something other than honest ones when they submit an update. */
 export function workersThatSay(
   lying: readonly NodeId[],
-  instead: (honest: readonly Saying[], context: WorkerContext) => readonly { readonly to: NodeId; readonly message: Message }[],
+  instead: (
+    honest: readonly Saying[],
+    context: WorkerContext,
+  ) => readonly { readonly to: NodeId; readonly message: Message }[],
 ): RoleDefinition {
   const planted = altered(submit, (honestly, given) => {
     const deed = honestly(given);

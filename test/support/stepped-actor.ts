@@ -36,7 +36,12 @@ export class SteppedActor {
   }
 
   tell(event: InputEvent): this {
-    const result = step(this.#role, this.#self, this.#snapshot, { at: this.#atUs, mono: this.#atUs, dice: this.#atUs * 7_919, event });
+    const result = step(this.#role, this.#self, this.#snapshot, {
+      at: this.#atUs,
+      mono: this.#atUs,
+      dice: this.#atUs * 7_919,
+      event,
+    });
     this.#snapshot = result.snapshot;
     this.commands = result.commands;
     return this;
@@ -58,7 +63,8 @@ export class SteppedActor {
   get #timers(): Record<string, string> {
     const timers: Record<string, string> = {};
     for (const node of this.#snapshot._nodes) {
-      for (const { delay, eventType } of node.after as unknown as { delay: string; eventType: string }[]) timers[delay] = eventType;
+      for (const { delay, eventType } of node.after as unknown as { delay: string; eventType: string }[])
+        timers[delay] = eventType;
     }
     return timers;
   }
@@ -77,7 +83,9 @@ export class SteppedActor {
 
   /** Messages sent in the latest step, with their receivers. */
   get sent(): readonly { to: NodeId; message: Message }[] {
-    return this.commands.flatMap((command) => (command.type === 'send' ? [{ to: command.to, message: command.message }] : []));
+    return this.commands.flatMap((command) =>
+      command.type === 'send' ? [{ to: command.to, message: command.message }] : [],
+    );
   }
 
   get sentKinds(): readonly string[] {

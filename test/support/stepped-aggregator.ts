@@ -23,7 +23,8 @@ export class SteppedAggregator extends SteppedActor {
     const all: StepCommand[] = [...this.commands];
     for (let next = 0; next < all.length; next += 1) {
       const command = all[next]!;
-      if (command.type === 'save') all.push(...this.tell({ type: 'saved', key: command.key, ticket: command.ticket }).commands);
+      if (command.type === 'save')
+        all.push(...this.tell({ type: 'saved', key: command.key, ticket: command.ticket }).commands);
     }
     this.commands = all;
     return this;
@@ -32,14 +33,20 @@ export class SteppedAggregator extends SteppedActor {
   /** The disk refuses the saves of the latest step. */
   refuseSave(): this {
     for (const command of this.commands) {
-      if (command.type === 'save') this.tell({ type: 'saveFailed', key: command.key, ticket: command.ticket, reason: 'diskFull' });
+      if (command.type === 'save')
+        this.tell({ type: 'saveFailed', key: command.key, ticket: command.ticket, reason: 'diskFull' });
     }
     return this;
   }
 
   /** All tasks of a name end; `commands` are those of all steps since. */
   finish(name: string, result: (input: ValueMap) => Value): this {
-    return this.#end(name, ({ task, key, input }) => ({ type: 'computed', task, key, result: result(input as ValueMap) }));
+    return this.#end(name, ({ task, key, input }) => ({
+      type: 'computed',
+      task,
+      key,
+      result: result(input as ValueMap),
+    }));
   }
 
   /** All tasks of a name are refused. */
@@ -57,12 +64,16 @@ export class SteppedAggregator extends SteppedActor {
 
   /** Tasks that the latest steps began, without their keys. */
   get began(): readonly string[] {
-    return this.commands.flatMap((command) => (command.type === 'compute' ? [command.task.replace('learning/', '')] : []));
+    return this.commands.flatMap((command) =>
+      command.type === 'compute' ? [command.task.replace('learning/', '')] : [],
+    );
   }
 
   /** Kinds of the decrees that the latest steps saved. */
   get decrees(): readonly string[] {
-    const saved = this.commands.flatMap((command) => (command.type === 'save' && command.key.startsWith('log/') ? [command.value] : []));
+    const saved = this.commands.flatMap((command) =>
+      command.type === 'save' && command.key.startsWith('log/') ? [command.value] : [],
+    );
     return saved.flatMap((value) => (value === null ? [] : [(value as { decree: { kind: string } }).decree.kind]));
   }
 }

@@ -1,8 +1,13 @@
 /** An adversary of learning, driven by hand: what its worker asks, what that learns, what its tap brings. */
-import type { AdversaryCommand, AdversaryDefinition, AdversaryStart, Given, Turn } from '../../src/actors/adversaries/define.ts';
+import type {
+  AdversaryCommand,
+  AdversaryDefinition,
+  AdversaryStart,
+  Given,
+  Turn,
+} from '../../src/actors/adversaries/define.ts';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
-import { compute, send } from '../../src/actors/define.ts';
-import type { IssuedCommand } from '../../src/actors/define.ts';
+import { compute, send, type IssuedCommand } from '../../src/actors/define.ts';
 import { present } from '../../src/kernel/assert.ts';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
 import type { Value } from '../../src/kernel/codec.ts';
@@ -12,13 +17,22 @@ import { stamp } from './planted-role.ts';
 import { blobNamed } from './stepped-actor.ts';
 
 /** The adversary of a name. */
-export const adversaryOf = (name: string): AdversaryDefinition => present(builtinAdversaries.get(name), `the adversary ${name}`);
+export const adversaryOf = (name: string): AdversaryDefinition =>
+  present(builtinAdversaries.get(name), `the adversary ${name}`);
 
 /** A round's training, as a worker asks for it. */
 export function training(round: number): IssuedCommand {
   return compute('learning/train', `round-${round}`, {
-    model: { name: 'bowl', dimensions: 16 }, weights: blobNamed('e'), shard: null, seed: 1, worker: 'worker-00', round,
-    epochs: 2, batch: 32, rate: 0.1, momentum: 0.9,
+    model: { name: 'bowl', dimensions: 16 },
+    weights: blobNamed('e'),
+    shard: null,
+    seed: 1,
+    worker: 'worker-00',
+    round,
+    epochs: 2,
+    batch: 32,
+    rate: 0.1,
+    momentum: 0.9,
   } as unknown as Value);
 }
 
@@ -51,7 +65,16 @@ export class SteppedLiar {
   constructor(name: string, more: Partial<AdversaryStart> = {}) {
     this.#definition = adversaryOf(name);
     const options = { ...this.#definition.reads, ...more.options };
-    const start = { self: 'worker-00', incarnation: 0, config: {}, liars: ['worker-00'], honest: [], ...stamp, ...more, options };
+    const start = {
+      self: 'worker-00',
+      incarnation: 0,
+      config: {},
+      liars: ['worker-00'],
+      honest: [],
+      ...stamp,
+      ...more,
+      options,
+    };
     this.#memory = this.#definition.start(start);
   }
 

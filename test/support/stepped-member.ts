@@ -8,15 +8,19 @@ import type { Message } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { LogCommand, Evidence } from '../../src/protocols/learning/round-commit/messages.ts';
 import { configurationWith, emptyDisk } from '../actors/learning/configurations.ts';
-import { SteppedAggregator } from './stepped-aggregator.ts';
 import { blobNamed } from './stepped-actor.ts';
+import { SteppedAggregator } from './stepped-aggregator.ts';
 
 export const workers = ['worker-00', 'worker-01', 'worker-02', 'worker-03', 'worker-04', 'worker-05'];
 export const own = workers.slice(0, 4);
 export const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
 
-export const update = (round: number, digit = 'a', samples = 200): Message =>
-  ({ kind: 'UpdateSubmitted', round, update: blobNamed(digit), samples });
+export const update = (round: number, digit = 'a', samples = 200): Message => ({
+  kind: 'UpdateSubmitted',
+  round,
+  update: blobNamed(digit),
+  samples,
+});
 export const modelNamed = (digit: string) => ({ digest: digit.repeat(64), bytes: 64 });
 
 const beginning: readonly LogCommand[] = [
@@ -40,12 +44,28 @@ type Frame = {
 
 /** A frame of the leader, whose entries follow on the previous index. */
 export function appended(frame: Frame): Message {
-  const { sequence, previousIndex, decrees = [], evidence, commitIndex = 0, version = 1, serving = members, term = 1 } = frame;
+  const {
+    sequence,
+    previousIndex,
+    decrees = [],
+    evidence,
+    commitIndex = 0,
+    version = 1,
+    serving = members,
+    term = 1,
+  } = frame;
   const entries = decrees.map((decree, place) => ({ index: previousIndex + 1 + place, term, decree }));
   return {
-    kind: 'EntriesAppended', term, sequence, previousIndex, previousTerm: previousIndex === 0 ? 0 : 1, entries,
+    kind: 'EntriesAppended',
+    term,
+    sequence,
+    previousIndex,
+    previousTerm: previousIndex === 0 ? 0 : 1,
+    entries,
     evidence: evidence === undefined ? [] : [{ index: previousIndex + 1, evidence }],
-    commitIndex, bulletin: { version, serving }, crashVector: [0, 0, 0],
+    commitIndex,
+    bulletin: { version, serving },
+    crashVector: [0, 0, 0],
   } as unknown as Message;
 }
 
@@ -86,13 +106,22 @@ export function elected(actor: SteppedAggregator, term = 1): SteppedAggregator {
 }
 
 /** What another member answers when it has everything up to an index on disk. */
-export const answered = (sequence: number, index: number, term = 1): Message =>
-  ({ kind: 'EntriesAnswered', term, sequence, accepted: true, index, crashVector: [0, 0, 0] });
+export const answered = (sequence: number, index: number, term = 1): Message => ({
+  kind: 'EntriesAnswered',
+  term,
+  sequence,
+  accepted: true,
+  index,
+  crashVector: [0, 0, 0],
+});
 
 /** A leader whose first round is open. */
 export function leading(sections = {}): SteppedAggregator {
   const actor = elected(joined(sections)).hear('aggregator-02', answered(1, 1));
-  actor.hear('client-00', { kind: 'TrainingRequested', attempt: 1 }).finish('first-weights', () => ({ weights: blobNamed('0') })).save();
+  actor
+    .hear('client-00', { kind: 'TrainingRequested', attempt: 1 })
+    .finish('first-weights', () => ({ weights: blobNamed('0') }))
+    .save();
   actor.hear('aggregator-02', answered(2, 2));
   for (const worker of workers) actor.hear(worker, { kind: 'JoinRequested', attempt: 1, holding: null });
   return confirmed(actor.save().hear('aggregator-02', answered(3, 3)));

@@ -6,13 +6,23 @@ import { simulateScenario } from '../../src/run/simulate.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 
 /** `path` is from the root of the project. Throws if the scenario is refused. */
-export async function swarmRun(path: string, seed: number, overrides: readonly string[] = [], how = { twice: false, pure: false }) {
+export async function swarmRun(
+  path: string,
+  seed: number,
+  overrides: readonly string[] = [],
+  how = { twice: false, pure: false },
+) {
   const file = fileURLToPath(new URL(path, new URL('../..', import.meta.url)));
   const loaded = await loadScenario({ file, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   const observations: Observation[] = [];
   const { verdict, measures = {} } = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, replayLine: '-', ...how,
+    scenarioFile: file,
+    files: new Map(),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    replayLine: '-',
+    ...how,
     onObservation: (observation) => void observations.push(observation),
   });
   const of = (kind: string): Observation[] => observations.filter((observation) => observation.kind === kind);

@@ -1,4 +1,7 @@
-/** SwiftShader, the software device of Debian's chromium-common, for tests of WebGPU. ORRERY_SWIFTSHADER names another folder. */
+/**
+ * SwiftShader, the software device of Debian's chromium-common, for tests of WebGPU. ORRERY_SWIFTSHADER names another
+ * folder.
+ */
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -14,13 +17,17 @@ export const hasSwiftShader = existsSync(driver);
 export const swiftShaderFlags = ['--enable-unsafe-webgpu', '--use-webgpu-adapter=swiftshader'];
 
 /** Makes a driver the only one of Vulkan. Older loaders know only the second variable. */
-export const vulkanDriver = (file: string): Record<string, string> => ({ VK_DRIVER_FILES: file, VK_ICD_FILENAMES: file });
+export const vulkanDriver = (file: string): Record<string, string> => ({
+  VK_DRIVER_FILES: file,
+  VK_ICD_FILENAMES: file,
+});
 
 /** Until the end of the test, the processes that it starts use SwiftShader and get `more` variables. */
 export function useSwiftShader(more: Readonly<Record<string, string>> = {}): void {
   // The folder has Vulkan's loader too.
   const libraries = [process.env['LD_LIBRARY_PATH'], folder].filter(Boolean).join(delimiter);
-  for (const [name, value] of Object.entries({ ...vulkanDriver(driver), LD_LIBRARY_PATH: libraries, ...more })) vi.stubEnv(name, value);
+  for (const [name, value] of Object.entries({ ...vulkanDriver(driver), LD_LIBRARY_PATH: libraries, ...more }))
+    vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());
 }
 

@@ -1,18 +1,17 @@
 /**
- * A transport as a program: `node talking-node.ts INDEX ADDRESS` is one of three peers that meet at the address, which is
- * that of the first. The second and the third greet each other when something comes in, and from then on each answers the
- * other. What happens is printed, a line each: `heard`, what the links say, and how many addresses the node has, how many
- * peers it is connected with, and how many of them through a relay.
+ * A transport as a program: `node talking-node.ts INDEX ADDRESS` is one of three peers that meet at the address, which
+ * is that of the first. The second and the third greet each other when something comes in, and from then on each
+ * answers the other. What happens is printed, a line each: `heard`, what the links say, and how many addresses the node
+ * has, how many peers it is connected with, and how many of them through a relay.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
+import { startTransport } from '../../src/live/node/transport/start-transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { startTransport } from '../../src/live/node/transport/start-transport.ts';
 
 const [index, address] = [Number(process.argv[2]), process.argv[3]!];
 const ids = [0, 1, 2].map((number) => makeNodeId('peer', number));
@@ -25,16 +24,33 @@ function tell(to: NodeId): void {
   const message = { kind: 'Counted', count: (count += 1) };
   const bytes = encode(message);
   transport.send({
-    from: self, incarnation: 0, to, kind: message.kind, key: '', occurrence: count, drawKey: seedKey(1, 0), protocol: 'echo',
-    transport: 'stream', message, bytes, sizeBytes: bytes.length, blobBytes: 0, urgent: false, cause: 0,
+    from: self,
+    incarnation: 0,
+    to,
+    kind: message.kind,
+    key: '',
+    occurrence: count,
+    drawKey: seedKey(1, 0),
+    protocol: 'echo',
+    transport: 'stream',
+    message,
+    bytes,
+    sizeBytes: bytes.length,
+    blobBytes: 0,
+    urgent: false,
+    cause: 0,
   });
 }
 
 const transport = await startTransport({
-  id: self, secret: secretOf(self), medium: 'tcp', blobs: new BlobStore(sha256Node),
+  id: self,
+  secret: secretOf(self),
+  medium: 'tcp',
+  blobs: new BlobStore(sha256Node),
   peers: ids.map((id) => ({ id, publicKey: ed25519Node.signerOf(secretOf(id)).publicKey, addresses: [] })),
   protocols: [{ name: 'echo', version: 1 }],
-  listen: serves ? [address] : [], bootstrap: serves ? [] : [address],
+  listen: serves ? [address] : [],
+  bootstrap: serves ? [] : [address],
   relaying: { serves, isServed: !serves },
   limits: { keepAliveMs: 200 },
   events: {

@@ -50,17 +50,35 @@ export const queueSpecification: SequentialSpecification<readonly number[], Queu
   sameResult: Object.is,
 };
 
-export const wrote = (value: number, from: number, to: number, register = 'x'): TimedOperation<Access, number> =>
-  ({ operation: write(register, value), result: value, from, to });
-export const beganToWrite = (value: number, from: number, register = 'x'): TimedOperation<Access, number> =>
-  ({ operation: write(register, value), from });
-export const wasRead = (value: number, from: number, to: number, register = 'x'): TimedOperation<Access, number> =>
-  ({ operation: read(register), result: value, from, to });
+export const wrote = (value: number, from: number, to: number, register = 'x'): TimedOperation<Access, number> => ({
+  operation: write(register, value),
+  result: value,
+  from,
+  to,
+});
+export const beganToWrite = (value: number, from: number, register = 'x'): TimedOperation<Access, number> => ({
+  operation: write(register, value),
+  from,
+});
+export const wasRead = (value: number, from: number, to: number, register = 'x'): TimedOperation<Access, number> => ({
+  operation: read(register),
+  result: value,
+  from,
+  to,
+});
 
-export const put = (value: number, from: number, to: number): TimedOperation<QueueAccess, number> =>
-  ({ operation: { put: value }, result: value, from, to });
-export const took = (value: number, from: number, to: number): TimedOperation<QueueAccess, number> =>
-  ({ operation: 'take', result: value, from, to });
+export const put = (value: number, from: number, to: number): TimedOperation<QueueAccess, number> => ({
+  operation: { put: value },
+  result: value,
+  from,
+  to,
+});
+export const took = (value: number, from: number, to: number): TimedOperation<QueueAccess, number> => ({
+  operation: 'take',
+  result: value,
+  from,
+  to,
+});
 
 /** Up to `lengthMax` operations on registers x and y, with results that are often possible and often not. */
 export function anyRegisterHistory(lengthMax: number): fc.Arbitrary<TimedOperation<Access, number>[]> {
@@ -70,8 +88,11 @@ export function anyRegisterHistory(lengthMax: number): fc.Arbitrary<TimedOperati
     fc.record({ register: fc.constantFrom('x', 'y') }),
   );
   const timed = fc.record({ access, moments, value: fc.nat(2), pending: fc.nat(4) });
-  return fc.array(timed.map(({ access: operation, moments: [from, lasting], value, pending }) => {
-    if (pending === 0) return { operation, from };
-    return { operation, from, to: from + lasting, result: 'write' in operation ? operation.write : value };
-  }), { maxLength: lengthMax });
+  return fc.array(
+    timed.map(({ access: operation, moments: [from, lasting], value, pending }) => {
+      if (pending === 0) return { operation, from };
+      return { operation, from, to: from + lasting, result: 'write' in operation ? operation.write : value };
+    }),
+    { maxLength: lengthMax },
+  );
 }

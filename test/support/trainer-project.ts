@@ -24,14 +24,26 @@ export class TrainerProject {
 
   constructor(training: object = {}, words: object = {}, folder: string = temporaryFolder()) {
     this.folder = folder;
-    const rows = Array.from({ length: 90 }, (_, row) => `${(row % 3) + (row % 7) / 9},${(row % 5) / 3},${'abc'[row % 3]}`);
+    const rows = Array.from(
+      { length: 90 },
+      (_, row) => `${(row % 3) + (row % 7) / 9},${(row % 5) / 3},${'abc'[row % 3]}`,
+    );
     this.write('table.csv', ['u,v,label', ...rows].join('\n'));
-    this.write('trainer.mjs', stripTypeScriptTypes(readFileSync(join(import.meta.dirname, 'planted-trainer.ts'), 'utf8')));
-    this.write('small.yaml', JSON.stringify({
-      name: 'small', draws: 2, nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
-      training: { trainer: planted(), dataset: 'csv:table.csv', rounds: 2, quorum: '50%', ...training },
-      expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: 'training finished' }], ...words,
-    }));
+    this.write(
+      'trainer.mjs',
+      stripTypeScriptTypes(readFileSync(join(import.meta.dirname, 'planted-trainer.ts'), 'utf8')),
+    );
+    this.write(
+      'small.yaml',
+      JSON.stringify({
+        name: 'small',
+        draws: 2,
+        nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
+        training: { trainer: planted(), dataset: 'csv:table.csv', rounds: 2, quorum: '50%', ...training },
+        expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: 'training finished' }],
+        ...words,
+      }),
+    );
   }
 
   write(name: string, text: string): void {
@@ -48,7 +60,17 @@ export class TrainerProject {
 
   /** Runs the scenario into the folder `run`. */
   async run(...words: readonly string[]): Promise<Ended & VerdictFile> {
-    const ended = await this.orrery('run', 'small.yaml', '--out', 'run', '--no-report', '--json', '--threads', '1', ...words);
+    const ended = await this.orrery(
+      'run',
+      'small.yaml',
+      '--out',
+      'run',
+      '--no-report',
+      '--json',
+      '--threads',
+      '1',
+      ...words,
+    );
     return { ...ended, ...(JSON.parse(ended.stdout) as VerdictFile) };
   }
 
@@ -58,6 +80,8 @@ export class TrainerProject {
   }
 
   leftBehind(): readonly string[] {
-    return this.starts().filter((line) => isAlive(Number.parseInt(line, 10)) || existsSync(line.slice(line.indexOf(' ') + 1)));
+    return this.starts().filter(
+      (line) => isAlive(Number.parseInt(line, 10)) || existsSync(line.slice(line.indexOf(' ') + 1)),
+    );
   }
 }

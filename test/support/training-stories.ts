@@ -6,34 +6,44 @@
  */
 import { expect } from 'vitest';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../src/faults/faults.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { membersFor } from '../../src/protocols/learning/work-sharing/rules.ts';
-import { simulate } from './simulate.ts';
-import type { Simulated, Simulation } from './simulate.ts';
+import { simulate, type Simulated, type Simulation } from './simulate.ts';
 
 /**
  * Seeds, or moments of a fault, with which one story is told: the quick tests take the first alone, and
  * test/actors/learning/stories.long.test.ts tells the same stories with all of them.
  */
 export const variants = (...all: readonly number[]): readonly number[] =>
-  (process.env['STORY_VARIANTS'] === 'all' ? all : all.slice(0, 1));
+  process.env['STORY_VARIANTS'] === 'all' ? all : all.slice(0, 1);
 
 /** Five aggregators, as most stories have. */
 export const committeeOfFive = { bootstrap: 3, aggregator: 5, worker: 12, client: 2 };
 
 export const ids = (role: string, count: number, from = 0): NodeId[] =>
   Array.from({ length: count }, (_, index) => makeNodeId(role, from + index));
-export const nodes = (role: string, count: number, from = 0): Selection => ({ kind: 'nodes', nodes: ids(role, count, from) });
+export const nodes = (role: string, count: number, from = 0): Selection => ({
+  kind: 'nodes',
+  nodes: ids(role, count, from),
+});
 export const these = (...named: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes: named });
 /** Whoever leads when the fault begins. */
 export const theLeader: Selection = { kind: 'state', role: 'aggregator', state: 'leader' };
 
 export const atMs = (ms: number): Trigger => ({ kind: 'time', atUs: ms * 1_000 });
 export const inRound = (round: number, offsetUs = 0): Trigger => at('round-opened', { round }, offsetUs);
-export const at = (record: string, where: Readonly<Record<string, string | number>> = {}, offsetUs = 0): Trigger =>
-  ({ kind: 'record', record, where, offsetUs });
-export const fault = (trigger: Trigger, effect: FaultEffect, id = 'fault'): Fault => ({ id, drawn: false, trigger, effect });
+export const at = (record: string, where: Readonly<Record<string, string | number>> = {}, offsetUs = 0): Trigger => ({
+  kind: 'record',
+  record,
+  where,
+  offsetUs,
+});
+export const fault = (trigger: Trigger, effect: FaultEffect, id = 'fault'): Fault => ({
+  id,
+  drawn: false,
+  trigger,
+  effect,
+});
 
 /** The run ended because all clients had what they wanted, and nothing was found. */
 export function expectPassed(run: Simulated, clients = committeeOfFive.client): void {

@@ -2,9 +2,9 @@
  * What every transport promises, as cases that run over each medium.
  */
 import { expect } from 'vitest';
+import { decodeMessage } from '../../src/host/frames.ts';
 import { equalBytes } from '../../src/kernel/bytes.ts';
 import { BlobsMissing } from '../../src/live/node/transport/blob-exchange.ts';
-import { decodeMessage } from '../../src/host/frames.ts';
 import type { LiveNode, LiveNodes } from './live-nodes.ts';
 
 export interface TransportCase {
@@ -47,7 +47,9 @@ const frames: readonly TransportCase[] = [
       }
       await c.until(() => c.arrived.length === 4_500);
       const of = (node: LiveNode, protocol: string): unknown[] =>
-        c.arrived.filter((one) => one.from === node.id && one.protocol === protocol).map(({ bytes }) => decodeMessage(bytes)?.['value']);
+        c.arrived
+          .filter((one) => one.from === node.id && one.protocol === protocol)
+          .map(({ bytes }) => decodeMessage(bytes)?.['value']);
       expect(of(a, 'echo')).toEqual(upTo(1_500));
       expect(of(b, 'other')).toEqual(upTo(1_500));
       expect(of(a, 'other')).toEqual(upTo(1_500).map((index) => 0 - index));
@@ -199,7 +201,8 @@ const stillness: readonly TransportCase[] = [
       for (const large of upTo(100)) a.send(b.id, `${large}`.padEnd(60_000), 'other');
       // Two other nodes begin later and have more to do: they connect, talk and fetch a larger blob.
       c.send(d.id, 0);
-      const sentinel = d.until(() => d.arrived.length === 1)
+      const sentinel = d
+        .until(() => d.arrived.length === 1)
         .then(() => c.transport.fetch(d.id, [d.blobs.put(new Uint8Array(500_000))]))
         .then(() => 'nothing');
       expect(await Promise.race([sentinel, fetched, b.until(() => b.arrived.length > 1)])).toBe('nothing');
@@ -279,7 +282,9 @@ const blobs: readonly TransportCase[] = [
       const missing = { blob: '0'.repeat(64), bytes: 10 };
       const words = 'blobs that peer-00 named did not arrive: it no longer has 000000000000';
       await expect(b.transport.fetch(a.id, [missing])).rejects.toThrow(words);
-      await expect(b.transport.fetch(a.id, [{ ...missing, bytes: 1_001 }])).rejects.toThrow('1001 bytes are more than 1000');
+      await expect(b.transport.fetch(a.id, [{ ...missing, bytes: 1_001 }])).rejects.toThrow(
+        '1001 bytes are more than 1000',
+      );
       await a.transport.close();
       await expect(b.transport.fetch(a.id, [missing])).rejects.toThrow(BlobsMissing);
     },

@@ -1,4 +1,7 @@
-/** Clients and a server of tunnels in harnesses, driven by operations as live ends are. Routes deliver at once, unless silenced. */
+/**
+ * Clients and a server of tunnels in harnesses, driven by operations as live ends are. Routes deliver at once, unless
+ * silenced.
+ */
 import type { RoleDefinition } from '../../src/actors/define.ts';
 import { tunnelClient } from '../../src/actors/tunnels/client.ts';
 import { tunnelServer } from '../../src/actors/tunnels/server.ts';
@@ -8,23 +11,25 @@ import { toHex } from '../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { actorHarness } from '../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../src/testing/actor-harness.ts';
+import { actorHarness, type ActorHarness } from '../../src/testing/actor-harness.ts';
 
 export const secretOf = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 export const keyOf = (number: number): string => toHex(primitivesNode.publicKey(secretOf(number)));
 const [serverKey, ticketKey, clients] = [keyOf(100), keyOf(101), [keyOf(1), keyOf(2)]];
 
 /** The role, with these acts in the place of those of the same names. */
-export const withActs = (role: RoleDefinition, ...acts: readonly AnyAct[]): RoleDefinition =>
-  ({ ...role, acts: role.acts!.map((act) => acts.find(({ name }) => name === act.name) ?? act) });
+export const withActs = (role: RoleDefinition, ...acts: readonly AnyAct[]): RoleDefinition => ({
+  ...role,
+  acts: role.acts!.map((act) => acts.find(({ name }) => name === act.name) ?? act),
+});
 
 /** Gives how an operation has ended so far. */
 export type Pending = () => OperationOutcome | undefined;
 
 export function resultOf<Result>(pending: Pending): Result {
   const outcome = pending();
-  if (outcome === undefined || !('result' in outcome)) throw new Error(`the operation has no result: ${JSON.stringify(outcome)}`);
+  if (outcome === undefined || !('result' in outcome))
+    throw new Error(`the operation has no result: ${JSON.stringify(outcome)}`);
   return outcome.result as Result;
 }
 
@@ -73,7 +78,10 @@ export class TunnelRig {
   /** A new flow, by its names at the client and at the server. */
   flow(client: ActorHarness): [string, string] {
     const opened = this.ask(client, 'tunnel-open');
-    return [resultOf<{ flow: string }>(opened).flow, resultOf<{ flow: string }>(this.ask(this.server, 'tunnel-accept')).flow];
+    return [
+      resultOf<{ flow: string }>(opened).flow,
+      resultOf<{ flow: string }>(this.ask(this.server, 'tunnel-accept')).flow,
+    ];
   }
 
   write(end: ActorHarness, flow: string, content: Uint8Array): Pending {
@@ -81,7 +89,8 @@ export class TunnelRig {
   }
 
   pass(ms: number, stepMs = 50): void {
-    for (let passed = 0; passed < ms; passed += stepMs) for (const end of [this.server, ...this.clients]) this.#deliver(end.pass(stepMs));
+    for (let passed = 0; passed < ms; passed += stepMs)
+      for (const end of [this.server, ...this.clients]) this.#deliver(end.pass(stepMs));
   }
 
   dataOf(kind: string): ValueMap[] {
@@ -94,8 +103,15 @@ export class TunnelRig {
     this.rejected.push(...end.rejected);
     for (const { to, message } of end.sent) {
       const [route, index] = to.split('#') as [string, string?];
-      if (end === this.server) this.#queue.push({ way: `${route} down`, to: this.clients[Number(index)]!, from: route, message });
-      else this.#queue.push({ way: `${route} up`, to: this.server, from: `${route}#${this.clients.indexOf(end)}`, message });
+      if (end === this.server)
+        this.#queue.push({ way: `${route} down`, to: this.clients[Number(index)]!, from: route, message });
+      else
+        this.#queue.push({
+          way: `${route} up`,
+          to: this.server,
+          from: `${route}#${this.clients.indexOf(end)}`,
+          message,
+        });
     }
     this.#queue = this.#queue.filter(({ way }) => !this.silenced.has(way));
   }

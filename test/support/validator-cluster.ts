@@ -8,17 +8,15 @@ import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { bytesToSign } from '../../src/protocols/chain/ledger/transactions.ts';
-import type { Action, Transaction } from '../../src/protocols/chain/ledger/transactions.ts';
-import { ballotBytes } from '../../src/protocols/chain/simplex/votes.ts';
-import type { Ballot, Vote } from '../../src/protocols/chain/simplex/votes.ts';
-import { actorHarness } from '../../src/testing/actor-harness.ts';
-import type { ActorHarness, HarnessOptions } from '../../src/testing/actor-harness.ts';
+import { bytesToSign, type Action, type Transaction } from '../../src/protocols/chain/ledger/transactions.ts';
+import { ballotBytes, type Ballot, type Vote } from '../../src/protocols/chain/simplex/votes.ts';
+import { actorHarness, type ActorHarness, type HarnessOptions } from '../../src/testing/actor-harness.ts';
 
 export type Letter = { from: string; to: string; message: Message; sender: ActorHarness };
 
 export const node = (index: number) => makeNodeId('validator', index);
-export const accountOf = (name: string) => toHex(primitivesNode.verifyingKey(scenarioKey(primitivesNode, `${name} for its account`)));
+export const accountOf = (name: string) =>
+  toHex(primitivesNode.verifyingKey(scenarioKey(primitivesNode, `${name} for its account`)));
 
 export class Cluster {
   readonly nodes: (ActorHarness | undefined)[] = [];
@@ -48,8 +46,15 @@ export class Cluster {
     return this.context(this.nodes.findIndex(Boolean)).profile.chain;
   }
 
-  /** Does something to a node, posts what it sends, and lets its disk answer. Gives the reasons of its rejections to `then`. */
-  act(index: number, what: (harness: ActorHarness) => unknown, then?: (rejected: readonly string[]) => void): ActorHarness {
+  /**
+   * Does something to a node, posts what it sends, and lets its disk answer. Gives the reasons of its rejections to
+   * `then`.
+   */
+  act(
+    index: number,
+    what: (harness: ActorHarness) => unknown,
+    then?: (rejected: readonly string[]) => void,
+  ): ActorHarness {
     const harness = this.nodes[index]!;
     what(harness);
     then?.(harness.rejected);
@@ -66,7 +71,11 @@ export class Cluster {
   hear(index: number, from: string, message: object): readonly string[] {
     const before = this.nodes[index]!.refusals.length;
     let reasons: readonly string[] = [];
-    const { refusals } = this.act(index, (harness) => harness.hear(from, message as Message), (rejected) => (reasons = rejected));
+    const { refusals } = this.act(
+      index,
+      (harness) => harness.hear(from, message as Message),
+      (rejected) => (reasons = rejected),
+    );
     return [...reasons, ...refusals.slice(before).map((words) => words.split(': ')[1]!)];
   }
 
@@ -83,7 +92,8 @@ export class Cluster {
   pass(ms: number): this {
     for (let passed = 0; passed < ms; passed += 200) {
       this.deliver();
-      for (const [index, harness] of this.nodes.entries()) if (harness !== undefined) this.act(index, () => harness.pass(200));
+      for (const [index, harness] of this.nodes.entries())
+        if (harness !== undefined) this.act(index, () => harness.pass(200));
     }
     return this.deliver();
   }
@@ -101,7 +111,9 @@ export class Cluster {
   }
 
   of(kind: string, index?: number): ValueMap[] {
-    return this.observed.filter((one) => one.kind === kind && (index === undefined || one.node === node(index))).map(({ data }) => data);
+    return this.observed
+      .filter((one) => one.kind === kind && (index === undefined || one.node === node(index)))
+      .map(({ data }) => data);
   }
 
   operate(index: number, name: string, input: object = {}): { result?: never; declined?: string } {

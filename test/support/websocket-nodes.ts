@@ -1,8 +1,7 @@
 /** WebSocket transports on loopback, and plain clients for them. */
 import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
-import { WebSocket } from 'ws';
-import type { ClientOptions } from 'ws';
+import { WebSocket, type ClientOptions } from 'ws';
 import type { TransportEvents } from '../../src/live/node/transport/transport.ts';
 import type { WebSocketLimits, WebSocketOptions } from '../../src/live/node/websocket/options.ts';
 import { WebSocketTransport } from '../../src/live/node/websocket/transport.ts';
@@ -12,8 +11,14 @@ const [never, unlimited] = [3_600_000, { perSecond: 1e9, burst: 1e9 }];
 
 /** No deadline or rate applies unless a test sets it. */
 export const patientLimits: Partial<WebSocketLimits> = {
-  dialTimeoutMs: never, proxyTimeoutMs: never, handshakeTimeoutMs: never, keepAliveTimeoutMs: never, stallLimitMs: never,
-  closeTimeoutMs: never, framesOfConnection: unlimited, messagesOfAddress: unlimited,
+  dialTimeoutMs: never,
+  proxyTimeoutMs: never,
+  handshakeTimeoutMs: never,
+  keepAliveTimeoutMs: never,
+  stallLimitMs: never,
+  closeTimeoutMs: never,
+  framesOfConnection: unlimited,
+  messagesOfAddress: unlimited,
 };
 
 export class SocketNode extends LiveNode {
@@ -44,11 +49,21 @@ export class SocketNode extends LiveNode {
   }
 }
 
-export async function socketNode(changes: Partial<WebSocketOptions> = {}, node = new SocketNode('peer-00')): Promise<SocketNode> {
+export async function socketNode(
+  changes: Partial<WebSocketOptions> = {},
+  node = new SocketNode('peer-00'),
+): Promise<SocketNode> {
   node.transport = await WebSocketTransport.start({
-    listen: { host: '127.0.0.1', port: 0 }, blobs: node.blobs, events: node.events, log: (line) => node.logged.push(line),
-    protocols: [{ name: 'echo', version: 1 }, { name: 'other', version: 2 }],
-    ...changes, limits: { ...patientLimits, ...changes.limits },
+    listen: { host: '127.0.0.1', port: 0 },
+    blobs: node.blobs,
+    events: node.events,
+    log: (line) => node.logged.push(line),
+    protocols: [
+      { name: 'echo', version: 1 },
+      { name: 'other', version: 2 },
+    ],
+    ...changes,
+    limits: { ...patientLimits, ...changes.limits },
   });
   onTestFinished(() => node.transport.abort());
   return node;

@@ -1,9 +1,20 @@
 /**
- * Roles that use every part of the vault, with planted secrets. The key never changes, so only a counter on the disk keeps nonces
- * apart, and the speaker sends in the very step that raises it.
+ * Roles that use every part of the vault, with planted secrets. The key never changes, so only a counter on the disk
+ * keeps nonces apart, and the speaker sends in the very step that raises it.
  */
-import { ActRefused, Count, defineAct, Private, privateHandle, protocol, role, Schema, sessionHandle } from 'orrery';
-import type { PrivateRef, SessionCipher } from 'orrery';
+import {
+  ActRefused,
+  Count,
+  defineAct,
+  Private,
+  privateHandle,
+  protocol,
+  role,
+  Schema,
+  sessionHandle,
+  type PrivateRef,
+  type SessionCipher,
+} from 'orrery';
 
 // Computed, because a run folder keeps a copy of this file.
 const plant = (text: string): Uint8Array => new TextEncoder().encode(text.toUpperCase());
@@ -22,7 +33,8 @@ export const counting: SessionCipher<{ key: Uint8Array; next: number }> = {
   open(state, sealed, { primitives, put }) {
     const nonce = sealed.slice(0, 12);
     put('nonce', new TextDecoder().decode(nonce), 'memory');
-    const plaintext = nonce.length < 12 ? undefined : primitives.open('AESGCM', state.key, nonce, nothing, sealed.slice(12));
+    const plaintext =
+      nonce.length < 12 ? undefined : primitives.open('AESGCM', state.key, nonce, nothing, sealed.slice(12));
     if (plaintext === undefined) throw new ActRefused('notAuthentic');
     return { state, plaintext };
   },
@@ -46,7 +58,9 @@ type Blob = { blob: string; bytes: number };
 
 const read = defineAct('test/read', ({ text, attachment }: { text: PrivateRef; attachment: Blob }, vault) => {
   vault.put(privateHandle('last'), vault.get(text.private)!, 'memory');
-  const intact = String(vault.get(text.private)) === String(planted.text) && String(vault.blobs.read(attachment)) === String(attached);
+  const intact =
+    String(vault.get(text.private)) === String(planted.text) &&
+    String(vault.blobs.read(attachment)) === String(attached);
   return { nonce: vault.get('nonce')!, intact };
 });
 

@@ -5,20 +5,16 @@
  * shows it to the next witness, which checks it by the public keys of its configuration. It is the
  * default export, so that a scenario file may name this file as a role.
  */
-import { act, defineRole, record, reject, roleSetup, send } from '../../src/actors/define.ts';
-import type { RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, reject, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import type { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import { present } from '../../src/kernel/assert.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
-import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { satisfied } from '../../src/kernel/properties.ts';
-import type { Property } from '../../src/kernel/properties.ts';
+import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
+import { satisfied, type Property } from '../../src/kernel/properties.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { isSignedBy, SignedFrameSchema } from '../../src/protocols/signed-frames.ts';
-import type { SignedFrame } from '../../src/protocols/signed-frames.ts';
+import { isSignedBy, SignedFrameSchema, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { publicKeysOf } from './signatures.ts';
 
 type Pledged = { readonly kind: 'Pledged'; readonly round: number; readonly number: number };
@@ -28,16 +24,27 @@ type PledgedEvent = Extract<WitnessEvent, { readonly message: Pledged }>;
 type ShownEvent = Extract<WitnessEvent, { readonly message: Shown }>;
 
 const pledgeIsShown: Property = {
-  name: 'a pledge is shown', kind: 'sometimes', watches: ['pledge-shown'], start: () => null, observe: () => satisfied,
+  name: 'a pledge is shown',
+  kind: 'sometimes',
+  watches: ['pledge-shown'],
+  start: () => null,
+  observe: () => satisfied,
 };
 
 export const pledges = defineProtocol({
-  name: 'pledges', about: 'Signed numbers.', version: 1, transport: 'stream', tolerates: { crash: 'all', byzantine: 'all' },
+  name: 'pledges',
+  about: 'Signed numbers.',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: 'all', byzantine: 'all' },
   messages: [
     defineMessage('Pledged', { round: CountSchema, number: CountSchema }, ['round'], { signed: true }),
     defineMessage('Shown', { frame: SignedFrameSchema }),
   ],
-  records: { 'pledge-shown': 'A pledge was shown by somebody else.' }, invariants: [], phrases: [pledgeIsShown], measures: [],
+  records: { 'pledge-shown': 'A pledge was shown by somebody else.' },
+  invariants: [],
+  phrases: [pledgeIsShown],
+  measures: [],
 });
 
 interface WitnessContext {
@@ -69,7 +76,8 @@ const keepAndShow = act<WitnessContext, WitnessEvent>(({ context, event }) => {
 const check = act<WitnessContext, WitnessEvent>(({ context, event }) => {
   const { frame } = (event as ShownEvent).message;
   const publicKey = context.publicKeys[frame.from];
-  if (publicKey === undefined || !isSignedBy(frame, publicKey, ed25519Pure.verify)) return { commands: [reject('forged')] };
+  if (publicKey === undefined || !isSignedBy(frame, publicKey, ed25519Pure.verify))
+    return { commands: [reject('forged')] };
   return { commands: [record('pledge-shown', { by: frame.from, to: frame.to })] };
 });
 
@@ -80,7 +88,10 @@ function firstContext({ self, config }: StartInput): WitnessContext {
 }
 
 const machine = roleSetup<WitnessContext, WitnessEvent>()
-  .extend({ guards: { hasPledged: ({ context }) => context.round >= pledgeRounds }, delays: { pause: 20, patience: 500 } })
+  .extend({
+    guards: { hasPledged: ({ context }) => context.round >= pledgeRounds },
+    delays: { pause: 20, patience: 500 },
+  })
   .createMachine({
     id: 'witness',
     context: ({ input }) => firstContext(input),
@@ -97,8 +108,14 @@ const machine = roleSetup<WitnessContext, WitnessEvent>()
   });
 
 const witness = defineRole({
-  name: 'witness', about: 'Pledges, keeps what it is pledged, and shows it.', machine, protocols: [pledges],
-  knows: ['witness'], knowsKeysOf: ['witness'], tasks: [], concludes: true,
+  name: 'witness',
+  about: 'Pledges, keeps what it is pledged, and shows it.',
+  machine,
+  protocols: [pledges],
+  knows: ['witness'],
+  knowsKeysOf: ['witness'],
+  tasks: [],
+  concludes: true,
 });
 export { witness, witness as default };
 

@@ -5,13 +5,11 @@ import { Vault } from '../../src/crypto/vault.ts';
 import { assertInline } from '../../src/host/frames.ts';
 import { assert } from '../../src/kernel/assert.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../src/kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { Message, StartInput } from '../../src/kernel/contract.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import { TaskRefused } from '../../src/kernel/tasks.ts';
-import type { TaskContext } from '../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../src/kernel/tasks.ts';
 import { sessionHandle } from '../../src/kernel/vault.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
@@ -25,7 +23,11 @@ export const session = { link: 'link', id: 'session' };
 export class WorkNetwork {
   readonly #store = new BlobStore(sha256Node);
   readonly blobs: TaskContext = { read: (ref) => this.#store.get(ref), write: (bytes) => this.#store.put(bytes) };
-  readonly vault = new Vault(part, { primitives: primitivesNode, blobs: this.blobs, random: (bytes) => randomBytes(bytes) });
+  readonly vault = new Vault(part, {
+    primitives: primitivesNode,
+    blobs: this.blobs,
+    random: (bytes) => randomBytes(bytes),
+  });
   readonly nodes = new Map<string, Node>();
   readonly disks: Record<string, Record<string, Value>> = {};
   readonly observations: Observation[] = [];
@@ -47,7 +49,13 @@ export class WorkNetwork {
   /** The first node is authorised by the `workers`, and not by the other `contacts`. */
   constructor(first: string, workers: readonly string[], contacts: readonly string[] = []) {
     this.names = [first, ...workers, ...contacts];
-    this.vault.load([{ handle: sessionHandle(session.link, session.id), value: { state: { exporter: randomBytes(32) } }, keep: 'memory' }]);
+    this.vault.load([
+      {
+        handle: sessionHandle(session.link, session.id),
+        value: { state: { exporter: randomBytes(32) } },
+        keep: 'memory',
+      },
+    ]);
     for (const name of this.names) this.start(name);
     for (const name of workers) this.ask(name, 'work.authorize', { peer: first });
   }
@@ -55,7 +63,8 @@ export class WorkNetwork {
   kill(name: string): void {
     this.nodes.delete(name);
     for (const [other, node] of this.nodes) {
-      if (this.#connected.delete(`${name} ${other}`) && this.#connected.delete(`${other} ${name}`)) part.sessionDown!(node, name, 'closed');
+      if (this.#connected.delete(`${name} ${other}`) && this.#connected.delete(`${other} ${name}`))
+        part.sessionDown!(node, name, 'closed');
     }
   }
 
@@ -68,7 +77,10 @@ export class WorkNetwork {
 
   #later(name: string, delay: number, run: (node: Node) => void): void {
     const node = this.nodes.get(name);
-    this.#queue.push({ at: this.now + delay, run: () => node !== undefined && this.nodes.get(name) === node && run(node) });
+    this.#queue.push({
+      at: this.now + delay,
+      run: () => node !== undefined && this.nodes.get(name) === node && run(node),
+    });
     this.#queue.sort((a, b) => a.at - b.at);
   }
 
@@ -78,35 +90,48 @@ export class WorkNetwork {
     const isConnected = (peer: string): boolean => this.#connected.has(`${self} ${peer}`);
     const wakes = new Set<number>();
     const methods: Partial<Node> = {
-      self, incarnation: (this.#serial += 1), key: contactOf(self).key, state: part.initial({ config: {} } as StartInput),
-      arrivedIn: session, contacts, isConnected, encryption: { handshake: 'hardened', mode: 'ratchet' },
+      self,
+      incarnation: (this.#serial += 1),
+      key: contactOf(self).key,
+      state: part.initial({ config: {} } as StartInput),
+      arrivedIn: session,
+      contacts,
+      isConnected,
+      encryption: { handshake: 'hardened', mode: 'ratchet' },
       contact: (peer) => contacts().find(({ name }) => name === peer),
       contactByKey: (wanted) => contacts().find(({ key }) => key === wanted),
       session: (peer) => (isConnected(peer) ? session : undefined),
-      connect: (peer) => this.#later(self, 1_000, (node) => {
-        if (!this.nodes.has(peer) || this.undialable.has(peer)) return part.sessionDown!(node, peer, 'refused');
-        this.#connected.add(`${self} ${peer}`).add(`${peer} ${self}`);
-        part.sessionUp!(node, peer);
-      }),
+      connect: (peer) =>
+        this.#later(self, 1_000, (node) => {
+          if (!this.nodes.has(peer) || this.undialable.has(peer)) return part.sessionDown!(node, peer, 'refused');
+          this.#connected.add(`${self} ${peer}`).add(`${peer} ${self}`);
+          part.sessionUp!(node, peer);
+        }),
       send: (peer, sent) => {
         assert(part.protocol.messages.find(({ kind }) => kind === sent.kind)!.accepts(sent), sent.kind);
         assertInline(sent, () => sent.kind);
         const message = this.alter(sent, self, peer);
-        if (message) this.#later(peer, 1_000 * (this.latencyMs[peer] ?? 1), (node) => part.on[message.kind]!(node, message as never, self));
+        if (message)
+          this.#later(peer, 1_000 * (this.latencyMs[peer] ?? 1), (node) =>
+            part.on[message.kind]!(node, message as never, self),
+          );
       },
-      vault: (ticket, ...calls) => this.#later(self, 0, (node) => {
-        const event = this.vault.run({ type: 'vault', ticket, calls });
-        if (event.type === 'vaultDone') part.vaultDone!(node, ticket as never, event.results);
-        else part.vaultRefused!(node, ticket as never, event.reason, event.call);
-      }),
+      vault: (ticket, ...calls) =>
+        this.#later(self, 0, (node) => {
+          const event = this.vault.run({ type: 'vault', ticket, calls });
+          if (event.type === 'vaultDone') part.vaultDone!(node, ticket as never, event.results);
+          else part.vaultRefused!(node, ticket as never, event.reason, event.call);
+        }),
       compute: (task, key, input) => this.#later(self, 1_000, (node) => this.#compute(node, task, key, input)),
-      save: (key, value, ticket = '') => this.#later(self, 1_000, (node) => {
-        assert(encode(value).length <= limits.inlineValueBytesMax, `the size of ${key}`);
-        if (this.fullDisks.has(self)) return part.saveFailed!(node, { type: 'saveFailed', key, ticket, reason: 'diskFull' });
-        if (value === null) delete this.disks[self]![key];
-        else this.disks[self]![key] = value;
-        part.saved!(node, { type: 'saved', key, ticket });
-      }),
+      save: (key, value, ticket = '') =>
+        this.#later(self, 1_000, (node) => {
+          assert(encode(value).length <= limits.inlineValueBytesMax, `the size of ${key}`);
+          if (this.fullDisks.has(self))
+            return part.saveFailed!(node, { type: 'saveFailed', key, ticket, reason: 'diskFull' });
+          if (value === null) delete this.disks[self]![key];
+          else this.disks[self]![key] = value;
+          part.saved!(node, { type: 'saved', key, ticket });
+        }),
       wakeAt: (at) => {
         if (!wakes.has(at)) this.#later(self, at - this.now, (node) => part.wake!(node));
         wakes.add(at);
@@ -134,7 +159,8 @@ export class WorkNetwork {
   #observe(observation: Observation): void {
     this.observations.push(observation);
     for (const { property, state } of this.#invariants) {
-      if (property.watches.includes(observation.kind)) assert(property.observe(state, observation).holds, property.name);
+      if (property.watches.includes(observation.kind))
+        assert(property.observe(state, observation).holds, property.name);
     }
   }
 

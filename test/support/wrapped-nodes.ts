@@ -1,9 +1,8 @@
 /** Adversaries in a simulation that is given as data, as `wrap` makes them in a scenario. */
 import type { OptionValues } from '../../src/actors/adversaries/options.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { parseNodeId } from '../../src/kernel/ids.ts';
-import { adversaryOf } from './stepped-liar.ts';
+import { parseNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Simulation } from './simulate.ts';
+import { adversaryOf } from './stepped-liar.ts';
 import { ids } from './training-stories.ts';
 
 /** Some nodes of one role that lie in one way; `counts` says how many nodes of that role there are. */

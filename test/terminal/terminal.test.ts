@@ -9,7 +9,10 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const terminal = JSON.stringify(fileURLToPath(new URL('../../src/terminal/terminal.ts', import.meta.url)));
 
-/** Is busy once it was interrupted, for longer than two signals of one kind may lie apart, and until the second one was sent. */
+/**
+ * Is busy once it was interrupted, for longer than two signals of one kind may lie apart, and until the second one was
+ * sent.
+ */
 const program = `
 import { existsSync, writeSync } from 'node:fs';
 import { processTerminal } from ${terminal};
@@ -25,17 +28,20 @@ setInterval(() => {}, 1_000);
 writeSync(1, 'ready');
 `;
 
-it.skipIf(process.platform === 'win32').each(['SIGINT', 'SIGTERM'] as const)('%s (needs a POSIX system)', async (signal) => {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'program.mts'), program);
-  const child = spawn(process.execPath, ['program.mts'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
-  const end = once(child, 'exit');
-  const heard: string[] = [];
-  for await (const bytes of child.stdout) {
-    heard.push(String(bytes));
-    child.kill(signal);
-    if (heard.length === 2) writeFileSync(join(folder, 'sent'), '');
-  }
-  expect(heard).toEqual(['ready', 'interrupted', 'saved']);
-  expect(await end).toEqual([null, signal]);
-});
+it.skipIf(process.platform === 'win32').each(['SIGINT', 'SIGTERM'] as const)(
+  '%s (needs a POSIX system)',
+  async (signal) => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'program.mts'), program);
+    const child = spawn(process.execPath, ['program.mts'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const end = once(child, 'exit');
+    const heard: string[] = [];
+    for await (const bytes of child.stdout) {
+      heard.push(String(bytes));
+      child.kill(signal);
+      if (heard.length === 2) writeFileSync(join(folder, 'sent'), '');
+    }
+    expect(heard).toEqual(['ready', 'interrupted', 'saved']);
+    expect(await end).toEqual([null, signal]);
+  },
+);

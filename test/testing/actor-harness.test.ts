@@ -1,8 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { counter, counterClient, counterProtocol } from '../../examples/counter/counter.ts';
+import {
+  act,
+  compute,
+  record,
+  roleSetup,
+  save,
+  send,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../src/actors/define.ts';
 import { worker } from '../../src/actors/learning/worker.ts';
-import { act, compute, record, roleSetup, save, send } from '../../src/actors/define.ts';
-import type { IssuedCommand, RoleEvent } from '../../src/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import { literalText } from '../../src/testing/input-script.ts';
@@ -24,8 +32,12 @@ describe('an actor in the hands of a test', () => {
 
   it('is configured as a scenario would', () => {
     expect(startClient({ sections: { counter: { repeatAfter: '2s' } } }).timers[0]!.dueMono).toBe(2_000_000);
-    expect(() => startClient({ sections: { counter: { repeatAfter: '2 parsecs' } } })).toThrow(/Expected a duration .*repeatAfter/su);
-    expect(() => startClient({ sections: { ring: {} } })).toThrow('the role counter-client has no section "ring"; it has counter');
+    expect(() => startClient({ sections: { counter: { repeatAfter: '2 parsecs' } } })).toThrow(
+      /Expected a duration .*repeatAfter/su,
+    );
+    expect(() => startClient({ sections: { ring: {} } })).toThrow(
+      'the role counter-client has no section "ring"; it has counter',
+    );
     const nodes = { worker: 4, bootstrap: 1, aggregator: 1, client: 1 };
     const trainer = actorHarness(worker, { nodes, sections: { training: { model: 'bowl' } } });
     expect(trainer.sent.length).toBeGreaterThan(0);
@@ -66,14 +78,25 @@ describe('an actor in the hands of a test', () => {
 
   it('is given dice that follow from the seed and from what the input is', () => {
     const chart = roleSetup<{ rolled: readonly number[] }, RoleEvent>().createMachine({
-      context: { rolled: [] }, initial: 'rolling',
-      states: { rolling: { on: { linkUp: { actions: act<{ rolled: readonly number[] }, RoleEvent>(({ context, event }) => ({
-        context: { rolled: [...context.rolled, choose(event.dice, 'die', 1_000_000)] },
-      })) } } } },
+      context: { rolled: [] },
+      initial: 'rolling',
+      states: {
+        rolling: {
+          on: {
+            linkUp: {
+              actions: act<{ rolled: readonly number[] }, RoleEvent>(({ context, event }) => ({
+                context: { rolled: [...context.rolled, choose(event.dice, 'die', 1_000_000)] },
+              })),
+            },
+          },
+        },
+      },
     });
     const gambler = roleOf(chart, { name: 'gambler', protocols: [counterProtocol] });
     const rolls = (seed: number, peers: readonly string[]) =>
-      peers.reduce((actor, peer) => actor.tell({ type: 'linkUp', peer }), actorHarness(gambler, { seed })).context['rolled'];
+      peers.reduce((actor, peer) => actor.tell({ type: 'linkUp', peer }), actorHarness(gambler, { seed })).context[
+        'rolled'
+      ];
     expect(rolls(7, ['a-00', 'a-00'])).toEqual(rolls(7, ['a-00', 'a-00']));
     expect(rolls(7, ['a-00'])).not.toEqual(rolls(8, ['a-00']));
     expect(new Set(rolls(7, ['a-00', 'a-00', 'a-00']) as number[]).size).toBe(3);
@@ -84,7 +107,8 @@ describe('an actor in the hands of a test', () => {
     const issue = (commands: (event: Record<string, unknown>) => readonly IssuedCommand[]) =>
       act<object, RoleEvent>(({ event }) => ({ commands: commands(event as unknown as Record<string, unknown>) }));
     const chart = roleSetup<object, RoleEvent>().createMachine({
-      context: {}, initial: 'idle',
+      context: {},
+      initial: 'idle',
       states: {
         idle: {
           on: {
@@ -96,30 +120,41 @@ describe('an actor in the hands of a test', () => {
         },
       },
     });
-    const actor = actorHarness(roleOf(chart, { name: 'adder', protocols: [counterProtocol] })).tell({ type: 'linkUp', peer: 'b-00' });
+    const actor = actorHarness(roleOf(chart, { name: 'adder', protocols: [counterProtocol] })).tell({
+      type: 'linkUp',
+      peer: 'b-00',
+    });
     expect(actor.commands.map(({ type }) => type)).toEqual(['compute', 'save', 'send']);
     expect(actor.computed('sum', 3).recorded).toEqual([{ kind: 'sum', data: { is: 3 } }]);
     actor.tell({ type: 'linkUp', peer: 'b-00' });
     expect(actor.computeFailed('sum', 'tired').recorded).toEqual([{ kind: 'failed', data: { key: 'k' } }]);
-    expect(() => actor.tell({ type: 'linkDown', peer: 'b-00', reason: 'gone' })).toThrow(/keeps state outside its snapshot/u);
+    expect(() => actor.tell({ type: 'linkDown', peer: 'b-00', reason: 'gone' })).toThrow(
+      /keeps state outside its snapshot/u,
+    );
   });
 
   it('prints what was done to it, to be pasted', () => {
     const actor = startClient({ seed: 3 }).fire('repeatAfter').hear('counter-00', answered(1, 1)).pass(20).restart();
-    expect(actor.script).toBe([
-      'const actor = actorHarness(counterClient, { nodes: { counter: 1 }, seed: 3 });',
-      "actor.fire('repeatAfter');",
-      "actor.hear('counter-00', { kind: 'IncrementAnswered', life: 0, request: 1, total: 1 });",
-      'actor.pass(20);',
-      'actor.restart(0);',
-    ].join('\n'));
+    expect(actor.script).toBe(
+      [
+        'const actor = actorHarness(counterClient, { nodes: { counter: 1 }, seed: 3 });',
+        "actor.fire('repeatAfter');",
+        "actor.hear('counter-00', { kind: 'IncrementAnswered', life: 0, request: 1, total: 1 });",
+        'actor.pass(20);',
+        'actor.restart(0);',
+      ].join('\n'),
+    );
   });
 });
 
 describe('a value as an expression', () => {
   it('means the same value', () => {
     const value = {
-      'round-1': [1, -0, Number.NaN, Infinity, null, true], text: 'it\'s "so"\n\\', bytes: new Uint8Array([0, 255]), empty: {}, none: [],
+      'round-1': [1, -0, Number.NaN, Infinity, null, true],
+      text: 'it\'s "so"\n\\',
+      bytes: new Uint8Array([0, 255]),
+      empty: {},
+      none: [],
     };
     expect(new Function(`return (${literalText(value)})`)()).toEqual(value);
     expect(literalText(5n)).toBe('5n');

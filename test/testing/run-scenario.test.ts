@@ -6,12 +6,19 @@ import { runScenario, scenarioOf, ScenarioRefused } from '../../src/testing/run-
 
 const folder = fileURLToPath(new URL('../../examples/counter', import.meta.url));
 const file = `${folder}/counting.yaml`;
-const words = { name: 'plain', nodes: { counter: 1, 'counter-client': 2 }, expect: [{ sometimes: 'an increment was answered' }] };
+const words = {
+  name: 'plain',
+  nodes: { counter: 1, 'counter-client': 2 },
+  expect: [{ sometimes: 'an increment was answered' }],
+};
 const roles = [counter, counterClient];
 
 describe('a scenario run inside a test', () => {
   it('is the same run from its path, its text and what that means', async () => {
-    const [path, text] = await Promise.all([runScenario(file, { seed: 7 }), runScenario(readFileSync(file, 'utf8'), { seed: 7, folder })]);
+    const [path, text] = await Promise.all([
+      runScenario(file, { seed: 7 }),
+      runScenario(readFileSync(file, 'utf8'), { seed: 7, folder }),
+    ]);
     expect(path.verdict).toBe('pass');
     expect(path.shape).toBeNull();
     expect(path.faultHits).toEqual({ crash: 1 });
@@ -46,7 +53,9 @@ describe('a scenario run inside a test', () => {
 
   it('trains where a role trains', async () => {
     const run = await runScenario({
-      name: 'small', nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }, training: { model: 'bowl', rounds: 2, dimensions: 16 },
+      name: 'small',
+      nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
+      training: { model: 'bowl', rounds: 2, dimensions: 16 },
       expect: [{ sometimes: 'a round closed without full attendance' }],
     });
     // Everybody attended, so that the run shows less than it promised: it is vacuous, and it trained.
@@ -56,7 +65,9 @@ describe('a scenario run inside a test', () => {
 
   it('is refused with every problem in words', async () => {
     const faults = [{ id: 'a', kill: { id: 'counter-00' } }];
-    const wrong = await runScenario({ ...words, nodes: { counter: 1, clerk: 2 }, faults }, { roles }).catch((error: unknown) => error);
+    const wrong = await runScenario({ ...words, nodes: { counter: 1, clerk: 2 }, faults }, { roles }).catch(
+      (error: unknown) => error,
+    );
     expect(wrong).toBeInstanceOf(ScenarioRefused);
     expect(String(wrong)).toMatch(/nodes.*clerk/u);
     await expect(runScenario('nowhere.yaml')).rejects.toThrow('nowhere.yaml: does not exist');

@@ -8,14 +8,16 @@ import { counter, counterClient, hastyCounter } from '../../examples/counter/cou
 import { gossiper } from '../../src/actors/gossip/gossiper.ts';
 import { drawnFaultKinds, faultsOf } from '../../src/testing/fault-arbitrary.ts';
 import { runScenario, scenarioOf } from '../../src/testing/run-scenario.ts';
-import { assertScenario, casesOf, scenarioProperty } from '../../src/testing/scenario-property.ts';
-import type { ScenarioFailed } from '../../src/testing/scenario-property.ts';
+import { assertScenario, casesOf, scenarioProperty, type ScenarioFailed } from '../../src/testing/scenario-property.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const file = fileURLToPath(new URL('../../examples/counter/counting.yaml', import.meta.url));
 /** The same network without the crash that the file has, and with a slow disk. */
 const calm = {
-  name: 'calm', nodes: { counter: 1, 'counter-client': 2 }, disk: { save: '50ms' }, expect: [{ sometimes: 'an increment was answered' }],
+  name: 'calm',
+  nodes: { counter: 1, 'counter-client': 2 },
+  disk: { save: '50ms' },
+  expect: [{ sometimes: 'an increment was answered' }],
 };
 const roles = [hastyCounter, counterClient];
 
@@ -27,13 +29,24 @@ describe('drawn faults', () => {
       const { scenario } = await scenarioOf(file, { faults });
       expect(scenario.faults.slice(1).map(({ id, drawn }) => [id, drawn])).toEqual(faults.map(({ id }) => [id, true]));
     }
-    const kinds = new Set(lists.flat().flatMap((fault) => Object.keys(fault)).filter((key) => drawnFaultKinds.includes(key as 'kill')));
+    const kinds = new Set(
+      lists
+        .flat()
+        .flatMap((fault) => Object.keys(fault))
+        .filter((key) => drawnFaultKinds.includes(key as 'kill')),
+    );
     expect([...kinds].sort()).toEqual([...drawnFaultKinds].sort());
   });
 
   it('strike chosen nodes in chosen ways, within chosen bounds', async () => {
     const loaded = await scenarioOf(file);
-    const choice = { kinds: ['pause' as const], nodes: ['counter-client-01'], countMax: 2, untilMs: 50, lastingMsMax: 9 };
+    const choice = {
+      kinds: ['pause' as const],
+      nodes: ['counter-client-01'],
+      countMax: 2,
+      untilMs: 50,
+      lastingMsMax: 9,
+    };
     for (const faults of fc.sample(faultsOf(loaded, choice), 50)) {
       expect(faults.length).toBeLessThanOrEqual(2);
       for (const fault of faults) {
@@ -46,7 +59,10 @@ describe('drawn faults', () => {
   });
 
   it('leave out what takes two nodes where there is one', async () => {
-    const lists = fc.sample(faultsOf(await scenarioOf({ ...calm, name: 'alone', nodes: { counter: 1 } }, { roles: [counter] })), 100);
+    const lists = fc.sample(
+      faultsOf(await scenarioOf({ ...calm, name: 'alone', nodes: { counter: 1 } }, { roles: [counter] })),
+      100,
+    );
     expect(lists.flat().some((fault) => 'partition' in fault || 'gate' in fault || 'link' in fault)).toBe(false);
   });
 });
@@ -58,14 +74,18 @@ describe('a scenario as a property', () => {
     const cases = fc.sample(await casesOf({ ...options, faults: { kinds: ['kill'] } }), 20);
     expect(cases.every(({ seed, set }) => seed <= 9 && Number(set['counter.increments']) <= 3)).toBe(true);
     const seen: number[] = [];
-    await fc.assert(await scenarioProperty({ ...options, require: ({ scenario }) => void seen.push(scenario.seed) }), { numRuns: 5 });
+    await fc.assert(await scenarioProperty({ ...options, require: ({ scenario }) => void seen.push(scenario.seed) }), {
+      numRuns: 5,
+    });
     expect(seen).toHaveLength(5);
   });
 
   it('ends in the smallest scenario that fails, which fails as it stands', async () => {
     const folder = temporaryFolder();
     const faults = { kinds: ['kill', 'pause', 'slow'] as const, untilMs: 800 };
-    const error = await assertScenario({ scenario: calm, roles, faults, keepIn: folder }, { seed: 4 }).catch((thrown: Error) => thrown);
+    const error = await assertScenario({ scenario: calm, roles, faults, keepIn: folder }, { seed: 4 }).catch(
+      (thrown: Error) => thrown,
+    );
     expect(String(error)).toMatch(/calm ends in fail: "each total is given once": .* were both given \d/u);
     expect(String(error)).toMatch(/made smaller: from .* to 1 and \d, none of which can be removed/u);
     expect(String(error)).toMatch(/again: \{ seed: 4, path: "[\d:]+", endOnFailure: true \}/u);
@@ -87,13 +107,18 @@ describe('a scenario as a property', () => {
   it('ends in the run as it was where the test itself required more', async () => {
     const folder = temporaryFolder();
     const require = ({ observations }: { observations: readonly { kind: string }[] }) => {
-      if (observations.some(({ kind }) => kind === 'increment-repeated')) throw new Error('a client had to repeat itself');
+      if (observations.some(({ kind }) => kind === 'increment-repeated'))
+        throw new Error('a client had to repeat itself');
     };
     const scenario = { ...calm, counter: { repeatAfter: '1s' } };
     const faults = { kinds: ['pause'] as const, nodes: ['counter-00'], untilMs: 200 };
     const options = { scenario, roles: [counter, counterClient], faults };
-    const error = await assertScenario({ ...options, require, keepIn: folder }, { seed: 2 }).catch((thrown: Error) => thrown);
-    expect(String(error)).toMatch(/calm ends in (?:pass|vacuous), and is not as required: a client had to repeat itself/u);
+    const error = await assertScenario({ ...options, require, keepIn: folder }, { seed: 2 }).catch(
+      (thrown: Error) => thrown,
+    );
+    expect(String(error)).toMatch(
+      /calm ends in (?:pass|vacuous), and is not as required: a client had to repeat itself/u,
+    );
     expect(String(error)).toContain('does not include the assertions');
     const [name] = readdirSync(folder);
     const kept = await runScenario(join(folder, name!), { roles: options.roles });
@@ -106,8 +131,15 @@ describe('a scenario as a property', () => {
     const require = () => {
       throw new Error('refused');
     };
-    const scenario = { name: 'rumours', nodes: { gossiper: 2 }, expect: [{ sometimes: 'a rumour was heard from another' }] };
-    const failed = assertScenario({ scenario, roles: [{ ...gossiper }], require, keepIn: folder }, { seed: 1, numRuns: 1 });
+    const scenario = {
+      name: 'rumours',
+      nodes: { gossiper: 2 },
+      expect: [{ sometimes: 'a rumour was heard from another' }],
+    };
+    const failed = assertScenario(
+      { scenario, roles: [{ ...gossiper }], require, keepIn: folder },
+      { seed: 1, numRuns: 1 },
+    );
     await expect(failed).rejects.toThrow(/a role gossiper of its own in the place of the built-in one/u);
   });
 

@@ -3,14 +3,12 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
-import { decode, encode } from '../../src/kernel/codec.ts';
-import type { Value } from '../../src/kernel/codec.ts';
+import { decode, encode, type Value } from '../../src/kernel/codec.ts';
 import { CountSchema, defineMessage, defineProtocol, DigestSchema, NodeIdSchema } from '../../src/protocols/define.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
 import { hostileMessagesOf, messagesOf } from '../../src/testing/message-arbitrary.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
-import { Reading, TreeSchema } from '../support/any-schema.ts';
-import type { Tree } from '../support/any-schema.ts';
+import { Reading, TreeSchema, type Tree } from '../support/any-schema.ts';
 
 const schemas: Readonly<Record<string, Schema.Top>> = {
   text: Schema.String.check(Schema.isMinLength(2), Schema.isMaxLength(4)),
@@ -30,7 +28,9 @@ const schemas: Readonly<Record<string, Schema.Top>> = {
   'bounded list': Schema.Array(Schema.Int).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
   struct: Schema.Struct({ a: Schema.String, b: Schema.optionalKey(Schema.Int) }),
   record: Schema.Record(Schema.String, Schema.Finite),
-  'struct with record': Schema.StructWithRest(Schema.Struct({ a: Schema.Int }), [Schema.Record(Schema.String, Schema.Int)]),
+  'struct with record': Schema.StructWithRest(Schema.Struct({ a: Schema.Int }), [
+    Schema.Record(Schema.String, Schema.Int),
+  ]),
   recursive: TreeSchema,
   'template literal': Schema.TemplateLiteral(['round-', Schema.Int]),
   date: Schema.Date,
@@ -41,7 +41,11 @@ const schemas: Readonly<Record<string, Schema.Top>> = {
 describe('values of a schema', () => {
   it.each(Object.keys(schemas))('satisfy it: %s', (name) => {
     const is = Schema.is(schemas[name]! as Schema.Codec<unknown>);
-    fc.assert(fc.property(valuesOf(schemas[name]!), (value) => { expect(is(value)).toBe(true); }));
+    fc.assert(
+      fc.property(valuesOf(schemas[name]!), (value) => {
+        expect(is(value)).toBe(true);
+      }),
+    );
   });
 
   it('reach the bounds of the schema', () => {
@@ -53,7 +57,10 @@ describe('values of a schema', () => {
 
   it('shrink to small ones that the schema still allows', () => {
     const failing = (schema: Schema.Top, passes: (value: never) => boolean) =>
-      fc.check(fc.property(valuesOf(schema), (value) => passes(value as never)), { numRuns: 1_000 }).counterexample?.[0];
+      fc.check(
+        fc.property(valuesOf(schema), (value) => passes(value as never)),
+        { numRuns: 1_000 },
+      ).counterexample?.[0];
     expect(failing(CountSchema, (count: number) => count < 7)).toBe(7);
     expect(failing(schemas['bounded list']!, (list: number[]) => list.length < 2)).toHaveLength(2);
     const tree = failing(TreeSchema as unknown as Schema.Top, (value: Tree) => value.children.length === 0) as Tree;
@@ -70,48 +77,80 @@ describe('values of a schema', () => {
 });
 
 const protocol = defineProtocol({
-  name: 'voting', about: 'Votes.', version: 1, transport: 'stream', tolerates: { crash: 'all', byzantine: 'all' },
+  name: 'voting',
+  about: 'Votes.',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: 'all', byzantine: 'all' },
   messages: [
     defineMessage('VoteAsked', { term: CountSchema, candidate: NodeIdSchema }, ['term']),
-    defineMessage('VoteGiven', {
-      term: CountSchema, granted: Schema.Boolean, log: Schema.Array(Schema.Int).check(Schema.isMaxLength(4)),
-    }, ['term']),
+    defineMessage(
+      'VoteGiven',
+      {
+        term: CountSchema,
+        granted: Schema.Boolean,
+        log: Schema.Array(Schema.Int).check(Schema.isMaxLength(4)),
+      },
+      ['term'],
+    ),
   ],
-  records: {}, invariants: [], phrases: [], measures: [],
+  records: {},
+  invariants: [],
+  phrases: [],
+  measures: [],
 });
-const accepts = (message: { kind: string }) => protocol.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
+const accepts = (message: { kind: string }) =>
+  protocol.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
 
 describe('messages of a protocol', () => {
   it('are of every kind, and such as receivers accept', () => {
-    fc.assert(fc.property(messagesOf(protocol), (message) => { expect(accepts(message)).toBe(true); }));
+    fc.assert(
+      fc.property(messagesOf(protocol), (message) => {
+        expect(accepts(message)).toBe(true);
+      }),
+    );
     const kinds = fc.sample(messagesOf(protocol), { numRuns: 100, seed: 1 }).map(({ kind }) => kind);
     expect(new Set(kinds)).toEqual(new Set(['VoteAsked', 'VoteGiven']));
   });
 
   it('take a field from the caller, who keeps to the schema', () => {
     const fields = { candidate: fc.constantFrom('member-00', 'member-01') };
-    fc.assert(fc.property(messagesOf(protocol, { kinds: ['VoteAsked'], fields }), (message) => {
-      expect(['member-00', 'member-01']).toContain(message['candidate']);
-    }));
-    expect(() => fc.sample(messagesOf(protocol, { kinds: ['VoteAsked'], fields: { candidate: fc.constant('nobody') } })))
-      .toThrow(/candidate.*outside of its schema|outside of its schema/u);
-    expect(() => messagesOf(protocol, { kinds: ['Vote'] })).toThrow(/has no such message; it has VoteAsked, VoteGiven/u);
+    fc.assert(
+      fc.property(messagesOf(protocol, { kinds: ['VoteAsked'], fields }), (message) => {
+        expect(['member-00', 'member-01']).toContain(message['candidate']);
+      }),
+    );
+    expect(() =>
+      fc.sample(messagesOf(protocol, { kinds: ['VoteAsked'], fields: { candidate: fc.constant('nobody') } })),
+    ).toThrow(/candidate.*outside of its schema|outside of its schema/u);
+    expect(() => messagesOf(protocol, { kinds: ['Vote'] })).toThrow(
+      /has no such message; it has VoteAsked, VoteGiven/u,
+    );
   });
 
   it('are drawn for every protocol that ships', () => {
     for (const shipped of new Set([...builtinRoles, ringMember].flatMap(({ protocols }) => protocols))) {
       if (shipped.messages.length === 0) continue;
-      const of = (message: { kind: string }) => shipped.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
-      fc.assert(fc.property(messagesOf(shipped), (message) => of(message)), { numRuns: 8 });
-      fc.assert(fc.property(hostileMessagesOf(shipped), (message) => !of(message)), { numRuns: 8 });
+      const of = (message: { kind: string }) =>
+        shipped.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
+      fc.assert(
+        fc.property(messagesOf(shipped), (message) => of(message)),
+        { numRuns: 8 },
+      );
+      fc.assert(
+        fc.property(hostileMessagesOf(shipped), (message) => !of(message)),
+        { numRuns: 8 },
+      );
     }
   });
 
   it('are hostile by little: they travel, have a kind, and no receiver accepts them', () => {
-    fc.assert(fc.property(hostileMessagesOf(protocol), (message) => {
-      expect(accepts(message)).toBe(false);
-      expect(decode(encode(message))).toEqual(message);
-    }));
+    fc.assert(
+      fc.property(hostileMessagesOf(protocol), (message) => {
+        expect(accepts(message)).toBe(false);
+        expect(decode(encode(message))).toEqual(message);
+      }),
+    );
     const hostile = fc.sample(hostileMessagesOf(protocol, { kinds: ['VoteGiven'] }), { numRuns: 2_000, seed: 1 });
     expect(hostile.some((message) => message['term'] === -1)).toBe(true);
     expect(hostile.some((message) => Array.isArray(message['log']) && message['log'].length === 5)).toBe(true);
@@ -123,10 +162,13 @@ describe('messages of a protocol', () => {
 describe('near misses', () => {
   it('travel whatever the schema is', () => {
     for (const schema of Object.values(schemas)) {
-      fc.assert(fc.property(nearMissesOf(schema.ast), (value: Value) => {
-        // Not the values themselves are compared: -0 arrives as 0.
-        expect(encode(decode(encode(value))!)).toEqual(encode(value));
-      }), { numRuns: 20 });
+      fc.assert(
+        fc.property(nearMissesOf(schema.ast), (value: Value) => {
+          // Not the values themselves are compared: -0 arrives as 0.
+          expect(encode(decode(encode(value))!)).toEqual(encode(value));
+        }),
+        { numRuns: 20 },
+      );
     }
   });
 });

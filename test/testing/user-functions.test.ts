@@ -16,22 +16,48 @@ function fail(): never {
 
 const mistakes: Readonly<Record<string, Mistake>> = {
   'changes its input': {
-    spoil: (right, mutate) => (...given) => [right(...given), mutate(...given)][0],
+    spoil:
+      (right, mutate) =>
+      (...given) =>
+        [right(...given), mutate(...given)][0],
     remedy: /in place|changes the weights/u,
   },
-  'is async': { spoil: (right) => async (...given) => right(...given), remedy: /async/u },
+  'is async': {
+    spoil:
+      (right) =>
+      async (...given) =>
+        right(...given),
+    remedy: /async/u,
+  },
   'returns a rejected promise': { spoil: () => () => Promise.reject(new Error('late')), remedy: /async/u },
-  'returns nothing': { spoil: (right) => (...given) => void right(...given), remedy: /return|must|expected|not hold|finds no/u },
-  'throws': { spoil: () => fail, remedy: /planted/u },
+  'returns nothing': {
+    spoil:
+      (right) =>
+      (...given) =>
+        void right(...given),
+    remedy: /return|must|expected|not hold|finds no/u,
+  },
+  throws: { spoil: () => fail, remedy: /planted/u },
 };
 
 type Row = readonly [title: string, program: Program, result: RegExp];
 
-const modes = { bfs: /^pass 4$/u, dfs: /^pass 4$/u, symmetry: /^pass 3$/u, reduction: /^pass 4$/u, walk: /^pass kept met met$/u };
+const modes = {
+  bfs: /^pass 4$/u,
+  dfs: /^pass 4$/u,
+  symmetry: /^pass 3$/u,
+  reduction: /^pass 4$/u,
+  walk: /^pass kept met met$/u,
+};
 
 const rows: readonly Row[] = [
-  ...Object.entries(modes).flatMap(([mode, result]) => Object.keys(programs.containers).map((container): Row =>
-    [`a model, ${mode}, ${container}`, programs.counters(mode, container), result])),
+  ...Object.entries(modes).flatMap(([mode, result]) =>
+    Object.keys(programs.containers).map((container): Row => [
+      `a model, ${mode}, ${container}`,
+      programs.counters(mode, container),
+      result,
+    ]),
+  ),
   ['handlers, a task and a property', programs.handlers, /^pass 1$/u],
   ['a chart and its invariants', programs.chart, /^pass 1$/u],
   ['handlers in the checker', programs.checkedHandlers, /^pass$/u],
@@ -62,7 +88,9 @@ test.each(rows)('%s', async (title, program, result) => {
       // A walk needs no fingerprint.
       if (name === 'fingerprint' && title.includes('walk')) continue;
       const before = printed().length;
-      const said = await program((site, right, mutate = fail) => (site === name ? spoil(right, mutate) : right)).catch(String);
+      const said = await program((site, right, mutate = fail) => (site === name ? spoil(right, mutate) : right)).catch(
+        String,
+      );
       const mayBeHarmless = mistake === 'changes its input' || mistake === 'returns nothing';
       if (mayBeHarmless && said === expected) continue;
       const text = said + printed().slice(before);

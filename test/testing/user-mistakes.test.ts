@@ -6,18 +6,26 @@ import { actorModel } from '../../src/checker/actors/actor-model.ts';
 import { nodesOf } from '../../src/checker/actors/system.ts';
 import { fc } from '../../src/testing/fast-check.ts';
 import { capturePrinted } from '../support/printed.ts';
-import { checked, simulated, training, wire } from './user-sites.ts';
-import type { Untyped } from './user-sites.ts';
+import { checked, simulated, training, wire, type Untyped } from './user-sites.ts';
 
 const counting = (parts: object): object => ({
-  init: () => [{ n: 0 }], actions: ({ n }: Untyped) => (n < 2_500 ? ['add'] : []), next: ({ n }: Untyped) => ({ n: n + 1 }),
-  properties: [{ name: 'small', kind: 'always', holds: ({ n }: Untyped) => n < 2_400 }], ...parts,
+  init: () => [{ n: 0 }],
+  actions: ({ n }: Untyped) => (n < 2_500 ? ['add'] : []),
+  next: ({ n }: Untyped) => ({ n: n + 1 }),
+  properties: [{ name: 'small', kind: 'always', holds: ({ n }: Untyped) => n < 2_400 }],
+  ...parts,
 });
 const property = (kind: string, answer: unknown): object => ({ name: 'wish', kind, holds: () => answer });
 
 test.each([
-  [{ next: (state: Untyped) => (state.n === 2_300 ? Object.assign(state, { n: 0 }) : { n: state.n + 1 }) }, /^crash .*`next`.* in place/u],
-  [{ next: ({ n }: Untyped) => (n === 2_300 ? undefined : { n: n + 1 }) }, /^crash .*`next` of the model returned undefined/u],
+  [
+    { next: (state: Untyped) => (state.n === 2_300 ? Object.assign(state, { n: 0 }) : { n: state.n + 1 }) },
+    /^crash .*`next`.* in place/u,
+  ],
+  [
+    { next: ({ n }: Untyped) => (n === 2_300 ? undefined : { n: n + 1 }) },
+    /^crash .*`next` of the model returned undefined/u,
+  ],
   [{ fingerprint: ({ n }: Untyped) => String(n) }, /^crash .*`fingerprint` of the model wrote no word/u],
   [{ next: () => ({ seen: [new Set()] }) }, /^crash .*"state.seen\[0\]" holds a Set.*`fingerprint`/u],
   [{ properties: [property('Always', true)] }, /`kind` of the property "wish" is "Always": write 'always'/u],
@@ -26,29 +34,46 @@ test.each([
   [{ properties: [property('sometimes', true), property('sometimes', false)] }, /two properties have the name "wish"/u],
   [{ actionText: undefined }, /^fail 2401 /u],
 ])('a model with %o', async (parts, message) => {
-  for (const order of ['bfs', 'dfs']) expect(await checked(() => counting(parts), order).catch(String)).toMatch(message);
+  for (const order of ['bfs', 'dfs'])
+    expect(await checked(() => counting(parts), order).catch(String)).toMatch(message);
 });
 
 const always = (holds: (state: Untyped) => boolean): object[] => [{ name: 'wish', kind: 'always', holds }];
 
 test.each<[string, Untyped, RegExp]>([
   ['holds', { properties: always(({ list }) => list.sort()[0] === 1) }, /^pass 2501$/u],
-  ['holds, which must hide no violation', {
-    properties: always(({ n, list }) => [n < 2_400 || list[0] === 1, list.sort()][0]),
-  }, /^fail 2401 /u],
-  ['next', {
-    next: ({ n, list }: Untyped) => ({ n: n + 1, list: list.sort((a: number, b: number) => (n % 2 ? b - a : a - b)) }),
-    properties: always(({ n, list }) => list[n % 2] === 2),
-  }, /^pass 2501$/u],
-  ['actions', {
-    actions: ({ n, list }: Untyped) => (n === 0 ? [list.sort().indexOf(1)] : []),
-    next: ({ list }: Untyped, at: number) => ({ n: list[at], list }),
-    properties: always(({ n }) => n < 2),
-  }, /^pass 2$/u],
+  [
+    'holds, which must hide no violation',
+    {
+      properties: always(({ n, list }) => [n < 2_400 || list[0] === 1, list.sort()][0]),
+    },
+    /^fail 2401 /u,
+  ],
+  [
+    'next',
+    {
+      next: ({ n, list }: Untyped) => ({
+        n: n + 1,
+        list: list.sort((a: number, b: number) => (n % 2 ? b - a : a - b)),
+      }),
+      properties: always(({ n, list }) => list[n % 2] === 2),
+    },
+    /^pass 2501$/u,
+  ],
+  [
+    'actions',
+    {
+      actions: ({ n, list }: Untyped) => (n === 0 ? [list.sort().indexOf(1)] : []),
+      next: ({ list }: Untyped, at: number) => ({ n: list[at], list }),
+      properties: always(({ n }) => n < 2),
+    },
+    /^pass 2$/u,
+  ],
 ])('a model may reorder an array in %s', async (_, parts, result) => {
   capturePrinted();
   const listed = { init: () => [{ n: 0, list: [2, 1] }], next: (state: Untyped) => ({ ...state, n: state.n + 1 }) };
-  for (const order of ['bfs', 'dfs']) expect(await checked(() => counting({ ...listed, ...parts }), order)).toMatch(result);
+  for (const order of ['bfs', 'dfs'])
+    expect(await checked(() => counting({ ...listed, ...parts }), order)).toMatch(result);
 });
 
 test('a checked chart and a predicate may sort in place', async () => {
@@ -61,25 +86,36 @@ test('a checked chart and a predicate may sort in place', async () => {
   const machine = roleSetup().createMachine(chart);
   const box = defineRole({ name: 'box', about: '', protocols: [wire], knows: ['box'], tasks: [], machine });
   const isLeast = ({ context }: Untyped): boolean => context.list.sort()[0] === context.least;
-  expect(await checked(() => actorModel({
-    nodes: nodesOf([{ role: box, count: 2 }]), network: 'unordered', budgets: { firings: 2 },
-    predicates: [{ name: 'least', kind: 'always', holds: (view) => isLeast(view.chart('box-00')) }],
-  }))).toBe('pass 4');
+  expect(
+    await checked(() =>
+      actorModel({
+        nodes: nodesOf([{ role: box, count: 2 }]),
+        network: 'unordered',
+        budgets: { firings: 2 },
+        predicates: [{ name: 'least', kind: 'always', holds: (view) => isLeast(view.chart('box-00')) }],
+      }),
+    ),
+  ).toBe('pass 4');
 });
 
 test('a `next` that changes an action that all states share is named', async () => {
   const printed = capturePrinted();
   const action = { left: 1 };
-  await checked(() => counting({ actions: () => [action], next: (_: unknown, taken: Untyped) => (taken.left-- > 0 ? { n: 1 } : null) }));
+  await checked(() =>
+    counting({ actions: () => [action], next: (_: unknown, taken: Untyped) => (taken.left-- > 0 ? { n: 1 } : null) }),
+  );
   expect(printed()).toContain('`next` of the model changed its action in place');
 });
 
 function sending(name: string, box: Schema.Top, value: unknown): Promise<string> {
   const spoken = protocol('boxes', { messages: { Hello: { box } }, observations: { read: { box } } });
-  return simulated([role(name, {
-    protocol: spoken, start: (node) => node.send(node.self, 'Hello', { box: value }),
-    on: { Hello: (message, node) => node.observe('read', message) },
-  })]);
+  return simulated([
+    role(name, {
+      protocol: spoken,
+      start: (node) => node.send(node.self, 'Hello', { box: value }),
+      on: { Hello: (message, node) => node.observe('read', message) },
+    }),
+  ]);
 }
 
 const inner = Schema.Struct({ n: Count });
@@ -90,21 +126,40 @@ test.each<[string, Schema.Top, (part: object) => unknown, string]>([
   ['tuple', Schema.Tuple([Count, inner]), (part) => [0, part], 'box.1.pin'],
   ['union', Schema.Union([Schema.Null, Schema.Struct({ pin: Count }), inner]), (part) => part, 'box.pin'],
   ['record', Schema.Record(Schema.String, inner), (part) => ({ any: part }), 'box.any.pin'],
-  ['suspension', Schema.Struct({ more: Schema.optional(Schema.suspend(() => inner)) }), (more) => ({ more }), 'box.more.pin'],
+  [
+    'suspension',
+    Schema.Struct({ more: Schema.optional(Schema.suspend(() => inner)) }),
+    (more) => ({ more }),
+    'box.more.pin',
+  ],
 ])('an undeclared field in a %s is named once, without its value', async (name, schema, around, path) => {
   const printed = capturePrinted();
   await sending(name, schema, around({ n: 1 }));
   expect(printed()).toBe('');
   expect(await sending(name, schema, around({ n: 1, pin: 'secret' }))).toMatch(/^pass/u);
-  expect(printed()).toBe(['message Hello', 'observation read'].map((what) =>
-    `warning: the ${what} of the role ${name} has the undeclared field "${path}": add it to the schema, or leave it out\n`).join(''));
+  expect(printed()).toBe(
+    ['message Hello', 'observation read']
+      .map(
+        (what) =>
+          `warning: the ${what} of the role ${name} has the undeclared field "${path}": add it to the schema, or leave it out\n`,
+      )
+      .join(''),
+  );
 });
 
-test.each([Schema.BigInt, Schema.Unknown, Count])('a BigInt in a message is named with the remedy: %#', async (amount) => {
-  expect(await sending('payer', Schema.Struct({ amount }), { amount: 1n })).toMatch(/^crash .*box\.amount" holds a BigInt.*Number\(/u);
-});
+test.each([Schema.BigInt, Schema.Unknown, Count])(
+  'a BigInt in a message is named with the remedy: %#',
+  async (amount) => {
+    expect(await sending('payer', Schema.Struct({ amount }), { amount: 1n })).toMatch(
+      /^crash .*box\.amount" holds a BigInt.*Number\(/u,
+    );
+  },
+);
 
-test.each([['bx', 'did you mean "box"?'], ['worker', 'add the role']])('knows: %s is no role of the scenario', async (name, remedy) => {
+test.each([
+  ['bx', 'did you mean "box"?'],
+  ['worker', 'add the role'],
+])('knows: %s is no role of the scenario', async (name, remedy) => {
   const printed = capturePrinted();
   await simulated([role('box', { protocol: wire, knows: ['box', name] })]);
   expect(printed().match(/knows "\w+"/gu)).toEqual([`knows "${name}"`]);
@@ -112,10 +167,14 @@ test.each([['bx', 'did you mean "box"?'], ['worker', 'add the role']])('knows: %
 });
 
 test('a training fails if every evaluation does', async () => {
-  const result = await training((name, right) => (name !== 'evaluate' ? right : (weights: Untyped, batch: Untyped) => {
-    if (weights.w[0] < 0.98) throw new Error('planted');
-    return right(weights, batch);
-  }));
+  const result = await training((name, right) =>
+    name !== 'evaluate'
+      ? right
+      : (weights: Untyped, batch: Untyped) => {
+          if (weights.w[0] < 0.98) throw new Error('planted');
+          return right(weights, batch);
+        },
+  );
   expect(result).toMatch(/^fail .*every evaluation failed: .*planted/u);
 });
 

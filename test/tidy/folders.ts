@@ -15,7 +15,9 @@ const upToAnalysis = [...upToRun, 'src/analysis'];
 const upToTerminal = [...upToAnalysis, 'src/report', 'src/explorer', 'src/deploy', 'src/terminal'];
 const everySource = [...upToTerminal, 'src/browser', 'src/testing', 'src/apps', 'src/cli'];
 
-/** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
+/**
+ * Each folder with the folders that it may import; a folder may always import itself. No import points up in this list.
+ */
 export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/kernel', []],
   ['src/crypto', ['src/kernel']],
@@ -121,8 +123,16 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/ml/', 'src/report/table.ts'],
     instead: 'read data sets through src/ml/data/csv-file.ts, and write tables through src/report/table.ts',
   },
-  { pattern: /^@jsquash\//u, allowedIn: ['src/scenario/data/image-decoding.ts'], instead: 'decode there, so that it is loaded late' },
-  { pattern: /^@huggingface\//u, allowedIn: ['src/ml/language/'], instead: 'go through src/ml/language/tokenizer.ts, which bounds them' },
+  {
+    pattern: /^@jsquash\//u,
+    allowedIn: ['src/scenario/data/image-decoding.ts'],
+    instead: 'decode there, so that it is loaded late',
+  },
+  {
+    pattern: /^@huggingface\//u,
+    allowedIn: ['src/ml/language/'],
+    instead: 'go through src/ml/language/tokenizer.ts, which bounds them',
+  },
   { pattern: /^@tensorflow\//u, allowedIn: ['test/ml/reference/'], instead: 'ask for a task of src/ml by `compute`' },
   {
     // Its Schema, and the small data types in which Schema gives its answers.
@@ -139,13 +149,24 @@ export const libraryRules: readonly LibraryRule[] = [
   {
     pattern: /^(?:effect|@effect)(?:$|\/)/u,
     allowedIn: ['src/live/node/', 'src/cli/', 'src/apps/', 'src/testing/schema-arbitrary.ts'],
-    instead: "keep Effect's runtime in the outer layer (src/live/node, src/cli); import `effect/Schema` by its own path",
+    instead:
+      "keep Effect's runtime in the outer layer (src/live/node, src/cli); import `effect/Schema` by its own path",
   },
   { pattern: /^es-module-lexer$/u, allowedIn: ['src/platform/code-cache/translate.ts'], instead: 'read modules there' },
-  { pattern: /^commander$/u, allowedIn: ['src/cli/', 'src/terminal/', 'src/apps/'], instead: 'parse arguments in a verb' },
+  {
+    pattern: /^commander$/u,
+    allowedIn: ['src/cli/', 'src/terminal/', 'src/apps/'],
+    instead: 'parse arguments in a verb',
+  },
   {
     pattern: /^yaml$/u,
-    allowedIn: ['src/scenario/', 'src/live/service/control-addresses.ts', 'src/analysis/shrink/tell.ts', 'src/deploy/', 'src/apps/tunnels/'],
+    allowedIn: [
+      'src/scenario/',
+      'src/live/service/control-addresses.ts',
+      'src/analysis/shrink/tell.ts',
+      'src/deploy/',
+      'src/apps/tunnels/',
+    ],
     instead: 'read scenario files through src/scenario',
   },
   {
@@ -158,15 +179,27 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/analysis/queue/'],
     instead: 'go through src/analysis/queue, which knows the tables and keeps passwords to itself',
   },
-  { pattern: /^ws$/u, allowedIn: ['src/explorer/', 'src/live/node/', 'src/apps/tunnels/'], instead: 'go through a transport or a carrier' },
+  {
+    pattern: /^ws$/u,
+    allowedIn: ['src/explorer/', 'src/live/node/', 'src/apps/tunnels/'],
+    instead: 'go through a transport or a carrier',
+  },
   {
     pattern: /^(?:dns-packet|eventsource-parser|impit|selfsigned|@matrixai\/quic)$/u,
     allowedIn: ['src/apps/tunnels/'],
     instead: 'go through a carrier of src/apps/tunnels',
   },
-  { pattern: /^sodium-native$/u, allowedIn: ['src/platform/sodium.ts'], instead: 'load it there, because it may be absent' },
+  {
+    pattern: /^sodium-native$/u,
+    allowedIn: ['src/platform/sodium.ts'],
+    instead: 'load it there, because it may be absent',
+  },
   { pattern: /^webgpu$/u, allowedIn: ['src/platform/webgpu.ts'], instead: 'load it there, because it may be absent' },
-  { pattern: /^undici$/u, allowedIn: ['src/platform/outgoing-http.ts'], instead: 'call `fetchOutside` of src/platform/outgoing-http.ts' },
+  {
+    pattern: /^undici$/u,
+    allowedIn: ['src/platform/outgoing-http.ts'],
+    instead: 'call `fetchOutside` of src/platform/outgoing-http.ts',
+  },
   { pattern: /^socks$/u, allowedIn: ['src/live/node/'], instead: 'dial through src/live/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {

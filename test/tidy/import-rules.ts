@@ -3,8 +3,8 @@
  * folders, whole relative paths, no barrels. The tables that they read are in folders.ts.
  */
 import type { Finding } from './finding.ts';
-import { isNodeModule, resolveImport } from './import-graph.ts';
 import { libraryRules, pageBuilder, folderOf, folders, threadsFile, withoutNode } from './folders.ts';
+import { isNodeModule, resolveImport } from './import-graph.ts';
 import type { ImportFact, ParsedSource } from './syntax.ts';
 
 /** Whether a path is this file or lies in this folder. */
@@ -61,7 +61,10 @@ function checkNode({ path }: ParsedSource, { specifier, line }: ImportFact): Fin
 
 /** Name of the package that a specifier belongs to: `effect/Schema` is of `effect`. */
 export function packageOf(specifier: string): string {
-  return specifier.split('/').slice(0, specifier.startsWith('@') ? 2 : 1).join('/');
+  return specifier
+    .split('/')
+    .slice(0, specifier.startsWith('@') ? 2 : 1)
+    .join('/');
 }
 
 function checkLibrary(

@@ -3,15 +3,13 @@
  * comments, strings and harmless places are not.
  */
 import { describe, expect, test } from 'vitest';
-import { formatFinding } from './finding.ts';
-import type { Finding } from './finding.ts';
+import { formatFinding, type Finding } from './finding.ts';
 import { findDeadFiles, findNodeBehind } from './import-graph.ts';
 import { checkImports } from './import-rules.ts';
 import { checkExplanations, checkLock, checkPins } from './package-rules.ts';
 import { checkCode, checkText, linesPerFileMax, linesPerFunctionMax } from './shape-rules.ts';
 import { isCode } from './sources.ts';
-import { parseSource } from './syntax.ts';
-import type { ParsedSource } from './syntax.ts';
+import { parseSource, type ParsedSource } from './syntax.ts';
 import { checkComments, checkWords } from './word-rules.ts';
 
 const installed = new Set(['xstate', 'cbor-x', 'effect', 'commander', 'left-pad']);
@@ -38,7 +36,11 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/actors/a.ts', "let x: import('../run/result.ts').X;", /src\/actors imports .* from src\/run/u],
   ['src/judge/a.ts', "export { x } from '../simulator/x.ts';", /src\/judge imports .* from src\/simulator/u],
   ['src/simulator/a.ts', "export * from '../live/node/x.ts';", /src\/simulator imports .* from src\/live\/node/u],
-  ['src/live/node/a.ts', "import { x } from '../../simulator/x.ts';", /src\/live\/node imports .* from src\/simulator/u],
+  [
+    'src/live/node/a.ts',
+    "import { x } from '../../simulator/x.ts';",
+    /src\/live\/node imports .* from src\/simulator/u,
+  ],
   ['src/simulator/a.ts', "import '../judge/trace.ts';", /src\/simulator imports .* from src\/judge/u],
   ['src/run/a.ts', "import { x } from '../../test/support/x.ts';", /src\/run imports .* from test\/support/u],
   ['src/run/a.ts', "import x from '../../scenarios/x.ts';", /src\/run imports .* from outside of every folder/u],
@@ -118,7 +120,10 @@ const innocent: readonly (readonly [path: string, text: string])[] = [
   ['src/run/a.ts', "import { readFileSync } from 'node:fs';\nimport { x } from '../simulator/x.ts';"],
   ['src/protocols/a.ts', "import * as Schema from 'effect/Schema';"],
   ['src/run/a.ts', 'const started = Date.now();'],
-  ['src/live/node/a.ts', "// Other words, such as whateverness, pass.\nexport const nobody = 'somebody listens there already';"],
+  [
+    'src/live/node/a.ts',
+    "// Other words, such as whateverness, pass.\nexport const nobody = 'somebody listens there already';",
+  ],
   ['test/a.test.ts', `describe('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
   ['docs/a.md', 'See https://example.org/home/me and src/work/x, or ./tmp/x.'],
   ['src/run/commonality.ts', ''],

@@ -3,9 +3,8 @@
  * machine. They hold for every text file; rules on code are skipped where there is none.
  */
 import type { Finding } from './finding.ts';
+import { isCode, type SourceFile } from './sources.ts';
 import type { ParsedSource } from './syntax.ts';
-import type { SourceFile } from './sources.ts';
-import { isCode } from './sources.ts';
 
 export const linesPerFileMax = 500;
 export const linesPerFunctionMax = 70;
@@ -98,7 +97,12 @@ function checkLeftovers({ path, text }: SourceFile): Finding[] {
       findings.push({ file: path, line, what: `a path of one machine (${place})`, instead });
     }
     if (path.startsWith('src/') && /\.slice\(0, [^()]+\)\} ?…/u.test(content)) {
-      findings.push({ file: path, line, what: 'a cut that may split a character', instead: 'use truncated of src/kernel/plain-words.ts' });
+      findings.push({
+        file: path,
+        line,
+        what: 'a cut that may split a character',
+        instead: 'use truncated of src/kernel/plain-words.ts',
+      });
     }
     if (registryHost.test(content)) {
       findings.push({ file: path, line, what: 'the host of a registry', instead: 'leave it to the settings of npm' });

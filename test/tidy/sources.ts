@@ -14,9 +14,25 @@ export interface SourceFile {
 
 export const repositoryRoot = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
-const folders = ['src', 'page', 'test', 'tools', 'examples', 'canaries', 'assets/templates', 'bin', 'scenarios', 'docs', '.ci'];
+const folders = [
+  'src',
+  'page',
+  'test',
+  'tools',
+  'examples',
+  'canaries',
+  'assets/templates',
+  'bin',
+  'scenarios',
+  'docs',
+  '.ci',
+];
 /** AssemblyScript, and what an earlier version wrote or is compared with. */
-const kept: ReadonlySet<string> = new Set(['tools/assembly', 'test/compatibility/stored', 'test/compatibility/promised.json']);
+const kept: ReadonlySet<string> = new Set([
+  'tools/assembly',
+  'test/compatibility/stored',
+  'test/compatibility/promised.json',
+]);
 
 const readableEndings = /\.(?:tsx?|mts|mjs|js|json|ya?ml|md|html|css)$|^\.ci\//u;
 

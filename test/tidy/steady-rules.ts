@@ -55,10 +55,15 @@ const rules: readonly Rule[] = [
     except: [
       ...tripwireTests,
       // These set the pace of traffic, and wait for no result.
-      'support/traffic/', 'support/flooding-program', 'support/hostile-peer', 'support/real-time-world',
+      'support/traffic/',
+      'support/flooding-program',
+      'support/hostile-peer',
+      'support/real-time-world',
       'support/talking-node',
       // These hang or stall on purpose, and a longer stall changes nothing.
-      'analysis/study/mischief', 'support/planted-trainer', 'platform/http/gated-server',
+      'analysis/study/mischief',
+      'support/planted-trainer',
+      'platform/http/gated-server',
     ],
   },
   {
@@ -87,7 +92,9 @@ const rules: readonly Rule[] = [
     what: 'a draw that does not follow from the seed of the tests',
     instead: 'use test/support/random.ts',
     find: ({ imports, members }) => [
-      ...imports.filter(({ specifier, names }) => specifier === 'node:crypto' && names.some((name) => nodeDraw.test(name))),
+      ...imports.filter(
+        ({ specifier, names }) => specifier === 'node:crypto' && names.some((name) => nodeDraw.test(name)),
+      ),
       ...members.filter(({ name }) => globalDraw.test(name)),
     ],
     // The planted trainer has to be caught giving different results.
@@ -96,10 +103,11 @@ const rules: readonly Rule[] = [
   {
     what: 'a live run with a setting of the network that live worlds ignore',
     instead: 'inject a frame or link fault',
-    find: ({ calls }) => calls.filter(({ name, args }) => {
-      const body = /^(?:it|test)\b/u.test(name) ? args[1] ?? '' : '';
-      return liveWorld.test(body) && /network\.(?:loss|duplicate|reorder)=(?!0%)/u.test(body);
-    }),
+    find: ({ calls }) =>
+      calls.filter(({ name, args }) => {
+        const body = /^(?:it|test)\b/u.test(name) ? (args[1] ?? '') : '';
+        return liveWorld.test(body) && /network\.(?:loss|duplicate|reorder)=(?!0%)/u.test(body);
+      }),
     // It prints a command, and runs none.
     except: ['cli/lines'],
   },

@@ -84,7 +84,14 @@ export function parseSource({ path, text }: SourceFile): ParsedSource {
   const result = parseSync(path, text);
   const lineOf = lineFinder(text);
   const facts: Facts = {
-    imports: [], names: [], members: [], keys: [], constructs: [], functions: [], paths: [], calls: [],
+    imports: [],
+    names: [],
+    members: [],
+    keys: [],
+    constructs: [],
+    functions: [],
+    paths: [],
+    calls: [],
   };
   const place = { text, lineOf, isInLoop: false };
   if (result.errors.length === 0) visit(result.program as unknown as SyntaxNode, undefined, facts, place);

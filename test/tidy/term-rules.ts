@@ -73,7 +73,9 @@ export function checkTerms({ path, text }: SourceFile): Finding[] {
     return namesIn(line, isProse).flatMap((name) => {
       const words = name.split(/(?<=[a-z])(?=[A-Z])/u).map((word) => word.toLowerCase());
       const instead = replacements.find(([pattern]) => words.some((word) => pattern.test(word)))?.[1];
-      return instead === undefined ? [] : [{ file: path, line: index + 1, what: `"${name}" is not a plain term`, instead }];
+      return instead === undefined
+        ? []
+        : [{ file: path, line: index + 1, what: `"${name}" is not a plain term`, instead }];
     });
   });
 }

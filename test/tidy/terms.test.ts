@@ -4,7 +4,8 @@ import { formatFinding } from './finding.ts';
 import { readSources } from './sources.ts';
 import { checkTerms } from './term-rules.ts';
 
-const findingsOf = (text: string): string => checkTerms({ path: 'src/crypto/a.ts', text }).map(formatFinding).join('\n');
+const findingsOf = (text: string): string =>
+  checkTerms({ path: 'src/crypto/a.ts', text }).map(formatFinding).join('\n');
 
 test('the project uses plain terms', () => {
   expect([...readSources()].flatMap(checkTerms).map(formatFinding).join('\n')).toBe('');
@@ -19,6 +20,9 @@ test.each([
   expect(findingsOf(text)).toMatch(finding);
 });
 
-test.each(['// A familiar backdoor in a warehouse.', 'const { liars } = input;', '/** See `liars`. */'])('%j is allowed', (text) => {
-  expect(findingsOf(text)).toBe('');
-});
+test.each(['// A familiar backdoor in a warehouse.', 'const { liars } = input;', '/** See `liars`. */'])(
+  '%j is allowed',
+  (text) => {
+    expect(findingsOf(text)).toBe('');
+  },
+);

@@ -4,8 +4,8 @@
  * have a rule of their own: they name their subjects.
  */
 import type { Finding } from './finding.ts';
-import { isUnder } from './import-rules.ts';
 import { threadsFile } from './folders.ts';
+import { isUnder } from './import-rules.ts';
 import type { NamedFact, ParsedSource } from './syntax.ts';
 
 /** Folders to which all rules of determinism apply. */
@@ -90,7 +90,8 @@ export function checkComments({ path, comments }: ParsedSource): Finding[] {
     [...text.matchAll(withoutSubject)].map(({ 0: word, index }) => {
       const linesBefore = text.slice(0, index).split('\n').length - 1;
       return { file: path, line: line + linesBefore, what: `"${word}" in a comment`, instead };
-    }));
+    }),
+  );
 }
 
 /** All findings on the words of one file. */

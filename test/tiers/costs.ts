@@ -1,7 +1,8 @@
-/** The record of what test files cost: costs.json has the processor seconds of those that are too slow for `npm test`. */
+/**
+ * The record of what test files cost: costs.json has the processor seconds of those that are too slow for `npm test`.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { isLong, quickSecondsMax } from './tiers.ts';
-import type { Costs } from './tiers.ts';
+import { isLong, quickSecondsMax, type Costs } from './tiers.ts';
 
 const path = new URL('costs.json', import.meta.url);
 

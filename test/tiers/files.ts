@@ -6,5 +6,7 @@ export const root = resolve(import.meta.dirname, '../..');
 
 /** Paths from the root, with slashes on every system. */
 export function testFiles(): string[] {
-  return globSync('test/**/*.test.ts', { cwd: root }).map((file) => file.replaceAll(sep, '/')).sort();
+  return globSync('test/**/*.test.ts', { cwd: root })
+    .map((file) => file.replaceAll(sep, '/'))
+    .sort();
 }

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { readCosts } from './costs.ts';
 import { testFiles } from './files.ts';
-import { planOf } from './plan.ts';
-import type { Request } from './plan.ts';
+import { planOf, type Request } from './plan.ts';
 import { isLong, partsOf, shareCount } from './tiers.ts';
 
 const [files, costs] = [testFiles(), readCosts()];
@@ -10,7 +9,7 @@ const [files, costs] = [testFiles(), readCosts()];
 function filesOf(request: Partial<Request>, seed = 0): string[] {
   const plan = planOf({ tier: undefined, part: undefined, filters: [], ...request }, { files, costs, seed });
   if (typeof plan === 'string') throw new Error(plan);
-  return [...plan.files, ...plan.covered ?? []];
+  return [...plan.files, ...(plan.covered ?? [])];
 }
 
 test('the record of costs names only files that exist', () => {

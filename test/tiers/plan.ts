@@ -1,6 +1,5 @@
 /** Turns the arguments of `npm test` into what is to be run. */
-import { filesOfCi, isCovering, isLong, partsOf, tierOf } from './tiers.ts';
-import type { Costs } from './tiers.ts';
+import { filesOfCi, isCovering, isLong, partsOf, tierOf, type Costs } from './tiers.ts';
 
 export interface Plan {
   /** The project that the type checker reads, if it runs. */
@@ -31,13 +30,18 @@ const partsMax = 100;
 /** The plan, or what is wrong with the request. */
 export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | string {
   const { files, costs, seed } = suite;
-  if (part !== undefined && (tier !== '--all' || filters.length > 0)) return '--part goes with --all, and without names of files';
+  if (part !== undefined && (tier !== '--all' || filters.length > 0))
+    return '--part goes with --all, and without names of files';
   if (filters.length > 0) return planOfFilters(filters, tier, files);
   if (tier === '--all') return planOfPart(part ?? '1/1', suite);
   if (tier === '--long') return { files: files.filter(isLong) };
   if (tier === '--ci') {
     const added = filesOfCi(files, costs, seed);
-    return { types: 'tsconfig.json', files: added.filter((file) => !isCovering(file)), covered: files.filter(isCovering) };
+    return {
+      types: 'tsconfig.json',
+      files: added.filter((file) => !isCovering(file)),
+      covered: files.filter(isCovering),
+    };
   }
   return { types: 'tsconfig.source.json', lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
 }
@@ -50,14 +54,22 @@ function planOfFilters(filters: readonly string[], tier: string | undefined, fil
     return file.includes(filter.replace(/^\.\//u, '')) && (tier === '--all' || isLong(file) === wantsLong);
   };
   const unknown = filters.find((filter) => !files.some((file) => matches(file, filter)));
-  if (unknown !== undefined) return `no test file matches "${unknown}"; with --all, both long and other files are searched`;
+  if (unknown !== undefined)
+    return `no test file matches "${unknown}"; with --all, both long and other files are searched`;
   return { files: files.filter((file) => filters.some((filter) => matches(file, filter))) };
 }
 
 /** The first part also has the checks and the coverage, which cannot be divided. */
 function planOfPart(part: string, { files, costs }: Suite): Plan | string {
   const [index = 0, count = 0] = /^\d+\/\d+$/u.test(part) ? part.split('/').map(Number) : [];
-  if (index < 1 || index > count || count > partsMax) return `--part takes K/N with 1 ≤ K ≤ N ≤ ${partsMax}, not "${part}"`;
-  const own = partsOf(files.filter((file) => !isCovering(file)), count, costs)[index - 1]!;
-  return index > 1 ? { files: own } : { types: 'tsconfig.json', lints: true, files: own, covered: files.filter(isCovering) };
+  if (index < 1 || index > count || count > partsMax)
+    return `--part takes K/N with 1 ≤ K ≤ N ≤ ${partsMax}, not "${part}"`;
+  const own = partsOf(
+    files.filter((file) => !isCovering(file)),
+    count,
+    costs,
+  )[index - 1]!;
+  return index > 1
+    ? { files: own }
+    : { types: 'tsconfig.json', lints: true, files: own, covered: files.filter(isCovering) };
 }

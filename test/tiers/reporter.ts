@@ -6,13 +6,11 @@
  * A file that cannot be loaded and an error outside of every test count as failures.
  */
 import type { SerializedError } from 'vitest';
-import { MinimalReporter } from 'vitest/node';
-import type { TestCase, TestModule, TestRunEndReason } from 'vitest/node';
+import { MinimalReporter, type TestCase, type TestModule, type TestRunEndReason } from 'vitest/node';
 import { readThreats, unconfirmed } from '../../tools/reference/threat-table.ts';
 import { testSeed } from '../support/seed.ts';
 import { readCosts, recordCost } from './costs.ts';
-import { closingLines } from './results.ts';
-import type { Results } from './results.ts';
+import { closingLines, type Results } from './results.ts';
 import { tierOf } from './tiers.ts';
 
 const failureLengthMax = 600;
@@ -75,17 +73,26 @@ export class CountingReporter extends MinimalReporter {
   ): void {
     super.onTestRunEnd(modules, unhandledErrors, reason);
     const results = resultsOf(withoutRepeats(modules), unhandledErrors);
-    if (process.send !== undefined) process.send({ ...results, failures: [...results.failures, ...this.#nameUnconfirmed(modules)] });
+    if (process.send !== undefined)
+      process.send({ ...results, failures: [...results.failures, ...this.#nameUnconfirmed(modules)] });
     // Coverage is printed after this moment, so the last line waits for the end of the process.
     else process.once('exit', () => process.stdout.write(closingLines([results])));
   }
 
   /** Names the threats whose tests did not all run. A test that the runner did not even know is a failure. */
   #nameUnconfirmed(modules: readonly TestModule[]): string[] {
-    const results = new Map(modules.filter((module) => module.errors().length === 0).map((module) =>
-      [module.relativeModuleId, Array.from(module.children.allTests(), (test) => ({ name: test.name, state: test.result().state }))]));
+    const results = new Map(
+      modules
+        .filter((module) => module.errors().length === 0)
+        .map((module) => [
+          module.relativeModuleId,
+          Array.from(module.children.allTests(), (test) => ({ name: test.name, state: test.result().state })),
+        ]),
+    );
     const found = unconfirmed(readThreats(), results);
-    const skipped = new Set(found.filter(({ isAbsent }) => !isAbsent).map(({ words }) => /^threat (\S+):/u.exec(words)![1]));
+    const skipped = new Set(
+      found.filter(({ isAbsent }) => !isAbsent).map(({ words }) => /^threat (\S+):/u.exec(words)![1]),
+    );
     if (skipped.size > 0) this.log(`threats with a skipped test: ${[...skipped].join(', ')}`);
     return found.filter(({ isAbsent }) => isAbsent).map(({ words }) => words);
   }

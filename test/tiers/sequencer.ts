@@ -1,8 +1,9 @@
-/** The order of test files: the costliest first, so that none runs alone at the end, and the others as the seed says. */
+/**
+ * The order of test files: the costliest first, so that none runs alone at the end, and the others as the seed says.
+ */
 import { hash } from 'node:crypto';
 import { relative, sep } from 'node:path';
-import { BaseSequencer } from 'vitest/node';
-import type { TestSpecification } from 'vitest/node';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testSeed } from '../support/seed.ts';
 import { readCosts } from './costs.ts';
 import { secondsOf } from './tiers.ts';

@@ -1,7 +1,8 @@
 /**
  * Which test files each command runs (docs/project/contributing.md#tests).
  *
- * A file is `long` by its name, `slow` by its measured cost, and otherwise `quick`. A new file is quick until it is measured.
+ * A file is `long` by its name, `slow` by its measured cost, and otherwise `quick`. A new file is quick until it is
+ * measured.
  */
 
 export type Tier = 'quick' | 'slow' | 'long';
@@ -11,16 +12,23 @@ export type Costs = Readonly<Record<string, number>>;
 
 /** The costs on record are those of one machine (docs/project/contributing.md), and so is this limit. */
 export const quickSecondsMax = 1;
-/** A long file without a record is taken for costly, so that such files start first and spread evenly over the shares. */
+/**
+ * A long file without a record is taken for costly, so that such files start first and spread evenly over the shares.
+ */
 const unmeasuredLongSeconds = 240;
 
 /** `.ci/run` takes one of so many shares of the long files. */
 export const shareCount = 16;
 
-/** In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source. */
+/**
+ * In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source.
+ */
 const alwaysQuick = [
-  'test/end-to-end/tour/', 'test/end-to-end/loaded-modules.test.ts',
-  'test/tidy', 'test/assets/operator/threats.test.ts', 'test/tools/release/licences.test.ts',
+  'test/end-to-end/tour/',
+  'test/end-to-end/loaded-modules.test.ts',
+  'test/tidy',
+  'test/assets/operator/threats.test.ts',
+  'test/tools/release/licences.test.ts',
 ];
 
 /** Long files that every `.ci/run` has. */
@@ -28,9 +36,12 @@ const alwaysInCi = ['test/compatibility/', 'test/package.long.test.ts', 'test/en
 
 /** The tests that cover the pure folders. Those that explore thousands of states add no line, and are left out. */
 const covering = [
-  'test/judge/', 'test/kernel/', 'test/protocols/',
+  'test/judge/',
+  'test/kernel/',
+  'test/protocols/',
   // The acts of a chain are tested through the roles that call them.
-  'test/actors/chain/validator.test.ts', 'test/actors/chain/client/',
+  'test/actors/chain/validator.test.ts',
+  'test/actors/chain/client/',
 ];
 const exploring = /\/(?:acceptance|echoes|proof|random)\.test\.ts$/u;
 

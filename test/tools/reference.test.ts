@@ -32,8 +32,9 @@ describe('docs/reference/scenarios.md', () => {
 
   it('begins with a valid scenario', async () => {
     const text = /```yaml\n(.*?)```/su.exec(read('docs/reference/scenarios.md'))![1]!;
-    expect(await loadScenario({ file: 'example.yaml', text, overrides: ['faults.crash.kill.worker=10'], systems }))
-      .toMatchObject({ kind: 'loaded' });
+    expect(
+      await loadScenario({ file: 'example.yaml', text, overrides: ['faults.crash.kill.worker=10'], systems }),
+    ).toMatchObject({ kind: 'loaded' });
   });
 });
 
@@ -41,6 +42,9 @@ it('docs/reference/combinations.md is up to date (npm run reference)', () => {
   expect(read('docs/reference/combinations.md')).toBe(combinationsPage());
 });
 
-it.each([['README.md', 600], ['ARCHITECTURE.md', 1_200]])('%s has at most %i words', (document, limit) => {
+it.each([
+  ['README.md', 600],
+  ['ARCHITECTURE.md', 1_200],
+])('%s has at most %i words', (document, limit) => {
   expect(read(document).trim().split(/\s+/u).length).toBeLessThanOrEqual(limit);
 });

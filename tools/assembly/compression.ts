@@ -1,6 +1,12 @@
-/** The inner loops of compression, in AssemblyScript. `npm run assembly` compiles it into src/ml/compression/compression-kernels.ts. */
+/**
+ * The inner loops of compression, in AssemblyScript. `npm run assembly` compiles it into
+ * src/ml/compression/compression-kernels.ts.
+ */
 
-/** Four times `bits`. V8 builds a constant vector again at each use, so this one depends on `count`, which is not negative. */
+/**
+ * Four times `bits`. V8 builds a constant vector again at each use, so this one depends on `count`, which is not
+ * negative.
+ */
 /* inline */
 function inRegister(bits: i32, count: i32): v128 {
   return i32x4.splat(bits | (count >> 31));
@@ -17,12 +23,15 @@ export function greatestMagnitudeBits(values: usize, count: i32): i32 {
   const withoutSign = inRegister(0x7fff_ffff, count);
   let a = i32x4.splat(0);
   let b = a;
-  for (const end = values + (<usize>count << 2); values < end; values += 32) {
+  for (const end = values + ((<usize>count) << 2); values < end; values += 32) {
     a = i32x4.max_s(a, v128.and(v128.load(values), withoutSign));
     b = i32x4.max_s(b, v128.and(v128.load(values, 16), withoutSign));
   }
   a = i32x4.max_s(a, b);
-  return max(max(i32x4.extract_lane(a, 0), i32x4.extract_lane(a, 1)), max(i32x4.extract_lane(a, 2), i32x4.extract_lane(a, 3)));
+  return max(
+    max(i32x4.extract_lane(a, 0), i32x4.extract_lane(a, 1)),
+    max(i32x4.extract_lane(a, 2), i32x4.extract_lane(a, 3)),
+  );
 }
 
 /**
@@ -38,7 +47,7 @@ export function quantise(values: usize, count: i32, factor: f32, counter: i32, i
   // Adding the float 1.5 · 2^23 leaves a small integer in the low bits.
   const offset = inRegister(0x4b40_0000, count);
   let counters = i32x4.add(i32x4.splat(counter), i32x4(0, 1, 2, 3));
-  const end = values + (<usize>count << 2);
+  const end = values + ((<usize>count) << 2);
   for (let at = values; at < end; at += 16, counters = i32x4.add(counters, four)) {
     let bits = i32x4.mul(v128.xor(counters, i32x4.shr_u(counters, 16)), firstMultiplier);
     bits = i32x4.mul(v128.xor(bits, i32x4.shr_u(bits, 15)), secondMultiplier);
@@ -75,14 +84,15 @@ export function listFrom(values: usize, count: i32, least: i32, first: i32, indi
   for (let at = 0; at < count; at += 32, values += 128) {
     let mask = 0;
     for (let lane = 0; lane < 32; lane += 16) {
-      const from = values + (<usize>lane << 2);
+      const from = values + ((<usize>lane) << 2);
       const low = above(from, withoutSign, bounds) | (above(from + 16, withoutSign, bounds) << 4);
-      mask |= (low | (above(from + 32, withoutSign, bounds) << 8) | (above(from + 48, withoutSign, bounds) << 12)) << lane;
+      mask |=
+        (low | (above(from + 32, withoutSign, bounds) << 8) | (above(from + 48, withoutSign, bounds) << 12)) << lane;
     }
     if (count - at < 32) mask &= (1 << (count - at)) - 1;
     for (; mask !== 0; mask &= mask - 1, found += 4) {
       store<i32>(indices + found, first + at + ctz(mask));
-      store<i32>(words + found, load<i32>(values + (<usize>ctz(mask) << 2)));
+      store<i32>(words + found, load<i32>(values + ((<usize>ctz(mask)) << 2)));
     }
   }
   return <i32>(found >> 2);
@@ -90,14 +100,14 @@ export function listFrom(values: usize, count: i32, least: i32, first: i32, indi
 
 /** values += others, for a multiple of 4 floats. */
 export function add(values: usize, others: usize, count: i32): void {
-  for (const end = values + (<usize>count << 2); values < end; values += 16, others += 16) {
+  for (const end = values + ((<usize>count) << 2); values < end; values += 16, others += 16) {
     v128.store(values, f32x4.add(v128.load(values), v128.load(others)));
   }
 }
 
 /** values −= others, for a multiple of 4 floats. */
 export function subtract(values: usize, others: usize, count: i32): void {
-  for (const end = values + (<usize>count << 2); values < end; values += 16, others += 16) {
+  for (const end = values + ((<usize>count) << 2); values < end; values += 16, others += 16) {
     v128.store(values, f32x4.sub(v128.load(values), v128.load(others)));
   }
 }

@@ -24,20 +24,38 @@ const entryBytes: usize = 8;
  * multiple of 8: the four patches of a square by eight filters are what sixteen registers hold.
  */
 export function convolve(
-  image: usize, line: usize, offsets: usize, taps: i32, weights: usize, biases: usize, filters: i32,
-  output: usize, winners: usize, rows: i32, columns: i32,
+  image: usize,
+  line: usize,
+  offsets: usize,
+  taps: i32,
+  weights: usize,
+  biases: usize,
+  filters: i32,
+  output: usize,
+  winners: usize,
+  rows: i32,
+  columns: i32,
 ): void {
-  const outputPlane = <usize>(rows * columns) << 2;
-  const offsetsEnd = offsets + (<usize>taps << 2);
-  const weightLine = <usize>filters << 2;
+  const outputPlane = (<usize>(rows * columns)) << 2;
+  const offsetsEnd = offsets + ((<usize>taps) << 2);
+  const weightLine = (<usize>filters) << 2;
   for (let filter: usize = 0; filter < <usize>filters; filter += 8) {
     let at = filter * outputPlane;
     for (let row = 0; row < rows; row += 1) {
       for (let column = 0; column < columns; column += 1, at += 4) {
-        const corner = 2 * (<usize>row * line + (<usize>column << 2));
+        const corner = 2 * (<usize>row * line + ((<usize>column) << 2));
         convolveSquare(
-          image, corner, line, offsets, offsetsEnd, weights + (filter << 2), weightLine, biases + (filter << 2),
-          output + at, winners + at, outputPlane,
+          image,
+          corner,
+          line,
+          offsets,
+          offsetsEnd,
+          weights + (filter << 2),
+          weightLine,
+          biases + (filter << 2),
+          output + at,
+          winners + at,
+          outputPlane,
         );
       }
     }
@@ -45,8 +63,17 @@ export function convolve(
 }
 
 function convolveSquare(
-  image: usize, corner: usize, line: usize, offsets: usize, offsetsEnd: usize, weights: usize, weightLine: usize, biases: usize,
-  output: usize, winners: usize, outputPlane: usize,
+  image: usize,
+  corner: usize,
+  line: usize,
+  offsets: usize,
+  offsetsEnd: usize,
+  weights: usize,
+  weightLine: usize,
+  biases: usize,
+  output: usize,
+  winners: usize,
+  outputPlane: usize,
 ): void {
   let a0 = f32x4.splat(0);
   let b0 = a0;
@@ -78,13 +105,23 @@ function convolveSquare(
     offsets += 4;
   } while (offsets < offsetsEnd);
   inline.always(pool(a0, a1, a2, a3, corner, line, biases, output, winners, outputPlane));
-  inline.always(pool(b0, b1, b2, b3, corner, line, biases + 16, output + 4 * outputPlane, winners + 4 * outputPlane, outputPlane));
+  inline.always(
+    pool(b0, b1, b2, b3, corner, line, biases + 16, output + 4 * outputPlane, winners + 4 * outputPlane, outputPlane),
+  );
 }
 
 /** Pools and rectifies one square for four filters. Of equal values the first by rows wins, as in PyTorch. */
 function pool(
-  upperLeft: v128, upperRight: v128, lowerLeft: v128, lowerRight: v128, corner: usize, line: usize, biases: usize,
-  output: usize, winners: usize, outputPlane: usize,
+  upperLeft: v128,
+  upperRight: v128,
+  lowerLeft: v128,
+  lowerRight: v128,
+  corner: usize,
+  line: usize,
+  biases: usize,
+  output: usize,
+  winners: usize,
+  outputPlane: usize,
 ): void {
   const right = i32x4.splat(4);
   const upper = f32x4.pmax(upperLeft, upperRight);
@@ -106,16 +143,27 @@ function storeLanes(into: usize, step: usize, lanes: v128): void {
 }
 
 /**
- * The backward pass of `convolve`, from `gradient`, that of the loss by `output`. It adds to the gradients by weights and
- * biases, and writes the one by the image unless `imageGradient` is 0. Here weights are [filters, taps]. `list` has room
- * for an entry a square.
+ * The backward pass of `convolve`, from `gradient`, that of the loss by `output`. It adds to the gradients by weights
+ * and biases, and writes the one by the image unless `imageGradient` is 0. Here weights are [filters, taps]. `list` has
+ * room for an entry a square.
  */
 export function convolveBack(
-  image: usize, line: usize, plane: usize, channels: i32, weights: usize, filters: i32,
-  output: usize, winners: usize, gradient: usize, squares: i32, list: usize,
-  weightGradient: usize, biasGradient: usize, imageGradient: usize,
+  image: usize,
+  line: usize,
+  plane: usize,
+  channels: i32,
+  weights: usize,
+  filters: i32,
+  output: usize,
+  winners: usize,
+  gradient: usize,
+  squares: i32,
+  list: usize,
+  weightGradient: usize,
+  biasGradient: usize,
+  imageGradient: usize,
 ): void {
-  const outputPlane = <usize>squares << 2;
+  const outputPlane = (<usize>squares) << 2;
   if (imageGradient !== 0) memory.fill(imageGradient, 0, <usize>channels * plane);
   for (let filter: usize = 0; filter < <usize>filters; filter += 1) {
     const at = filter * outputPlane;
@@ -129,7 +177,9 @@ export function convolveBack(
   }
 }
 
-/** Lists the winners of one filter that passed the ReLU, without a branch to mispredict. Returns the end of the list. */
+/**
+ * Lists the winners of one filter that passed the ReLU, without a branch to mispredict. Returns the end of the list.
+ */
 function listWinners(output: usize, winners: usize, gradient: usize, bytes: usize, list: usize): usize {
   for (let at: usize = 0; at < bytes; at += 4) {
     store<u32>(list, load<u32>(winners + at));
@@ -184,7 +234,15 @@ function addWeightGradient(entry: usize, end: usize, channel: usize, line: usize
 }
 
 /** Adds one filter, times the gradient, to the patch of each winner. */
-function addImageGradient(entry: usize, end: usize, filter: usize, channels: i32, into: usize, line: usize, plane: usize): void {
+function addImageGradient(
+  entry: usize,
+  end: usize,
+  filter: usize,
+  channels: i32,
+  into: usize,
+  line: usize,
+  plane: usize,
+): void {
   const filterEnd = filter + <usize>channels * patchBytes;
   for (; entry < end; entry += entryBytes) {
     const factor = load<f32>(entry, 4);
@@ -193,9 +251,15 @@ function addImageGradient(entry: usize, end: usize, filter: usize, channels: i32
     for (let weights = filter; weights < filterEnd; weights += patchBytes, patch += plane) {
       inline.always(addRow(patch, f32x4.mul(factors, v128.load(weights)), factor * load<f32>(weights, 16)));
       inline.always(addRow(patch + line, f32x4.mul(factors, v128.load(weights, 20)), factor * load<f32>(weights, 36)));
-      inline.always(addRow(patch + 2 * line, f32x4.mul(factors, v128.load(weights, 40)), factor * load<f32>(weights, 56)));
-      inline.always(addRow(patch + 3 * line, f32x4.mul(factors, v128.load(weights, 60)), factor * load<f32>(weights, 76)));
-      inline.always(addRow(patch + 4 * line, f32x4.mul(factors, v128.load(weights, 80)), factor * load<f32>(weights, 96)));
+      inline.always(
+        addRow(patch + 2 * line, f32x4.mul(factors, v128.load(weights, 40)), factor * load<f32>(weights, 56)),
+      );
+      inline.always(
+        addRow(patch + 3 * line, f32x4.mul(factors, v128.load(weights, 60)), factor * load<f32>(weights, 76)),
+      );
+      inline.always(
+        addRow(patch + 4 * line, f32x4.mul(factors, v128.load(weights, 80)), factor * load<f32>(weights, 96)),
+      );
     }
   }
 }
@@ -205,10 +269,13 @@ function addRow(into: usize, four: v128, fifth: f32): void {
   store<f32>(into, load<f32>(into, 16) + fifth, 16);
 }
 
-/** velocity = momentum · velocity + gradient, parameter = parameter − velocity, gradient = 0. `count` is a multiple of 4. */
+/**
+ * velocity = momentum · velocity + gradient, parameter = parameter − velocity, gradient = 0. `count` is a multiple of
+ * 4.
+ */
 export function applyGradient(gradient: usize, parameters: usize, velocities: usize, count: i32, momentum: f32): void {
   const factor = f32x4.splat(momentum);
-  for (let at: usize = 0; at < <usize>count << 2; at += 16) {
+  for (let at: usize = 0; at < (<usize>count) << 2; at += 16) {
     const velocity = f32x4.add(f32x4.mul(v128.load(velocities + at), factor), v128.load(gradient + at));
     v128.store(velocities + at, velocity);
     v128.store(parameters + at, f32x4.sub(v128.load(parameters + at), velocity));

@@ -26,7 +26,14 @@ const entryBytes: usize = 8;
  * result `leftRow` bytes, so that it can be read as it stands or turned.
  */
 export function multiply(
-  left: usize, leftRow: usize, leftStep: usize, right: usize, into: usize, rows: i32, inner: i32, line: usize,
+  left: usize,
+  leftRow: usize,
+  leftStep: usize,
+  right: usize,
+  into: usize,
+  rows: i32,
+  inner: i32,
+  line: usize,
 ): void {
   memory.fill(into, 0, <usize>rows * line);
   for (let from = 0; from < inner; from += innerAtOnce) {
@@ -40,17 +47,26 @@ export function multiply(
 }
 
 /**
- * into = weights · samplesᵀ, where `samples` has a row a sample. Sixteen samples at a time are turned into `panel`, which
- * stays in the cache. Turned all at once, a batch of 256 has rows 1 KiB apart, which evict each other.
+ * into = weights · samplesᵀ, where `samples` has a row a sample. Sixteen samples at a time are turned into `panel`,
+ * which stays in the cache. Turned all at once, a batch of 256 has rows 1 KiB apart, which evict each other.
  */
-export function multiplyRows(weights: usize, samples: usize, panel: usize, into: usize, outputs: i32, inputs: i32, line: usize): void {
-  const width = <usize>inputs << 2;
+export function multiplyRows(
+  weights: usize,
+  samples: usize,
+  panel: usize,
+  into: usize,
+  outputs: i32,
+  inputs: i32,
+  line: usize,
+): void {
+  const width = (<usize>inputs) << 2;
   memory.fill(into, 0, <usize>outputs * line);
   let column: usize = 0;
   for (; column + 2 * tileBytes <= line; column += 2 * tileBytes, samples += 16 * width) {
     turn(samples, 16, inputs, panel);
     let row: usize = 0;
-    for (; row + 2 <= <usize>outputs; row += 2) multiplyWide(weights + row * width, width, panel, into + row * line + column, line);
+    for (; row + 2 <= <usize>outputs; row += 2)
+      multiplyWide(weights + row * width, width, panel, into + row * line + column, line);
     if (row === <usize>outputs) continue;
     for (let half: usize = 0; half < 2 * tileBytes; half += tileBytes) {
       multiplyOne(weights + row * width, 4, panel + half, 2 * tileBytes, into + row * line + column + half, inputs);
@@ -100,17 +116,42 @@ function multiplyWide(weights: usize, width: usize, panel: usize, into: usize, l
 
 /** Adds `count` products to eight columns of every row. */
 export function multiplyColumns(
-  left: usize, leftRow: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, line: usize, rows: i32, count: i32,
+  left: usize,
+  leftRow: usize,
+  leftStep: usize,
+  right: usize,
+  rightLine: usize,
+  into: usize,
+  line: usize,
+  rows: i32,
+  count: i32,
 ): void {
   let row = 0;
   for (; row + 4 <= rows; row += 4) {
-    multiplyFour(left + <usize>row * leftRow, leftRow, leftStep, right, rightLine, into + <usize>row * line, line, count);
+    multiplyFour(
+      left + <usize>row * leftRow,
+      leftRow,
+      leftStep,
+      right,
+      rightLine,
+      into + <usize>row * line,
+      line,
+      count,
+    );
   }
-  for (; row < rows; row += 1) multiplyOne(left + <usize>row * leftRow, leftStep, right, rightLine, into + <usize>row * line, count);
+  for (; row < rows; row += 1)
+    multiplyOne(left + <usize>row * leftRow, leftStep, right, rightLine, into + <usize>row * line, count);
 }
 
 function multiplyFour(
-  left: usize, leftRow: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, line: usize, count: i32,
+  left: usize,
+  leftRow: usize,
+  leftStep: usize,
+  right: usize,
+  rightLine: usize,
+  into: usize,
+  line: usize,
+  count: i32,
 ): void {
   const into1 = into + line;
   const into2 = into1 + line;
@@ -175,14 +216,16 @@ function multiplyOne(left: usize, leftStep: usize, right: usize, rightLine: usiz
 export function activate(matrix: usize, additions: usize, rows: i32, line: usize, least: f32): void {
   const floor = f32x4.splat(least);
   for (let row = 0; row < rows; row += 1) {
-    const addition = v128.load32_splat(additions + (<usize>row << 2));
+    const addition = v128.load32_splat(additions + ((<usize>row) << 2));
     for (const end = matrix + line; matrix < end; matrix += 16) {
       v128.store(matrix, f32x4.max(f32x4.add(v128.load(matrix), addition), floor));
     }
   }
 }
 
-/** A gradient on its way back through a ReLU, whose slope at 0 is taken as 0; an output that is no number makes it none. */
+/**
+ * A gradient on its way back through a ReLU, whose slope at 0 is taken as 0; an output that is no number makes it none.
+ */
 export function passBack(gradient: usize, output: usize, bytes: usize): void {
   const zero = f32x4.splat(0);
   for (let at: usize = 0; at < bytes; at += 16) {
@@ -197,18 +240,44 @@ export function passBack(gradient: usize, output: usize, bytes: usize): void {
  * `gradient` is that of the loss by the outputs, a column a sample, and `samples` holds the inputs, a row a sample.
  */
 export function descend(
-  gradient: usize, line: usize, samples: usize, count: i32, weights: usize, velocities: usize, outputs: i32, inputs: i32, momentum: f32,
+  gradient: usize,
+  line: usize,
+  samples: usize,
+  count: i32,
+  weights: usize,
+  velocities: usize,
+  outputs: i32,
+  inputs: i32,
+  momentum: f32,
 ): void {
-  const width = <usize>inputs << 2;
+  const width = (<usize>inputs) << 2;
   const whole = width & ~(tileBytes - 1);
   let output = 0;
   for (; output + 4 <= outputs; output += 4) {
     const at = <usize>output * width;
     for (let input: usize = 0; input < whole; input += tileBytes) {
-      descendFour(gradient, line, samples + input, width, count, weights + at + input, velocities + at + input, momentum);
+      descendFour(
+        gradient,
+        line,
+        samples + input,
+        width,
+        count,
+        weights + at + input,
+        velocities + at + input,
+        momentum,
+      );
     }
     for (let row: usize = 0; row < 4; row += 1) {
-      descendRest(gradient + row * line, samples, width, count, weights + at + row * width, velocities + at + row * width, whole, momentum);
+      descendRest(
+        gradient + row * line,
+        samples,
+        width,
+        count,
+        weights + at + row * width,
+        velocities + at + row * width,
+        whole,
+        momentum,
+      );
     }
     gradient += 4 * line;
   }
@@ -223,7 +292,14 @@ export function descend(
 }
 
 function descendFour(
-  gradient: usize, line: usize, samples: usize, width: usize, count: i32, weight: usize, velocity: usize, momentum: f32,
+  gradient: usize,
+  line: usize,
+  samples: usize,
+  width: usize,
+  count: i32,
+  weight: usize,
+  velocity: usize,
+  momentum: f32,
 ): void {
   let a0 = f32x4.splat(0);
   let b0 = a0;
@@ -263,7 +339,15 @@ function descendFour(
   move(weight + 3 * width, velocity + 3 * width, momentum, a3, b3);
 }
 
-function descendOne(gradient: usize, samples: usize, width: usize, count: i32, weight: usize, velocity: usize, momentum: f32): void {
+function descendOne(
+  gradient: usize,
+  samples: usize,
+  width: usize,
+  count: i32,
+  weight: usize,
+  velocity: usize,
+  momentum: f32,
+): void {
   let a = f32x4.splat(0);
   let b = a;
   for (let sample = 0; sample < count; sample += 1) {
@@ -282,16 +366,26 @@ function descendOne(gradient: usize, samples: usize, width: usize, count: i32, w
  * `count` + 1 entries an output, and `strip` for `cachedBytes`, or `wideTileBytes` a sample if that is more.
  */
 export function descendSparse(
-  gradient: usize, line: usize, samples: usize, count: i32, weights: usize, velocities: usize, outputs: i32, inputs: i32, momentum: f32,
-  lists: usize, strip: usize,
+  gradient: usize,
+  line: usize,
+  samples: usize,
+  count: i32,
+  weights: usize,
+  velocities: usize,
+  outputs: i32,
+  inputs: i32,
+  momentum: f32,
+  lists: usize,
+  strip: usize,
 ): void {
-  const width = <usize>inputs << 2;
+  const width = (<usize>inputs) << 2;
   const end = <usize>outputs * width;
   const whole = width & ~(tileBytes - 1);
   // Strips are as wide as the cache allows: weights are then read in runs, and the length of a list is predicted.
   const stripBytes = max(wideTileBytes, (cachedBytes / <usize>max(count, 1)) & ~(wideTileBytes - 1));
   listGradients(gradient, line, count, outputs, lists, stripBytes);
-  // The same inputs of all samples are copied side by side, and stay in the nearest cache while the outputs pass over them.
+  // The same inputs of all samples are copied side by side, and stay in the nearest cache while the outputs pass over
+  // them.
   for (let input: usize = 0; input < whole; input += stripBytes) {
     const bytes = min(stripBytes, whole - input);
     copyStrip(samples + input, width, count, bytes, strip, stripBytes);
@@ -342,7 +436,14 @@ function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, l
 }
 
 /** Moves 32 weights of one output. */
-function descendListWide(entry: usize, end: usize, samples: usize, weight: usize, velocity: usize, momentum: f32): void {
+function descendListWide(
+  entry: usize,
+  end: usize,
+  samples: usize,
+  weight: usize,
+  velocity: usize,
+  momentum: f32,
+): void {
   let sum0 = f32x4.splat(0);
   let sum1 = sum0;
   let sum2 = sum0;
@@ -397,12 +498,19 @@ function move(weight: usize, velocity: usize, momentum: f32, a: v128, b: v128): 
 
 /** The last weights of a row, from `input` on, which fill no tile. */
 function descendRest(
-  gradient: usize, samples: usize, width: usize, count: i32, weights: usize, velocities: usize, input: usize, momentum: f32,
+  gradient: usize,
+  samples: usize,
+  width: usize,
+  count: i32,
+  weights: usize,
+  velocities: usize,
+  input: usize,
+  momentum: f32,
 ): void {
   for (; input < width; input += 4) {
     let sum: f32 = 0;
     for (let sample = 0; sample < count; sample += 1) {
-      sum += load<f32>(gradient + (<usize>sample << 2)) * load<f32>(samples + <usize>sample * width + input);
+      sum += load<f32>(gradient + ((<usize>sample) << 2)) * load<f32>(samples + <usize>sample * width + input);
     }
     const velocity = load<f32>(velocities + input) * momentum + sum;
     store<f32>(velocities + input, velocity);
@@ -412,14 +520,14 @@ function descendRest(
 
 /** into = matrix, columns as rows. */
 export function turn(matrix: usize, rows: i32, columns: i32, into: usize): void {
-  const line = <usize>columns << 2;
-  const intoLine = <usize>rows << 2;
+  const line = (<usize>columns) << 2;
+  const intoLine = (<usize>rows) << 2;
   let row = 0;
   for (; row + 4 <= rows; row += 4) {
     let column = 0;
     for (; column + 4 <= columns; column += 4) {
-      const from = matrix + <usize>row * line + (<usize>column << 2);
-      turnFour(from, line, into + <usize>column * intoLine + (<usize>row << 2), intoLine);
+      const from = matrix + <usize>row * line + ((<usize>column) << 2);
+      turnFour(from, line, into + <usize>column * intoLine + ((<usize>row) << 2), intoLine);
     }
     for (let rest = row; rest < row + 4; rest += 1) turnRest(matrix, line, into, intoLine, rest, column, columns);
   }
@@ -443,8 +551,8 @@ function turnFour(from: usize, line: usize, into: usize, intoLine: usize): void 
 
 function turnRest(matrix: usize, line: usize, into: usize, intoLine: usize, row: i32, column: i32, columns: i32): void {
   for (; column < columns; column += 1) {
-    const value = load<f32>(matrix + <usize>row * line + (<usize>column << 2));
-    store<f32>(into + <usize>column * intoLine + (<usize>row << 2), value);
+    const value = load<f32>(matrix + <usize>row * line + ((<usize>column) << 2));
+    store<f32>(into + <usize>column * intoLine + ((<usize>row) << 2), value);
   }
 }
 
@@ -452,12 +560,12 @@ function turnRest(matrix: usize, line: usize, into: usize, intoLine: usize, row:
 export function look(bytes: usize, count: i32, table: usize, into: usize): void {
   const end = bytes + <usize>count;
   for (; bytes + 4 <= end; bytes += 4, into += 16) {
-    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 0) << 2)), 0);
-    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 1) << 2)), 4);
-    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 2) << 2)), 8);
-    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 3) << 2)), 12);
+    store<u32>(into, load<u32>(table + ((<usize>load<u8>(bytes, 0)) << 2)), 0);
+    store<u32>(into, load<u32>(table + ((<usize>load<u8>(bytes, 1)) << 2)), 4);
+    store<u32>(into, load<u32>(table + ((<usize>load<u8>(bytes, 2)) << 2)), 8);
+    store<u32>(into, load<u32>(table + ((<usize>load<u8>(bytes, 3)) << 2)), 12);
   }
   for (; bytes < end; bytes += 1, into += 4) {
-    store<f32>(into, load<f32>(table + (<usize>load<u8>(bytes) << 2)));
+    store<f32>(into, load<f32>(table + ((<usize>load<u8>(bytes)) << 2)));
   }
 }

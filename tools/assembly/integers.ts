@@ -2,8 +2,8 @@
  * Checked arithmetic on matrices of 32-bit integers, in AssemblyScript. `npm run assembly` compiles it into
  * src/ml/integer/integer-kernels.ts.
  *
- * Matrices are stored row by row. Kernels take four values at a time, so they may read behind an operand and write up to 12 bytes behind
- * a result. What they read there never reaches a result or a flag.
+ * Matrices are stored row by row. Kernels take four values at a time, so they may read behind an operand and write up
+ * to 12 bytes behind a result. What they read there never reaches a result or a flag.
  */
 
 /** The flags that kernels return; src/ml/integer/integer-memory.ts has the same. */
@@ -11,7 +11,29 @@ const overflowFlag: i32 = 1;
 const domainFlag: i32 = 2;
 
 /** In the order of `elementwiseNames` in src/ml/integer/integer-memory.ts. */
-enum Op { Add, Sub, Mul, Div, Mod, Min, Max, Shl, Shr, And, Xor, Eq, Lt, Gt, Mask, Mulfix, Rescale, Neg, Abs, Relu, Bits }
+enum Op {
+  Add,
+  Sub,
+  Mul,
+  Div,
+  Mod,
+  Min,
+  Max,
+  Shl,
+  Shr,
+  And,
+  Xor,
+  Eq,
+  Lt,
+  Gt,
+  Mask,
+  Mulfix,
+  Rescale,
+  Neg,
+  Abs,
+  Relu,
+  Bits,
+}
 
 /* inline */ function shiftedIf(left: bool, a: v128, counts: v128, bit: i32): v128 {
   const isSet = i32x4.shr_s(i32x4.shl(counts, 31 - bit), 31);
@@ -27,7 +49,9 @@ enum Op { Add, Sub, Mul, Div, Mod, Min, Max, Shl, Shr, And, Xor, Eq, Lt, Gt, Mas
 
 /** The quotient of two 32-bit integers is never rounded to another side of an integer in 64-bit floats. */
 /* inline */ function lowQuotients(a: v128, b: v128): v128 {
-  return i32x4.trunc_sat_f64x2_s_zero(f64x2.floor(f64x2.div(f64x2.convert_low_i32x4_s(a), f64x2.convert_low_i32x4_s(b))));
+  return i32x4.trunc_sat_f64x2_s_zero(
+    f64x2.floor(f64x2.div(f64x2.convert_low_i32x4_s(a), f64x2.convert_low_i32x4_s(b))),
+  );
 }
 
 /* inline */ function quotients(a: v128, b: v128): v128 {
@@ -40,14 +64,16 @@ enum Op { Add, Sub, Mul, Div, Mod, Min, Max, Shl, Shr, And, Xor, Eq, Lt, Gt, Mas
   let first = i64x2.extmul_low_i32x4_s(a, b);
   let second = i64x2.extmul_high_i32x4_s(a, b);
   if (rounds) {
-    const half = i64x2.splat((<i64>1 << fraction) >> 1);
+    const half = i64x2.splat(((<i64>1) << fraction) >> 1);
     first = i64x2.shr_s(i64x2.add(first, half), fraction);
     second = i64x2.shr_s(i64x2.add(second, half), fraction);
   }
   return high ? v128.shuffle<i32>(first, second, 1, 3, 5, 7) : v128.shuffle<i32>(first, second, 0, 2, 4, 6);
 }
 
-/** The exponent of a float. Clearing the bit below each set bit keeps the conversion from rounding up to a power of two. */
+/**
+ * The exponent of a float. Clearing the bit below each set bit keeps the conversion from rounding up to a power of two.
+ */
 /* inline */ function bitLengths(a: v128): v128 {
   const size = i32x4.abs(a);
   const float = f32x4.abs(f32x4.convert_i32x4_s(v128.andnot(size, i32x4.shr_u(size, 1))));
@@ -77,14 +103,18 @@ enum Op { Add, Sub, Mul, Div, Mod, Min, Max, Shl, Shr, And, Xor, Eq, Lt, Gt, Mas
   if (op === Op.Relu) return i32x4.max_s(a, i32x4.splat(0));
   if (op === Op.Bits) return bitLengths(a);
   const lastLost = v128.and(shifted(false, i32x4.shl(a, 1), b, alike), i32x4.splat(1));
-  return i32x4.min_s(i32x4.max_s(i32x4.add(shifted(false, a, b, alike), lastLost), i32x4.splat(low)), i32x4.splat(high));
+  return i32x4.min_s(
+    i32x4.max_s(i32x4.add(shifted(false, a, b, alike), lastLost), i32x4.splat(low)),
+    i32x4.splat(high),
+  );
 }
 
 /** Lanes whose result does not fit have their sign set. */
 /* inline */ function overflowsOf(op: Op, a: v128, b: v128, result: v128, alike: bool, low: i32): v128 {
   if (op === Op.Add) return v128.and(v128.xor(a, result), v128.xor(b, result));
   if (op === Op.Sub) return v128.and(v128.xor(a, b), v128.xor(a, result));
-  if (op === Op.Mul || op === Op.Mulfix) return i32x4.ne(productWords(true, a, b, op === Op.Mulfix, low), i32x4.shr_s(result, 31));
+  if (op === Op.Mul || op === Op.Mulfix)
+    return i32x4.ne(productWords(true, a, b, op === Op.Mulfix, low), i32x4.shr_s(result, 31));
   if (op === Op.Div) return v128.and(i32x4.eq(a, i32x4.splat(i32.MIN_VALUE)), i32x4.eq(b, i32x4.splat(-1)));
   if (op === Op.Shl) return i32x4.ne(shifted(false, result, b, alike), a);
   if (op === Op.Neg) return v128.and(a, result);
@@ -104,12 +134,20 @@ let leftStart: usize, leftStride: usize, leftIsAlike: bool, rightStart: usize, r
 let intoStart: usize, rowCount: i32, lineBytes: usize, lowest: i32, highest: i32;
 
 /* inline */ function eachRow(op: Op): i32 {
-  const leftAlike = leftIsAlike, rightAlike = rightIsAlike, line = lineBytes, low = lowest, high = highest;
+  const leftAlike = leftIsAlike,
+    rightAlike = rightIsAlike,
+    line = lineBytes,
+    low = lowest,
+    high = highest;
   const lastLanes = i32x4.lt_s(i32x4(0, 4, 8, 12), i32x4.splat(<i32>(line & 15)));
-  let overflows = i32x4.splat(0), refusals = overflows;
-  let left = leftStart, right = rightStart, into = intoStart;
+  let overflows = i32x4.splat(0),
+    refusals = overflows;
+  let left = leftStart,
+    right = rightStart,
+    into = intoStart;
   for (let rows = rowCount; rows > 0; rows--, left += leftStride, right += rightStride, into += line) {
-    const leftFirst = v128.load32_splat(left), rightFirst = v128.load32_splat(right);
+    const leftFirst = v128.load32_splat(left),
+      rightFirst = v128.load32_splat(right);
     let at: usize = 0;
     if (rightAlike && !leftAlike) {
       for (; at + 16 <= line; at += 16) {
@@ -121,7 +159,8 @@ let intoStart: usize, rowCount: i32, lineBytes: usize, lowest: i32, highest: i32
       refusals = v128.or(refusals, refusalsOf(op, rightFirst));
     } else if (!leftAlike) {
       for (; at + 16 <= line; at += 16) {
-        const a = v128.load(left + at), b = v128.load(right + at);
+        const a = v128.load(left + at),
+          b = v128.load(right + at);
         const result = valuesOf(op, a, b, false, low, high);
         v128.store(into + at, result);
         overflows = v128.or(overflows, overflowsOf(op, a, b, result, false, low));
@@ -143,74 +182,158 @@ let intoStart: usize, rowCount: i32, lineBytes: usize, lowest: i32, highest: i32
 }
 
 // In one function the optimiser would merge these loops into one that tests the operation for every value.
-function eachAdd(): i32 { return eachRow(Op.Add); }
-function eachSub(): i32 { return eachRow(Op.Sub); }
-function eachMul(): i32 { return eachRow(Op.Mul); }
-function eachDiv(): i32 { return eachRow(Op.Div); }
-function eachMod(): i32 { return eachRow(Op.Mod); }
-function eachMin(): i32 { return eachRow(Op.Min); }
-function eachMax(): i32 { return eachRow(Op.Max); }
-function eachShl(): i32 { return eachRow(Op.Shl); }
-function eachShr(): i32 { return eachRow(Op.Shr); }
-function eachAnd(): i32 { return eachRow(Op.And); }
-function eachXor(): i32 { return eachRow(Op.Xor); }
-function eachEq(): i32 { return eachRow(Op.Eq); }
-function eachLt(): i32 { return eachRow(Op.Lt); }
-function eachGt(): i32 { return eachRow(Op.Gt); }
-function eachMask(): i32 { return eachRow(Op.Mask); }
-function eachMulfix(): i32 { return eachRow(Op.Mulfix); }
-function eachRescale(): i32 { return eachRow(Op.Rescale); }
-function eachNeg(): i32 { return eachRow(Op.Neg); }
-function eachAbs(): i32 { return eachRow(Op.Abs); }
-function eachRelu(): i32 { return eachRow(Op.Relu); }
-function eachBits(): i32 { return eachRow(Op.Bits); }
+function eachAdd(): i32 {
+  return eachRow(Op.Add);
+}
+function eachSub(): i32 {
+  return eachRow(Op.Sub);
+}
+function eachMul(): i32 {
+  return eachRow(Op.Mul);
+}
+function eachDiv(): i32 {
+  return eachRow(Op.Div);
+}
+function eachMod(): i32 {
+  return eachRow(Op.Mod);
+}
+function eachMin(): i32 {
+  return eachRow(Op.Min);
+}
+function eachMax(): i32 {
+  return eachRow(Op.Max);
+}
+function eachShl(): i32 {
+  return eachRow(Op.Shl);
+}
+function eachShr(): i32 {
+  return eachRow(Op.Shr);
+}
+function eachAnd(): i32 {
+  return eachRow(Op.And);
+}
+function eachXor(): i32 {
+  return eachRow(Op.Xor);
+}
+function eachEq(): i32 {
+  return eachRow(Op.Eq);
+}
+function eachLt(): i32 {
+  return eachRow(Op.Lt);
+}
+function eachGt(): i32 {
+  return eachRow(Op.Gt);
+}
+function eachMask(): i32 {
+  return eachRow(Op.Mask);
+}
+function eachMulfix(): i32 {
+  return eachRow(Op.Mulfix);
+}
+function eachRescale(): i32 {
+  return eachRow(Op.Rescale);
+}
+function eachNeg(): i32 {
+  return eachRow(Op.Neg);
+}
+function eachAbs(): i32 {
+  return eachRow(Op.Abs);
+}
+function eachRelu(): i32 {
+  return eachRow(Op.Relu);
+}
+function eachBits(): i32 {
+  return eachRow(Op.Bits);
+}
 
 /**
- * into = left op right. An operand's next row is `leftLine` or `rightLine` bytes further, and an operand that is alike has one value a row.
- * Operations of one operand ignore the right one.
+ * into = left op right. An operand's next row is `leftLine` or `rightLine` bytes further, and an operand that is alike
+ * has one value a row. Operations of one operand ignore the right one.
  */
 export function elementwise(
-  op: Op, left: usize, leftLine: usize, leftAlike: bool, right: usize, rightLine: usize, rightAlike: bool,
-  into: usize, rows: i32, line: usize, low: i32, high: i32,
+  op: Op,
+  left: usize,
+  leftLine: usize,
+  leftAlike: bool,
+  right: usize,
+  rightLine: usize,
+  rightAlike: bool,
+  into: usize,
+  rows: i32,
+  line: usize,
+  low: i32,
+  high: i32,
 ): i32 {
-  leftStart = left; leftStride = leftLine; leftIsAlike = leftAlike;
-  rightStart = right; rightStride = rightLine; rightIsAlike = rightAlike;
-  intoStart = into; rowCount = rows; lineBytes = line; lowest = low; highest = high;
+  leftStart = left;
+  leftStride = leftLine;
+  leftIsAlike = leftAlike;
+  rightStart = right;
+  rightStride = rightLine;
+  rightIsAlike = rightAlike;
+  intoStart = into;
+  rowCount = rows;
+  lineBytes = line;
+  lowest = low;
+  highest = high;
   switch (op) {
-    case Op.Add: return eachAdd();
-    case Op.Sub: return eachSub();
-    case Op.Mul: return eachMul();
-    case Op.Div: return eachDiv();
-    case Op.Mod: return eachMod();
-    case Op.Min: return eachMin();
-    case Op.Max: return eachMax();
-    case Op.Shl: return eachShl();
-    case Op.Shr: return eachShr();
-    case Op.And: return eachAnd();
-    case Op.Xor: return eachXor();
-    case Op.Eq: return eachEq();
-    case Op.Lt: return eachLt();
-    case Op.Gt: return eachGt();
-    case Op.Mask: return eachMask();
-    case Op.Mulfix: return eachMulfix();
-    case Op.Rescale: return eachRescale();
-    case Op.Neg: return eachNeg();
-    case Op.Abs: return eachAbs();
-    case Op.Relu: return eachRelu();
-    default: return eachBits();
+    case Op.Add:
+      return eachAdd();
+    case Op.Sub:
+      return eachSub();
+    case Op.Mul:
+      return eachMul();
+    case Op.Div:
+      return eachDiv();
+    case Op.Mod:
+      return eachMod();
+    case Op.Min:
+      return eachMin();
+    case Op.Max:
+      return eachMax();
+    case Op.Shl:
+      return eachShl();
+    case Op.Shr:
+      return eachShr();
+    case Op.And:
+      return eachAnd();
+    case Op.Xor:
+      return eachXor();
+    case Op.Eq:
+      return eachEq();
+    case Op.Lt:
+      return eachLt();
+    case Op.Gt:
+      return eachGt();
+    case Op.Mask:
+      return eachMask();
+    case Op.Mulfix:
+      return eachMulfix();
+    case Op.Rescale:
+      return eachRescale();
+    case Op.Neg:
+      return eachNeg();
+    case Op.Abs:
+      return eachAbs();
+    case Op.Relu:
+      return eachRelu();
+    default:
+      return eachBits();
   }
 }
 
-/** Copies to a lower address, or to a place apart. `memory.copy` is ten times slower on some processors for some distances. */
+/**
+ * Copies to a lower address, or to a place apart. `memory.copy` is ten times slower on some processors for some
+ * distances.
+ */
 export function copy(values: usize, count: i32, into: usize): void {
-  const end = values + (<usize>count << 2);
+  const end = values + ((<usize>count) << 2);
   for (; values + 16 <= end; values += 16, into += 16) v128.store(into, v128.load(values));
   for (; values < end; values += 4, into += 4) store<i32>(into, load<i32>(values));
 }
 
 /** Writes the smallest and the largest of `count` values to `into`. */
 export function range(values: usize, count: i32, into: usize): void {
-  const end = values + (<usize>count << 2);
+  const end = values + ((<usize>count) << 2);
   let lows = v128.load32_splat(values);
   let highs = lows;
   for (; values + 32 <= end; values += 32) {
@@ -227,15 +350,22 @@ export function range(values: usize, count: i32, into: usize): void {
   store<i32>(into, max(i32x4.extract_lane(highs, 0), i32x4.extract_lane(highs, 1)), 4);
 }
 
-enum Reduction { Sum, Largest, Argmax }
+enum Reduction {
+  Sum,
+  Largest,
+  Argmax,
+}
 
 /** A maximum is taken of the value followed by its inverted index, so the first of equal values wins. */
 /* inline */ function folded(kind: Reduction, sofar: i64, value: i32, index: i32): i64 {
-  return kind === Reduction.Sum ? sofar + value : max(sofar, (<i64>value << 32) | <i64>(<u32>~index));
+  return kind === Reduction.Sum ? sofar + value : max(sofar, ((<i64>value) << 32) | <i64>(<u32>~index));
 }
 
 /* inline */ function finish(kind: Reduction, total: i64, into: usize): i32 {
-  store<i32>(into, kind === Reduction.Sum ? <i32>total : kind === Reduction.Largest ? <i32>(total >> 32) : ~<i32>total);
+  store<i32>(
+    into,
+    kind === Reduction.Sum ? <i32>total : kind === Reduction.Largest ? <i32>(total >> 32) : ~(<i32>total),
+  );
   return kind === Reduction.Sum && total !== <i64>(<i32>total) ? overflowFlag : 0;
 }
 
@@ -244,18 +374,27 @@ export function reduceRows(kind: Reduction, values: usize, rows: i32, columns: i
   let flags = 0;
   for (let row = 0; row < rows; row++, into += 4) {
     let total: i64 = kind === Reduction.Sum ? 0 : i64.MIN_VALUE;
-    for (let column = 0; column < columns; column++, values += 4) total = folded(kind, total, load<i32>(values), column);
+    for (let column = 0; column < columns; column++, values += 4)
+      total = folded(kind, total, load<i32>(values), column);
     flags |= finish(kind, total, into);
   }
   return flags;
 }
 
 /** One result a column; `totals` has room for 8 bytes a column. */
-export function reduceColumns(kind: Reduction, values: usize, rows: i32, columns: i32, into: usize, totals: usize): i32 {
-  const end = totals + (<usize>columns << 3);
+export function reduceColumns(
+  kind: Reduction,
+  values: usize,
+  rows: i32,
+  columns: i32,
+  into: usize,
+  totals: usize,
+): i32 {
+  const end = totals + ((<usize>columns) << 3);
   for (let at = totals; at < end; at += 8) store<i64>(at, kind === Reduction.Sum ? 0 : i64.MIN_VALUE);
   for (let row = 0; row < rows; row++) {
-    for (let at = totals; at < end; at += 8, values += 4) store<i64>(at, folded(kind, load<i64>(at), load<i32>(values), row));
+    for (let at = totals; at < end; at += 8, values += 4)
+      store<i64>(at, folded(kind, load<i64>(at), load<i32>(values), row));
   }
   let flags = 0;
   for (let at = totals; at < end; at += 8, into += 4) flags |= finish(kind, load<i64>(at), into);
@@ -268,17 +407,20 @@ export function transpose(values: usize, rows: i32, columns: i32, into: usize): 
     const end = min(first + 8, rows);
     for (let column = 0; column < columns; column++) {
       for (let row = first; row < end; row++) {
-        store<i32>(into + (<usize>(column * rows + row) << 2), load<i32>(values + (<usize>(row * columns + column) << 2)));
+        store<i32>(
+          into + ((<usize>(column * rows + row)) << 2),
+          load<i32>(values + ((<usize>(row * columns + column)) << 2)),
+        );
       }
     }
   }
 }
 
 export function gather(table: usize, length: u32, indices: usize, count: i32, into: usize): i32 {
-  for (let at: usize = 0; at < <usize>count << 2; at += 4) {
+  for (let at: usize = 0; at < (<usize>count) << 2; at += 4) {
     const index = load<u32>(indices + at);
     if (index >= length) return domainFlag;
-    store<i32>(into + at, load<i32>(table + (<usize>index << 2)));
+    store<i32>(into + at, load<i32>(table + ((<usize>index) << 2)));
   }
   return 0;
 }
@@ -287,7 +429,8 @@ export function gather(table: usize, length: u32, indices: usize, count: i32, in
 export function sequence(first: i32, step: i32, count: i32, into: usize): void {
   const stride = i32x4.splat(4 * step);
   let values = i32x4.add(i32x4.splat(first), i32x4.mul(i32x4(0, 1, 2, 3), i32x4.splat(step)));
-  for (const end = into + (<usize>count << 2); into < end; into += 16, values = i32x4.add(values, stride)) v128.store(into, values);
+  for (const end = into + ((<usize>count) << 2); into < end; into += 16, values = i32x4.add(values, stride))
+    v128.store(into, values);
 }
 
 /*
@@ -297,7 +440,7 @@ export function sequence(first: i32, step: i32, count: i32, into: usize): void {
 
 /** Packs a matrix that is stored with one line a column. */
 function packColumns(values: usize, lines: i32, inner: i32, panel: usize, into: usize): void {
-  const line = <usize>lines << 2;
+  const line = (<usize>lines) << 2;
   const lowHalves = i32x4.splat(0xff_ff);
   // Sixteen rows at a time: all rows would evict each other from the cache, and with two the panels would.
   for (let first = 0; first < inner; first += 16) {
@@ -305,7 +448,7 @@ function packColumns(values: usize, lines: i32, inner: i32, panel: usize, into: 
     for (let column: usize = 0, start = into; column < line; column += 32, start += panel) {
       for (let row = first; row < end; row += 2) {
         const from = values + <usize>row * line + column;
-        const to = start + (<usize>row << 4);
+        const to = start + ((<usize>row) << 4);
         v128.store(to, v128.bitselect(v128.load(from), i32x4.shl(v128.load(from + line), 16), lowHalves));
         v128.store(to, v128.bitselect(v128.load(from, 16), i32x4.shl(v128.load(from + line, 16), 16), lowHalves), 16);
       }
@@ -319,9 +462,9 @@ function packColumns(values: usize, lines: i32, inner: i32, panel: usize, into: 
 
 /** Packs a matrix that is stored with one line a row. */
 function packRows(values: usize, lines: i32, inner: i32, panel: usize, into: usize): void {
-  const line = <usize>inner << 2;
+  const line = (<usize>inner) << 2;
   for (let row = 0; row < lines; row += 4, values += 4 * line) {
-    let to = into + <usize>(row >> 3) * panel + (<usize>(row & 4) << 2);
+    let to = into + <usize>(row >> 3) * panel + ((<usize>(row & 4)) << 2);
     for (let from = values; from < values + line; from += 32, to += 128) {
       const a = narrowed(from);
       const b = narrowed(from + line);
@@ -341,8 +484,15 @@ function packRows(values: usize, lines: i32, inner: i32, panel: usize, into: usi
 
 /** Four rows by eight columns of a product. */
 function multiplyTile(left: usize, right: usize, pairs: i32, into: usize, line: usize): void {
-  let a0 = i32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
-  for (const end = left + (<usize>pairs << 5); left < end; left += 32, right += 32) {
+  let a0 = i32x4.splat(0),
+    a1 = a0,
+    b0 = a0,
+    b1 = a0,
+    c0 = a0,
+    c1 = a0,
+    d0 = a0,
+    d1 = a0;
+  for (const end = left + ((<usize>pairs) << 5); left < end; left += 32, right += 32) {
     const first = v128.load(right);
     const second = v128.load(right, 16);
     let pair = v128.load32_splat(left);
@@ -370,14 +520,22 @@ function multiplyTile(left: usize, right: usize, pairs: i32, into: usize, line: 
 }
 
 /**
- * into = left · right, for values of 16 bits whose sums fit 32. `scratch` has room for 128 bytes and for both operands at 2 bytes a value,
- * with each side rounded up to a multiple of 8.
+ * into = left · right, for values of 16 bits whose sums fit 32. `scratch` has room for 128 bytes and for both operands
+ * at 2 bytes a value, with each side rounded up to a multiple of 8.
  */
 export function multiply(
-  left: usize, leftTransposed: bool, right: usize, rightTransposed: bool, into: usize, rows: i32, inner: i32, columns: i32, scratch: usize,
+  left: usize,
+  leftTransposed: bool,
+  right: usize,
+  rightTransposed: bool,
+  into: usize,
+  rows: i32,
+  inner: i32,
+  columns: i32,
+  scratch: usize,
 ): void {
   const pairs = (inner + 1) >> 1;
-  const panel = <usize>((inner + 7) >> 3) << 7;
+  const panel = (<usize>((inner + 7) >> 3)) << 7;
   const lefts = scratch + 128;
   const rights = lefts + <usize>((rows + 7) >> 3) * panel;
   if (leftTransposed) packColumns(left, rows, inner, panel, lefts);
@@ -386,16 +544,22 @@ export function multiply(
   else packColumns(right, columns, inner, panel, rights);
   // An odd inner side ends in half a pair. Zeros in one operand cancel what stands in the other.
   const kept = i32x4.splat((inner & 1) === 1 ? 0xff_ff : -1);
-  for (let last = lefts + (<usize>(pairs - 1) << 5); last < rights; last += panel) {
+  for (let last = lefts + ((<usize>(pairs - 1)) << 5); last < rights; last += panel) {
     storeRow(last, v128.and(v128.load(last), kept), v128.and(v128.load(last, 16), kept));
   }
-  const line = <usize>columns << 2;
+  const line = (<usize>columns) << 2;
   for (let row = 0; row < rows; row += 4) {
-    const leftPanel = lefts + <usize>(row >> 3) * panel + (<usize>(row & 4) << 2);
+    const leftPanel = lefts + <usize>(row >> 3) * panel + ((<usize>(row & 4)) << 2);
     for (let column = 0; column < columns; column += 8) {
-      const corner = into + <usize>row * line + (<usize>column << 2);
+      const corner = into + <usize>row * line + ((<usize>column) << 2);
       const whole = row + 4 <= rows && column + 8 <= columns;
-      multiplyTile(leftPanel, rights + <usize>(column >> 3) * panel, pairs, whole ? corner : scratch, whole ? line : 32);
+      multiplyTile(
+        leftPanel,
+        rights + <usize>(column >> 3) * panel,
+        pairs,
+        whole ? corner : scratch,
+        whole ? line : 32,
+      );
       if (!whole) copyEdge(scratch, min(4, rows - row), min(8, columns - column), corner, line);
     }
   }
@@ -403,6 +567,6 @@ export function multiply(
 
 function copyEdge(tile: usize, rows: i32, columns: i32, into: usize, line: usize): void {
   for (let row = 0; row < rows; row++, tile += 32, into += line) {
-    for (let at: usize = 0; at < <usize>columns << 2; at += 4) store<i32>(into + at, load<i32>(tile + at));
+    for (let at: usize = 0; at < (<usize>columns) << 2; at += 4) store<i32>(into + at, load<i32>(tile + at));
   }
 }

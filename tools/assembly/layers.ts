@@ -1,16 +1,23 @@
 /**
- * The arithmetic of models of layers, in AssemblyScript. `npm run assembly` compiles it into src/ml/training/layer-kernels.ts.
+ * The arithmetic of models of layers, in AssemblyScript. `npm run assembly` compiles it into
+ * src/ml/training/layer-kernels.ts.
  *
- * A batch is a matrix with a row for each value of a sample and a column for each sample, so every layer works on four samples
- * at once. `line` is the length of a row in bytes, a multiple of 32. Spare columns hold finite values, and their gradients are 0.
+ * A batch is a matrix with a row for each value of a sample and a column for each sample, so every layer works on four
+ * samples at once. `line` is the length of a row in bytes, a multiple of 32. Spare columns hold finite values, and
+ * their gradients are 0.
  *
- * `windows` lists for each of the `places` of an output channel the `area` rows of an input channel that it sees, with −1 for
- * padding. `plane` is the size of an input channel in bytes.
+ * `windows` lists for each of the `places` of an output channel the `area` rows of an input channel that it sees, with
+ * −1 for padding. `plane` is the size of an input channel in bytes.
  */
 import { multiply, multiplyColumns, turn } from './dense-network';
 
 function total(four: v128): f32 {
-  return f32x4.extract_lane(four, 0) + f32x4.extract_lane(four, 1) + f32x4.extract_lane(four, 2) + f32x4.extract_lane(four, 3);
+  return (
+    f32x4.extract_lane(four, 0) +
+    f32x4.extract_lane(four, 1) +
+    f32x4.extract_lane(four, 2) +
+    f32x4.extract_lane(four, 3)
+  );
 }
 
 function copyRow(into: usize, from: usize, line: usize): void {
@@ -35,11 +42,20 @@ export function sumRows(matrix: usize, rows: usize, line: usize, into: usize): v
 
 /** into = left · right, element by element. */
 export function multiplyEach(left: usize, right: usize, into: usize, bytes: usize): void {
-  for (let at: usize = 0; at < bytes; at += 16) v128.store(into + at, f32x4.mul(v128.load(left + at), v128.load(right + at)));
+  for (let at: usize = 0; at < bytes; at += 16)
+    v128.store(into + at, f32x4.mul(v128.load(left + at), v128.load(right + at)));
 }
 
 /** Copies what one window sees in all channels into `patch`, which stays in the cache. */
-function gather(input: usize, channels: usize, plane: usize, seen: usize, area: usize, line: usize, patch: usize): void {
+function gather(
+  input: usize,
+  channels: usize,
+  plane: usize,
+  seen: usize,
+  area: usize,
+  line: usize,
+  patch: usize,
+): void {
   for (let channel: usize = 0; channel < channels; channel += 1, input += plane) {
     for (let tap: usize = 0; tap < area; tap += 1, patch += line) {
       const row = load<i32>(seen + (tap << 2));
@@ -50,7 +66,15 @@ function gather(input: usize, channels: usize, plane: usize, seen: usize, area: 
 }
 
 /** Adds a patch to the rows that `gather` takes it from. */
-function scatter(input: usize, channels: usize, plane: usize, seen: usize, area: usize, line: usize, patch: usize): void {
+function scatter(
+  input: usize,
+  channels: usize,
+  plane: usize,
+  seen: usize,
+  area: usize,
+  line: usize,
+  patch: usize,
+): void {
   for (let channel: usize = 0; channel < channels; channel += 1, input += plane) {
     for (let tap: usize = 0; tap < area; tap += 1, patch += line) {
       const row = load<i32>(seen + (tap << 2));
@@ -63,8 +87,18 @@ function scatter(input: usize, channels: usize, plane: usize, seen: usize, area:
 
 /** A convolution without its bias: one matrix product for each place. `slice` has room for a row a filter. */
 export function filter(
-  input: usize, channels: usize, plane: usize, windows: usize, places: usize, area: usize, line: usize,
-  weights: usize, filters: usize, patch: usize, slice: usize, output: usize,
+  input: usize,
+  channels: usize,
+  plane: usize,
+  windows: usize,
+  places: usize,
+  area: usize,
+  line: usize,
+  weights: usize,
+  filters: usize,
+  patch: usize,
+  slice: usize,
+  output: usize,
 ): void {
   const taps = channels * area;
   for (let place: usize = 0; place < places; place += 1, windows += area << 2) {
@@ -81,8 +115,21 @@ export function filter(
  * In `slice`, `turned` and `sums` the number of filters is rounded up to a multiple of eight.
  */
 export function filterBack(
-  input: usize, channels: usize, plane: usize, windows: usize, places: usize, area: usize, line: usize,
-  weights: usize, filters: usize, patch: usize, slice: usize, gradient: usize, turned: usize, sums: usize, inputGradient: usize,
+  input: usize,
+  channels: usize,
+  plane: usize,
+  windows: usize,
+  places: usize,
+  area: usize,
+  line: usize,
+  weights: usize,
+  filters: usize,
+  patch: usize,
+  slice: usize,
+  gradient: usize,
+  turned: usize,
+  sums: usize,
+  inputGradient: usize,
 ): void {
   const taps = channels * area;
   const width = ((filters + 7) & ~7) << 2;
@@ -95,7 +142,8 @@ export function filterBack(
     }
     turn(slice, <i32>(width >> 2), columns, turned);
     gather(input, channels, plane, windows, area, line, patch);
-    for (let at: usize = 0; at < width; at += 32) multiplyColumns(patch, line, 4, turned + at, width, sums + at, width, <i32>taps, columns);
+    for (let at: usize = 0; at < width; at += 32)
+      multiplyColumns(patch, line, 4, turned + at, width, sums + at, width, <i32>taps, columns);
     if (inputGradient === 0) continue;
     multiply(weights, 4, taps << 2, slice, patch, <i32>taps, <i32>filters, line);
     scatter(inputGradient, channels, plane, windows, area, line, patch);
@@ -104,7 +152,15 @@ export function filterBack(
 
 /** Max pooling, which notes in `winners` the first of the largest rows; average pooling where `winners` is 0. */
 export function pool(
-  input: usize, channels: usize, plane: usize, windows: usize, places: usize, area: usize, line: usize, winners: usize, output: usize,
+  input: usize,
+  channels: usize,
+  plane: usize,
+  windows: usize,
+  places: usize,
+  area: usize,
+  line: usize,
+  winners: usize,
+  output: usize,
 ): void {
   for (let channel: usize = 0, at: usize = 0; channel < channels; channel += 1, input += plane) {
     for (let place: usize = 0; place < places; place += 1) {
@@ -127,7 +183,15 @@ export function pool(
 }
 
 export function poolBack(
-  into: usize, channels: usize, plane: usize, windows: usize, places: usize, area: usize, line: usize, winners: usize, gradient: usize,
+  into: usize,
+  channels: usize,
+  plane: usize,
+  windows: usize,
+  places: usize,
+  area: usize,
+  line: usize,
+  winners: usize,
+  gradient: usize,
 ): void {
   const share = f32x4.splat(1 / <f32>area);
   for (let channel: usize = 0, at: usize = 0; channel < channels; channel += 1, into += plane) {
@@ -138,9 +202,10 @@ export function poolBack(
         if (row < 0) continue;
         for (let column: usize = 0; column < line; column += 16) {
           const given = v128.load(gradient + at + column);
-          const part = winners === 0
-            ? f32x4.mul(given, share)
-            : v128.and(given, i32x4.eq(v128.load(winners + at + column), i32x4.splat(row)));
+          const part =
+            winners === 0
+              ? f32x4.mul(given, share)
+              : v128.and(given, i32x4.eq(v128.load(winners + at + column), i32x4.splat(row)));
           inline.always(addTo(into + <usize>row * line + column, part));
         }
       }
@@ -153,12 +218,18 @@ function horner(sum: v128, x: v128, term: f32): v128 {
   return f32x4.add(f32x4.mul(sum, x), f32x4.splat(term));
 }
 
-/** e^x as 2^n · e^r, with Taylor's series for |r| ≤ ln 2 / 2. Arguments are held within ±30, where activations are saturated. */
+/**
+ * e^x as 2^n · e^r, with Taylor's series for |r| ≤ ln 2 / 2. Arguments are held within ±30, where activations are
+ * saturated.
+ */
 function exponential(given: v128): v128 {
   const x = f32x4.pmin(f32x4.pmax(given, f32x4.splat(-30)), f32x4.splat(30));
   const n = f32x4.nearest(f32x4.mul(x, f32x4.splat(<f32>Math.LOG2E)));
   // ln 2 in two parts, of which the first multiplies exactly.
-  const r = f32x4.add(f32x4.sub(x, f32x4.mul(n, f32x4.splat(<f32>355 / 512))), f32x4.mul(n, f32x4.splat(2.121_944_4e-4)));
+  const r = f32x4.add(
+    f32x4.sub(x, f32x4.mul(n, f32x4.splat(<f32>355 / 512))),
+    f32x4.mul(n, f32x4.splat(2.121_944_4e-4)),
+  );
   let sum = horner(horner(horner(f32x4.splat(<f32>1 / 720), r, <f32>1 / 120), r, <f32>1 / 24), r, <f32>1 / 6);
   sum = horner(horner(horner(sum, r, 0.5), r, 1), r, 1);
   return f32x4.mul(sum, i32x4.shl(i32x4.add(i32x4.trunc_sat_f32x4_s(n), i32x4.splat(127)), 23));
@@ -168,12 +239,17 @@ function logistic(x: v128): v128 {
   return f32x4.div(f32x4.splat(1), f32x4.add(f32x4.splat(1), exponential(f32x4.neg(x))));
 }
 
-/** into = values where the input is above 0, and leak · values elsewhere: a ReLU of the input itself, or its gradient. */
+/**
+ * into = values where the input is above 0, and leak · values elsewhere: a ReLU of the input itself, or its gradient.
+ */
 export function rectify(input: usize, values: usize, into: usize, bytes: usize, leak: f32): void {
   const leaks = f32x4.splat(leak);
   for (let at: usize = 0; at < bytes; at += 16) {
     const value = v128.load(values + at);
-    v128.store(into + at, v128.bitselect(value, f32x4.mul(value, leaks), f32x4.gt(v128.load(input + at), f32x4.splat(0))));
+    v128.store(
+      into + at,
+      v128.bitselect(value, f32x4.mul(value, leaks), f32x4.gt(v128.load(input + at), f32x4.splat(0))),
+    );
   }
 }
 
@@ -232,7 +308,10 @@ export function gelu(input: usize, output: usize, slopes: usize, bytes: usize): 
   }
 }
 
-/** Writes 0 with probability `share`, and else 1 / (1 − share). Draws are MurmurHash3's finaliser over a counter from `seed`. */
+/**
+ * Writes 0 with probability `share`, and else 1 / (1 − share). Draws are MurmurHash3's finaliser over a counter from
+ * `seed`.
+ */
 export function drawMask(into: usize, bytes: usize, seed: u32, share: f64): void {
   const bound = i32x4.splat(<u32>(share * 4_294_967_296));
   const kept = f32x4.splat(<f32>(1 / (1 - share)));
@@ -245,7 +324,10 @@ export function drawMask(into: usize, bytes: usize, seed: u32, share: f64): void
   }
 }
 
-/** Turns sums over `rows` into means. Unless `pooled` is 0, the first `filled` columns get the mean of the first `pooled`. */
+/**
+ * Turns sums over `rows` into means. Unless `pooled` is 0, the first `filled` columns get the mean of the first
+ * `pooled`.
+ */
 function average(sums: usize, rows: usize, line: usize, pooled: usize, filled: usize): void {
   for (let at = sums; at < sums + line; at += 16) v128.store(at, f32x4.div(v128.load(at), f32x4.splat(<f32>rows)));
   if (pooled === 0) return;
@@ -280,14 +362,27 @@ export function standardise(input: usize, rows: usize, line: usize, moments: usi
   }
   for (let row: usize = 0; row < rows * line; row += line) {
     for (let at: usize = 0; at < line; at += 16) {
-      v128.store(into + row + at, f32x4.mul(f32x4.sub(v128.load(input + row + at), v128.load(moments + at)), v128.load(factors + at)));
+      v128.store(
+        into + row + at,
+        f32x4.mul(f32x4.sub(v128.load(input + row + at), v128.load(moments + at)), v128.load(factors + at)),
+      );
     }
   }
 }
 
-/** Takes a gradient back through `standardise`, in place, and through `measure` if `measured`. `sums` has room for two rows. */
+/**
+ * Takes a gradient back through `standardise`, in place, and through `measure` if `measured`. `sums` has room for two
+ * rows.
+ */
 export function standardiseBack(
-  gradient: usize, standard: usize, rows: usize, line: usize, pooled: usize, measured: bool, moments: usize, sums: usize,
+  gradient: usize,
+  standard: usize,
+  rows: usize,
+  line: usize,
+  pooled: usize,
+  measured: bool,
+  moments: usize,
+  sums: usize,
 ): void {
   memory.fill(sums, 0, 2 * line);
   const summed: usize = measured ? rows * line : 0;
@@ -302,24 +397,46 @@ export function standardiseBack(
   average(sums + line, rows, line, pooled, pooled);
   for (let row: usize = 0; row < rows * line; row += line) {
     for (let at: usize = 0; at < line; at += 16) {
-      const common = f32x4.add(v128.load(sums + at), f32x4.mul(v128.load(sums + line + at), v128.load(standard + row + at)));
-      v128.store(gradient + row + at, f32x4.mul(f32x4.sub(v128.load(gradient + row + at), common), v128.load(moments + line + at)));
+      const common = f32x4.add(
+        v128.load(sums + at),
+        f32x4.mul(v128.load(sums + line + at), v128.load(standard + row + at)),
+      );
+      v128.store(
+        gradient + row + at,
+        f32x4.mul(f32x4.sub(v128.load(gradient + row + at), common), v128.load(moments + line + at)),
+      );
     }
   }
 }
 
 /** output = weight · input + bias, where `count` weights take turns and each serves `span` bytes. */
-export function rescale(input: usize, bytes: usize, span: usize, count: usize, weights: usize, biases: usize, output: usize): void {
+export function rescale(
+  input: usize,
+  bytes: usize,
+  span: usize,
+  count: usize,
+  weights: usize,
+  biases: usize,
+  output: usize,
+): void {
   for (let at: usize = 0, index: usize = 0; at < bytes; index = (index + 4) % (count << 2)) {
     const weight = v128.load32_splat(weights + index);
     const bias = v128.load32_splat(biases + index);
-    for (const end = at + span; at < end; at += 16) v128.store(output + at, f32x4.add(f32x4.mul(v128.load(input + at), weight), bias));
+    for (const end = at + span; at < end; at += 16)
+      v128.store(output + at, f32x4.add(f32x4.mul(v128.load(input + at), weight), bias));
   }
 }
 
 /** Takes a gradient back through `rescale`, in place, and adds to the gradients by its weights and biases. */
 export function rescaleBack(
-  input: usize, bytes: usize, span: usize, count: usize, weights: usize, gradient: usize, byWeights: usize, byBiases: usize,
+  input: usize,
+  bytes: usize,
+  span: usize,
+  count: usize,
+  weights: usize,
+  gradient: usize,
+  byWeights: usize,
+  byBiases: usize,
 ): void {
   for (let at: usize = 0, index: usize = 0; at < bytes; index = (index + 4) % (count << 2)) {
     const weight = v128.load32_splat(weights + index);

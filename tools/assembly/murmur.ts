@@ -1,12 +1,13 @@
 /**
- * MurmurHash3_x64_128 with seed 0 (A. Appleby, SMHasher, 2011; public domain), in AssemblyScript: it multiplies words of 64 bits.
+ * MurmurHash3_x64_128 with seed 0 (A. Appleby, SMHasher, 2011; public domain), in AssemblyScript: it multiplies words
+ * of 64 bits.
  *
- * The state is the first 16 bytes of the memory, and the input stands behind it. `npm run assembly` compiles this file into
- * src/kernel/murmur-code.ts.
+ * The state is the first 16 bytes of the memory, and the input stands behind it. `npm run assembly` compiles this file
+ * into src/kernel/murmur-code.ts.
  */
 
-const c1: u64 = ((<u64>0x87c37b91 << 32) | 0x114253d5);
-const c2: u64 = ((<u64>0x4cf5ad43 << 32) | 0x2745937f);
+const c1: u64 = ((<u64>0x87c37b91) << 32) | 0x114253d5;
+const c2: u64 = ((<u64>0x4cf5ad43) << 32) | 0x2745937f;
 
 function firstWordAt(at: u32): u64 {
   return rotl<u64>(load<u64>(at, 16) * c1, 31) * c2;
@@ -17,8 +18,8 @@ function secondWordAt(at: u32): u64 {
 }
 
 function avalanche(word: u64): u64 {
-  word = (word ^ (word >> 33)) * ((<u64>0xff51afd7 << 32) | 0xed558ccd);
-  word = (word ^ (word >> 33)) * ((<u64>0xc4ceb9fe << 32) | 0x1a85ec53);
+  word = (word ^ (word >> 33)) * (((<u64>0xff51afd7) << 32) | 0xed558ccd);
+  word = (word ^ (word >> 33)) * (((<u64>0xc4ceb9fe) << 32) | 0x1a85ec53);
   return word ^ (word >> 33);
 }
 
@@ -34,7 +35,10 @@ export function absorb(bytes: u32): void {
   store<u64>(8, h2);
 }
 
-/** Takes the last bytes, which begin at `at` and are padded with zeros to 16, and leaves the hash in the place of the state. */
+/**
+ * Takes the last bytes, which begin at `at` and are padded with zeros to 16, and leaves the hash in the place of the
+ * state.
+ */
 export function finish(at: u32, totalBytes: u32): void {
   let h1 = load<u64>(0) ^ firstWordAt(at) ^ <u64>totalBytes;
   let h2 = load<u64>(8) ^ secondWordAt(at) ^ <u64>totalBytes;

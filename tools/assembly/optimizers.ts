@@ -1,5 +1,6 @@
 /**
- * The steps of local optimisers, in AssemblyScript. `npm run assembly` compiles it into src/ml/training/optimizer-kernels.ts.
+ * The steps of local optimisers, in AssemblyScript. `npm run assembly` compiles it into
+ * src/ml/training/optimizer-kernels.ts.
  *
  * Vectors are 32-bit floats. They are taken four at a time, so each needs room up to the next multiple of 16 bytes.
  */
@@ -21,17 +22,29 @@ export function addDistance(into: usize, vector: usize, origin: usize, bytes: us
   }
 }
 
-/** The moments of a weight without gradient decay into subnormal numbers, which processors multiply many times more slowly. */
+/**
+ * The moments of a weight without gradient decay into subnormal numbers, which processors multiply many times more
+ * slowly.
+ */
 function flushed(values: v128): v128 {
   return v128.andnot(values, f32x4.lt(f32x4.abs(values), f32x4.splat(1e-30)));
 }
 
 /** velocity = momentum · velocity + gradient; weight −= rate · velocity */
-export function stepSgd(weights: usize, gradients: usize, velocities: usize, bytes: usize, rate: f32, momentum: f32): void {
+export function stepSgd(
+  weights: usize,
+  gradients: usize,
+  velocities: usize,
+  bytes: usize,
+  rate: f32,
+  momentum: f32,
+): void {
   const rates = f32x4.splat(rate);
   const kept = f32x4.splat(momentum);
   for (let at: usize = 0; at < bytes; at += 16) {
-    const velocity = inline.always(flushed(f32x4.add(f32x4.mul(v128.load(velocities + at), kept), v128.load(gradients + at))));
+    const velocity = inline.always(
+      flushed(f32x4.add(f32x4.mul(v128.load(velocities + at), kept), v128.load(gradients + at))),
+    );
     v128.store(velocities + at, velocity);
     v128.store(weights + at, f32x4.sub(v128.load(weights + at), f32x4.mul(rates, velocity)));
   }
@@ -39,7 +52,15 @@ export function stepSgd(weights: usize, gradients: usize, velocities: usize, byt
 
 /** Adam, with both bias corrections folded into `rate` and `epsilon`. `gain1` is 1 − β₁, and `gain2` is 1 − β₂. */
 export function stepAdam(
-  weights: usize, gradients: usize, means: usize, squares: usize, bytes: usize, rate: f32, gain1: f32, gain2: f32, epsilon: f32,
+  weights: usize,
+  gradients: usize,
+  means: usize,
+  squares: usize,
+  bytes: usize,
+  rate: f32,
+  gain1: f32,
+  gain2: f32,
+  epsilon: f32,
 ): void {
   for (let at: usize = 0; at < bytes; at += 16) {
     const gradient = v128.load(gradients + at);

@@ -19,7 +19,7 @@ function significantBits(value: i64): i64 {
  * index of the first double that is no safe integer or no multiple of the divisor; −1 if there is none.
  */
 export function pack(values: usize, count: i32, divisor: f64, widths: usize, fields: usize): i32 {
-  const end = values + (<usize>count << 3);
+  const end = values + ((<usize>count) << 3);
   for (let block = values; block < end; block += blockBytes, widths += 1) {
     const blockEnd = min(block + blockBytes, end);
     let significant: i64 = 0;
@@ -34,14 +34,14 @@ export function pack(values: usize, count: i32, divisor: f64, widths: usize, fie
     const width = 64 - clz(significant);
     store<u8>(widths, <u8>width);
     writeFields(block, blockEnd, width, fields);
-    fields += <usize>width << 3;
+    fields += (<usize>width) << 3;
   }
   return -1;
 }
 
 /** Writes the lowest `width` bits of each integer, and zeros up to a whole word. */
 function writeFields(integers: usize, end: usize, width: u64, into: usize): void {
-  const mask = (<u64>1 << width) - 1;
+  const mask = ((<u64>1) << width) - 1;
   let open: u64 = 0;
   let openBits: u64 = 0;
   for (; integers < end; integers += 8) {
@@ -58,9 +58,9 @@ function writeFields(integers: usize, end: usize, width: u64, into: usize): void
 /** Writes `count` fields times the divisor as doubles, and replaces each width by the least that holds its block. */
 export function unpack(values: usize, count: i32, divisor: f64, widths: usize, fields: usize): void {
   let bit: usize = 0;
-  for (const end = values + (<usize>count << 3); values < end; widths += 1) {
+  for (const end = values + ((<usize>count) << 3); values < end; widths += 1) {
     const width = <usize>load<u8>(widths);
-    const mask = (<i64>1 << <i64>width) - 1;
+    const mask = ((<i64>1) << (<i64>width)) - 1;
     const sign = (mask + 1) >> 1;
     let significant: i64 = 0;
     for (const blockEnd = min(values + blockBytes, end); values < blockEnd; values += 8, bit += width) {

@@ -1,6 +1,6 @@
 /**
- * Philox4x32 with ten rounds (Salmon, Moraes, Dror, Shaw: "Parallel random numbers: as easy as 1, 2, 3", SC 2011, §3.3), in
- * AssemblyScript: each round wants two products of 64 bits, which JavaScript has to put together from halves.
+ * Philox4x32 with ten rounds (Salmon, Moraes, Dror, Shaw: "Parallel random numbers: as easy as 1, 2, 3", SC 2011,
+ * §3.3), in AssemblyScript: each round wants two products of 64 bits, which JavaScript has to put together from halves.
  *
  * `npm run assembly` compiles it into src/kernel/philox-code.ts.
  */
@@ -11,7 +11,9 @@ const multiplier1: u64 = 0xcd9e8d57;
 const weyl0: u32 = 0x9e3779b9;
 const weyl1: u32 = 0xbb67ae85;
 
-/** Mixes a counter of four words under a key of two. The four words of the result stand at the beginning of the memory. */
+/**
+ * Mixes a counter of four words under a key of two. The four words of the result stand at the beginning of the memory.
+ */
 export function mix(word0: u32, word1: u32, word2: u32, word3: u32, keyLow: u32, keyHigh: u32): void {
   for (let round = 0; round < 10; round += 1) {
     const product0 = multiplier0 * <u64>word0;

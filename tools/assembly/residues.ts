@@ -1,6 +1,7 @@
 /**
- * Products of a matrix of 32-bit integers with a vector, modulo a prime near 2^26, in AssemblyScript. `npm run assembly` compiles this
- * file into src/protocols/market/work-proof/residue-kernels.ts. Matrices are row-major. Vectors and results hold residues from 0 to prime − 1.
+ * Products of a matrix of 32-bit integers with a vector, modulo a prime near 2^26, in AssemblyScript.
+ * `npm run assembly` compiles this file into src/protocols/market/work-proof/residue-kernels.ts. Matrices are
+ * row-major. Vectors and results hold residues from 0 to prime − 1.
  */
 
 function residueOf(sum: i64, prime: i64): i32 {
@@ -8,7 +9,10 @@ function residueOf(sum: i64, prime: i64): i32 {
   return i32(rest + (prime & (rest >> 63)));
 }
 
-/** into = matrix · vector. The sum of `run` terms must fit into 62 bits, so that narrow entries need one division for each row. */
+/**
+ * into = matrix · vector. The sum of `run` terms must fit into 62 bits, so that narrow entries need one division for
+ * each row.
+ */
 export function timesVector(matrix: u32, rows: u32, columns: u32, vector: u32, into: u32, prime: i32, run: u32): void {
   for (let row: u32 = 0; row < rows; row += 1) {
     const line = matrix + 4 * row * columns;
@@ -48,9 +52,11 @@ export function vectorTimes(matrix: u32, rows: u32, columns: u32, vector: u32, i
       v128.store(sum, i64x2.add(v128.load(sum), i64x2.extmul_low_i32x4_s(entries, factors)));
       v128.store(sum, i64x2.add(v128.load(sum, 16), i64x2.extmul_high_i32x4_s(entries, factors)), 16);
     }
-    for (; at < end; at += 4) store<i64>(sums + 2 * at, load<i64>(sums + 2 * at) + i64(load<i32>(line + at)) * i64(factor));
+    for (; at < end; at += 4)
+      store<i64>(sums + 2 * at, load<i64>(sums + 2 * at) + i64(load<i32>(line + at)) * i64(factor));
   }
-  for (let column: u32 = 0; column < columns; column += 1) store<i32>(into + 4 * column, residueOf(load<i64>(sums + 8 * column), prime));
+  for (let column: u32 = 0; column < columns; column += 1)
+    store<i32>(into + 4 * column, residueOf(load<i64>(sums + 8 * column), prime));
 }
 
 /** Whether all `count` entries are between −bound and bound. */

@@ -1,9 +1,11 @@
 /**
- * The inner loops of a transformer, in AssemblyScript. `npm run assembly` compiles it into src/ml/transformer/transformer-kernels.ts.
+ * The inner loops of a transformer, in AssemblyScript. `npm run assembly` compiles it into
+ * src/ml/transformer/transformer-kernels.ts.
  *
- * Each product has two loops: one token against 32 rows, which memory limits, and four tokens against fewer rows, which arithmetic limits.
- * Both round in the same order, so a result does not depend on the batch. No instruction is fused, so it does not depend on the machine.
- * A last pair or triple of tokens is computed as four, and the caller leaves room for that. src/ml/transformer/packing.ts has the layouts.
+ * Each product has two loops: one token against 32 rows, which memory limits, and four tokens against fewer rows, which
+ * arithmetic limits. Both round in the same order, so a result does not depend on the batch. No instruction is fused,
+ * so it does not depend on the machine. A last pair or triple of tokens is computed as four, and the caller leaves room
+ * for that. src/ml/transformer/packing.ts has the layouts.
  */
 
 /* inline */
@@ -29,31 +31,63 @@ function total(v: v128): f32 {
 
 function floatsByOne(w: usize, columns: usize, x: usize, y: usize): void {
   const panel = columns << 5;
-  let a = f32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+  let a = f32x4.splat(0),
+    b = a,
+    c = a,
+    d = a,
+    e = a,
+    f = a,
+    g = a,
+    h = a;
   for (const end = w + panel; w < end; w += 32, x += 4) {
-    const v = v128.load32_splat(x), w1 = w + panel, w2 = w1 + panel, w3 = w2 + panel;
-    a = addProduct(a, v128.load(w), v); b = addProduct(b, v128.load(w, 16), v);
-    c = addProduct(c, v128.load(w1), v); d = addProduct(d, v128.load(w1, 16), v);
-    e = addProduct(e, v128.load(w2), v); f = addProduct(f, v128.load(w2, 16), v);
-    g = addProduct(g, v128.load(w3), v); h = addProduct(h, v128.load(w3, 16), v);
+    const v = v128.load32_splat(x),
+      w1 = w + panel,
+      w2 = w1 + panel,
+      w3 = w2 + panel;
+    a = addProduct(a, v128.load(w), v);
+    b = addProduct(b, v128.load(w, 16), v);
+    c = addProduct(c, v128.load(w1), v);
+    d = addProduct(d, v128.load(w1, 16), v);
+    e = addProduct(e, v128.load(w2), v);
+    f = addProduct(f, v128.load(w2, 16), v);
+    g = addProduct(g, v128.load(w3), v);
+    h = addProduct(h, v128.load(w3, 16), v);
   }
-  storeEight(y, a, b); storeEight(y + 32, c, d); storeEight(y + 64, e, f); storeEight(y + 96, g, h);
+  storeEight(y, a, b);
+  storeEight(y + 32, c, d);
+  storeEight(y + 64, e, f);
+  storeEight(y + 96, g, h);
 }
 
 function floatsByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
-  let a = f32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+  let a = f32x4.splat(0),
+    b = a,
+    c = a,
+    d = a,
+    e = a,
+    f = a,
+    g = a,
+    h = a;
   for (const end = w + (columns << 5); w < end; w += 32, x += 16) {
-    const low = v128.load(w), high = v128.load(w, 16);
+    const low = v128.load(w),
+      high = v128.load(w, 16);
     let v = v128.load32_splat(x);
-    a = addProduct(a, low, v); b = addProduct(b, high, v);
+    a = addProduct(a, low, v);
+    b = addProduct(b, high, v);
     v = v128.load32_splat(x, 4);
-    c = addProduct(c, low, v); d = addProduct(d, high, v);
+    c = addProduct(c, low, v);
+    d = addProduct(d, high, v);
     v = v128.load32_splat(x, 8);
-    e = addProduct(e, low, v); f = addProduct(f, high, v);
+    e = addProduct(e, low, v);
+    f = addProduct(f, high, v);
     v = v128.load32_splat(x, 12);
-    g = addProduct(g, low, v); h = addProduct(h, high, v);
+    g = addProduct(g, low, v);
+    h = addProduct(h, high, v);
   }
-  storeEight(y, a, b); storeEight(y + yLine, c, d); storeEight(y + 2 * yLine, e, f); storeEight(y + 3 * yLine, g, h);
+  storeEight(y, a, b);
+  storeEight(y + yLine, c, d);
+  storeEight(y + 2 * yLine, e, f);
+  storeEight(y + 3 * yLine, g, h);
 }
 
 /** Adds eight integer sums, times the scales of their rows, to the floats at `y`. */
@@ -68,70 +102,131 @@ const groupBytes: usize = 544;
 function int8ByOne(w: usize, columns: usize, x: usize, y: usize): void {
   const panel = (columns >> 6) * groupBytes;
   for (const end = w + panel; w < end; w += 32) {
-    let a = i32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+    let a = i32x4.splat(0),
+      b = a,
+      c = a,
+      d = a,
+      e = a,
+      f = a,
+      g = a,
+      h = a;
     for (const scales = w + 512; w < scales; w += 16, x += 4) {
-      const v = v128.load32_splat(x), w1 = w + panel, w2 = w1 + panel, w3 = w2 + panel;
-      a = addPairs(a, v128.load8x8_s(w), v); b = addPairs(b, v128.load8x8_s(w, 8), v);
-      c = addPairs(c, v128.load8x8_s(w1), v); d = addPairs(d, v128.load8x8_s(w1, 8), v);
-      e = addPairs(e, v128.load8x8_s(w2), v); f = addPairs(f, v128.load8x8_s(w2, 8), v);
-      g = addPairs(g, v128.load8x8_s(w3), v); h = addPairs(h, v128.load8x8_s(w3, 8), v);
+      const v = v128.load32_splat(x),
+        w1 = w + panel,
+        w2 = w1 + panel,
+        w3 = w2 + panel;
+      a = addPairs(a, v128.load8x8_s(w), v);
+      b = addPairs(b, v128.load8x8_s(w, 8), v);
+      c = addPairs(c, v128.load8x8_s(w1), v);
+      d = addPairs(d, v128.load8x8_s(w1, 8), v);
+      e = addPairs(e, v128.load8x8_s(w2), v);
+      f = addPairs(f, v128.load8x8_s(w2, 8), v);
+      g = addPairs(g, v128.load8x8_s(w3), v);
+      h = addPairs(h, v128.load8x8_s(w3, 8), v);
     }
-    addScaled(y, a, b, w); addScaled(y + 32, c, d, w + panel);
-    addScaled(y + 64, e, f, w + 2 * panel); addScaled(y + 96, g, h, w + 3 * panel);
+    addScaled(y, a, b, w);
+    addScaled(y + 32, c, d, w + panel);
+    addScaled(y + 64, e, f, w + 2 * panel);
+    addScaled(y + 96, g, h, w + 3 * panel);
   }
 }
 
 function int8ByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
   for (const end = w + (columns >> 6) * groupBytes; w < end; w += 32) {
-    let a = i32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+    let a = i32x4.splat(0),
+      b = a,
+      c = a,
+      d = a,
+      e = a,
+      f = a,
+      g = a,
+      h = a;
     for (const scales = w + 512; w < scales; w += 16, x += 16) {
-      const low = v128.load8x8_s(w), high = v128.load8x8_s(w, 8);
+      const low = v128.load8x8_s(w),
+        high = v128.load8x8_s(w, 8);
       let v = v128.load32_splat(x);
-      a = addPairs(a, low, v); b = addPairs(b, high, v);
+      a = addPairs(a, low, v);
+      b = addPairs(b, high, v);
       v = v128.load32_splat(x, 4);
-      c = addPairs(c, low, v); d = addPairs(d, high, v);
+      c = addPairs(c, low, v);
+      d = addPairs(d, high, v);
       v = v128.load32_splat(x, 8);
-      e = addPairs(e, low, v); f = addPairs(f, high, v);
+      e = addPairs(e, low, v);
+      f = addPairs(f, high, v);
       v = v128.load32_splat(x, 12);
-      g = addPairs(g, low, v); h = addPairs(h, high, v);
+      g = addPairs(g, low, v);
+      h = addPairs(h, high, v);
     }
-    addScaled(y, a, b, w); addScaled(y + yLine, c, d, w); addScaled(y + 2 * yLine, e, f, w); addScaled(y + 3 * yLine, g, h, w);
+    addScaled(y, a, b, w);
+    addScaled(y + yLine, c, d, w);
+    addScaled(y + 2 * yLine, e, f, w);
+    addScaled(y + 3 * yLine, g, h, w);
   }
 }
 
-/** The sum of one digit of ternary words, from the sums of the words shifted to that digit and to the next. It is exact modulo 2^32. */
+/**
+ * The sum of one digit of ternary words, from the sums of the words shifted to that digit and to the next. It is exact
+ * modulo 2^32.
+ */
 /* inline */
 function digitSum(from: v128, fromNext: v128, inputs: v128): v128 {
   return f32x4.convert_i32x4_s(i32x4.sub(i32x4.sub(from, i32x4.shl(fromNext, 2)), inputs));
 }
 
 function ternaryByOne(w: usize, columns: usize, x: usize, inputSum: i32, y: usize): void {
-  let a = i32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+  let a = i32x4.splat(0),
+    b = a,
+    c = a,
+    d = a,
+    e = a,
+    f = a,
+    g = a,
+    h = a;
   for (const end = w + (columns << 3); w < end; w += 16, x += 4) {
-    const v = v128.load32_splat(x), words = v128.load(w);
-    a = addPairs(a, words, v); b = addPairs(b, i16x8.shr_s(words, 2), v);
-    c = addPairs(c, i16x8.shr_s(words, 4), v); d = addPairs(d, i16x8.shr_s(words, 6), v);
-    e = addPairs(e, i16x8.shr_s(words, 8), v); f = addPairs(f, i16x8.shr_s(words, 10), v);
-    g = addPairs(g, i16x8.shr_s(words, 12), v); h = addPairs(h, i16x8.shr_s(words, 14), v);
+    const v = v128.load32_splat(x),
+      words = v128.load(w);
+    a = addPairs(a, words, v);
+    b = addPairs(b, i16x8.shr_s(words, 2), v);
+    c = addPairs(c, i16x8.shr_s(words, 4), v);
+    d = addPairs(d, i16x8.shr_s(words, 6), v);
+    e = addPairs(e, i16x8.shr_s(words, 8), v);
+    f = addPairs(f, i16x8.shr_s(words, 10), v);
+    g = addPairs(g, i16x8.shr_s(words, 12), v);
+    h = addPairs(h, i16x8.shr_s(words, 14), v);
   }
   const s = i32x4.splat(inputSum);
-  storeEight(y, digitSum(a, b, s), digitSum(b, c, s)); storeEight(y + 32, digitSum(c, d, s), digitSum(d, e, s));
-  storeEight(y + 64, digitSum(e, f, s), digitSum(f, g, s)); storeEight(y + 96, digitSum(g, h, s), f32x4.convert_i32x4_s(h));
+  storeEight(y, digitSum(a, b, s), digitSum(b, c, s));
+  storeEight(y + 32, digitSum(c, d, s), digitSum(d, e, s));
+  storeEight(y + 64, digitSum(e, f, s), digitSum(f, g, s));
+  storeEight(y + 96, digitSum(g, h, s), f32x4.convert_i32x4_s(h));
 }
 
-/** Spreads a ternary panel, so that each word is the weight of one row plus 2^14 times that of another: one product then serves both. */
+/**
+ * Spreads a ternary panel, so that each word is the weight of one row plus 2^14 times that of another: one product then
+ * serves both.
+ */
 function spreadTernary(w: usize, columns: usize, into: usize): void {
-  const none = <i16>(<i32>columns >> 31), one = i16x8.splat(none | 1), digit = i16x8.splat(none | 3), top = i16x8.shl(one, 14);
+  const none = <i16>(<i32>columns >> 31),
+    one = i16x8.splat(none | 1),
+    digit = i16x8.splat(none | 3),
+    top = i16x8.shl(one, 14);
   for (const end = w + (columns << 3); w < end; w += 16, into += 32) {
     const words = i16x8.add(v128.load(w), top);
     for (let pair = 0; pair < 4; pair += 1) {
-      const low = v128.and(i16x8.shr_u(words, 4 * pair), digit), high = i16x8.shl(i16x8.shr_u(words, 4 * pair + 2), 14);
-      v128.store(into + <usize>(pair >> 1) * (columns << 4) + <usize>(pair & 1) * 16, i16x8.sub(i16x8.add(low, high), v128.or(top, one)));
+      const low = v128.and(i16x8.shr_u(words, 4 * pair), digit),
+        high = i16x8.shl(i16x8.shr_u(words, 4 * pair + 2), 14);
+      v128.store(
+        into + <usize>(pair >> 1) * (columns << 4) + <usize>(pair & 1) * 16,
+        i16x8.sub(i16x8.add(low, high), v128.or(top, one)),
+      );
     }
   }
 }
 
-/** Separates the two sums in each lane. 64 inputs of at most 127 stay below 2^13. The totals are whole floats below 2^24, so exact. */
+/**
+ * Separates the two sums in each lane. 64 inputs of at most 127 stay below 2^13. The totals are whole floats below
+ * 2^24, so exact.
+ */
 /* inline */
 function addBoth(y: usize, both: v128): void {
   const low = i32x4.shr_s(i32x4.shl(both, 18), 18);
@@ -141,21 +236,41 @@ function addBoth(y: usize, both: v128): void {
 
 function ternaryByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
   for (const end = w + (columns << 4); w < end;) {
-    let a = i32x4.splat(0), b = a, c = a, d = a, e = a, f = a, g = a, h = a;
+    let a = i32x4.splat(0),
+      b = a,
+      c = a,
+      d = a,
+      e = a,
+      f = a,
+      g = a,
+      h = a;
     for (const next = w + 1_024; w < next; w += 32, x += 16) {
-      const low = v128.load(w), high = v128.load(w, 16);
+      const low = v128.load(w),
+        high = v128.load(w, 16);
       let v = v128.load32_splat(x);
-      a = addPairs(a, low, v); b = addPairs(b, high, v);
+      a = addPairs(a, low, v);
+      b = addPairs(b, high, v);
       v = v128.load32_splat(x, 4);
-      c = addPairs(c, low, v); d = addPairs(d, high, v);
+      c = addPairs(c, low, v);
+      d = addPairs(d, high, v);
       v = v128.load32_splat(x, 8);
-      e = addPairs(e, low, v); f = addPairs(f, high, v);
+      e = addPairs(e, low, v);
+      f = addPairs(f, high, v);
       v = v128.load32_splat(x, 12);
-      g = addPairs(g, low, v); h = addPairs(h, high, v);
+      g = addPairs(g, low, v);
+      h = addPairs(h, high, v);
     }
-    const y1 = y + yLine, y2 = y1 + yLine, y3 = y2 + yLine;
-    addBoth(y, a); addBoth(y + 32, b); addBoth(y1, c); addBoth(y1 + 32, d);
-    addBoth(y2, e); addBoth(y2 + 32, f); addBoth(y3, g); addBoth(y3 + 32, h);
+    const y1 = y + yLine,
+      y2 = y1 + yLine,
+      y3 = y2 + yLine;
+    addBoth(y, a);
+    addBoth(y + 32, b);
+    addBoth(y1, c);
+    addBoth(y1 + 32, d);
+    addBoth(y2, e);
+    addBoth(y2 + 32, f);
+    addBoth(y3, g);
+    addBoth(y3 + 32, h);
   }
 }
 
@@ -166,8 +281,9 @@ function inFours(tokens: usize): usize {
 }
 
 /**
- * Prepares inputs for a product: the 32-bit words of four tokens in turn, then those of a last single token. `levels` is 0 for floats.
- * Otherwise each token is rounded to 16-bit integers of at most `levels`, and its scale and the sum of its integers go to `notes`.
+ * Prepares inputs for a product: the 32-bit words of four tokens in turn, then those of a last single token. `levels`
+ * is 0 for floats. Otherwise each token is rounded to 16-bit integers of at most `levels`, and its scale and the sum of
+ * its integers go to `notes`.
  */
 export function prepare(x: usize, columns: usize, tokens: usize, levels: f32, into: usize, notes: usize): void {
   const line = levels === 0 ? columns << 2 : columns << 1;
@@ -190,8 +306,14 @@ export function prepare(x: usize, columns: usize, tokens: usize, levels: f32, in
       v128.store32_lane(to + step, pairs, 1);
     }
     store<f32>(notes, most / levels);
-    store<i32>(notes, i32x4.extract_lane(sums, 0) + i32x4.extract_lane(sums, 1)
-      + i32x4.extract_lane(sums, 2) + i32x4.extract_lane(sums, 3), 4);
+    store<i32>(
+      notes,
+      i32x4.extract_lane(sums, 0) +
+        i32x4.extract_lane(sums, 1) +
+        i32x4.extract_lane(sums, 2) +
+        i32x4.extract_lane(sums, 3),
+      4,
+    );
   }
 }
 
@@ -207,21 +329,43 @@ function greatestMagnitude(x: usize, count: usize): f32 {
 function finish(y: usize, rows: usize, tokens: usize, notes: usize, scale: f32, bias: usize): void {
   for (let token: usize = 0; token < tokens; token += 1) {
     const factor = f32x4.splat(load<f32>(notes + 8 * token) * scale);
-    for (let at: usize = 0; at < rows << 2; at += 16, y += 16) v128.store(y, addProduct(v128.load(bias + at), v128.load(y), factor));
+    for (let at: usize = 0; at < rows << 2; at += 16, y += 16)
+      v128.store(y, addProduct(v128.load(bias + at), v128.load(y), factor));
   }
 }
 
-export function multiplyFloats(w: usize, rows: usize, columns: usize, x: usize, notes: usize, tokens: usize, y: usize): void {
-  const fours = inFours(tokens), line = columns << 2, yLine = rows << 2;
+export function multiplyFloats(
+  w: usize,
+  rows: usize,
+  columns: usize,
+  x: usize,
+  notes: usize,
+  tokens: usize,
+  y: usize,
+): void {
+  const fours = inFours(tokens),
+    line = columns << 2,
+    yLine = rows << 2;
   for (let row: usize = 0; row < rows; row += 8, w += 8 * line) {
-    for (let at: usize = 0; at < fours; at += 4) floatsByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
+    for (let at: usize = 0; at < fours; at += 4)
+      floatsByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
     if (fours < tokens && (row & 31) === 0) floatsByOne(w, columns, x + fours * line, y + fours * yLine + 4 * row);
   }
   finish(y, rows, tokens, notes, 1, w);
 }
 
-export function multiplyInt8(w: usize, rows: usize, columns: usize, x: usize, notes: usize, tokens: usize, y: usize): void {
-  const fours = inFours(tokens), line = columns << 1, yLine = rows << 2;
+export function multiplyInt8(
+  w: usize,
+  rows: usize,
+  columns: usize,
+  x: usize,
+  notes: usize,
+  tokens: usize,
+  y: usize,
+): void {
+  const fours = inFours(tokens),
+    line = columns << 1,
+    yLine = rows << 2;
   memory.fill(y, 0, max(fours, tokens) * yLine);
   for (let row: usize = 0; row < rows; row += 8, w += (columns >> 6) * groupBytes) {
     for (let at: usize = 0; at < fours; at += 4) int8ByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
@@ -232,26 +376,50 @@ export function multiplyInt8(w: usize, rows: usize, columns: usize, x: usize, no
 
 /** `spread` has room for 32 bytes a column. */
 export function multiplyTernary(
-  w: usize, rows: usize, columns: usize, x: usize, notes: usize, tokens: usize, y: usize, spread: usize,
+  w: usize,
+  rows: usize,
+  columns: usize,
+  x: usize,
+  notes: usize,
+  tokens: usize,
+  y: usize,
+  spread: usize,
 ): void {
-  const fours = inFours(tokens), line = columns << 1, yLine = rows << 2;
+  const fours = inFours(tokens),
+    line = columns << 1,
+    yLine = rows << 2;
   memory.fill(y, 0, fours * yLine);
   for (let row: usize = 0; row < rows; row += 32, w += columns << 3) {
     if (fours > 0) spreadTernary(w, columns, spread);
     for (let half: usize = 0; half < 2; half += 1) {
-      const from = spread + half * (columns << 4), to = y + 4 * row + 64 * half;
+      const from = spread + half * (columns << 4),
+        to = y + 4 * row + 64 * half;
       for (let at: usize = 0; at < fours; at += 4) ternaryByFour(from, columns, x + at * line, to + at * yLine, yLine);
     }
-    if (fours < tokens) ternaryByOne(w, columns, x + fours * line, load<i32>(notes + 8 * fours, 4), y + fours * yLine + 4 * row);
+    if (fours < tokens)
+      ternaryByOne(w, columns, x + fours * line, load<i32>(notes + 8 * fours, 4), y + fours * yLine + 4 * row);
   }
   finish(y, rows, tokens, notes, load<f32>(w, 60), w + 64);
 }
 
-/** LayerNorm (Ba et al. 2016) if `isCentred`, else RMSNorm (Zhang and Sennrich 2019). The bias lies `line` bytes after the weight. */
-export function normalise(x: usize, width: usize, line: usize, tokens: usize, w: usize, epsilon: f32, isCentred: bool, y: usize): void {
+/**
+ * LayerNorm (Ba et al. 2016) if `isCentred`, else RMSNorm (Zhang and Sennrich 2019). The bias lies `line` bytes after
+ * the weight.
+ */
+export function normalise(
+  x: usize,
+  width: usize,
+  line: usize,
+  tokens: usize,
+  w: usize,
+  epsilon: f32,
+  isCentred: bool,
+  y: usize,
+): void {
   const bytes = width << 2;
   for (const end = x + tokens * line; x < end; x += line, y += line) {
-    let sum = f32x4.splat(0), squares = sum;
+    let sum = f32x4.splat(0),
+      squares = sum;
     if (isCentred) for (let at: usize = 0; at < bytes; at += 16) sum = f32x4.add(sum, v128.load(x + at));
     const mean = f32x4.splat(total(sum) / <f32>width);
     for (let at: usize = 0; at < bytes; at += 16) {
@@ -266,7 +434,10 @@ export function normalise(x: usize, width: usize, line: usize, tokens: usize, w:
   }
 }
 
-/** e^x within 2 units of the last place, for x clamped to ±80: 2^n times the Taylor polynomial of the rest (Cody and Waite 1980). */
+/**
+ * e^x within 2 units of the last place, for x clamped to ±80: 2^n times the Taylor polynomial of the rest (Cody and
+ * Waite 1980).
+ */
 /* inline */
 function exponential(unbounded: v128): v128 {
   const x = f32x4.pmin(f32x4.pmax(unbounded, f32x4.splat(-80)), f32x4.splat(80));
@@ -289,7 +460,13 @@ function damped(x: v128, z: v128): v128 {
 export function gelu(x: usize, count: usize): void {
   for (const end = x + (count << 2); x < end; x += 16) {
     const v = v128.load(x);
-    v128.store(x, damped(v, f32x4.mul(v, addProduct(f32x4.splat(-1.595_769_12), f32x4.mul(v, v), f32x4.splat(-1.595_769_12 * 0.044_715)))));
+    v128.store(
+      x,
+      damped(
+        v,
+        f32x4.mul(v, addProduct(f32x4.splat(-1.595_769_12), f32x4.mul(v, v), f32x4.splat(-1.595_769_12 * 0.044_715))),
+      ),
+    );
   }
 }
 
@@ -315,14 +492,20 @@ export function rotate(x: usize, heads: usize, headWidth: usize, turns: usize): 
   const half = headWidth << 1;
   for (const end = x + 2 * half * heads; x < end; x += 2 * half) {
     for (let at: usize = 0; at < half; at += 4) {
-      const cosine = load<f32>(turns + at), sine = load<f32>(turns + half + at), a = load<f32>(x + at), b = load<f32>(x + half + at);
+      const cosine = load<f32>(turns + at),
+        sine = load<f32>(turns + half + at),
+        a = load<f32>(x + at),
+        b = load<f32>(x + half + at);
       store<f32>(x + at, a * cosine - b * sine);
       store<f32>(x + half + at, b * cosine + a * sine);
     }
   }
 }
 
-/** Writes a token's keys and values into a page of 32 tokens. For each head, a page has the keys by dimension and the values by token. */
+/**
+ * Writes a token's keys and values into a page of 32 tokens. For each head, a page has the keys by dimension and the
+ * values by token.
+ */
 export function remember(keys: usize, values: usize, heads: usize, headWidth: usize, page: usize, slot: usize): void {
   const line = headWidth << 2;
   for (let head: usize = 0; head < heads; head += 1, page += 64 * line, keys += line, values += line) {
@@ -333,30 +516,48 @@ export function remember(keys: usize, values: usize, heads: usize, headWidth: us
 
 /** Adds `count` lines of 32 floats, each times its factor, to the 32 floats at `y`. */
 function addLines(from: usize, line: usize, factors: usize, count: usize, y: usize): void {
-  let a = v128.load(y), b = v128.load(y, 16), c = v128.load(y, 32), d = v128.load(y, 48);
-  let e = v128.load(y, 64), f = v128.load(y, 80), g = v128.load(y, 96), h = v128.load(y, 112);
+  let a = v128.load(y),
+    b = v128.load(y, 16),
+    c = v128.load(y, 32),
+    d = v128.load(y, 48);
+  let e = v128.load(y, 64),
+    f = v128.load(y, 80),
+    g = v128.load(y, 96),
+    h = v128.load(y, 112);
   for (const end = factors + (count << 2); factors < end; factors += 4, from += line) {
     const v = v128.load32_splat(factors);
-    a = addProduct(a, v128.load(from), v); b = addProduct(b, v128.load(from, 16), v);
-    c = addProduct(c, v128.load(from, 32), v); d = addProduct(d, v128.load(from, 48), v);
-    e = addProduct(e, v128.load(from, 64), v); f = addProduct(f, v128.load(from, 80), v);
-    g = addProduct(g, v128.load(from, 96), v); h = addProduct(h, v128.load(from, 112), v);
+    a = addProduct(a, v128.load(from), v);
+    b = addProduct(b, v128.load(from, 16), v);
+    c = addProduct(c, v128.load(from, 32), v);
+    d = addProduct(d, v128.load(from, 48), v);
+    e = addProduct(e, v128.load(from, 64), v);
+    f = addProduct(f, v128.load(from, 80), v);
+    g = addProduct(g, v128.load(from, 96), v);
+    h = addProduct(h, v128.load(from, 112), v);
   }
-  storeEight(y, a, b); storeEight(y + 32, c, d); storeEight(y + 64, e, f); storeEight(y + 96, g, h);
+  storeEight(y, a, b);
+  storeEight(y + 32, c, d);
+  storeEight(y + 64, e, f);
+  storeEight(y + 96, g, h);
 }
 
 /** The same for lines of 4 floats. */
 function addShortLines(from: usize, line: usize, factors: usize, count: usize, y: usize): void {
   let sum = v128.load(y);
-  for (let at: usize = 0; at < count; at += 1) sum = addProduct(sum, v128.load(from + at * line), v128.load32_splat(factors + 4 * at));
+  for (let at: usize = 0; at < count; at += 1)
+    sum = addProduct(sum, v128.load(from + at * line), v128.load32_splat(factors + 4 * at));
   v128.store(y, sum);
 }
 
-/** Turns scores into unnormalised softmax weights, and returns their sum. Weights below e^−60 become 0, which avoids subnormal numbers. */
+/**
+ * Turns scores into unnormalised softmax weights, and returns their sum. Weights below e^−60 become 0, which avoids
+ * subnormal numbers.
+ */
 function weigh(scores: usize, count: usize, scale: f32): f32 {
   const end = scores + (((count + 3) & ~3) << 2);
   for (let at = scores + (count << 2); at < end; at += 4) store<f32>(at, -Infinity);
-  let most = f32x4.splat(-Infinity), sum = f32x4.splat(0);
+  let most = f32x4.splat(-Infinity),
+    sum = f32x4.splat(0);
   for (let at = scores; at < end; at += 16) most = f32x4.pmax(most, v128.load(at));
   most = f32x4.pmax(most, i32x4.shuffle(most, most, 2, 3, 0, 1));
   most = f32x4.pmax(most, i32x4.shuffle(most, most, 1, 0, 3, 2));
@@ -369,19 +570,31 @@ function weigh(scores: usize, count: usize, scale: f32): f32 {
   return total(sum);
 }
 
-/** Attention (Vaswani et al. 2017) of one token to the `count` tokens in the pages whose addresses are listed at `pages`. */
+/**
+ * Attention (Vaswani et al. 2017) of one token to the `count` tokens in the pages whose addresses are listed at
+ * `pages`.
+ */
 export function attend(
-  query: usize, heads: usize, headsPerKey: usize, headWidth: usize, pages: usize, count: usize, scores: usize, y: usize,
+  query: usize,
+  heads: usize,
+  headsPerKey: usize,
+  headWidth: usize,
+  pages: usize,
+  count: usize,
+  scores: usize,
+  y: usize,
 ): void {
   const line = headWidth << 2;
   memory.fill(y, 0, heads * line);
   for (let head: usize = 0; head < heads; head += 1, query += line, y += line) {
     const offset = (head / headsPerKey) * 64 * line;
     memory.fill(scores, 0, ((count + 31) & ~31) << 2);
-    for (let at: usize = 0; at < count; at += 32) addLines(load<u32>(pages + (at >> 3)) + offset, 128, query, headWidth, scores + 4 * at);
+    for (let at: usize = 0; at < count; at += 32)
+      addLines(load<u32>(pages + (at >> 3)) + offset, 128, query, headWidth, scores + 4 * at);
     const sum = f32x4.splat(weigh(scores, count, 1 / sqrt<f32>(<f32>headWidth)));
     for (let first: usize = 0; first < count; first += 32) {
-      const values = load<u32>(pages + (first >> 3)) + offset + 32 * line, inPage = min<usize>(32, count - first);
+      const values = load<u32>(pages + (first >> 3)) + offset + 32 * line,
+        inPage = min<usize>(32, count - first);
       let at: usize = 0;
       for (; at + 128 <= line; at += 128) addLines(values + at, line, scores + 4 * first, inPage, y + at);
       for (; at < line; at += 16) addShortLines(values + at, line, scores + 4 * first, inPage, y + at);

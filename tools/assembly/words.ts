@@ -1,7 +1,9 @@
 /**
- * Sums of vectors modulo 2^64, in AssemblyScript. `npm run assembly` compiles this file into src/protocols/learning/secure-sum/word-kernels.ts.
+ * Sums of vectors modulo 2^64, in AssemblyScript. `npm run assembly` compiles this file into
+ * src/protocols/learning/secure-sum/word-kernels.ts.
  *
- * The target stands at address 0. Both functions work on 64 bytes at a time, so they may change up to 56 bytes behind it.
+ * The target stands at address 0. Both functions work on 64 bytes at a time, so they may change up to 56 bytes behind
+ * it.
  */
 
 export function add(source: u32, bytes: u32): void {

@@ -1,6 +1,5 @@
 /** Processor time of one answer of each privacy accountant, in a warm process. */
-import { privacyLoss } from '../../src/ml/privacy/accountant.ts';
-import type { Accountant } from '../../src/ml/privacy/accountant.ts';
+import { privacyLoss, type Accountant } from '../../src/ml/privacy/accountant.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
@@ -18,6 +17,12 @@ function msPerAnswer(accountant: Accountant): number {
 export function accountantFigures(repeat: number): readonly Figure[] {
   return (['rdp', 'pld'] as const).map((accountant) => {
     const times = Array.from({ length: repeat + 1 }, () => msPerAnswer(accountant)).slice(1);
-    return { name: 'accountant', what: `10,000 steps by ${accountant}`, unit: 'ms', digits: 1, spread: spreadOf(times) };
+    return {
+      name: 'accountant',
+      what: `10,000 steps by ${accountant}`,
+      unit: 'ms',
+      digits: 1,
+      spread: spreadOf(times),
+    };
   });
 }

@@ -67,7 +67,11 @@ export function runBareLoop(events: number, pending: number): number {
   let random = 1;
   const draw = (): number => (random = nextRandom(random));
   const heap = new TypedHeap(Float64Array.from({ length: Math.max(1, pending) }, draw));
-  const messages: BareMessage[] = Array.from({ length: Math.max(1, pending) }, (_, slot) => ({ from: slot, to: slot, hop: 0 }));
+  const messages: BareMessage[] = Array.from({ length: Math.max(1, pending) }, (_, slot) => ({
+    from: slot,
+    to: slot,
+    hop: 0,
+  }));
   const received = new Uint32Array(bareNodes);
   const from = performance.now();
   for (let count = 0; count < events; count += 1) {

@@ -1,7 +1,6 @@
 /** Processor time of a simulated event of chat against one of gossip. The two take turns in one process. */
 import type { Figure } from './figure.ts';
-import { inputCounts, scenarioRun } from './scenario-runs.ts';
-import type { RepeatableRun } from './scenario-runs.ts';
+import { inputCounts, scenarioRun, type RepeatableRun } from './scenario-runs.ts';
 import { spreadOf } from './spread.ts';
 
 const chatFile = new URL('./scenarios/chat.yaml', import.meta.url);
@@ -13,9 +12,15 @@ async function microsPerEvent(run: RepeatableRun): Promise<number> {
   return (user + system) / events;
 }
 
-/** An event is an input of an actor, as everywhere. The last figure charges the vault's answers to the events that caused them. */
+/**
+ * An event is an input of an actor, as everywhere. The last figure charges the vault's answers to the events that
+ * caused them.
+ */
 export async function chatFigures(repeat: number): Promise<readonly Figure[]> {
-  const [chat, gossip] = [await scenarioRun(chatFile, []), await scenarioRun(new URL('./scenarios/gossip-1000.yaml', import.meta.url), [])];
+  const [chat, gossip] = [
+    await scenarioRun(chatFile, []),
+    await scenarioRun(new URL('./scenarios/gossip-1000.yaml', import.meta.url), []),
+  ];
   // These two runs also warm the compiler up.
   const counts = await inputCounts(chatFile);
   await gossip();
@@ -23,8 +28,13 @@ export async function chatFigures(repeat: number): Promise<readonly Figure[]> {
   const otherShare = 1 - answers / [...counts.values()].reduce((sum, count) => sum + count);
   const pairs: (readonly [number, number])[] = [];
   while (pairs.length < repeat) pairs.push([await microsPerEvent(chat), await microsPerEvent(gossip)]);
-  const figure = (what: string, unit: string, of: (own: number, other: number) => number): Figure =>
-    ({ name: 'chat', what, unit, digits: 2, spread: spreadOf(pairs.map((pair) => of(...pair))) });
+  const figure = (what: string, unit: string, of: (own: number, other: number) => number): Figure => ({
+    name: 'chat',
+    what,
+    unit,
+    digits: 2,
+    spread: spreadOf(pairs.map((pair) => of(...pair))),
+  });
   return [
     figure('an event of chat', 'µs', (own) => own),
     figure('an event of gossip', 'µs', (_, other) => other),

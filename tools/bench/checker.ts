@@ -73,11 +73,24 @@ export async function checkerFigures(repeat: number): Promise<readonly Figure[]>
   for (const workload of checkerWorkloads) {
     measureSpeed(workload);
     const speeds = Array.from({ length: Math.max(repeat, 3) }, () => measureSpeed(workload));
-    const figure = (what: string, unit: string, values: readonly number[]): Figure => (
-      { name: 'checker', what: `${workload.name}: ${what}`, unit, digits: 0, spread: spreadOf(values) });
+    const figure = (what: string, unit: string, values: readonly number[]): Figure => ({
+      name: 'checker',
+      what: `${workload.name}: ${what}`,
+      unit,
+      digits: 0,
+      spread: spreadOf(values),
+    });
     figures.push(
-      figure('different states', '/s', speeds.map((speed) => speed.uniquePerSecond)),
-      figure('states met', '/s', speeds.map((speed) => speed.generatedPerSecond)),
+      figure(
+        'different states',
+        '/s',
+        speeds.map((speed) => speed.uniquePerSecond),
+      ),
+      figure(
+        'states met',
+        '/s',
+        speeds.map((speed) => speed.generatedPerSecond),
+      ),
       figure('bytes a visited state', 'bytes', [await measureBytes(workload)]),
     );
   }

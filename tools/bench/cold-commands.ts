@@ -4,8 +4,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'n
 import { join } from 'node:path';
 import Papa from 'papaparse';
 import { inTemporaryFolder } from './commands.ts';
-import { measureTree } from './process-tree.ts';
-import type { TreeUsage } from './process-tree.ts';
+import { measureTree, type TreeUsage } from './process-tree.ts';
 
 export interface ColdCommand {
   readonly name: string;
@@ -23,7 +22,8 @@ export interface ColdRun extends TreeUsage {
 /** A path below the root of a version, or the name of a shipped scenario. */
 const located = (root: string, scenario: string): string => (scenario.includes('/') ? join(root, scenario) : scenario);
 
-const orrery = (verb: string, scenario: string, ...flags: readonly string[]): ColdCommand['words'] =>
+const orrery =
+  (verb: string, scenario: string, ...flags: readonly string[]): ColdCommand['words'] =>
   (root) => [process.execPath, join(root, 'bin', 'orrery.mjs'), verb, located(root, scenario), ...flags];
 
 /** The number of workers is fixed, because each pays for its own start. */
@@ -51,7 +51,10 @@ export function resultIn(folder: string): string | undefined {
   if (existsSync(verdictFile)) return JSON.stringify(JSON.parse(readFileSync(verdictFile, 'utf8')), keys);
   if (!existsSync(runsFile)) return undefined;
   const { data } = Papa.parse(readFileSync(runsFile, 'utf8'), { header: true, skipEmptyLines: true });
-  return data.map((run) => JSON.stringify(run, keys)).sort().join('\n');
+  return data
+    .map((run) => JSON.stringify(run, keys))
+    .sort()
+    .join('\n');
 }
 
 /** Throws when the command fails, since its time means nothing then. */

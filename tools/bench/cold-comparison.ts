@@ -1,11 +1,9 @@
 /** The table of `--compare REVISION`: whole commands of this checkout and of a revision, in alternating pairs. */
 import { join } from 'node:path';
-import { installPackage, runCold } from './cold-commands.ts';
-import type { ColdCommand, ColdRun } from './cold-commands.ts';
+import { installPackage, runCold, type ColdCommand, type ColdRun } from './cold-commands.ts';
 import { inTemporaryFolder } from './commands.ts';
 import { takeTurns } from './comparison.ts';
-import { spreadOf, spreadText } from './spread.ts';
-import type { Spread } from './spread.ts';
+import { spreadOf, spreadText, type Spread } from './spread.ts';
 
 interface Side {
   readonly processorSeconds: Spread;

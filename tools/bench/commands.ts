@@ -21,8 +21,15 @@ interface Usage {
   readonly report: string;
 }
 
-/** Runs a command to its end. Throws when it ends with another code than it should, since its time means nothing then. */
-export function runCommand(program: string, parameters: readonly string[], folder: string, exitCode = 0): Promise<Usage> {
+/**
+ * Runs a command to its end. Throws when it ends with another code than it should, since its time means nothing then.
+ */
+export function runCommand(
+  program: string,
+  parameters: readonly string[],
+  folder: string,
+  exitCode = 0,
+): Promise<Usage> {
   return new Promise((resolve, reject) => {
     const from = performance.now();
     const child = spawn(program, parameters, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] });

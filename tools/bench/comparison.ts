@@ -9,11 +9,10 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { WorkloadProcess, benchFolderOf } from './workload-process.ts';
 import type { Measuring, WorkloadFigures } from './measure.ts';
 import type { Repetition } from './repetition.ts';
-import { spreadOf, spreadText } from './spread.ts';
-import type { Spread } from './spread.ts';
+import { spreadOf, spreadText, type Spread } from './spread.ts';
+import { WorkloadProcess, benchFolderOf } from './workload-process.ts';
 
 export interface Comparison {
   readonly name: string;
@@ -84,7 +83,11 @@ export async function measureInTurns(
   const theirs = new WorkloadProcess({ root: other.root, workload, long });
   try {
     for (const runner of [ours, theirs]) await runner.warmUp();
-    const pairs = await takeTurns(repeat, () => ours.repeat(), () => theirs.repeat());
+    const pairs = await takeTurns(
+      repeat,
+      () => ours.repeat(),
+      () => theirs.repeat(),
+    );
     return compareInPairs(workload, other.revision, pairs);
   } finally {
     ours.close();
@@ -97,7 +100,11 @@ export async function measureInTurns(
  * of this checkout. A revision whose modules are elsewhere keeps its own workloads; whether both did the same shows
  * in their traces. Throws when git knows no such revision.
  */
-export async function withRevision<T>(root: string, revision: string, work: (checkout: string) => Promise<T>): Promise<T> {
+export async function withRevision<T>(
+  root: string,
+  revision: string,
+  work: (checkout: string) => Promise<T>,
+): Promise<T> {
   const git = (folder: string, ...words: readonly string[]): string =>
     execFileSync('git', ['-C', folder, ...words], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] }).trim();
   const commit = commitOf(revision, git.bind(undefined, root));
@@ -122,7 +129,11 @@ export async function withRevision<T>(root: string, revision: string, work: (che
 function hasWhatIsImported(workloads: string, checkout: string): boolean {
   const files = readdirSync(workloads).filter((name) => name.endsWith('.ts'));
   const imported = files.flatMap((name) =>
-    Array.from(readFileSync(join(workloads, name), 'utf8').matchAll(/ from '\.\.\/\.\.\/(src\/[^']+)'/gu), ([, path]) => path!));
+    Array.from(
+      readFileSync(join(workloads, name), 'utf8').matchAll(/ from '\.\.\/\.\.\/(src\/[^']+)'/gu),
+      ([, path]) => path!,
+    ),
+  );
   return imported.every((path) => existsSync(join(checkout, path)));
 }
 
@@ -130,7 +141,9 @@ function commitOf(revision: string, git: (...words: readonly string[]) => string
   try {
     return git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
   } catch (error) {
-    throw new Error(`"${revision}" is neither a file that --json wrote nor a revision that git knows`, { cause: error });
+    throw new Error(`"${revision}" is neither a file that --json wrote nor a revision that git knows`, {
+      cause: error,
+    });
   }
 }
 

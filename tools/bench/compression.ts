@@ -1,6 +1,14 @@
-/** Compression on one thread, in GB of float32 a second of processor time, allocations included. The vector is normally distributed. */
-import { compress, compressionName, compressWithFeedback, decompress } from '../../src/ml/compression/compression.ts';
-import type { Compression } from '../../src/ml/compression/compression.ts';
+/**
+ * Compression on one thread, in GB of float32 a second of processor time, allocations included. The vector is normally
+ * distributed.
+ */
+import {
+  compress,
+  compressionName,
+  compressWithFeedback,
+  decompress,
+  type Compression,
+} from '../../src/ml/compression/compression.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -11,15 +11,24 @@ const ofKind = (observations: readonly Observation[], wanted: string): readonly 
   observations.filter(({ kind }) => kind === wanted);
 
 /**
- * In hops: from one proposal to the next, and from the leader's entry into its view until a validator has the final block on its disk.
- * The first blocks, which wait for connections, are left out.
+ * In hops: from one proposal to the next, and from the leader's entry into its view until a validator has the final
+ * block on its disk. The first blocks, which wait for connections, are left out.
  */
-export async function hopsOfBlocks(validators: number, latencyMs: number): Promise<{ interval: number[]; finality: number[] }> {
-  const set = [`nodes.validator=${validators}`, `network.latency=${latencyMs}ms`, `limits.virtualTime=${1_000 + 80 * latencyMs}ms`];
+export async function hopsOfBlocks(
+  validators: number,
+  latencyMs: number,
+): Promise<{ interval: number[]; finality: number[] }> {
+  const set = [
+    `nodes.validator=${validators}`,
+    `network.latency=${latencyMs}ms`,
+    `limits.virtualTime=${1_000 + 80 * latencyMs}ms`,
+  ];
   const { observations } = await observedRun(small, set);
   const entries = ofKind(observations, 'view-entered').filter(({ node, data }) => node === data['leader']);
   const begun = new Map(entries.map(({ data, at }) => [data['view'], at]));
-  const proposed = ofKind(observations, 'block-proposed').slice(3).map(({ at }) => at);
+  const proposed = ofKind(observations, 'block-proposed')
+    .slice(3)
+    .map(({ at }) => at);
   const finalized = ofKind(observations, 'block-finalized').filter(({ data }) => (data['height'] as number) > 3);
   const hops = (us: number): number => us / 1_000 / latencyMs;
   return {
@@ -61,14 +70,26 @@ export async function largeChainFigures(repeat: number): Promise<readonly Figure
     const { observations } = await observedRun(large, []);
     seconds.push((performance.now() - start) / 1_000);
     const reached = (kind: string): number =>
-      new Set(ofKind(observations, kind).filter(({ data }) => (data['height'] as number) >= 100).map(({ node }) => node)).size;
+      new Set(
+        ofKind(observations, kind)
+          .filter(({ data }) => (data['height'] as number) >= 100)
+          .map(({ node }) => node),
+      ).size;
     if (reached('block-finalized') !== 100 || reached('head-verified') !== 1_000) {
-      throw new Error(`only ${reached('block-finalized')} validators and ${reached('head-verified')} light clients reached block 100`);
+      throw new Error(
+        `only ${reached('block-finalized')} validators and ${reached('head-verified')} light clients reached block 100`,
+      );
     }
   }
   const name = 'large-chain';
   return [
-    { name, what: '100 validators and 1,000 light clients, 100 blocks', unit: 's', digits: 0, spread: spreadOf(seconds) },
+    {
+      name,
+      what: '100 validators and 1,000 light clients, 100 blocks',
+      unit: 's',
+      digits: 0,
+      spread: spreadOf(seconds),
+    },
     { name, what: 'peak memory', unit: 'MiB', digits: 0, spread: spreadOf([process.resourceUsage().maxRSS / 1_024]) },
   ];
 }

@@ -1,16 +1,28 @@
 /**
- * What the protocols add to their cryptography. Each is timed in turns with the bare operation of node:crypto, by the thread's
- * processor time. The first repetition only warms up.
+ * What the protocols add to their cryptography. Each is timed in turns with the bare operation of node:crypto, by the
+ * thread's processor time. The first repetition only warms up.
  */
-import { createCipheriv, createHmac, createSecretKey, diffieHellman, generateKeyPairSync, randomBytes } from 'node:crypto';
-import type { CipherGCMTypes } from 'node:crypto';
-import { noBytes } from '../../src/crypto/noise-cipher.ts';
-import type { NoiseCipher } from '../../src/crypto/noise-cipher.ts';
+import {
+  createCipheriv,
+  createHmac,
+  createSecretKey,
+  diffieHellman,
+  generateKeyPairSync,
+  randomBytes,
+  type CipherGCMTypes,
+} from 'node:crypto';
+import { noBytes, type NoiseCipher } from '../../src/crypto/noise-cipher.ts';
 import { sealInSession, sessionOf } from '../../src/crypto/noise-session.ts';
 import { readMessage, split, startHandshake, writeMessage } from '../../src/crypto/noise.ts';
 import { assert } from '../../src/kernel/assert.ts';
 import { primitivesNode as primitives } from '../../src/platform/primitives.ts';
-import { initiatorRatchet, ratchetDecrypt, ratchetEncrypt, responderRatchet, stepChain } from '../../src/protocols/peers/chat/ratchet.ts';
+import {
+  initiatorRatchet,
+  ratchetDecrypt,
+  ratchetEncrypt,
+  responderRatchet,
+  stepChain,
+} from '../../src/protocols/peers/chat/ratchet.ts';
 import { packetDefaults, readPacket, writePacket } from '../../src/protocols/peers/ueps/packet.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
@@ -37,7 +49,11 @@ function sealing(cipher: NoiseCipher, algorithm: string): Case {
     return Buffer.concat([aead.update(kibibyte), aead.final(), aead.getAuthTag()]);
   }
   const work: Work = () => (session = sealInSession(primitives, session, kibibyte).state);
-  return { what: `sealing 1 KiB with ${cipher}`, work, bare: { what: 'the bare cipher', work: bare, compare: 'speed' } };
+  return {
+    what: `sealing 1 KiB with ${cipher}`,
+    work,
+    bare: { what: 'the bare cipher', work: bare, compare: 'speed' },
+  };
 }
 
 /** Both ends. The baseline makes two key pairs and six agreements, and imports and exports no key. */
@@ -45,7 +61,9 @@ function handshake(): Case {
   const identities = [random(32), random(32)].map((secret) => ({ secret, publicKey: primitives.publicKey(secret) }));
   const suite = { pattern: 'XX', cipher: 'ChaChaPoly', hash: 'SHA256' } as const;
   function work(): unknown {
-    let ends = identities.map((own, index) => startHandshake(primitives, suite, { initiator: index === 0, prologue: noBytes, own }));
+    let ends = identities.map((own, index) =>
+      startHandshake(primitives, suite, { initiator: index === 0, prologue: noBytes, own }),
+    );
     for (let step = 0; step < 3; step += 1) {
       const { state, message } = writeMessage(primitives, ends[0]!, noBytes, random);
       ends = [readMessage(primitives, ends[1]!, message).state, state];
@@ -53,7 +71,10 @@ function handshake(): Case {
     return ends.map((state) => split(primitives, state));
   }
   function bare(): void {
-    const keys = { privateKey: generateKeyPairSync('x25519').privateKey, publicKey: generateKeyPairSync('x25519').publicKey };
+    const keys = {
+      privateKey: generateKeyPairSync('x25519').privateKey,
+      publicKey: generateKeyPairSync('x25519').publicKey,
+    };
     for (let count = 0; count < 6; count += 1) diffieHellman(keys);
   }
   return { what: 'an XX handshake', work, bare: { what: 'its eight X25519 operations', work: bare, compare: 'time' } };
@@ -98,7 +119,10 @@ const repetitionsLeast = 15;
 
 function figuresOf({ what, work, bare }: Case, repeat: number): Figure[] {
   for (let call = 0; call < warmUpCalls; call += 1) for (const each of [work, bare?.work]) each?.();
-  const runs = Array.from({ length: repeat + 1 }, () => ({ time: microseconds(work), base: bare ? microseconds(bare.work) : 0 })).slice(1);
+  const runs = Array.from({ length: repeat + 1 }, () => ({
+    time: microseconds(work),
+    base: bare ? microseconds(bare.work) : 0,
+  })).slice(1);
   const figure = { name: 'cryptography', what, unit: 'µs', digits: 1, spread: spreadOf(runs.map(({ time }) => time)) };
   if (bare === undefined) return [figure];
   const spread = spreadOf(runs.map(({ time, base }) => (bare.compare === 'time' ? time / base : base / time)));
@@ -107,7 +131,11 @@ function figuresOf({ what, work, bare }: Case, repeat: number): Figure[] {
 
 export function cryptographyFigures(repeat: number): readonly Figure[] {
   const cases: Case[] = [
-    sealing('ChaChaPoly', 'chacha20-poly1305'), sealing('AESGCM', 'aes-256-gcm'), handshake(), ...packets(1), ...packets(2),
+    sealing('ChaChaPoly', 'chacha20-poly1305'),
+    sealing('AESGCM', 'aes-256-gcm'),
+    handshake(),
+    ...packets(1),
+    ...packets(2),
     { what: 'a step of the symmetric ratchet', work: () => stepChain(primitives, key) },
     { what: '1 KiB through both ratchets, within a chain', work: conversation(false) },
     { what: '1 KiB through both ratchets, with a Diffie–Hellman step', work: conversation(true) },

@@ -1,9 +1,11 @@
-/** Processor time of a DP-SGD step beside a plain step, at batch 64 on digits. The noise is measured apart, as the rest of a noisy step. */
+/**
+ * Processor time of a DP-SGD step beside a plain step, at batch 64 on digits. The noise is measured apart, as the rest
+ * of a noisy step.
+ */
 import { randomBytes } from 'node:crypto';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
-import { fittedTo } from '../../src/ml/models/models.ts';
-import type { Model } from '../../src/ml/models/models.ts';
+import { fittedTo, type Model } from '../../src/ml/models/models.ts';
 import { trainPrivately } from '../../src/ml/privacy/dp-sgd.ts';
 import { trainLocally } from '../../src/ml/training/local-training.ts';
 import type { Figure } from './figure.ts';
@@ -32,15 +34,24 @@ function figuresOf(model: Model, epochs: number, repeat: number): readonly Figur
   // A low rate keeps both trainings near the same weights, where the same share of the ReLUs is active.
   const options = { seed: 1, worker: 'worker-1', round: 1, epochs, batch, rate: 0.0001, momentum: 0.9 };
   const privacy = {
-    clip: 1, samplingRate: batch / rows, steps: (epochs * rows) / batch, rowsOfPersons: Array<number>(rows).fill(1), entropy: randomBytes,
+    clip: 1,
+    samplingRate: batch / rows,
+    steps: (epochs * rows) / batch,
+    rowsOfPersons: Array<number>(rows).fill(1),
+    entropy: randomBytes,
   };
   const runs = Array.from({ length: repeat + 1 }, () => ({
     plain: msPerStep(() => trainLocally(model, weights, train, options)),
     clipped: msPerStep(() => trainPrivately(model, weights, train, options, { ...privacy, noiseMultiplier: 0 })),
     noisy: msPerStep(() => trainPrivately(model, weights, train, options, { ...privacy, noiseMultiplier: 1 })),
   })).slice(1);
-  const figure = (what: string, unit: string, of: (run: (typeof runs)[number]) => number): Figure =>
-    ({ name: 'dp-sgd', what: `${model.name}: ${what}`, unit, digits: 2, spread: spreadOf(runs.map(of)) });
+  const figure = (what: string, unit: string, of: (run: (typeof runs)[number]) => number): Figure => ({
+    name: 'dp-sgd',
+    what: `${model.name}: ${what}`,
+    unit,
+    digits: 2,
+    spread: spreadOf(runs.map(of)),
+  });
   return [
     figure('plain step', 'ms', ({ plain }) => plain),
     figure('step without noise / plain step', '×', ({ plain, clipped }) => clipped / plain),

@@ -1,4 +1,7 @@
-/** The erasure code on one thread, in MB of state a second of processor time. Decoding lacks the first third of the shares. */
+/**
+ * The erasure code on one thread, in MB of state a second of processor time. Decoding lacks the first third of the
+ * shares.
+ */
 import { randomBytes } from 'node:crypto';
 import { decodeShares, encodeShares } from '../../src/crypto/erasure-code.ts';
 import { neededOf, thirdOf } from '../../src/protocols/swarm/shared-checkpoints/rules.ts';

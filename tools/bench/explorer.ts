@@ -12,7 +12,11 @@ import { spreadOf } from './spread.ts';
 const panSeconds = 3;
 
 /** Stretches of time that are panned, by the number of presses of `+` that lead there from the whole run. */
-const zooms = [['nearly the whole run', 2], ['some 10,000 events', 5], ['some 1,000 events', 10]] as const;
+const zooms = [
+  ['nearly the whole run', 2],
+  ['some 10,000 events', 5],
+  ['some 1,000 events', 10],
+] as const;
 
 export async function explorerFigures(repeat: number): Promise<Figure[]> {
   const folder = new ExplorerFolder({ 'long-ring': carefulRing.replace('laps: 3', 'laps: 1000') });
@@ -38,7 +42,13 @@ export async function explorerFigures(repeat: number): Promise<Figure[]> {
     const name = 'explorer';
     return [
       { name, what: 'until 100,000 events are drawn', unit: 's', digits: 2, spread: spreadOf(opened) },
-      ...zooms.map(([zoom], index) => ({ name, what: `panning ${zoom}`, unit: 'frames/s', digits: 0, spread: spreadOf(panned[index]!) })),
+      ...zooms.map(([zoom], index) => ({
+        name,
+        what: `panning ${zoom}`,
+        unit: 'frames/s',
+        digits: 0,
+        spread: spreadOf(panned[index]!),
+      })),
     ];
   } finally {
     await browser.close();
@@ -64,7 +74,9 @@ function framesPerSecond(page: Page): Promise<number> {
     let frames = 0;
     for (; performance.now() - began < seconds * 1_000; frames += 1) {
       const deltaX = frames % 60 < 30 ? 12 : -12;
-      canvas.dispatchEvent(new WheelEvent('wheel', { deltaX, clientX: 600, clientY: 400, bubbles: true, cancelable: true }));
+      canvas.dispatchEvent(
+        new WheelEvent('wheel', { deltaX, clientX: 600, clientY: 400, bubbles: true, cancelable: true }),
+      );
       await new Promise(requestAnimationFrame);
     }
     return frames / ((performance.now() - began) / 1_000);

@@ -1,14 +1,14 @@
 /** Figures that are not events a second: whole commands, a process that runs many times, and rules of aggregation. */
 import { checkerFigures } from './checker.ts';
+import { helpCommand, mainJob } from './commands.ts';
 import { eventParts } from './event-parts.ts';
 import type { FigureSource } from './figure.ts';
 import { hundredRuns } from './hundred-runs.ts';
 import { huntMemory, huntSpeed } from './hunt.ts';
-import { helpCommand, mainJob } from './commands.ts';
-import { reportCommand } from './report.ts';
 import { learningSpeed } from './learning.ts';
 import { longRun } from './long-run.ts';
 import { besidePyTorch } from './pytorch.ts';
+import { reportCommand } from './report.ts';
 import { ruleFigures } from './rules.ts';
 import { besideSimPy } from './simpy.ts';
 import { studySpeed } from './study.ts';
@@ -41,33 +41,85 @@ export const figures: readonly FigureSource[] = [
   { name: 'vm-gas', byNameOnly: true, take: async (repeat) => (await import('./vm.ts')).vmGasFigures(repeat) },
   { name: 'dp-sgd', take: async (repeat) => (await import('./dp-sgd.ts')).dpSgdFigures(repeat) },
   { name: 'useful-work', take: async (repeat) => (await import('./useful-work.ts')).usefulWorkFigures(repeat) },
-  { name: 'integer-accuracy', byNameOnly: true, take: async (n) => (await import('./integer-accuracy.ts')).integerAccuracyFigures(n) },
-  { name: 'language-accuracy', byNameOnly: true, take: async () => (await import('./language-accuracy.ts')).languageAccuracyFigures() },
-  { name: 'market-jobs', byNameOnly: true, take: async (repeat) => (await import('./market.ts')).marketJobsFigures(repeat) },
+  {
+    name: 'integer-accuracy',
+    byNameOnly: true,
+    take: async (n) => (await import('./integer-accuracy.ts')).integerAccuracyFigures(n),
+  },
+  {
+    name: 'language-accuracy',
+    byNameOnly: true,
+    take: async () => (await import('./language-accuracy.ts')).languageAccuracyFigures(),
+  },
+  {
+    name: 'market-jobs',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./market.ts')).marketJobsFigures(repeat),
+  },
   { name: 'market-study', byNameOnly: true, take: async () => (await import('./market.ts')).marketStudyFigures() },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
   { name: 'mixnet', take: async (repeat) => (await import('./mixnet.ts')).mixnetFigures(repeat) },
   { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
-  { name: 'large-chain', byNameOnly: true, take: async (repeat) => (await import('./consensus.ts')).largeChainFigures(repeat) },
+  {
+    name: 'large-chain',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./consensus.ts')).largeChainFigures(repeat),
+  },
   { name: 'shaping', byNameOnly: true, take: async (repeat) => (await import('./shaping.ts')).shapingFigures(repeat) },
-  { name: 'llama-cpp', byNameOnly: true, take: async (repeat) => (await import('./llama-cpp.ts')).besideLlamaCpp(repeat) },
+  {
+    name: 'llama-cpp',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./llama-cpp.ts')).besideLlamaCpp(repeat),
+  },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
-  { name: 'secure-sum', byNameOnly: true, take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat) },
+  {
+    name: 'secure-sum',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat),
+  },
   { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-run', byNameOnly: true, take: longRun },
   // Loaded when it is wanted: libp2p would weigh on the memory of all others.
   { name: 'frames', take: async (repeat) => (await import('./live-frames.ts')).liveFrames(repeat) },
-  { name: 'fifty-processes', byNameOnly: true, take: async (repeat) => (await import('./live-processes.ts')).fiftyProcesses(repeat) },
-  { name: 'live-fail-over', byNameOnly: true, take: async (repeat) => (await import('./live-processes.ts')).liveFailOver(repeat) },
-  { name: 'layer-servers', byNameOnly: true, take: async (repeat) => (await import('./layer-servers.ts')).layerServerFigures(repeat) },
-  { name: 'layer-fail-over', byNameOnly: true, take: async (repeat) => (await import('./layer-servers.ts')).layerFailOverFigures(repeat) },
-  { name: 'hostile-load', byNameOnly: true, take: async () => (await import('./hostile-load.ts')).hostileLoadFigures() },
+  {
+    name: 'fifty-processes',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./live-processes.ts')).fiftyProcesses(repeat),
+  },
+  {
+    name: 'live-fail-over',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./live-processes.ts')).liveFailOver(repeat),
+  },
+  {
+    name: 'layer-servers',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./layer-servers.ts')).layerServerFigures(repeat),
+  },
+  {
+    name: 'layer-fail-over',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./layer-servers.ts')).layerFailOverFigures(repeat),
+  },
+  {
+    name: 'hostile-load',
+    byNameOnly: true,
+    take: async () => (await import('./hostile-load.ts')).hostileLoadFigures(),
+  },
   { name: 'tunnel-fail-over', byNameOnly: true, take: async () => (await import('./tunnel.ts')).failOverFigures() },
-  { name: 'tunnel-throughput', byNameOnly: true, take: async (repeat) => (await import('./tunnel.ts')).throughputFigures(repeat) },
+  {
+    name: 'tunnel-throughput',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./tunnel.ts')).throughputFigures(repeat),
+  },
   { name: 'http-abuse', byNameOnly: true, take: async () => (await import('./abuse/measure.ts')).abuseFigures() },
-  { name: 'explorer', byNameOnly: true, take: async (repeat) => (await import('./explorer.ts')).explorerFigures(repeat) },
+  {
+    name: 'explorer',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./explorer.ts')).explorerFigures(repeat),
+  },
   { name: 'soak', byNameOnly: true, take: async (_, minutes) => (await import('./live-processes.ts')).soak(minutes) },
   { name: 'chain-soak', byNameOnly: true, take: async () => (await import('./chain-soak.ts')).chainSoak() },
 ];

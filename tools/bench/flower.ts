@@ -1,8 +1,8 @@
 /**
  * The main job without its faults beside Flower's simulation: the same samples, shards, first weights and optimiser.
  *
- * Both run as whole commands in a network namespace with loopback only, and flower/measure.py counts all their processes.
- * `ORRERY_PYTHON` names a Python that has `flwr[simulation]` and PyTorch.
+ * Both run as whole commands in a network namespace with loopback only, and flower/measure.py counts all their
+ * processes. `ORRERY_PYTHON` names a Python that has `flwr[simulation]` and PyTorch.
  */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -36,7 +36,10 @@ function writeJob(folder: string, count: number, rounds: number): void {
   for (const [part, data] of Object.entries({ train, test })) {
     if (!('pixels' in data)) throw new Error('the digits are no images');
     const table = normalisedPixels(data);
-    writeFileSync(join(folder, part), new Float32Array(data.pixels).map((pixel) => table[pixel]!));
+    writeFileSync(
+      join(folder, part),
+      new Float32Array(data.pixels).map((pixel) => table[pixel]!),
+    );
   }
   writeFileSync(join(folder, 'weights'), firstWeights({ name: 'mlp', inputs: 784, hidden, classes: 10 }, seed));
   const workers = Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
@@ -44,26 +47,44 @@ function writeJob(folder: string, count: number, rounds: number): void {
   const shards = workers.map((worker) => [...shares.get(worker)!]);
   const labels = { train: [...train.labels], test: [...test.labels] };
   writeFileSync(join(folder, 'job.json'), JSON.stringify({ ...training, rounds, shards, labels }));
-  writeFileSync(join(folder, 'job.yaml'), JSON.stringify({
-    name, about: 'Every worker trains in every round.', draws: 2,
-    nodes: { bootstrap: 3, aggregator: 5, worker: count, client: 2 },
-    training: { dataset: 'digits', model: 'mlp', ...training, rounds, quorum: '100%' },
-    committee: { checkpointEvery: Math.ceil(rounds / 4) },
-    network: { profile: 'wan' },
-    expect: [{ sometimes: 'the committee took a checkpoint' }, { eventually: 'training finished' }],
-  }));
+  writeFileSync(
+    join(folder, 'job.yaml'),
+    JSON.stringify({
+      name,
+      about: 'Every worker trains in every round.',
+      draws: 2,
+      nodes: { bootstrap: 3, aggregator: 5, worker: count, client: 2 },
+      training: { dataset: 'digits', model: 'mlp', ...training, rounds, quorum: '100%' },
+      committee: { checkpointEvery: Math.ceil(rounds / 4) },
+      network: { profile: 'wan' },
+      expect: [{ sometimes: 'the committee took a checkpoint' }, { eventually: 'training finished' }],
+    }),
+  );
   copyFileSync(join(import.meta.dirname, 'flower', 'federation.py'), join(folder, 'federation.py'));
-  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says so.
+  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
+  // so.
   writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
 }
 
 function measure(folder: string, command: readonly string[]): Usage {
   const env = {
-    PATH: process.env['PATH'], HOME: folder, PYTHONPATH: folder, FLOWER_JOB: folder, OMP_NUM_THREADS: '1',
-    FLWR_TELEMETRY_ENABLED: '0', FLWR_DISABLE_UPDATE_CHECK: '1', RAY_USAGE_STATS_ENABLED: '0', RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER: '0',
+    PATH: process.env['PATH'],
+    HOME: folder,
+    PYTHONPATH: folder,
+    FLOWER_JOB: folder,
+    OMP_NUM_THREADS: '1',
+    FLWR_TELEMETRY_ENABLED: '0',
+    FLWR_DISABLE_UPDATE_CHECK: '1',
+    RAY_USAGE_STATS_ENABLED: '0',
+    RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER: '0',
   };
   const words = [...isolated, python, join(import.meta.dirname, 'flower', 'measure.py'), ...command];
-  const { status, stdout, stderr } = spawnSync('unshare', words, { cwd: folder, env, encoding: 'utf8', maxBuffer: 2 ** 26 });
+  const { status, stdout, stderr } = spawnSync('unshare', words, {
+    cwd: folder,
+    env,
+    encoding: 'utf8',
+    maxBuffer: 2 ** 26,
+  });
   if (status !== 0) throw new Error(`${command.join(' ')} failed:\n${stdout}${stderr}`);
   const { seconds, bytes, output } = JSON.parse(stdout) as Omit<Usage, 'accuracy'> & { readonly output: string };
   const accuracy = /"accuracy": ?([\d.]+)/u.exec(output)?.[1];
@@ -88,10 +109,13 @@ function measurePair(workers: number, rounds: number): readonly [Usage, Usage] {
 
 /** No figures, and a line that says so, without Flower or network namespaces. */
 export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
-  const script = 'from importlib.metadata import version; print(*(f"{one} {version(one)}" for one in ("flwr", "ray", "torch")), sep=", ")';
+  const script =
+    'from importlib.metadata import version; print(*(f"{one} {version(one)}" for one in ("flwr", "ray", "torch")), sep=", ")';
   const versions = spawnSync('unshare', [...isolated, python, '-c', script], { encoding: 'utf8' });
   if (versions.status !== 0) {
-    process.stdout.write(`${name}: skipped; it needs "unshare --net", and flwr[simulation] and torch in the Python of ORRERY_PYTHON\n`);
+    process.stdout.write(
+      `${name}: skipped; it needs "unshare --net", and flwr[simulation] and torch in the Python of ORRERY_PYTHON\n`,
+    );
     return [];
   }
   process.stdout.write(`${name}: ${versions.stdout}`);
@@ -99,12 +123,20 @@ export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
   const pairs = Array.from({ length: repeat }, () => measurePair(40, 20));
   for (const [ours, theirs] of pairs) {
     if (Math.abs(ours.accuracy - theirs.accuracy) <= accuracyTolerance) continue;
-    throw new Error(`the accuracy is ${ours.accuracy} here and ${theirs.accuracy} in Flower, so the two do not do the same job`);
+    throw new Error(
+      `the accuracy is ${ours.accuracy} here and ${theirs.accuracy} in Flower, so the two do not do the same job`,
+    );
   }
   const compared = (what: string, unit: string, of: (usage: Usage) => number): Figure[] => [
     { name, what: `${what}, Orrery`, unit, digits: 1, spread: spreadOf(pairs.map(([ours]) => of(ours))) },
     { name, what: `${what}, Flower`, unit, digits: 1, spread: spreadOf(pairs.map(([, theirs]) => of(theirs))) },
-    { name, what: `${what}, Orrery / Flower`, unit: '×', digits: 2, spread: spreadOf(pairs.map((pair) => of(pair[0]) / of(pair[1]))) },
+    {
+      name,
+      what: `${what}, Orrery / Flower`,
+      unit: '×',
+      digits: 2,
+      spread: spreadOf(pairs.map((pair) => of(pair[0]) / of(pair[1]))),
+    },
   ];
   return [
     ...compared('processor time', 's', ({ seconds }) => seconds),

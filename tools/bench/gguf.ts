@@ -1,9 +1,10 @@
-/** Writes a model in llama.cpp's format, in float32 and with made-up tokens (ggml-org/ggml, docs/gguf.md, version 3). */
+/**
+ * Writes a model in llama.cpp's format, in float32 and with made-up tokens (ggml-org/ggml, docs/gguf.md, version 3).
+ */
 import { writeFileSync } from 'node:fs';
 import { bytesOfFloats } from '../../src/ml/floats.ts';
 import type { TensorName } from '../../src/ml/transformer/packing.ts';
-import { layerCount } from '../../src/ml/transformer/shape.ts';
-import type { TransformerShape } from '../../src/ml/transformer/shape.ts';
+import { layerCount, type TransformerShape } from '../../src/ml/transformer/shape.ts';
 
 type Tensors = ReadonlyMap<TensorName, Float32Array>;
 
@@ -14,8 +15,18 @@ interface Tensor {
 }
 
 const names: Readonly<Record<string, string>> = {
-  embedding: 'token_embd', positions: 'position_embd', finalNorm: 'output_norm', attentionNorm: 'attn_norm', feedForwardNorm: 'ffn_norm',
-  query: 'attn_q', key: 'attn_k', value: 'attn_v', output: 'attn_output', gate: 'ffn_gate', up: 'ffn_up', down: 'ffn_down',
+  embedding: 'token_embd',
+  positions: 'position_embd',
+  finalNorm: 'output_norm',
+  attentionNorm: 'attn_norm',
+  feedForwardNorm: 'ffn_norm',
+  query: 'attn_q',
+  key: 'attn_k',
+  value: 'attn_v',
+  output: 'attn_output',
+  gate: 'ffn_gate',
+  up: 'ffn_up',
+  down: 'ffn_down',
 };
 
 const u32 = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer);
@@ -35,9 +46,13 @@ function tensorsOf(shape: TransformerShape, layer: number, given: Tensors): Tens
   return [...given].flatMap(([own, found]): Tensor[] => {
     const [part, kind] = own.split('.') as [string, 'weight' | 'bias'];
     const isJoined = isGpt2 && ['query', 'key', 'value'].includes(part);
-    if ((kind === 'bias' && !isGpt2) || (part === 'embedding' && layer > 0) || (isJoined && part !== 'query')) return [];
+    if ((kind === 'bias' && !isGpt2) || (part === 'embedding' && layer > 0) || (isJoined && part !== 'query'))
+      return [];
     const values = isJoined ? new Float32Array(3 * found.length) : found;
-    if (isJoined) (['query', 'key', 'value'] as const).forEach((one, at) => values.set(given.get(`${one}.${kind}`)!, at * found.length));
+    if (isJoined)
+      (['query', 'key', 'value'] as const).forEach((one, at) =>
+        values.set(given.get(`${one}.${kind}`)!, at * found.length),
+      );
     const columns = part === 'down' ? shape.hiddenWidth : shape.width;
     const sides = kind === 'bias' || part.endsWith('Norm') ? [values.length] : [columns, values.length / columns];
     const prefix = layer > 0 && layer <= shape.blocks ? `blk.${layer - 1}.` : '';
@@ -49,16 +64,28 @@ function tensorsOf(shape: TransformerShape, layer: number, given: Tensors): Tens
 export function writeGguf(file: string, shape: TransformerShape, tensorsAt: (layer: number) => Tensors): void {
   const { family } = shape;
   const settings = {
-    block_count: shape.blocks, context_length: shape.contextTokens, embedding_length: shape.width, vocab_size: shape.vocabulary,
-    feed_forward_length: shape.hiddenWidth, 'attention.head_count': shape.heads, 'attention.head_count_kv': shape.keyValueHeads,
+    block_count: shape.blocks,
+    context_length: shape.contextTokens,
+    embedding_length: shape.width,
+    vocab_size: shape.vocabulary,
+    feed_forward_length: shape.hiddenWidth,
+    'attention.head_count': shape.heads,
+    'attention.head_count_kv': shape.keyValueHeads,
     [`attention.layer_norm_${family === 'llama' ? 'rms_' : ''}epsilon`]: shape.normEpsilon,
   };
-  const tokens = Array.from({ length: shape.vocabulary }, (_, at) => `<0x${at.toString(16).toUpperCase().padStart(2, '0')}>`);
+  const tokens = Array.from(
+    { length: shape.vocabulary },
+    (_, at) => `<0x${at.toString(16).toUpperCase().padStart(2, '0')}>`,
+  );
   const entries: (readonly [string, Setting])[] = [
-    ['general.architecture', family], ['tokenizer.ggml.model', 'llama'], ['tokenizer.ggml.tokens', tokens],
+    ['general.architecture', family],
+    ['tokenizer.ggml.model', 'llama'],
+    ['tokenizer.ggml.tokens', tokens],
     ...Object.entries(settings).map(([key, value]) => [`${family}.${key}`, value] as const),
   ];
-  const tensors = Array.from({ length: layerCount(shape) }, (_, layer) => tensorsOf(shape, layer, tensorsAt(layer))).flat();
+  const tensors = Array.from({ length: layerCount(shape) }, (_, layer) =>
+    tensorsOf(shape, layer, tensorsAt(layer)),
+  ).flat();
   const header = [Buffer.from('GGUF'), u32(3), u64(tensors.length), u64(entries.length)];
   for (const [key, value] of entries) header.push(text(key), ...typed(value));
   let offset = 0;

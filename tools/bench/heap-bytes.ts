@@ -9,7 +9,9 @@ import { GCProfiler, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /** Runs `work` and says how many bytes it allocated on the heap. */
-export async function allocatedBytes<T>(work: () => Promise<T>): Promise<{ readonly result: T; readonly bytes: number }> {
+export async function allocatedBytes<T>(
+  work: () => Promise<T>,
+): Promise<{ readonly result: T; readonly bytes: number }> {
   const profiler = new GCProfiler();
   profiler.start();
   let bytes = -getHeapStatistics().used_heap_size;

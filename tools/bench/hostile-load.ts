@@ -1,12 +1,16 @@
-/** The share of honest questions that a listener answers within a second, under each kind of load from a second process. */
+/**
+ * The share of honest questions that a listener answers within a second, under each kind of load from a second process.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadsOfListeners, openFloodedListener } from '../../test/support/flooded-listener.ts';
-import type { Client } from '../../test/support/flooded-listener.ts';
+import { loadsOfListeners, openFloodedListener, type Client } from '../../test/support/flooded-listener.ts';
 import type { ListenerName } from '../../test/support/flooding-program.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
-/** A shorter load would measure only the bursts that the limits allow. After 18 s the WebSocket listener would ban the dialling clients. */
+/**
+ * A shorter load would measure only the bursts that the limits allow. After 18 s the WebSocket listener would ban the
+ * dialling clients.
+ */
 const loadMs = 10_000;
 const deadlineMs = 1_000;
 
@@ -26,7 +30,10 @@ async function shareOf(client: Client, everyMs: number, redials: boolean): Promi
 
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** Four clients keep their connection and ask 20 times a second. Four others connect for each question, 4 times a second. */
+/**
+ * Four clients keep their connection and ask 20 times a second. Four others connect for each question, 4 times a
+ * second.
+ */
 export async function hostileLoadFigures(loads = loadsOfListeners): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
   for (const name of Object.keys(loads) as ListenerName[]) {
@@ -38,8 +45,13 @@ export async function hostileLoadFigures(loads = loadsOfListeners): Promise<read
         while (attempts() < 30) await sleep(20);
         // The tunnel's listener has a thousand places, which take two seconds to fill.
         if (name === 'tunnel' && (kind === 'eclipse' || kind === 'slowloris')) await sleep(2_000);
-        const shares = await Promise.all(listener.clients.map((client, index) => shareOf(client, index < 4 ? 50 : 250, index >= 4)));
-        for (const [clients, group] of [['connected', shares.slice(0, 4)], ['dialling', shares.slice(4)]] as const) {
+        const shares = await Promise.all(
+          listener.clients.map((client, index) => shareOf(client, index < 4 ? 50 : 250, index >= 4)),
+        );
+        for (const [clients, group] of [
+          ['connected', shares.slice(0, 4)],
+          ['dialling', shares.slice(4)],
+        ] as const) {
           const what = `${name}, ${attempts()} attempts of ${kind}, ${clients} clients`;
           figures.push({ name: 'hostile-load', what, unit: '%', digits: 1, spread: spreadOf([mean(group)]) });
         }

@@ -18,13 +18,21 @@ export async function hundredRuns(): Promise<readonly Figure[]> {
   const taken: Figure[] = [];
   const name = 'hundred-runs';
   for (let run = 1; run <= Math.max(...moments); run += 1) {
-    await (await scenarioRun(scenario, ['training.model=bowl', `seed=${run}`]))();
+    await (
+      await scenarioRun(scenario, ['training.model=bowl', `seed=${run}`])
+    )();
     if (!moments.includes(run)) continue;
     collectGarbage();
     const { heapUsed, external, rss } = process.memoryUsage();
     const sizes = { heap: heapUsed, 'outside of the heap': external, resident: rss };
     for (const [what, bytes] of Object.entries(sizes)) {
-      taken.push({ name, what: `${what} after run ${run}`, unit: 'MiB', digits: 1, spread: spreadOf([bytes / mebibyte]) });
+      taken.push({
+        name,
+        what: `${what} after run ${run}`,
+        unit: 'MiB',
+        digits: 1,
+        spread: spreadOf([bytes / mebibyte]),
+      });
     }
   }
   return taken;

@@ -4,8 +4,7 @@
  * Each side is the process that its own `orrery hunt` starts, with its own scenarios/fifty-nodes-chaos.yaml. The sides
  * take turns at the same seeds, so that a machine that slows down slows all of them.
  */
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FromProcess, ToProcess } from '../../src/analysis/processes/process-messages.ts';
@@ -47,9 +46,17 @@ class Side {
   async run(seed: number): Promise<void> {
     this.#used ??= (await this.#ask(this.#setup)).used;
     const answer = await this.#ask({ kind: 'run', order: { kind: 'seed', source: 0, seed } });
-    if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass') throw new Error(`${this.title}: seed ${seed} does not pass`);
-    const { used, figures: { events } } = answer;
-    this.#runs.push({ threadMs: used.threadMs - this.#used.threadMs, processMs: used.processMs - this.#used.processMs, events });
+    if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass')
+      throw new Error(`${this.title}: seed ${seed} does not pass`);
+    const {
+      used,
+      figures: { events },
+    } = answer;
+    this.#runs.push({
+      threadMs: used.threadMs - this.#used.threadMs,
+      processMs: used.processMs - this.#used.processMs,
+      events,
+    });
     this.#used = used;
   }
 
@@ -65,10 +72,13 @@ class Side {
   #ask(question: ToProcess): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const gone = (): void => reject(new Error(`the process of ${this.title} ended`));
-      this.#child.once('exit', gone).once('message', (answer: Answer) => {
-        this.#child.off('exit', gone);
-        resolve(answer);
-      }).send(question);
+      this.#child
+        .once('exit', gone)
+        .once('message', (answer: Answer) => {
+          this.#child.off('exit', gone);
+          resolve(answer);
+        })
+        .send(question);
     });
   }
 
@@ -96,19 +106,45 @@ async function inTurns(root: string, repeat: number, others: readonly Side[]): P
   return [...sides.flatMap(figuresOf), ...others.flatMap((other) => own.flatMap((side) => ratiosOf(side, other)))];
 }
 
-const times = [['threadMs', 'main thread'], ['processMs', 'all threads']] as const;
+const times = [
+  ['threadMs', 'main thread'],
+  ['processMs', 'all threads'],
+] as const;
 
-const figure = (what: string, unit: string, digits: number, values: readonly number[]): Figure =>
-  ({ name: huntRunName, what, unit, digits, spread: spreadOf(values) });
+const figure = (what: string, unit: string, digits: number, values: readonly number[]): Figure => ({
+  name: huntRunName,
+  what,
+  unit,
+  digits,
+  spread: spreadOf(values),
+});
 
 function figuresOf({ title, costs }: Side): Figure[] {
   return [
-    ...times.map(([part, words]) => figure(`${title}, ${words}`, 'ms a run', 1, costs.map((cost) => cost[part]))),
-    figure(title, 'events a run', 0, costs.map(({ events }) => events)),
+    ...times.map(([part, words]) =>
+      figure(
+        `${title}, ${words}`,
+        'ms a run',
+        1,
+        costs.map((cost) => cost[part]),
+      ),
+    ),
+    figure(
+      title,
+      'events a run',
+      0,
+      costs.map(({ events }) => events),
+    ),
   ];
 }
 
 function ratiosOf({ title, costs }: Side, other: Side): Figure[] {
   return times.map(([part, words]) =>
-    figure(`${title} against ${other.title}, ${words}`, '× as fast', 2, costs.map((cost, at) => other.costs[at]![part] / cost[part])));
+    figure(
+      `${title} against ${other.title}, ${words}`,
+      '× as fast',
+      2,
+      costs.map((cost, at) => other.costs[at]![part] / cost[part]),
+    ),
+  );
 }

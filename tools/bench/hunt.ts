@@ -10,13 +10,13 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
-import { startBackendOnNode } from '../../src/platform/backend.ts';
 import { conductHunt } from '../../src/analysis/hunt/conduct.ts';
 import { planHunt } from '../../src/analysis/hunt/plan.ts';
-import { Ledger } from '../../src/analysis/results/ledger.ts';
-import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
 import { RunMaker } from '../../src/analysis/processes/make-run.ts';
 import { PreparedSource } from '../../src/analysis/processes/prepared-source.ts';
+import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
+import { Ledger } from '../../src/analysis/results/ledger.ts';
+import { startBackendOnNode } from '../../src/platform/backend.ts';
 import { installNodeTripwires } from '../../src/platform/tripwires.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
@@ -37,13 +37,16 @@ interface Pace {
   readonly virtualSecondsOfRun: number;
 }
 
-/** Hunts some seeds and gives the pace of the runs after the first ones. Throws when one failed, and its time with it. */
+/**
+ * Hunts some seeds and gives the pace of the runs after the first ones. Throws when one failed, and its time with it.
+ */
 async function paceOf(seeds: number, jobs: number, warm: number, folder: string): Promise<Pace> {
   const entries: LedgerEntry[] = [];
   const moments: number[] = [];
   await hunted({ seeds, jobs, folder, overrides: [], entries, onEnd: () => moments.push(performance.now()) });
   const seconds = (moments.at(-1)! - moments[warm - 1]!) / 1_000;
-  const mean = (of: (entry: LedgerEntry) => number): number => entries.reduce((sum, entry) => sum + of(entry), 0) / entries.length;
+  const mean = (of: (entry: LedgerEntry) => number): number =>
+    entries.reduce((sum, entry) => sum + of(entry), 0) / entries.length;
   const runsPerSecond = (moments.length - warm) / seconds;
   return {
     runsPerSecond,
@@ -71,7 +74,13 @@ async function hunted({ seeds, jobs, folder, overrides, entries, onEnd }: Huntin
   try {
     let done = 0;
     const conducted = await conductHunt(planned.plan, {
-      ledger, jobs, dataFolder: undefined, again: false, memoryMebibytes: 1_024, timeMsMax: 600_000, timeMsBudget: Infinity,
+      ledger,
+      jobs,
+      dataFolder: undefined,
+      again: false,
+      memoryMebibytes: 1_024,
+      timeMsMax: 600_000,
+      timeMsBudget: Infinity,
       signal: new AbortController().signal,
       onProgress: (progress) => {
         if (progress.done > done) onEnd();
@@ -83,7 +92,8 @@ async function hunted({ seeds, jobs, folder, overrides, entries, onEnd }: Huntin
     ledger.close();
   }
   const failed = entries.find(({ verdict }) => verdict !== 'pass');
-  if (failed !== undefined) throw new Error(`seed ${failed.seed} ended as ${failed.verdict}: ${failed.findings[0]?.message}`);
+  if (failed !== undefined)
+    throw new Error(`seed ${failed.seed} ended as ${failed.verdict}: ${failed.findings[0]?.message}`);
 }
 
 /** Events a second of one run in one process, ten times as long as a run of the hunt. */
@@ -97,12 +107,21 @@ async function longRunPace(folder: string): Promise<number> {
 async function processOf(overrides: readonly string[]): Promise<(seed: number) => Promise<void>> {
   installNodeTripwires();
   await startBackendOnNode();
-  const source = await PreparedSource.load({ roleFiles: [], text: readFileSync(file, 'utf8'), file, overrides }, undefined);
+  const source = await PreparedSource.load(
+    { roleFiles: [], text: readFileSync(file, 'utf8'), file, overrides },
+    undefined,
+  );
   const [maker, files] = [new RunMaker(), new Map<string, Uint8Array>()];
   return async (seed) => {
     const resolved = source.resolve(seed);
     if (resolved.kind === 'refused') throw new Error(`seed ${seed} is refused`);
-    await maker.make(resolved.scenario, { registry: source.registry, files, measures: [], watchIntent: true, quick: true });
+    await maker.make(resolved.scenario, {
+      registry: source.registry,
+      files,
+      measures: [],
+      watchIntent: true,
+      quick: true,
+    });
   };
 }
 
@@ -149,10 +168,15 @@ const memoryRuns = 10_000;
 const memoryEvery = 500;
 const mebibyte = 1_048_576;
 
-/** Fewer nodes and rounds make a run short, so that many fit: what a run leaves behind does not depend on its length. */
+/**
+ * Fewer nodes and rounds make a run short, so that many fit: what a run leaves behind does not depend on its length.
+ */
 const shortRun = ['training.rounds=1', 'nodes.client=1', 'nodes.worker=6', 'chaos.until=3s', 'warm.until=1s'];
 
-/** Makes runs as a process of a hunt does, and says how its memory went. Done once, however many repetitions are asked for. */
+/**
+ * Makes runs as a process of a hunt does, and says how its memory went. Done once, however many repetitions are asked
+ * for.
+ */
 export async function huntMemory(): Promise<readonly Figure[]> {
   const makeRun = await processOf(shortRun);
   const samples: { run: number; resident: number; heap: number }[] = [];
@@ -165,12 +189,24 @@ export async function huntMemory(): Promise<readonly Figure[]> {
     samples.push({ run, resident: rss / mebibyte, heap: heapUsed / mebibyte });
   }
   const { user, system } = process.cpuUsage(from);
-  const one = (what: string, unit: string, digits: number, value: number): Figure =>
-    ({ name: 'hunt-memory', what, unit, digits, spread: spreadOf([value]) });
+  const one = (what: string, unit: string, digits: number, value: number): Figure => ({
+    name: 'hunt-memory',
+    what,
+    unit,
+    digits,
+    spread: spreadOf([value]),
+  });
   return [
-    ...[samples[0]!, samples.at(-1)!].flatMap(({ run, resident, heap }) =>
-      [one(`resident after run ${run}`, 'MiB', 1, resident), one(`live heap after run ${run}`, 'MiB', 1, heap)]),
-    one('growth of the resident memory', 'KiB a run', 2, slopeOf(samples.map(({ run, resident }) => [run, resident])) * 1_024),
+    ...[samples[0]!, samples.at(-1)!].flatMap(({ run, resident, heap }) => [
+      one(`resident after run ${run}`, 'MiB', 1, resident),
+      one(`live heap after run ${run}`, 'MiB', 1, heap),
+    ]),
+    one(
+      'growth of the resident memory',
+      'KiB a run',
+      2,
+      slopeOf(samples.map(({ run, resident }) => [run, resident])) * 1_024,
+    ),
     one('growth of the heap', 'KiB a run', 2, slopeOf(samples.map(({ run, heap }) => [run, heap])) * 1_024),
     one('processor time of a short run', 'ms', 1, (user + system) / 1_000 / memoryRuns),
   ];

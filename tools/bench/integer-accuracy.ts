@@ -1,10 +1,11 @@
-/** What the contracts `softmax` and `mlp` learn beside the float models, on each built-in data set whose files are in a data folder. */
+/**
+ * What the contracts `softmax` and `mlp` learn beside the float models, on each built-in data set whose files are in a
+ * data folder.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { featuresPerSample } from '../../src/ml/data/dataset.ts';
-import type { DatasetSplit } from '../../src/ml/data/dataset.ts';
-import { datasets } from '../../src/ml/data/datasets.ts';
-import type { DatasetDefinition } from '../../src/ml/data/datasets.ts';
+import { featuresPerSample, type DatasetSplit } from '../../src/ml/data/dataset.ts';
+import { datasets, type DatasetDefinition } from '../../src/ml/data/datasets.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
 import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
@@ -20,10 +21,14 @@ const epochs = 16;
 type Kind = 'softmax' | 'mlp';
 
 function splitOf({ files: names, load }: DatasetDefinition): DatasetSplit | undefined {
-  const files = new Map(names.flatMap((name) => {
-    const path = splitFolders(dataFoldersOf(process.env)).map((folder) => join(folder, name)).find((one) => existsSync(one));
-    return path === undefined ? [] : [[name, new Uint8Array(readFileSync(path))] as const];
-  }));
+  const files = new Map(
+    names.flatMap((name) => {
+      const path = splitFolders(dataFoldersOf(process.env))
+        .map((folder) => join(folder, name))
+        .find((one) => existsSync(one));
+      return path === undefined ? [] : [[name, new Uint8Array(readFileSync(path))] as const];
+    }),
+  );
   return files.size < names.length ? undefined : load({ files, gunzip: gunzipData, seed: 1 });
 }
 
@@ -47,9 +52,14 @@ export function integerAccuracyFigures(repeat: number): readonly Figure[] {
     const split = splitOf(dataset);
     if (split === undefined) return [];
     const ways = Object.entries({ integers: inIntegers, floats: inFloats });
-    return (['softmax', 'mlp'] as const).flatMap((kind) => ways.map(([way, learn]) => ({
-      name: 'integer-accuracy', what: `${dataset.name}, ${kind} in ${way}`, unit: '%', digits: 1,
-      spread: spreadOf(Array.from({ length: repeat }, (_, index) => 100 * learn(kind, split, index + 1))),
-    })));
+    return (['softmax', 'mlp'] as const).flatMap((kind) =>
+      ways.map(([way, learn]) => ({
+        name: 'integer-accuracy',
+        what: `${dataset.name}, ${kind} in ${way}`,
+        unit: '%',
+        digits: 1,
+        spread: spreadOf(Array.from({ length: repeat }, (_, index) => 100 * learn(kind, split, index + 1))),
+      })),
+    );
   });
 }

@@ -5,8 +5,7 @@
  * two revisions of the source can take turns. The file keeps its name because other revisions are started by it.
  */
 import { profile } from './profile.ts';
-import { repeatOnce } from './repetition.ts';
-import type { Repetition } from './repetition.ts';
+import { repeatOnce, type Repetition } from './repetition.ts';
 import { workloads } from './workloads.ts';
 
 /** An order: repeat the workload, or write a profile of one run of it into a file. */

@@ -1,4 +1,7 @@
-/** How far real language models are from `transformers` in each precision, on 192 tokens. ORRERY_TEST_MODELS names their folder. */
+/**
+ * How far real language models are from `transformers` in each precision, on 192 tokens. ORRERY_TEST_MODELS names their
+ * folder.
+ */
 import { join } from 'node:path';
 import { precisions } from '../../src/ml/transformer/shape.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
@@ -8,7 +11,8 @@ import { spreadOf } from './spread.ts';
 
 export async function languageAccuracyFigures(): Promise<readonly Figure[]> {
   const folder = process.env['ORRERY_TEST_MODELS'];
-  if (folder === undefined) throw new Error(`ORRERY_TEST_MODELS must name a folder that has ${realModels.join(' and ')}`);
+  if (folder === undefined)
+    throw new Error(`ORRERY_TEST_MODELS must name a folder that has ${realModels.join(' and ')}`);
   const figures: Figure[] = [];
   const add = (what: string, digits: number, value: number): void => {
     figures.push({ name: 'language-accuracy', what, unit: '', digits, spread: spreadOf([value]) });

@@ -1,15 +1,13 @@
 /**
- * A language model on processes of `orrery node`, as a caller of `orrery serve` sees it: its speed, and the pause after a SIGKILL.
- * ORRERY_BENCH_MODEL names the model. Every text must equal that of `orrery infer`.
+ * A language model on processes of `orrery node`, as a caller of `orrery serve` sees it: its speed, and the pause after
+ * a SIGKILL. ORRERY_BENCH_MODEL names the model. Every text must equal that of `orrery infer`.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type OpenAI from 'openai';
-import { layerCount, layerFlops } from '../../src/ml/transformer/shape.ts';
-import type { Precision } from '../../src/ml/transformer/shape.ts';
+import { layerCount, layerFlops, type Precision } from '../../src/ml/transformer/shape.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
-import { LayerCluster, outputOf, serverAt } from '../../test/support/layer-cluster.ts';
-import type { ClusterPlan } from '../../test/support/layer-cluster.ts';
+import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/layer-cluster.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
@@ -23,7 +21,8 @@ const warmUps = 3;
 type Span = ClusterPlan['spans'][number];
 
 /** No two requests share a prefix, because servers would answer that from their caches. */
-const promptOf = (run: number, sentences = 1): string => `Chapter ${run}.${' The planets move around the Sun, and'.repeat(sentences)}`;
+const promptOf = (run: number, sentences = 1): string =>
+  `Chapter ${run}.${' The planets move around the Sun, and'.repeat(sentences)}`;
 
 /** Three spans of about the same work. */
 async function thirdsOf(): Promise<readonly [Span, Span, Span]> {
@@ -31,7 +30,11 @@ async function thirdsOf(): Promise<readonly [Span, Span, Span]> {
   let sum = 0;
   const sums = Array.from({ length: layerCount(shape) }, (_, layer) => (sum += layerFlops(shape, layer)));
   const [first, second] = [sums.findIndex((upTo) => upTo > sum / 3), sums.findIndex((upTo) => upTo > (2 * sum) / 3)];
-  return [[0, first], [first, second], [second, sums.length]];
+  return [
+    [0, first],
+    [first, second],
+    [second, sums.length],
+  ];
 }
 
 interface Generated {
@@ -40,14 +43,32 @@ interface Generated {
 }
 
 async function inferred(prompt: string, precision: Precision): Promise<Generated & { readonly promptTokens: number }> {
-  const output = await outputOf('.', 'infer', model, prompt, '--precision', precision, '--max-tokens', String(tokensMax), '--json');
-  const { text, tokens, promptTokens, seconds } = JSON.parse(output) as
-    { text: string; tokens: number[]; promptTokens: number[]; seconds: number };
+  const output = await outputOf(
+    '.',
+    'infer',
+    model,
+    prompt,
+    '--precision',
+    precision,
+    '--max-tokens',
+    String(tokensMax),
+    '--json',
+  );
+  const { text, tokens, promptTokens, seconds } = JSON.parse(output) as {
+    text: string;
+    tokens: number[];
+    promptTokens: number[];
+    seconds: number;
+  };
   return { text, tokensPerSecond: (tokens.length - 1) / seconds, promptTokens: promptTokens.length };
 }
 
 /** The speed counts from the first token on. `heard` gets the number of chunks so far. */
-async function streamed(api: OpenAI, prompt: string, heard?: (chunks: number) => void): Promise<Generated & { readonly atMs: number[] }> {
+async function streamed(
+  api: OpenAI,
+  prompt: string,
+  heard?: (chunks: number) => void,
+): Promise<Generated & { readonly atMs: number[] }> {
   const asked = { model, prompt, temperature: 0, max_tokens: tokensMax, stream_options: { include_usage: true } };
   const atMs: number[] = [];
   let [text, tokens] = ['', 0];
@@ -62,10 +83,14 @@ async function streamed(api: OpenAI, prompt: string, heard?: (chunks: number) =>
 
 function requireSame(expected: Generated, ...others: readonly Generated[]): void {
   const other = others.find(({ text }) => text !== expected.text);
-  if (other !== undefined) throw new Error(`servers gave ${JSON.stringify(other.text)}, and orrery infer ${JSON.stringify(expected.text)}`);
+  if (other !== undefined)
+    throw new Error(`servers gave ${JSON.stringify(other.text)}, and orrery infer ${JSON.stringify(expected.text)}`);
 }
 
-function withCluster<Result>(plan: Omit<ClusterPlan, 'model'>, work: (api: OpenAI, cluster: LayerCluster) => Promise<Result>) {
+function withCluster<Result>(
+  plan: Omit<ClusterPlan, 'model'>,
+  work: (api: OpenAI, cluster: LayerCluster) => Promise<Result>,
+) {
   return inTemporaryFolder(async (folder) => {
     const cluster = new LayerCluster(folder, { model, ...plan });
     try {
@@ -76,24 +101,35 @@ function withCluster<Result>(plan: Omit<ClusterPlan, 'model'>, work: (api: OpenA
   });
 }
 
-/** Three servers, one server with all layers, and `orrery infer` take turns. Verification is off, because it needs a second holder. */
+/**
+ * Three servers, one server with all layers, and `orrery infer` take turns. Verification is off, because it needs a
+ * second holder.
+ */
 export async function layerServerFigures(repeat: number): Promise<readonly Figure[]> {
   const thirds = await thirdsOf();
   const figures: Figure[] = [];
   for (const precision of ['float32', 'int8'] as const) {
     const inference = { precision, verifyEvery: 'off' };
     const runs: { readonly three: number; readonly one: number; readonly alone: number }[] = [];
-    await withCluster({ spans: thirds, inference }, (ofThree) => withCluster({ spans: [[0, thirds[2][1]]], inference }, async (ofOne) => {
-      for (let run = 0; run < warmUps + repeat; run += 1) {
-        const [three, one] = [await streamed(ofThree, promptOf(run)), await streamed(ofOne, promptOf(run))];
-        if (run < warmUps) continue;
-        const alone = await inferred(promptOf(run), precision);
-        requireSame(alone, three, one);
-        runs.push({ three: three.tokensPerSecond, one: one.tokensPerSecond, alone: alone.tokensPerSecond });
-      }
-    }));
+    await withCluster({ spans: thirds, inference }, (ofThree) =>
+      withCluster({ spans: [[0, thirds[2][1]]], inference }, async (ofOne) => {
+        for (let run = 0; run < warmUps + repeat; run += 1) {
+          const [three, one] = [await streamed(ofThree, promptOf(run)), await streamed(ofOne, promptOf(run))];
+          if (run < warmUps) continue;
+          const alone = await inferred(promptOf(run), precision);
+          requireSame(alone, three, one);
+          runs.push({ three: three.tokensPerSecond, one: one.tokensPerSecond, alone: alone.tokensPerSecond });
+        }
+      }),
+    );
     const add = (what: string, unit: string, digits: number, valueOf: (run: (typeof runs)[number]) => number): void =>
-      void figures.push({ name: 'layer-servers', what: `${precision}, ${what}`, unit, digits, spread: spreadOf(runs.map(valueOf)) });
+      void figures.push({
+        name: 'layer-servers',
+        what: `${precision}, ${what}`,
+        unit,
+        digits,
+        spread: spreadOf(runs.map(valueOf)),
+      });
     add('orrery infer', 'tokens/s', 1, ({ alone }) => alone);
     add('one server', 'tokens/s', 1, ({ one }) => one);
     add('three servers', 'tokens/s', 1, ({ three }) => three);
@@ -103,7 +139,10 @@ export async function layerServerFigures(repeat: number): Promise<readonly Figur
   return figures;
 }
 
-/** The server of the middle third dies halfway through a stream. Without verification, its replacement computes the whole prefix again. */
+/**
+ * The server of the middle third dies halfway through a stream. Without verification, its replacement computes the
+ * whole prefix again.
+ */
 export async function layerFailOverFigures(repeat: number): Promise<readonly Figure[]> {
   const thirds = await thirdsOf();
   const figures: Figure[] = [];
@@ -118,10 +157,18 @@ export async function layerFailOverFigures(repeat: number): Promise<readonly Fig
           const prompt = promptOf(100 * sentences + run, sentences);
           const [expected, killBusiest] = [await inferred(prompt, 'float32'), await cluster.aimAtBusiest(middle)];
           let killed: Promise<string> | undefined;
-          const stream = await streamed(api, prompt, (chunks) => void (chunks === tokensMax / 2 && (killed = killBusiest())));
+          const stream = await streamed(
+            api,
+            prompt,
+            (chunks) => void (chunks === tokensMax / 2 && (killed = killBusiest())),
+          );
           if (killed === undefined) throw new Error(`${model} ended its text before the kill: name another model`);
           requireSame(expected, stream);
-          pauses.push(Math.max(...stream.atMs.slice(tokensMax / 2).map((atMs, at) => atMs - stream.atMs[tokensMax / 2 + at - 1]!)));
+          pauses.push(
+            Math.max(
+              ...stream.atMs.slice(tokensMax / 2).map((atMs, at) => atMs - stream.atMs[tokensMax / 2 + at - 1]!),
+            ),
+          );
           tokens = expected.promptTokens + tokensMax / 2;
           await cluster.startServer(await killed);
         }

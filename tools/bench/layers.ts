@@ -1,14 +1,21 @@
-/** `node tools/bench/layers.ts`: samples that local training takes in a second of processor time, for layers beside the built-in networks. */
+/**
+ * `node tools/bench/layers.ts`: samples that local training takes in a second of processor time, for layers beside the
+ * built-in networks.
+ */
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
-import { fittedTo } from '../../src/ml/models/models.ts';
-import type { Model } from '../../src/ml/models/models.ts';
+import { fittedTo, type Model } from '../../src/ml/models/models.ts';
 import { trainLocally } from '../../src/ml/training/local-training.ts';
 
 const [samples, repetitions] = [1_024, 5];
 const { train } = drawDigits(1, samples, 1);
 const options = { seed: 1, worker: 'worker-1', round: 1, epochs: 1, batch: 32, rate: 0.001, momentum: 0.9 };
-const layered = (text: string): Model => ({ name: 'layers', layers: text.split(', '), loss: 'cross-entropy', ...fittedTo(train) });
+const layered = (text: string): Model => ({
+  name: 'layers',
+  layers: text.split(', '),
+  loss: 'cross-entropy',
+  ...fittedTo(train),
+});
 
 const models: readonly Model[] = [
   { name: 'mlp', inputs: 784, hidden: 100, classes: 10 },

@@ -44,7 +44,10 @@ function tasksOfWorkers(): () => void {
   };
 }
 
-/** As many operations as a step's products have, as often as a pass over the samples has steps: each product forward, twice. */
+/**
+ * As many operations as a step's products have, as often as a pass over the samples has steps: each product forward,
+ * twice.
+ */
 function bareProducts(): void {
   const memory = new KernelMemory();
   try {
@@ -54,8 +57,19 @@ function bareProducts(): void {
       return at;
     };
     const panel = matrix(model.inputs, batch);
-    const products = ([[model.hidden, model.inputs], [model.classes, model.hidden]] as const).flatMap(([outputs, inputs]) => {
-      const product = { outputs, inputs, weight: matrix(outputs, inputs), input: matrix(inputs, batch), output: matrix(outputs, batch) };
+    const products = (
+      [
+        [model.hidden, model.inputs],
+        [model.classes, model.hidden],
+      ] as const
+    ).flatMap(([outputs, inputs]) => {
+      const product = {
+        outputs,
+        inputs,
+        weight: matrix(outputs, inputs),
+        input: matrix(inputs, batch),
+        output: matrix(outputs, batch),
+      };
       return [product, product];
     });
     for (let step = 0; step < samples / batch; step += 1) {

@@ -6,11 +6,11 @@ import type { Frame } from '../../src/host/frames.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { ed25519Node } from '../../src/platform/ed25519.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
 import type { Medium } from '../../src/live/node/transport/options.ts';
 import { startTransport } from '../../src/live/node/transport/start-transport.ts';
 import type { Peer, Transport, TransportEvents } from '../../src/live/node/transport/transport.ts';
+import { ed25519Node } from '../../src/platform/ed25519.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
 import type { Figure } from './figure.ts';
 import { rawStreams } from './raw-streams.ts';
 import { spreadOf } from './spread.ts';
@@ -26,7 +26,11 @@ const kibibyte = 1_024;
 const secretOf = (id: string): Uint8Array => sha256Node(new TextEncoder().encode(id));
 
 const silent: TransportEvents = {
-  arrived: async () => {}, linkUp: () => {}, linkDown: () => {}, refused: () => {}, turnedAway: () => {},
+  arrived: async () => {},
+  linkUp: () => {},
+  linkDown: () => {},
+  refused: () => {},
+  turnedAway: () => {},
 };
 
 class Pair {
@@ -43,13 +47,24 @@ class Pair {
   static async of(medium: Medium): Promise<Pair> {
     const ids = ['peer-00', 'peer-01'];
     const any = medium === 'tcp' ? '/ip4/127.0.0.1/tcp/0' : '/memory/';
-    const peerOf = (id: string, addresses: readonly string[]): Peer =>
-      ({ id, publicKey: ed25519Node.signerOf(secretOf(id)).publicKey, addresses });
-    const framesOfPeer = { perSecond: 1e9, burst: 1e9 };
-    const start = (id: string, peers: readonly Peer[], events: TransportEvents): Promise<Transport> => startTransport({
-      id, secret: secretOf(id), peers, medium, events, protocols: [{ name: 'echo', version: 1 }], blobs: new BlobStore(sha256Node),
-      listen: [medium === 'tcp' ? any : `${any}${id}`], limits: { framesOfPeer },
+    const peerOf = (id: string, addresses: readonly string[]): Peer => ({
+      id,
+      publicKey: ed25519Node.signerOf(secretOf(id)).publicKey,
+      addresses,
     });
+    const framesOfPeer = { perSecond: 1e9, burst: 1e9 };
+    const start = (id: string, peers: readonly Peer[], events: TransportEvents): Promise<Transport> =>
+      startTransport({
+        id,
+        secret: secretOf(id),
+        peers,
+        medium,
+        events,
+        protocols: [{ name: 'echo', version: 1 }],
+        blobs: new BlobStore(sha256Node),
+        listen: [medium === 'tcp' ? any : `${any}${id}`],
+        limits: { framesOfPeer },
+      });
     const pairs: Pair[] = [];
     const arrived = async (): Promise<void> => pairs[0]!.#take();
     const to = await start(ids[1]!, [peerOf(ids[0]!, [])], { ...silent, arrived });
@@ -66,8 +81,21 @@ class Pair {
   /** Frames a second. */
   async run(count: number): Promise<number> {
     const frame: Frame = {
-      from: 'peer-00', incarnation: 0, to: 'peer-01', kind: 'Told', key: '', occurrence: 0, drawKey: seedKey(1, 0), protocol: 'echo',
-      transport: 'stream', message, bytes, sizeBytes: bytes.length, blobBytes: 0, urgent: false, cause: 0,
+      from: 'peer-00',
+      incarnation: 0,
+      to: 'peer-01',
+      kind: 'Told',
+      key: '',
+      occurrence: 0,
+      drawKey: seedKey(1, 0),
+      protocol: 'echo',
+      transport: 'stream',
+      message,
+      bytes,
+      sizeBytes: bytes.length,
+      blobBytes: 0,
+      urgent: false,
+      cause: 0,
     };
     this.#taken = 0;
     const startedAt = performance.now();
@@ -106,8 +134,20 @@ async function framesOver(medium: Medium, repeat: number): Promise<readonly Figu
   const share = (of: readonly number[]): readonly number[] => rates.frames.map((rate, run) => (100 * rate) / of[run]!);
   return [
     { name, what: `of 1 KiB over ${medium}`, unit: '1/s', digits: 0, spread: spreadOf(rates.frames) },
-    { name, what: `over ${medium}, share of raw writes of 1 KiB`, unit: '%', digits: 0, spread: spreadOf(share(rates.single)) },
-    { name, what: `over ${medium}, share of raw writes of 60 KiB`, unit: '%', digits: 0, spread: spreadOf(share(rates.joined)) },
+    {
+      name,
+      what: `over ${medium}, share of raw writes of 1 KiB`,
+      unit: '%',
+      digits: 0,
+      spread: spreadOf(share(rates.single)),
+    },
+    {
+      name,
+      what: `over ${medium}, share of raw writes of 60 KiB`,
+      unit: '%',
+      digits: 0,
+      spread: spreadOf(share(rates.joined)),
+    },
   ];
 }
 

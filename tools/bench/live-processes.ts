@@ -2,8 +2,7 @@
  * Live runs with a process for each node: how soon fifty have joined, what memory they take, how fast a committee
  * commits, how soon it has another leader, and whether memory stays where it is.
  */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,9 +12,9 @@ import { fileURLToPath } from 'node:url';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { parseNodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
 import type { SoakVerdict } from '../../src/run/soak/soak-verdict.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';
 import { commitDelays } from './committee/commit-delays.ts';
 import { failOver } from './committee/fail-over.ts';
@@ -38,7 +37,11 @@ interface LiveRunOfProcesses {
 type Counted = 'Pss' | 'Pss_Anon';
 
 /** Runs a scenario over TCP from the command line, and looks at its processes meanwhile. */
-export async function runProcesses(file: string, set: readonly string[], counted: Counted = 'Pss'): Promise<LiveRunOfProcesses> {
+export async function runProcesses(
+  file: string,
+  set: readonly string[],
+  counted: Counted = 'Pss',
+): Promise<LiveRunOfProcesses> {
   return inTemporaryFolder(async (folder) => {
     const out = join(folder, 'run');
     const sets = set.flatMap((one) => ['--set', one]);
@@ -61,14 +64,30 @@ export async function runProcesses(file: string, set: readonly string[], counted
 }
 
 function diskOf(nodes: string): LiveRunOfProcesses['disk'] {
-  return Object.fromEntries(readdirSync(nodes).filter((name) => parseNodeId(name) !== undefined).map((node) => {
-    const bytesOf = (isJournal: boolean): number => readdirSync(join(nodes, node), { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.startsWith('journal') === isJournal).reduce((sum, file) => sum + statSync(join(nodes, node, file)).size, 0);
-    return [node, { records: bytesOf(false), journals: bytesOf(true) }];
-  }));
+  return Object.fromEntries(
+    readdirSync(nodes)
+      .filter((name) => parseNodeId(name) !== undefined)
+      .map((node) => {
+        const bytesOf = (isJournal: boolean): number =>
+          readdirSync(join(nodes, node), { recursive: true, encoding: 'utf8' })
+            .filter((file) => file.startsWith('journal') === isJournal)
+            .reduce((sum, file) => sum + statSync(join(nodes, node, file)).size, 0);
+        return [node, { records: bytesOf(false), journals: bytesOf(true) }];
+      }),
+  );
 }
 
-function observationOf({ sequence, at, node, value }: { sequence: number; at: number; node: string; value: Value }): Observation {
+function observationOf({
+  sequence,
+  at,
+  node,
+  value,
+}: {
+  sequence: number;
+  at: number;
+  node: string;
+  value: Value;
+}): Observation {
   const [kind, data] = value as [string, ValueMap];
   return { sequence, at, node, role: parseNodeId(node)?.role ?? '', honest: true, kind, data };
 }
@@ -78,7 +97,9 @@ function memoryOfChildren({ pid }: ChildProcess, counted: Counted): number {
   let sum = 0;
   for (const entry of readdirSync('/proc').filter((name) => /^\d+$/u.test(name))) {
     try {
-      const parent = /^\d+ \(.*\) \S (?<parent>\d+)/u.exec(readFileSync(`/proc/${entry}/stat`, 'utf8'))?.groups?.['parent'];
+      const parent = /^\d+ \(.*\) \S (?<parent>\d+)/u.exec(readFileSync(`/proc/${entry}/stat`, 'utf8'))?.groups?.[
+        'parent'
+      ];
       if (Number(parent) !== pid) continue;
       const rows = readFileSync(`/proc/${entry}/smaps_rollup`, 'utf8').split('\n');
       sum += Number.parseInt(rows.find((row) => row.startsWith(`${counted}:`))?.split(/\s+/u)[1] ?? '0', 10);
@@ -89,15 +110,24 @@ function memoryOfChildren({ pid }: ChildProcess, counted: Counted): number {
   return sum / mebibyte;
 }
 
-const figure = (name: string, what: string, unit: string, digits: number, values: readonly number[]): Figure =>
-  ({ name, what, unit, digits, spread: spreadOf(values) });
+const figure = (name: string, what: string, unit: string, digits: number, values: readonly number[]): Figure => ({
+  name,
+  what,
+  unit,
+  digits,
+  spread: spreadOf(values),
+});
 
-const firstAt = (observations: readonly Observation[], kind: string): number => observations.find((one) => one.kind === kind)!.at;
+const firstAt = (observations: readonly Observation[], kind: string): number =>
+  observations.find((one) => one.kind === kind)!.at;
 
 /** Fifty nodes as fifty processes, five of which are killed. */
 export async function fiftyProcesses(repeat: number): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
-  for (const [model, set] of [['softmax', ['training.model=softmax']], ['mlp', []]] as const) {
+  for (const [model, set] of [
+    ['softmax', ['training.model=softmax']],
+    ['mlp', []],
+  ] as const) {
     const joined: number[] = [];
     const memory: number[] = [];
     const coordination: number[] = [];
@@ -132,15 +162,29 @@ const electionTimeoutUs = 800_000;
 /** Ten nodes that train as fast as they can for so many minutes, under `orrery soak` without faults. */
 export async function soak(minutes: number): Promise<readonly Figure[]> {
   const { verdict, findings, networks, trends } = await inTemporaryFolder(async (out) => {
-    const words = ['soak', scenarioNamed('tools/bench/scenarios/soak.yaml'), '--for', `${minutes}m`, '--fault-every', 'off', '--out', out];
-    const child = spawn(process.execPath, [launcher, ...words, '--json', '--quiet'], { stdio: ['ignore', 'pipe', 'inherit'] });
-    return await json(child.stdout) as SoakVerdict;
+    const words = [
+      'soak',
+      scenarioNamed('tools/bench/scenarios/soak.yaml'),
+      '--for',
+      `${minutes}m`,
+      '--fault-every',
+      'off',
+      '--out',
+      out,
+    ];
+    const child = spawn(process.execPath, [launcher, ...words, '--json', '--quiet'], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    return (await json(child.stdout)) as SoakVerdict;
   });
-  if (verdict !== 'flat' && verdict !== 'inconclusive') throw new Error(`the soak ended as ${verdict}: ${findings[0]!.message}`);
+  if (verdict !== 'flat' && verdict !== 'inconclusive')
+    throw new Error(`the soak ended as ${verdict}: ${findings[0]!.message}`);
   const resident = trends.filter(({ network, measure }) => network !== '' && measure === 'resident memory');
   const sum = (window: number): number => resident.reduce((total, { windows }) => total + windows.at(window)!, 0);
   return [
-    figure('soak', `${minutes} minutes, ${verdict}: ends of rounds that nodes saw`, '', 0, [networks[0]!.work[0]!.count]),
+    figure('soak', `${minutes} minutes, ${verdict}: ends of rounds that nodes saw`, '', 0, [
+      networks[0]!.work[0]!.count,
+    ]),
     figure('soak', 'memory of ten nodes after the warm-up', 'MiB', 0, [sum(0)]),
     figure('soak', 'at the end', 'MiB', 0, [sum(-1)]),
   ];

@@ -1,15 +1,15 @@
 /**
  * Tokens a second of processor time on one thread, beside llama.cpp, whose programs must be on the PATH.
  *
- * Both compute random weights in the shapes of GPT-2 and SmolLM2-135M, in turn. llama.cpp keeps its defaults but for the threads, so its
- * keys and values have 16 bits. Its time is the difference between a process that repeats the work and one that does it once.
+ * Both compute random weights in the shapes of GPT-2 and SmolLM2-135M, in turn. llama.cpp keeps its defaults but for
+ * the threads, so its keys and values have 16 bits. Its time is the difference between a process that repeats the work
+ * and one that does it once.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { precisions } from '../../src/ml/transformer/shape.ts';
-import type { Precision, TransformerShape } from '../../src/ml/transformer/shape.ts';
+import { precisions, type Precision, type TransformerShape } from '../../src/ml/transformer/shape.ts';
 import { Transformer } from '../../src/ml/transformer/transformer.ts';
 import { randomLayer, randomTensors } from '../../test/support/random-transformer.ts';
 import type { Figure } from './figure.ts';
@@ -19,26 +19,65 @@ import { spreadOf } from './spread.ts';
 const common = { headWidth: 64, contextTokens: 1_024, normEpsilon: 1e-5, isHeadTied: true };
 const shapes: Readonly<Record<string, TransformerShape>> = {
   'GPT-2': {
-    ...common, family: 'gpt2', blocks: 12, width: 768, heads: 12, keyValueHeads: 12, hiddenWidth: 3_072, vocabulary: 50_257,
+    ...common,
+    family: 'gpt2',
+    blocks: 12,
+    width: 768,
+    heads: 12,
+    keyValueHeads: 12,
+    hiddenWidth: 3_072,
+    vocabulary: 50_257,
     rotaryFrequencies: [],
   },
   'SmolLM2-135M': {
-    ...common, family: 'llama', blocks: 30, width: 576, heads: 9, keyValueHeads: 3, hiddenWidth: 1_536, vocabulary: 49_152,
+    ...common,
+    family: 'llama',
+    blocks: 30,
+    width: 576,
+    heads: 9,
+    keyValueHeads: 3,
+    hiddenWidth: 1_536,
+    vocabulary: 49_152,
     rotaryFrequencies: Array.from({ length: 32 }, (_, at) => 10_000 ** (-at / 32)),
   },
 };
 
 /** Q8_0 has 8.5 bits a weight, as int8 has. TQ2_0 has 2.06, and needs widths that are multiples of 256. */
 const theirTypes: Readonly<Record<Precision, string>> = { float32: 'F32', int8: 'Q8_0', ternary: 'TQ2_0' };
-const works = { prompt: { tokens: 128, flags: ['-p', '128', '-n', '0'] }, generated: { tokens: 64, flags: ['-p', '0', '-n', '64'] } };
+const works = {
+  prompt: { tokens: 128, flags: ['-p', '128', '-n', '0'] },
+  generated: { tokens: 64, flags: ['-p', '0', '-n', '64'] },
+};
 type Work = keyof typeof works;
 const rounds = 2;
-const oneThread = { ...process.env, OMP_NUM_THREADS: '1', MKL_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', LC_ALL: 'C' };
+const oneThread = {
+  ...process.env,
+  OMP_NUM_THREADS: '1',
+  MKL_NUM_THREADS: '1',
+  OPENBLAS_NUM_THREADS: '1',
+  LC_ALL: 'C',
+};
 
 function theirSeconds(file: string, work: Work, repetitions: number): number {
-  const command = ['llama-bench', '-m', file, '-t', '1', '--no-warmup', '-r', String(repetitions), ...works[work].flags];
-  const times = execFileSync('bash', ['-c', '"$@" >/dev/null 2>&1 && times', 'bash', ...command], { env: oneThread, encoding: 'utf8' });
-  return [...times.matchAll(/(\d+)m([\d.]+)s/gu)].reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0);
+  const command = [
+    'llama-bench',
+    '-m',
+    file,
+    '-t',
+    '1',
+    '--no-warmup',
+    '-r',
+    String(repetitions),
+    ...works[work].flags,
+  ];
+  const times = execFileSync('bash', ['-c', '"$@" >/dev/null 2>&1 && times', 'bash', ...command], {
+    env: oneThread,
+    encoding: 'utf8',
+  });
+  return [...times.matchAll(/(\d+)m([\d.]+)s/gu)].reduce(
+    (sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds),
+    0,
+  );
 }
 
 function ownRate(model: Transformer, work: Work): number {
@@ -56,14 +95,35 @@ function ownRate(model: Transformer, work: Work): number {
 function compared(title: string, model: Transformer, file: string, work: Work, repeat: number): Figure[] {
   ownRate(model, work);
   const pairs = Array.from({ length: repeat }, () => ({
-    theirs: (rounds * works[work].tokens) / (theirSeconds(file, work, 1 + rounds) - theirSeconds(file, work, 1)), own: ownRate(model, work),
+    theirs: (rounds * works[work].tokens) / (theirSeconds(file, work, 1 + rounds) - theirSeconds(file, work, 1)),
+    own: ownRate(model, work),
   }));
-  const figure = (what: string, unit: string, digits: number, values: number[]): Figure => (
-    { name: 'llama-cpp', what: `${title}, ${work}: ${what}`, unit, digits, spread: spreadOf(values) });
+  const figure = (what: string, unit: string, digits: number, values: number[]): Figure => ({
+    name: 'llama-cpp',
+    what: `${title}, ${work}: ${what}`,
+    unit,
+    digits,
+    spread: spreadOf(values),
+  });
   return [
-    figure('Orrery', 'tokens/s', 1, pairs.map(({ own }) => own)),
-    figure('llama.cpp', 'tokens/s', 1, pairs.map(({ theirs }) => theirs)),
-    figure('ratio', '×', 2, pairs.map(({ own, theirs }) => own / theirs)),
+    figure(
+      'Orrery',
+      'tokens/s',
+      1,
+      pairs.map(({ own }) => own),
+    ),
+    figure(
+      'llama.cpp',
+      'tokens/s',
+      1,
+      pairs.map(({ theirs }) => theirs),
+    ),
+    figure(
+      'ratio',
+      '×',
+      2,
+      pairs.map(({ own, theirs }) => own / theirs),
+    ),
   ];
 }
 
@@ -71,8 +131,10 @@ function compared(title: string, model: Transformer, file: string, work: Work, r
 function requireVectorBuild(file: string): void {
   const flags = ['-m', file, '-n', '0', '-t', '1', '--no-warmup'];
   const { stderr, error } = spawnSync('llama-completion', flags, { encoding: 'utf8', input: '' });
-  if (error !== undefined) throw new Error('this benchmark needs the programs of llama.cpp on the PATH', { cause: error });
-  if (!/AVX2 = 1/u.test(stderr) || !/FMA = 1/u.test(stderr)) throw new Error('this build of llama.cpp does not report AVX2 and FMA');
+  if (error !== undefined)
+    throw new Error('this benchmark needs the programs of llama.cpp on the PATH', { cause: error });
+  if (!/AVX2 = 1/u.test(stderr) || !/FMA = 1/u.test(stderr))
+    throw new Error('this build of llama.cpp does not report AVX2 and FMA');
 }
 
 export function besideLlamaCpp(repeat: number): readonly Figure[] {
@@ -82,13 +144,18 @@ export function besideLlamaCpp(repeat: number): readonly Figure[] {
       const floats = join(folder, 'float32.gguf');
       writeGguf(floats, shape, (layer) => randomTensors(shape, layer, 0));
       requireVectorBuild(floats);
-      return precisions.filter((precision) => precision !== 'ternary' || shape.width % 256 === 0).flatMap((precision) => {
-        const file = join(folder, `${precision}.gguf`);
-        const tables = ['--token-embedding-type', 'q8_0', '--output-tensor-type', 'q8_0'];
-        if (file !== floats) execFileSync('llama-quantize', [...tables, floats, file, theirTypes[precision]], { stdio: 'ignore' });
-        const model = new Transformer(shape, precision, (layer) => randomLayer(shape, precision, layer, 0));
-        return (['generated', 'prompt'] as const).flatMap((work) => compared(`${name}, ${precision}`, model, file, work, repeat));
-      });
+      return precisions
+        .filter((precision) => precision !== 'ternary' || shape.width % 256 === 0)
+        .flatMap((precision) => {
+          const file = join(folder, `${precision}.gguf`);
+          const tables = ['--token-embedding-type', 'q8_0', '--output-tensor-type', 'q8_0'];
+          if (file !== floats)
+            execFileSync('llama-quantize', [...tables, floats, file, theirTypes[precision]], { stdio: 'ignore' });
+          const model = new Transformer(shape, precision, (layer) => randomLayer(shape, precision, layer, 0));
+          return (['generated', 'prompt'] as const).flatMap((work) =>
+            compared(`${name}, ${precision}`, model, file, work, repeat),
+          );
+        });
     });
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -1,6 +1,6 @@
 /**
- * How long people wait for what they ask of a run with a million events: its report, each export and why it failed, against
- * the run itself as `orrery run` makes it, report included.
+ * How long people wait for what they ask of a run with a million events: its report, each export and why it failed,
+ * against the run itself as `orrery run` makes it, report included.
  *
  * Tokens go round a ring for hours of virtual time. It is the hardest case: no run makes its events in less time.
  * Both versions of draws are measured, because they write different formats of the trace.
@@ -24,7 +24,12 @@ export function longRun(repeat: number): Promise<readonly Figure[]> {
   return inTemporaryFolder(async (folder) => {
     const wall = new Map<string, number[]>();
     const against = new Map<string, number[]>();
-    const take = async (what: string, parameters: readonly string[], run: number | undefined, exitCode = 0): Promise<number> => {
+    const take = async (
+      what: string,
+      parameters: readonly string[],
+      run: number | undefined,
+      exitCode = 0,
+    ): Promise<number> => {
       const { wallSeconds } = await runCommand(process.execPath, [launcher, ...parameters], folder, exitCode);
       wall.set(what, [...(wall.get(what) ?? []), wallSeconds]);
       if (run !== undefined) against.set(what, [...(against.get(what) ?? []), wallSeconds / run]);
@@ -33,13 +38,26 @@ export function longRun(repeat: number): Promise<readonly Figure[]> {
     for (let repetition = 0; repetition < repeat; repetition += 1) {
       for (const draws of [1, 2]) {
         const runRing = (out: string, virtualTime: string): string[] => [
-          'run', ring, '--set', `ring.laps=${laps}`, '--set', `limits.virtualTime=${virtualTime}`, '--set', `draws=${draws}`,
-          '--quiet', '--out', out,
+          'run',
+          ring,
+          '--set',
+          `ring.laps=${laps}`,
+          '--set',
+          `limits.virtualTime=${virtualTime}`,
+          '--set',
+          `draws=${draws}`,
+          '--quiet',
+          '--out',
+          out,
         ];
         const run = await take(`draws ${draws}: the run`, runRing('whole', '9h'), undefined);
         await take(`draws ${draws}: report`, ['report', 'whole'], run);
         for (const format of formats) {
-          await take(`draws ${draws}: export to ${format}`, ['export', 'whole', '--format', format, '--out', format], run);
+          await take(
+            `draws ${draws}: export to ${format}`,
+            ['export', 'whole', '--format', format, '--out', format],
+            run,
+          );
           rmSync(join(folder, format));
         }
         rmSync(join(folder, 'whole'), { recursive: true });
@@ -51,7 +69,13 @@ export function longRun(repeat: number): Promise<readonly Figure[]> {
     const name = 'long-run';
     return [
       ...[...wall].map(([what, values]) => ({ name, what, unit: 's', digits: 1, spread: spreadOf(values) })),
-      ...[...against].map(([what, values]) => ({ name, what: `${what} against its run`, unit: '×', digits: 2, spread: spreadOf(values) })),
+      ...[...against].map(([what, values]) => ({
+        name,
+        what: `${what} against its run`,
+        unit: '×',
+        digits: 2,
+        spread: spreadOf(values),
+      })),
     ];
   });
 }

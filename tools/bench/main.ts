@@ -10,17 +10,20 @@ import { availableParallelism, cpus, totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { coldCommands } from './cold-commands.ts';
-import { coldHeading, coldRow, compareCold } from './cold-comparison.ts';
-import type { ColdComparison } from './cold-comparison.ts';
-import { committeeName, measureCommittee } from './committee/measure.ts';
-import type { CommitteeFigures } from './committee/measure.ts';
-import { compareWithKept, describeComparison, keptFigures, measureInTurns, withRevision } from './comparison.ts';
-import type { Comparison } from './comparison.ts';
-import { figures } from './figures.ts';
+import { coldHeading, coldRow, compareCold, type ColdComparison } from './cold-comparison.ts';
+import { committeeName, measureCommittee, type CommitteeFigures } from './committee/measure.ts';
+import {
+  compareWithKept,
+  describeComparison,
+  keptFigures,
+  measureInTurns,
+  withRevision,
+  type Comparison,
+} from './comparison.ts';
 import type { Figure } from './figure.ts';
+import { figures } from './figures.ts';
 import { huntRunName, measureHuntRun } from './hunt-run.ts';
-import { describeWorkload, measure } from './measure.ts';
-import type { WorkloadFigures } from './measure.ts';
+import { describeWorkload, measure, type WorkloadFigures } from './measure.ts';
 import { spreadText } from './spread.ts';
 import { whole } from './whole.ts';
 import { workloads } from './workloads.ts';
@@ -68,7 +71,8 @@ function revisionOf({ compare }: Flags): string | undefined {
 
 /** The benchmarks that the flags name. A revision alone names the whole commands. */
 function selectedBy(flags: Flags): readonly string[] {
-  const isRevisionAlone = revisionOf(flags) !== undefined && flags.only.length === 0 && !flags['cpu-prof'] && !flags.long;
+  const isRevisionAlone =
+    revisionOf(flags) !== undefined && flags.only.length === 0 && !flags['cpu-prof'] && !flags.long;
   return (isRevisionAlone ? ['commands'] : flags.only).flatMap((name) => groups.get(name) ?? name);
 }
 
@@ -88,7 +92,10 @@ const describeFigure = ({ name, what, unit, digits, spread }: Figure): string =>
 function describeCommittee({ figures: lines, traffic }: CommitteeFigures): string {
   const tables = traffic.flatMap(({ model, kinds }) => [
     `  a round of ${model}, bytes by kind and × its updates`,
-    ...kinds.map(({ kind, bytesPerRound, share }) => `    ${kind.padEnd(16)} ${whole(bytesPerRound).padStart(12)}  ${share.toFixed(4)}`),
+    ...kinds.map(
+      ({ kind, bytesPerRound, share }) =>
+        `    ${kind.padEnd(16)} ${whole(bytesPerRound).padStart(12)}  ${share.toFixed(4)}`,
+    ),
   ]);
   return [...lines.map(describeFigure), ...tables].join('\n');
 }
@@ -111,9 +118,10 @@ async function measureWorkloads(wanted: readonly string[], repeat: number, flags
   const compare = async (result: WorkloadFigures, checkout: string | undefined): Promise<void> => {
     const known = kept?.get(result.name);
     if (against === undefined || (known === undefined && checkout === undefined)) return;
-    const comparison = known === undefined
-      ? await measureInTurns(result.name, how, { root: checkout!, revision: against })
-      : compareWithKept(result, known, against);
+    const comparison =
+      known === undefined
+        ? await measureInTurns(result.name, how, { root: checkout!, revision: against })
+        : compareWithKept(result, known, against);
     measured.comparisons.push(comparison);
     print(describeComparison(comparison));
   };
@@ -123,7 +131,9 @@ async function measureWorkloads(wanted: readonly string[], repeat: number, flags
       measured.workloads.push(result);
       print([describeWorkload(result), ...hottest.map((line) => `    ${line}`)].join('\n'));
       // A workload may be younger than what it is compared with.
-      await compare(result, checkout).catch((error: unknown) => print(`  against ${against}: ${wordsOf(error).split('\n')[0]}`));
+      await compare(result, checkout).catch((error: unknown) =>
+        print(`  against ${against}: ${wordsOf(error).split('\n')[0]}`),
+      );
     }
   };
   if (against === undefined || isFile) await measureEach(undefined);
@@ -173,7 +183,11 @@ async function main(): Promise<void> {
     selected.includes(name) || (selected.length === 0 && !byNameOnly);
   print(`${machine.processors} × ${machine.processor}, Node ${machine.node}, ${repeat} repetitions, min–median–max`);
   const commands = await measureCommands(selected, repeat, flags);
-  const measured = await measureWorkloads(workloads.filter(isWanted).map(({ name }) => name), repeat, flags);
+  const measured = await measureWorkloads(
+    workloads.filter(isWanted).map(({ name }) => name),
+    repeat,
+    flags,
+  );
   const taken: Figure[] = [];
   // Figures are neither compared nor profiled.
   const others = flags.compare === undefined && !flags['cpu-prof'];

@@ -37,7 +37,9 @@ export function marketStudyFigures(): readonly Figure[] {
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
     const [seconds, runs] = [(performance.now() - from) / 1_000, / runs=(\d+) failed=0 /u.exec(stdout)?.[1]];
     if (status !== 0 || runs === undefined) throw new Error(`the study failed, and its time with it: ${stderr}`);
-    return [{ name: 'market-study', what: `${runs} runs, two processes`, unit: 's', digits: 0, spread: spreadOf([seconds]) }];
+    return [
+      { name: 'market-study', what: `${runs} runs, two processes`, unit: 's', digits: 0, spread: spreadOf([seconds]) },
+    ];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,11 +1,10 @@
 /** Figures of a workload, from repetitions in a process of its own. Those that warm it up count nowhere. */
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { WorkloadProcess } from './workload-process.ts';
 import type { Repetition } from './repetition.ts';
-import { spreadOf, spreadText } from './spread.ts';
-import type { Spread } from './spread.ts';
+import { spreadOf, spreadText, type Spread } from './spread.ts';
 import { whole } from './whole.ts';
+import { WorkloadProcess } from './workload-process.ts';
 
 export interface WorkloadFigures {
   readonly name: string;
@@ -78,7 +77,17 @@ export async function measure(
 }
 
 export function describeWorkload(figures: WorkloadFigures): string {
-  const { name, events, pending, bytesPerEvent, spread, nanosecondsPerEvent, bareShareSpread, timesRealTime, residentBytesMax } = figures;
+  const {
+    name,
+    events,
+    pending,
+    bytesPerEvent,
+    spread,
+    nanosecondsPerEvent,
+    bareShareSpread,
+    timesRealTime,
+    residentBytesMax,
+  } = figures;
   const share = spreadText(bareShareSpread, (one) => (one * 100).toFixed(2));
   const lines = [
     name,

@@ -1,7 +1,7 @@
 /** Profiles a piece of work with V8's sampling profiler, as `node --cpu-prof` does a whole process. */
 import { writeFileSync } from 'node:fs';
-import { Session } from 'node:inspector/promises';
 import type { Profiler } from 'node:inspector';
+import { Session } from 'node:inspector/promises';
 import { basename } from 'node:path';
 
 const hottestShown = 12;
@@ -24,10 +24,12 @@ export async function profile(work: () => Promise<unknown>, file: string): Promi
 
 /** `7.1 % encodeInto (codec.ts:52)`, the hottest first. */
 function hottestOf({ nodes, samples = [] }: Profiler.Profile): readonly string[] {
-  const names = new Map(nodes.map(({ id, callFrame: { functionName, url, lineNumber } }) => {
-    const place = url === '' ? '' : ` (${basename(url)}:${lineNumber + 1})`;
-    return [id, `${functionName === '' ? 'a function without a name' : functionName}${place}`];
-  }));
+  const names = new Map(
+    nodes.map(({ id, callFrame: { functionName, url, lineNumber } }) => {
+      const place = url === '' ? '' : ` (${basename(url)}:${lineNumber + 1})`;
+      return [id, `${functionName === '' ? 'a function without a name' : functionName}${place}`];
+    }),
+  );
   const hits = new Map<string, number>();
   for (const sample of samples) hits.set(names.get(sample)!, (hits.get(names.get(sample)!) ?? 0) + 1);
   const hottest = [...hits].sort(([, a], [, b]) => b - a).slice(0, hottestShown);

@@ -10,8 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { normalisedPixels } from '../../src/ml/data/dataset.ts';
-import type { Dataset } from '../../src/ml/data/dataset.ts';
+import { normalisedPixels, type Dataset } from '../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../src/ml/models/models.ts';
@@ -37,10 +36,21 @@ interface Epoch {
 type AskPyTorch = (request: object) => Promise<Epoch>;
 
 /** The first repetition only warms up. */
-async function compare(model: NetworkModel, batch: number, data: Dataset, ask: AskPyTorch, repeat: number): Promise<Figure[]> {
+async function compare(
+  model: NetworkModel,
+  batch: number,
+  data: Dataset,
+  ask: AskPyTorch,
+  repeat: number,
+): Promise<Figure[]> {
   const options = { seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch, rate: 0.03, momentum: 0.9 };
   const weights = firstWeights(model, 1);
-  const request = { ...options, model: model.name, weights: [...weights], order: [...sampleOrder(samples, options, 0)] };
+  const request = {
+    ...options,
+    model: model.name,
+    weights: [...weights],
+    order: [...sampleOrder(samples, options, 0)],
+  };
   const what = `${model.name} at batch ${batch}`;
   const [ours, theirs]: [number[], number[]] = [[], []];
   for (let repetition = 0; repetition <= repeat; repetition += 1) {
@@ -49,7 +59,9 @@ async function compare(model: NetworkModel, batch: number, data: Dataset, ask: A
     const { user, system } = process.threadCpuUsage(before);
     const other = await ask(request);
     if (!(Math.abs(loss / other.loss - 1) <= lossTolerance)) {
-      throw new Error(`${what}: the loss is ${loss} here and ${other.loss} in PyTorch, so the two do not train the same network`);
+      throw new Error(
+        `${what}: the loss is ${loss} here and ${other.loss} in PyTorch, so the two do not train the same network`,
+      );
     }
     if (repetition === 0) continue;
     ours.push((samples * 1_000_000) / (user + system));
@@ -58,7 +70,13 @@ async function compare(model: NetworkModel, batch: number, data: Dataset, ask: A
   return [
     { name, what: `${what}, Orrery`, unit: 'samples/s', digits: 0, spread: spreadOf(ours) },
     { name, what: `${what}, PyTorch`, unit: 'samples/s', digits: 0, spread: spreadOf(theirs) },
-    { name, what: `${what}, Orrery / PyTorch`, unit: '×', digits: 2, spread: spreadOf(ours.map((pace, turn) => pace / theirs[turn]!)) },
+    {
+      name,
+      what: `${what}, Orrery / PyTorch`,
+      unit: '×',
+      digits: 2,
+      spread: spreadOf(ours.map((pace, turn) => pace / theirs[turn]!)),
+    },
   ];
 }
 
@@ -67,24 +85,33 @@ export async function besidePyTorch(repeat: number): Promise<readonly Figure[]> 
   const python = process.env['ORRERY_PYTHON'] ?? 'python3';
   const version = spawnSync(python, ['-c', 'import torch; print(torch.__version__)'], { encoding: 'utf8' });
   if (version.status !== 0) {
-    process.stdout.write(`${name}: skipped, because ${python} cannot import torch; set ORRERY_PYTHON to a Python that can\n`);
+    process.stdout.write(
+      `${name}: skipped, because ${python} cannot import torch; set ORRERY_PYTHON to a Python that can\n`,
+    );
     return [];
   }
   process.stdout.write(`${name}: version ${version.stdout.trim()}\n`);
   // These two would hold an OpenBLAS to the kernels of an older processor.
   const env = { ...process.env, OPENBLAS_CORETYPE: undefined, OPENBLAS_L2_SIZE: undefined, OMP_NUM_THREADS: '1' };
   const folder = mkdtempSync(join(tmpdir(), 'orrery-pytorch-'));
-  const child = spawn(python, [fileURLToPath(new URL('pytorch.py', import.meta.url))], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const child = spawn(python, [fileURLToPath(new URL('pytorch.py', import.meta.url))], {
+    env,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   child.stdin.on('error', () => child.kill()); // The missing answer reports it.
   try {
     const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
     const { train } = drawDigits(1, samples, 1);
     const [images, table] = [join(folder, 'images'), normalisedPixels(train)];
-    writeFileSync(images, Float32Array.from(train.pixels, (pixel) => table[pixel]!));
+    writeFileSync(
+      images,
+      Float32Array.from(train.pixels, (pixel) => table[pixel]!),
+    );
     const ask: AskPyTorch = async (request) => {
       child.stdin.write(`${JSON.stringify({ ...request, images, labels: [...train.labels] })}\n`);
       const answer = await answers.next();
-      if (answer.done === true) throw new Error('tools/bench/pytorch.py ended without an answer; its own error stands above');
+      if (answer.done === true)
+        throw new Error('tools/bench/pytorch.py ended without an answer; its own error stands above');
       return JSON.parse(answer.value) as Epoch;
     };
     const figures: Figure[] = [];

@@ -16,12 +16,13 @@ export interface RawStreams {
 }
 
 export async function rawStreams(medium: Medium): Promise<RawStreams> {
-  const start = (listen: string[]) => createLibp2p({
-    addresses: { listen },
-    transports: [medium === 'tcp' ? tcp() : memory()],
-    connectionEncrypters: [noise()],
-    streamMuxers: [yamux()],
-  });
+  const start = (listen: string[]) =>
+    createLibp2p({
+      addresses: { listen },
+      transports: [medium === 'tcp' ? tcp() : memory()],
+      connectionEncrypters: [noise()],
+      streamMuxers: [yamux()],
+    });
   const to = await start([medium === 'tcp' ? '/ip4/127.0.0.1/tcp/0' : '/memory/raw']);
   const from = await start([]);
   let received = 0;
@@ -57,7 +58,9 @@ async function writeAll(stream: Stream, writes: number, chunk: Uint8Array): Prom
   for (let write = 0; write < writes; write += 1) {
     stream.send(chunk);
     while (stream.writableNeedsDrain) {
-      await new Promise<void>((resolve) => stream.addEventListener('drain', () => queueMicrotask(resolve), { once: true }));
+      await new Promise<void>((resolve) =>
+        stream.addEventListener('drain', () => queueMicrotask(resolve), { once: true }),
+      );
     }
   }
 }

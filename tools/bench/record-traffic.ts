@@ -1,17 +1,23 @@
 /**
- * Records traffic on loopback. `node tools/bench/record-traffic.ts scripts` writes the sessions that the shaping `mimic` follows.
- * `node tools/bench/record-traffic.ts [CARRIER…]` writes the sessions on which the classifier judges the carriers. No session serves both.
+ * Records traffic on loopback. `node tools/bench/record-traffic.ts scripts` writes the sessions that the shaping
+ * `mimic` follows. `node tools/bench/record-traffic.ts [CARRIER…]` writes the sessions on which the classifier judges
+ * the carriers. No session serves both.
  */
 import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { carrierNames } from '../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
+import { carrierNames, type CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { classify, describeRecognition } from '../../src/apps/tunnels/disguise/classify.ts';
-import { applications } from '../../test/support/traffic/applications.ts';
-import type { Application, Surroundings } from '../../test/support/traffic/applications.ts';
+import { applications, type Application, type Surroundings } from '../../test/support/traffic/applications.ts';
 import { interleave, recordSession, withSurroundings } from '../../test/support/traffic/recording.ts';
-import { mimicDigest, mimicDigestFile, ordinaryFor, recordingFile, variantsOf } from '../../test/support/traffic/recordings.ts';
-import type { OrdinaryKind, Recording } from '../../test/support/traffic/recordings.ts';
+import {
+  mimicDigest,
+  mimicDigestFile,
+  ordinaryFor,
+  recordingFile,
+  variantsOf,
+  type OrdinaryKind,
+  type Recording,
+} from '../../test/support/traffic/recordings.ts';
 import type { Path } from '../../test/support/traffic/tap.ts';
 import { tunnelOver } from '../../test/support/traffic/tunnel-use.ts';
 
@@ -20,10 +26,16 @@ const times = <T>(count: number, job: T): T[] => Array.from({ length: count }, (
 
 /** The sessions of each set of scripts. */
 const scriptSources: Readonly<Record<string, readonly [OrdinaryKind, count: number]>> = {
-  'pages': ['pages-h2', 10], 'editor': ['editor-node', 176], 'feed': ['feed', 16], 'look-ups': ['look-ups', 16],
+  pages: ['pages-h2', 10],
+  editor: ['editor-node', 176],
+  feed: ['feed', 16],
+  'look-ups': ['look-ups', 16],
 };
 
-/** One session as its server saw it: the size of the opening request, then each message's size and delay in milliseconds. */
+/**
+ * One session as its server saw it: the size of the opening request, then each message's size and delay in
+ * milliseconds.
+ */
 async function recordScript(surroundings: Surroundings, kind: OrdinaryKind): Promise<string> {
   const numbers = [0];
   let lastMs: number | undefined;
@@ -43,7 +55,10 @@ async function recordScripts(surroundings: Surroundings): Promise<void> {
   const entries: string[] = [];
   for (const [name, [kind, count]] of Object.entries(scriptSources)) {
     const scripts: string[] = [];
-    await interleave(times(count, async () => scripts.push(await recordScript(surroundings, kind))), name === 'pages' ? 700 : 100);
+    await interleave(
+      times(count, async () => scripts.push(await recordScript(surroundings, kind))),
+      name === 'pages' ? 700 : 100,
+    );
     entries.push(`  '${name}': \`\n${scripts.join('; ').replaceAll(/(.{1,139})(?: |$)/gu, '$1\n')}\`,\n`);
   }
   const head = `/**
@@ -74,7 +89,9 @@ async function recordCarrier(surroundings: Surroundings, carrier: CarrierName): 
   if (carrier === 'websocket') writeFileSync(mimicDigestFile, mimicDigest());
   for (const kind of ordinaryFor[carrier]) {
     for (const { shaping } of variantsOf(carrier)) {
-      print(`${carrier} ${shaping} against ${kind}: ${describeRecognition(classify(recording[kind]!, recording[shaping]!))}`);
+      print(
+        `${carrier} ${shaping} against ${kind}: ${describeRecognition(classify(recording[kind]!, recording[shaping]!))}`,
+      );
     }
   }
 }
@@ -86,5 +103,6 @@ else if (carriers.length < wanted.length) {
   process.stderr.write(`record-traffic: expected the word scripts, or some of ${carrierNames.join(', ')}\n`);
   process.exitCode = 2;
 } else {
-  for (const carrier of carriers) await withSurroundings(carrier === 'h3' ? 'quic' : 'tcp', (shared) => recordCarrier(shared, carrier));
+  for (const carrier of carriers)
+    await withSurroundings(carrier === 'h3' ? 'quic' : 'tcp', (shared) => recordCarrier(shared, carrier));
 }

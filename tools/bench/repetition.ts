@@ -25,7 +25,8 @@ export interface Repetition {
 }
 
 export async function repeatOnce(run: RepeatableRun): Promise<Repetition> {
-  // No collection is forced here: it would throw away the compiled code that refers to the last run, and the compiler would be measured.
+  // No collection is forced here: it would throw away the compiled code that refers to the last run, and the compiler
+  // would be measured.
   const from = performance.now();
   const before = process.threadCpuUsage();
   const { result, bytes } = await allocatedBytes(run);

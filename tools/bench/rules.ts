@@ -45,7 +45,10 @@ function barePass(updates: readonly Float32Array[]): number {
   return sum;
 }
 
-/** Two figures a rule: milliseconds of processor time, and the ratio to the bare pass. At least seven repetitions are taken. */
+/**
+ * Two figures a rule: milliseconds of processor time, and the ratio to the bare pass. At least seven repetitions are
+ * taken.
+ */
 export function ruleFigures(repeat: number): Promise<readonly Figure[]> {
   const updates = drawUpdates();
   const weights = new Float32Array(dimensions);

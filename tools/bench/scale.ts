@@ -1,11 +1,13 @@
-/** What an event costs as networks grow. The sizes of a system take turns; the curve is drawn into profiles/scale.svg. */
+/**
+ * What an event costs as networks grow. The sizes of a system take turns; the curve is drawn into profiles/scale.svg.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse, View } from 'vega';
 import { compile } from 'vega-lite';
 import type { Figure } from './figure.ts';
-import { WorkloadProcess } from './workload-process.ts';
 import { spreadOf } from './spread.ts';
+import { WorkloadProcess } from './workload-process.ts';
 import { scaleSizes, scaleSystems } from './workloads.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -22,7 +24,8 @@ interface Point {
 
 async function pointsOf(system: string, repeat: number): Promise<Point[]> {
   const runners = scaleSizes.map((nodes) => ({
-    nodes, runner: new WorkloadProcess({ root, workload: `scale-${system}-${nodes}`, long: false }),
+    nodes,
+    runner: new WorkloadProcess({ root, workload: `scale-${system}-${nodes}`, long: false }),
   }));
   const points: Point[] = [];
   try {
@@ -52,7 +55,12 @@ function drawn(values: readonly Point[]): Promise<string> {
     mark: { type: 'line', point: true },
     encoding: {
       column: { field: 'cost', title: null, sort: [...costs] },
-      x: { field: 'nodes', type: 'quantitative', scale: { type: 'log', nice: false, padding: 12 }, axis: { values: [...scaleSizes] } },
+      x: {
+        field: 'nodes',
+        type: 'quantitative',
+        scale: { type: 'log', nice: false, padding: 12 },
+        axis: { values: [...scaleSizes] },
+      },
       y: { field: 'value', aggregate: 'median', title: null },
       color: { field: 'system', title: null },
     },
@@ -66,14 +74,25 @@ export async function scaleCurve(repeat: number): Promise<readonly Figure[]> {
   for (const system of scaleSystems) points.push(...(await pointsOf(system, repeat)));
   mkdirSync('profiles', { recursive: true });
   writeFileSync('profiles/scale.svg', `${await drawn(points)}\n`);
-  return scaleSystems.flatMap((system) => costs.flatMap((cost) => {
-    const ofCurve = points.filter((one) => one.system === system && one.cost === cost);
-    const bySize = scaleSizes.map((nodes) => ofCurve.filter((one) => one.nodes === nodes).map(({ value }) => value));
-    const figure = (what: string, unit: string, values: number[]): Figure =>
-      ({ name: 'scale', what: `${system}, ${what}`, unit, digits: 2, spread: spreadOf(values) });
-    return [
-      ...scaleSizes.map((nodes, place) => figure(`${nodes} nodes`, cost, bySize[place]!)),
-      figure('largest against smallest', '×', bySize.at(-1)!.map((value, turn) => value / bySize[0]![turn]!)),
-    ];
-  }));
+  return scaleSystems.flatMap((system) =>
+    costs.flatMap((cost) => {
+      const ofCurve = points.filter((one) => one.system === system && one.cost === cost);
+      const bySize = scaleSizes.map((nodes) => ofCurve.filter((one) => one.nodes === nodes).map(({ value }) => value));
+      const figure = (what: string, unit: string, values: number[]): Figure => ({
+        name: 'scale',
+        what: `${system}, ${what}`,
+        unit,
+        digits: 2,
+        spread: spreadOf(values),
+      });
+      return [
+        ...scaleSizes.map((nodes, place) => figure(`${nodes} nodes`, cost, bySize[place]!)),
+        figure(
+          'largest against smallest',
+          '×',
+          bySize.at(-1)!.map((value, turn) => value / bySize[0]![turn]!),
+        ),
+      ];
+    }),
+  );
 }

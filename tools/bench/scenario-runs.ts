@@ -6,19 +6,18 @@
  * a loop; tasks run on the loop's own thread, as small ones do anyhow.
  */
 import { systems } from '../../src/actors/systems.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
-import { execute } from '../../src/run/execute.ts';
-import type { Execution } from '../../src/run/execute.ts';
 import { gunzipData } from '../../src/platform/gunzip.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { loadScenario } from '../../src/scenario/load.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { execute, type Execution } from '../../src/run/execute.ts';
 import type { RunRecorder } from '../../src/run/recorder.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
+import { problemText } from '../../src/scenario/problems.ts';
 import type { Registry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
-import { problemText } from '../../src/scenario/problems.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
 
 /** What one run came to. */
 export interface RunSample {
@@ -72,12 +71,16 @@ export async function timedObservations(file: URL, overrides: readonly string[])
 export async function inputCounts(file: URL, overrides: readonly string[] = []): Promise<ReadonlyMap<string, number>> {
   const { scenario, registry } = await load(file, overrides);
   const counts = new Map<string, number>();
-  const appendInput: RunRecorder['appendInput'] = ({ event: { type } }) => void counts.set(type, (counts.get(type) ?? 0) + 1);
+  const appendInput: RunRecorder['appendInput'] = ({ event: { type } }) =>
+    void counts.set(type, (counts.get(type) ?? 0) + 1);
   await passingRun(scenario, registry, { ...recorderInto([]), appendInput });
   return counts;
 }
 
-async function load(file: URL, overrides: readonly string[]): Promise<{ scenario: ResolvedScenario; registry: Registry }> {
+async function load(
+  file: URL,
+  overrides: readonly string[],
+): Promise<{ scenario: ResolvedScenario; registry: Registry }> {
   const loaded = await loadScenario({ file: file.pathname, overrides, systems });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(problemText).join('\n'));
   return loaded;
@@ -99,7 +102,8 @@ async function passingRun(scenario: ResolvedScenario, registry: Registry, record
     pure: false,
   });
   const [broken] = [...execution.findings, ...execution.summary.findings];
-  if (broken !== undefined) throw new Error(`${scenario.name} does not pass, so its figures mean nothing: ${broken.message}`);
+  if (broken !== undefined)
+    throw new Error(`${scenario.name} does not pass, so its figures mean nothing: ${broken.message}`);
   return execution;
 }
 

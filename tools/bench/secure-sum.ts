@@ -5,8 +5,7 @@ import { sha256Node } from '../../src/platform/sha256.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
 import { inTemporaryFolder, launcher, runCommand } from './commands.ts';
 import type { Figure } from './figure.ts';
-import { timedObservations } from './scenario-runs.ts';
-import type { TimedObservation } from './scenario-runs.ts';
+import { timedObservations, type TimedObservation } from './scenario-runs.ts';
 import { spreadOf } from './spread.ts';
 
 const file = new URL('./scenarios/secure-sum.yaml', import.meta.url);
@@ -15,11 +14,23 @@ const protocols = ['no masks', 'secagg', 'secagg+', 'lightsecagg'] as const;
 function liveRun(world: readonly string[], set: readonly string[]): Promise<readonly TimedObservation[]> {
   return inTemporaryFolder(async (folder) => {
     const out = join(folder, 'run');
-    const words = ['run', fileURLToPath(file), ...world, '--quiet', '--no-report', '--out', out, ...set.flatMap((one) => ['--set', one])];
+    const words = [
+      'run',
+      fileURLToPath(file),
+      ...world,
+      '--quiet',
+      '--no-report',
+      '--out',
+      out,
+      ...set.flatMap((one) => ['--set', one]),
+    ];
     await runCommand(process.execPath, [launcher, ...words], folder);
     const run = openRunFolder(out, { sha256: sha256Node, acceptPartial: true });
     try {
-      return Array.from(run.observations!.reader.records(), ({ at, value }) => ({ kind: (value as [string])[0], seconds: at / 1_000_000 }));
+      return Array.from(run.observations!.reader.records(), ({ at, value }) => ({
+        kind: (value as [string])[0],
+        seconds: at / 1_000_000,
+      }));
     } finally {
       run.close();
     }
@@ -36,7 +47,10 @@ const worlds: Readonly<Record<string, (set: readonly string[]) => Promise<readon
 /** Undefined unless all forty updates were summed at the first attempt, as they may not be on a busy machine. */
 function secondsOfRound(observations: readonly TimedObservation[], isMasked: boolean): number | undefined {
   const ofKind = (wanted: string): readonly TimedObservation[] => observations.filter(({ kind }) => kind === wanted);
-  const isWhole = ofKind('round-skipped').length === 0 && ofKind('sum-step-begun').length === 6 && ofKind('update-masked').length === 40;
+  const isWhole =
+    ofKind('round-skipped').length === 0 &&
+    ofKind('sum-step-begun').length === 6 &&
+    ofKind('update-masked').length === 40;
   if (isMasked && !isWhole) return undefined;
   return ofKind('round-closed')[0]!.seconds - ofKind(isMasked ? 'sum-step-begun' : 'round-opened')[0]!.seconds;
 }
@@ -45,7 +59,8 @@ export async function secureSumFigures(repeat: number): Promise<readonly Figure[
   const figures: Figure[] = [];
   for (const [world, run] of Object.entries(worlds)) {
     for (const protocol of protocols) {
-      const set = protocol === 'no masks' ? [] : [`training.secureAggregation={ protocol: ${protocol}, stepTimeout: 20s }`];
+      const set =
+        protocol === 'no masks' ? [] : [`training.secureAggregation={ protocol: ${protocol}, stepTimeout: 20s }`];
       const seconds: number[] = [];
       for (let runs = 0; seconds.length < repeat; runs += 1) {
         if (runs === repeat + 3) {
@@ -54,7 +69,13 @@ export async function secureSumFigures(repeat: number): Promise<readonly Figure[
         const taken = secondsOfRound(await run(set), set.length > 0);
         if (taken !== undefined) seconds.push(taken);
       }
-      figures.push({ name: 'secure-sum', what: `${world}, ${protocol}`, unit: 's', digits: 2, spread: spreadOf(seconds) });
+      figures.push({
+        name: 'secure-sum',
+        what: `${world}, ${protocol}`,
+        unit: 's',
+        digits: 2,
+        spread: spreadOf(seconds),
+      });
     }
   }
   return figures;

@@ -4,8 +4,13 @@ import type { Certificate } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../src/apps/tunnels/carriers/certificate.ts';
 import { shapings } from '../../src/apps/tunnels/disguise/shaping.ts';
 import { host } from '../../test/support/traffic/tap.ts';
-import { dialCarrier, exchange, request, serveCarrier } from '../../test/support/traffic/tunnel-use.ts';
-import type { ShapedCarrier } from '../../test/support/traffic/tunnel-use.ts';
+import {
+  dialCarrier,
+  exchange,
+  request,
+  serveCarrier,
+  type ShapedCarrier,
+} from '../../test/support/traffic/tunnel-use.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
@@ -13,7 +18,10 @@ const exchanges = 5;
 /** A download ends at this size, or with the first bytes after this time. */
 const download = { bytes: 16 * 1_048_576, ms: 5_000 };
 
-async function measure(shaped: ShapedCarrier, certificate: Certificate): Promise<{ exchangeMs: number; kbPerSecond: number }> {
+async function measure(
+  shaped: ShapedCarrier,
+  certificate: Certificate,
+): Promise<{ exchangeMs: number; kbPerSecond: number }> {
   const server = await serveCarrier(shaped, certificate);
   const pipe = await dialCarrier(shaped, certificate, server.port);
   const { signal } = new AbortController();
@@ -44,10 +52,27 @@ export async function shapingFigures(repeat: number): Promise<Figure[]> {
   for (const shaping of shapings) {
     const runs = [];
     for (let run = 0; run < repeat; run++) runs.push(await measure({ carrier: 'websocket', shaping }, certificate));
-    const figure = (what: string, unit: string, values: number[]): Figure =>
-      ({ name: 'shaping', what: `websocket with ${shaping}, ${what}`, unit, digits: 1, spread: spreadOf(values) });
-    figures.push(figure('100 bytes each way', 'ms', runs.map(({ exchangeMs }) => exchangeMs)));
-    figures.push(figure('goodput', 'kB/s', runs.map(({ kbPerSecond }) => kbPerSecond)));
+    const figure = (what: string, unit: string, values: number[]): Figure => ({
+      name: 'shaping',
+      what: `websocket with ${shaping}, ${what}`,
+      unit,
+      digits: 1,
+      spread: spreadOf(values),
+    });
+    figures.push(
+      figure(
+        '100 bytes each way',
+        'ms',
+        runs.map(({ exchangeMs }) => exchangeMs),
+      ),
+    );
+    figures.push(
+      figure(
+        'goodput',
+        'kB/s',
+        runs.map(({ kbPerSecond }) => kbPerSecond),
+      ),
+    );
   }
   return figures;
 }

@@ -2,8 +2,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Figure } from './figure.ts';
-import { WorkloadProcess } from './workload-process.ts';
 import { spreadOf } from './spread.ts';
+import { WorkloadProcess } from './workload-process.ts';
 
 const name = 'simpy';
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
@@ -12,7 +12,9 @@ const pathOf = (relative: string): string => fileURLToPath(new URL(relative, imp
 export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
   const python = process.env['ORRERY_PYTHON'] ?? 'python3';
   if (spawnSync(python, ['-c', 'import simpy']).status !== 0) {
-    process.stdout.write(`${name}: skipped, because ${python} cannot import simpy; set ORRERY_PYTHON to a Python that can\n`);
+    process.stdout.write(
+      `${name}: skipped, because ${python} cannot import simpy; set ORRERY_PYTHON to a Python that can\n`,
+    );
     return [];
   }
   const runner = new WorkloadProcess({ root: pathOf('..'), workload: 'ring-200', long: false });
@@ -21,8 +23,12 @@ export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
     await runner.warmUp();
     for (let count = 0; count < repeat; count += 1) {
       const { events, threadSeconds } = await runner.repeat();
-      const other = JSON.parse(execFileSync(python, [pathOf('simpy-ring.py')]).toString()) as { events: number; seconds: number };
-      if (Math.abs(other.events / events - 1) > 0.02) throw new Error(`the rings differ: ${events} inputs here, ${other.events} in SimPy`);
+      const other = JSON.parse(execFileSync(python, [pathOf('simpy-ring.py')]).toString()) as {
+        events: number;
+        seconds: number;
+      };
+      if (Math.abs(other.events / events - 1) > 0.02)
+        throw new Error(`the rings differ: ${events} inputs here, ${other.events} in SimPy`);
       ours.push(events / threadSeconds);
       theirs.push(other.events / other.seconds);
     }
@@ -32,6 +38,12 @@ export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
   return [
     { name, what: 'Orrery', unit: 'events/s', digits: 0, spread: spreadOf(ours) },
     { name, what: 'SimPy', unit: 'events/s', digits: 0, spread: spreadOf(theirs) },
-    { name, what: 'Orrery / SimPy', unit: '×', digits: 2, spread: spreadOf(ours.map((pace, turn) => pace / theirs[turn]!)) },
+    {
+      name,
+      what: 'Orrery / SimPy',
+      unit: '×',
+      digits: 2,
+      spread: spreadOf(ours.map((pace, turn) => pace / theirs[turn]!)),
+    },
   ];
 }

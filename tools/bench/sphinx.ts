@@ -1,6 +1,7 @@
 /**
- * What a mix spends on a Sphinx packet, without input and output: against its scalar multiplications by processor time, and in packets
- * a second by the clock, on one thread and on two. Each packet is new to the library, so that no imported key is used again.
+ * What a mix spends on a Sphinx packet, without input and output: against its scalar multiplications by processor time,
+ * and in packets a second by the clock, on one thread and on two. Each packet is new to the library, so that no
+ * imported key is used again.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,8 +9,7 @@ import { Worker, isMainThread, parentPort, workerData } from 'node:worker_thread
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../src/platform/sodium.ts';
-import { geometryOf } from '../../src/protocols/mixnet/sphinx/geometry.ts';
-import type { SphinxFormat } from '../../src/protocols/mixnet/sphinx/geometry.ts';
+import { geometryOf, type SphinxFormat } from '../../src/protocols/mixnet/sphinx/geometry.ts';
 import { unwrap, wrap } from '../../src/protocols/mixnet/sphinx/packet.ts';
 import { microseconds } from './cryptography.ts';
 import type { Figure } from './figure.ts';
@@ -20,8 +20,10 @@ interface Case {
   readonly library: 'sodium-native' | 'node:crypto';
 }
 
-const libraries: Readonly<Record<Case['library'], Primitives | undefined>> =
-  { 'sodium-native': primitivesSodium(), 'node:crypto': primitivesNode };
+const libraries: Readonly<Record<Case['library'], Primitives | undefined>> = {
+  'sodium-native': primitivesSodium(),
+  'node:crypto': primitivesNode,
+};
 const random = (bytes: number): Uint8Array => new Uint8Array(randomBytes(bytes));
 const warmUpCalls = 3_000;
 const spanMs = 1_000;
@@ -30,8 +32,11 @@ function workOf({ format, library }: Case): Readonly<Record<'wrap' | 'unwrap' | 
   const primitives = libraries[library]!;
   const geometry = geometryOf({ format, hops: 5, payloadBytes: 1_024 });
   const secret = random(32);
-  const path = [secret, random(32), random(32), random(32), random(32)].map((one) =>
-    ({ id: random(32), publicKey: primitives.publicKey(one), delay: 50 }));
+  const path = [secret, random(32), random(32), random(32), random(32)].map((one) => ({
+    id: random(32),
+    publicKey: primitives.publicKey(one),
+    delay: 50,
+  }));
   const payload = random(geometry.payloadBytes);
   const wrapOne = (): Uint8Array => wrap(primitives, geometry, path, payload, random);
   const packets = Array.from({ length: 64 }, wrapOne);
@@ -68,14 +73,28 @@ async function figuresOf(one: Case, repeat: number): Promise<Figure[]> {
   while (runs.length < repeat) {
     const time = microseconds(work.unwrap);
     const ratio = time / (multiplications * microseconds(work.multiply));
-    runs.push({ time, ratio, wrap: microseconds(work.wrap), one: await rateOf(workers.slice(0, 1)), two: await rateOf(workers) });
+    runs.push({
+      time,
+      ratio,
+      wrap: microseconds(work.wrap),
+      one: await rateOf(workers.slice(0, 1)),
+      two: await rateOf(workers),
+    });
   }
   await Promise.all(workers.map((worker) => worker.terminate()));
-  const figure = (key: keyof (typeof runs)[number], what: string, unit: string, digits: number): Figure =>
-    ({ name: 'sphinx', what: `${one.format} with ${one.library}, ${what}`, unit, digits, spread: spreadOf(runs.map((run) => run[key])) });
+  const figure = (key: keyof (typeof runs)[number], what: string, unit: string, digits: number): Figure => ({
+    name: 'sphinx',
+    what: `${one.format} with ${one.library}, ${what}`,
+    unit,
+    digits,
+    spread: spreadOf(runs.map((run) => run[key])),
+  });
   return [
-    figure('time', 'an unwrap', 'µs', 1), figure('ratio', 'an unwrap against its scalar multiplications', '×', 2),
-    figure('one', 'one thread', 'packets/s', 0), figure('two', 'two threads', 'packets/s', 0), figure('wrap', 'wrapping 5 hops', 'µs', 0),
+    figure('time', 'an unwrap', 'µs', 1),
+    figure('ratio', 'an unwrap against its scalar multiplications', '×', 2),
+    figure('one', 'one thread', 'packets/s', 0),
+    figure('two', 'two threads', 'packets/s', 0),
+    figure('wrap', 'wrapping 5 hops', 'µs', 0),
   ];
 }
 
@@ -83,7 +102,7 @@ export async function sphinxFigures(repeat: number): Promise<readonly Figure[]> 
   const figures: Figure[] = [];
   for (const format of ['nike', 'kem'] as const) {
     for (const library of ['sodium-native', 'node:crypto'] as const) {
-      if (libraries[library] !== undefined) figures.push(...await figuresOf({ format, library }, repeat));
+      if (libraries[library] !== undefined) figures.push(...(await figuresOf({ format, library }, repeat)));
     }
   }
   return figures;

@@ -8,18 +8,23 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { problemText } from '../../src/scenario/problems.ts';
 import { conduct, isFailure } from '../../src/analysis/study/conduct.ts';
-import { planStudy } from '../../src/analysis/study/plan.ts';
-import type { StudyPlan } from '../../src/analysis/study/plan.ts';
+import { planStudy, type StudyPlan } from '../../src/analysis/study/plan.ts';
 import { readStudy } from '../../src/analysis/study/study-file.ts';
+import { problemText } from '../../src/scenario/problems.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
 const file = fileURLToPath(new URL('../../sims/rounds-to-90-against-loss.yaml', import.meta.url));
 
-/** Real training of the larger model, each run from a first model of its own, so that no run remembers another's work. */
-const overrides = ['set.training.rounds=4', 'axes.roundTimeout.values=[4s]', 'axes.loss.values=[{ label: 5, set: { network.loss: 5% } }]'];
+/**
+ * Real training of the larger model, each run from a first model of its own, so that no run remembers another's work.
+ */
+const overrides = [
+  'set.training.rounds=4',
+  'axes.roundTimeout.values=[4s]',
+  'axes.loss.values=[{ label: 5, set: { network.loss: 5% } }]',
+];
 const seeds = '1..16';
 
 async function planned(): Promise<StudyPlan> {
@@ -36,12 +41,17 @@ async function secondsWith(jobs: number, plan: StudyPlan, folder: string): Promi
   try {
     const from = performance.now();
     const { entries } = await conduct(plan, {
-      ledger, jobs, dataFolder: undefined, again: false, memoryMebibytes: 1_024,
+      ledger,
+      jobs,
+      dataFolder: undefined,
+      again: false,
+      memoryMebibytes: 1_024,
       signal: new AbortController().signal,
       onProgress: () => {},
     });
     const failed = entries.find((entry) => entry === null || isFailure(entry));
-    if (failed !== undefined) throw new Error(`a run of the study failed, and its time with it: ${failed?.findings[0]?.message}`);
+    if (failed !== undefined)
+      throw new Error(`a run of the study failed, and its time with it: ${failed?.findings[0]?.message}`);
     return (performance.now() - from) / 1_000;
   } finally {
     ledger.close();

@@ -1,4 +1,6 @@
-/** Reads the table that it is given, and prints how many mebibytes were resident at most beside the file and the code. */
+/**
+ * Reads the table that it is given, and prints how many mebibytes were resident at most beside the file and the code.
+ */
 import { readFileSync } from 'node:fs';
 import { parseCsv } from '../../src/ml/data/csv-file.ts';
 

@@ -1,9 +1,9 @@
 /**
  * How long a table of 100,000 rows and 100 columns takes to be read, against papaparse alone, and how much memory.
  *
- * What is counted is processor time of this process, in turns, so that both meet the same machine. papaparse splits the same
- * text into fields, piece by piece, and nothing is done with them. Memory is that of a process of its own, whose most
- * resident bytes are compared with those that it had with the file in memory and its code loaded.
+ * What is counted is processor time of this process, in turns, so that both meet the same machine. papaparse splits the
+ * same text into fields, piece by piece, and nothing is done with them. Memory is that of a process of its own, whose
+ * most resident bytes are compared with those that it had with the file in memory and its code loaded.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -44,7 +44,9 @@ function papaparseAlone(bytes: Uint8Array): void {
     for (const row of data) fields += row.length;
   };
   // Its types allow chunks only for files and streams, but strings are chunked too.
-  const settings = { delimiter: ',', newline: '\n', chunkSize: 1024 * 1024, chunk } as unknown as Papa.ParseConfig<string[]>;
+  const settings = { delimiter: ',', newline: '\n', chunkSize: 1024 * 1024, chunk } as unknown as Papa.ParseConfig<
+    string[]
+  >;
   Papa.parse<string[]>(new TextDecoder().decode(bytes), settings);
   if (fields < rows * columns) throw new Error(`papaparse found ${fields} fields`);
 }

@@ -1,4 +1,7 @@
-/** Loaded into the process of a hunt before its own code: each of its answers then says how much processor time it has used. */
+/**
+ * Loaded into the process of a hunt before its own code: each of its answers then says how much processor time it has
+ * used.
+ */
 export interface ProcessorTime {
   /** Of the thread that makes the runs, and of all threads, those of compiler and garbage collector included. */
   readonly threadMs: number;

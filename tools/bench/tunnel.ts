@@ -1,14 +1,14 @@
-/** Two processes of `orrery tunnel` on loopback: how soon a session leaves a route that has gone silent, and how fast each carrier is. */
+/**
+ * Two processes of `orrery tunnel` on loopback: how soon a session leaves a route that has gone silent, and how fast
+ * each carrier is.
+ */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { carrierNames } from '../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
+import { carrierNames, type CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
 import type { ClientView } from '../../src/apps/tunnels/client.ts';
-import { LiveTunnel, hasWarmRoute } from '../../test/support/live-tunnel.ts';
-import type { EndProcess, TunnelPlan } from '../../test/support/live-tunnel.ts';
+import { LiveTunnel, hasWarmRoute, type EndProcess, type TunnelPlan } from '../../test/support/live-tunnel.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
@@ -21,7 +21,10 @@ interface Joined {
   readonly far: Socket;
 }
 
-function throughTunnel<Result>(plan: Omit<TunnelPlan, 'targetPort'>, work: (joined: Joined) => Promise<Result>): Promise<Result> {
+function throughTunnel<Result>(
+  plan: Omit<TunnelPlan, 'targetPort'>,
+  work: (joined: Joined) => Promise<Result>,
+): Promise<Result> {
   return inTemporaryFolder(async (folder) => {
     const target = createServer({ noDelay: true });
     const tunnel = new LiveTunnel(folder);
@@ -29,9 +32,11 @@ function throughTunnel<Result>(plan: Omit<TunnelPlan, 'targetPort'>, work: (join
       await once(target.listen(0, '127.0.0.1'), 'listening');
       const { client, port } = await tunnel.start({ ...plan, targetPort: (target.address() as AddressInfo).port });
       const near = connect({ host: '127.0.0.1', port, noDelay: true });
-      const [far] = await once(target, 'connection') as [Socket];
+      const [far] = (await once(target, 'connection')) as [Socket];
       const broken = new Promise<never>((_, reject) => [near, far].forEach((socket) => socket.on('error', reject)));
-      return await Promise.race([broken, work({ tunnel, client, near, far })]).finally(() => [near, far].forEach((one) => one.destroy()));
+      return await Promise.race([broken, work({ tunnel, client, near, far })]).finally(() =>
+        [near, far].forEach((one) => one.destroy()),
+      );
     } finally {
       tunnel.close();
       target.close();
@@ -54,7 +59,8 @@ class Numbered {
   constructor(from: Socket, to: Socket) {
     this.#from = from;
     to.on('readable', () => {
-      for (let message = to.read(messageBytes); message !== null; message = to.read(messageBytes)) this.#take(message.readUInt32BE());
+      for (let message = to.read(messageBytes); message !== null; message = to.read(messageBytes))
+        this.#take(message.readUInt32BE());
     });
   }
 
@@ -93,29 +99,44 @@ export interface FailOvers {
   readonly reordered: number;
 }
 
-/** The configuration is that of `init`, except that a failed route is tried again sooner: the next failure needs a warm route. */
+/**
+ * The configuration is that of `init`, except that a failed route is tried again sooner: the next failure needs a warm
+ * route.
+ */
 export function failOvers(failures: number, carriers: readonly CarrierName[]): Promise<FailOvers> {
-  return throughTunnel({ carriers, client: (words) => void (words['retryAfter'] = '20ms') }, async ({ tunnel, client, near, far }) => {
-    const directions = [new Numbered(near, far), new Numbered(far, near)];
-    const deliverBoth = async (): Promise<number> => Math.max(...await Promise.all(directions.map((one) => one.deliver())));
-    const before = await client.until(hasWarmRoute);
-    const traffic = setInterval(() => directions.forEach((one) => one.send()), 5).unref();
-    const delaysMs: number[] = [];
-    while (delaysMs.length < failures) {
-      await client.until(hasWarmRoute);
-      await sleep(randomInt(100));
-      const relay = tunnel.relays.get((await client.until(hasWarmRoute)).active!)!;
-      const silentFromMs = performance.now();
-      relay.silence();
-      delaysMs.push(await deliverBoth() - silentFromMs);
-      relay.restore();
-    }
-    clearInterval(traffic);
-    await deliverBoth();
-    const sum = (count: 'sent' | 'lost' | 'doubled' | 'reordered'): number => directions[0]![count] + directions[1]![count];
-    const moves = (await client.until(() => true)).moves - before.moves;
-    return { delaysMs, moves, messages: sum('sent'), lost: sum('lost'), doubled: sum('doubled'), reordered: sum('reordered') };
-  });
+  return throughTunnel(
+    { carriers, client: (words) => void (words['retryAfter'] = '20ms') },
+    async ({ tunnel, client, near, far }) => {
+      const directions = [new Numbered(near, far), new Numbered(far, near)];
+      const deliverBoth = async (): Promise<number> =>
+        Math.max(...(await Promise.all(directions.map((one) => one.deliver()))));
+      const before = await client.until(hasWarmRoute);
+      const traffic = setInterval(() => directions.forEach((one) => one.send()), 5).unref();
+      const delaysMs: number[] = [];
+      while (delaysMs.length < failures) {
+        await client.until(hasWarmRoute);
+        await sleep(randomInt(100));
+        const relay = tunnel.relays.get((await client.until(hasWarmRoute)).active!)!;
+        const silentFromMs = performance.now();
+        relay.silence();
+        delaysMs.push((await deliverBoth()) - silentFromMs);
+        relay.restore();
+      }
+      clearInterval(traffic);
+      await deliverBoth();
+      const sum = (count: 'sent' | 'lost' | 'doubled' | 'reordered'): number =>
+        directions[0]![count] + directions[1]![count];
+      const moves = (await client.until(() => true)).moves - before.moves;
+      return {
+        delaysMs,
+        moves,
+        messages: sum('sent'),
+        lost: sum('lost'),
+        doubled: sum('doubled'),
+        reordered: sum('reordered'),
+      };
+    },
+  );
 }
 
 export async function failOverFigures(): Promise<readonly Figure[]> {
@@ -123,9 +144,21 @@ export async function failOverFigures(): Promise<readonly Figure[]> {
   const name = 'tunnel-fail-over';
   const p99 = delaysMs.toSorted((a, b) => a - b)[Math.ceil(0.99 * delaysMs.length) - 1]!;
   return [
-    { name, what: `${delaysMs.length} silences, to the first message after each`, unit: 'ms', digits: 1, spread: spreadOf(delaysMs) },
+    {
+      name,
+      what: `${delaysMs.length} silences, to the first message after each`,
+      unit: 'ms',
+      digits: 1,
+      spread: spreadOf(delaysMs),
+    },
     { name, what: 'their 99th percentile', unit: 'ms', digits: 1, spread: spreadOf([p99]) },
-    ...Object.entries(counts).map(([what, count]) => ({ name, what, unit: 'in all', digits: 0, spread: spreadOf([count]) })),
+    ...Object.entries(counts).map(([what, count]) => ({
+      name,
+      what,
+      unit: 'in all',
+      digits: 0,
+      spread: spreadOf([count]),
+    })),
   ];
 }
 
@@ -152,7 +185,13 @@ function megabytesPerSecond(carrier: CarrierName, repeat: number): Promise<numbe
 export async function throughputFigures(repeat: number): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
   for (const what of carrierNames) {
-    figures.push({ name: 'tunnel-throughput', what, unit: 'MB/s', digits: 2, spread: spreadOf(await megabytesPerSecond(what, repeat)) });
+    figures.push({
+      name: 'tunnel-throughput',
+      what,
+      unit: 'MB/s',
+      digits: 2,
+      spread: spreadOf(await megabytesPerSecond(what, repeat)),
+    });
   }
   return figures;
 }

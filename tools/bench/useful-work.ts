@@ -1,9 +1,9 @@
 /**
  * What the proof of useful work costs over a whole job under the default parameters, and what the job learns.
  *
- * The job trains 784-64-10 for 1,024 steps in batches of 128: 16 passes over 8,192 digits. The baseline is the faster of the virtual
- * machine and the float kernels. Every lease is really audited here, and the audits are then weighted by their rate. All times are
- * processor time of one thread, summed over sponsor, worker, auditors and one validator.
+ * The job trains 784-64-10 for 1,024 steps in batches of 128: 16 passes over 8,192 digits. The baseline is the faster
+ * of the virtual machine and the float kernels. Every lease is really audited here, and the audits are then weighted by
+ * their rate. All times are processor time of one thread, summed over sponsor, worker, auditors and one validator.
  */
 import assert from 'node:assert/strict';
 import { drawDigits } from '../../src/ml/data/digits.ts';
@@ -13,27 +13,29 @@ import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../src/ml/training/training.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { deterrenceOf } from '../../src/protocols/market/deterrence.ts';
-import { marketParameterRules } from '../../src/protocols/market/parameters.ts';
-import type { MarketParameters } from '../../src/protocols/market/parameters.ts';
+import { marketParameterRules, type MarketParameters } from '../../src/protocols/market/parameters.ts';
 import { stepsFor } from '../../src/protocols/market/prices.ts';
 import { checkSegment, openSegment } from '../../src/protocols/market/work-proof/audits.ts';
 import { checkpointProof, isCheckpoint, rootOfCheckpoints } from '../../src/protocols/market/work-proof/commitments.ts';
 import { ticketDigest } from '../../src/protocols/market/work-proof/difficulty.ts';
 import { challengeOf, checkedProduct } from '../../src/protocols/market/work-proof/freivalds.ts';
-import { accuracyOf, makeJob } from '../../src/protocols/market/work-proof/kinds.ts';
-import type { Job } from '../../src/protocols/market/work-proof/kinds.ts';
+import { accuracyOf, makeJob, type Job } from '../../src/protocols/market/work-proof/kinds.ts';
 import { refereeStep, witnessOf } from '../../src/protocols/market/work-proof/referee.ts';
-import { segmentOf, stateDigest, termsOf } from '../../src/protocols/market/work-proof/terms.ts';
-import type { Span } from '../../src/protocols/market/work-proof/terms.ts';
+import { segmentOf, stateDigest, termsOf, type Span } from '../../src/protocols/market/work-proof/terms.ts';
 import { checkpointsOf, stateAfter } from '../../src/protocols/market/work-proof/training.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 64, classes: 10 } as const;
 const [batch, steps, epochs, rate] = [128, 1024, 16, 0.1];
-const parameters = Object.fromEntries(Object.entries(marketParameterRules).map(([name, { usual }]) => [name, usual])) as MarketParameters;
+const parameters = Object.fromEntries(
+  Object.entries(marketParameterRules).map(([name, { usual }]) => [name, usual]),
+) as MarketParameters;
 
-/** Milliseconds by activity. `data` is one party's digest of the data, and `opening` and `checking` are of audits of all leases. */
+/**
+ * Milliseconds by activity. `data` is one party's digest of the data, and `opening` and `checking` are of audits of all
+ * leases.
+ */
 type Costs = Record<'integers' | 'floats' | 'data' | 'commitments' | 'opening' | 'checking', number>;
 type Row = readonly [what: string, unit: string, digits: number, value: number];
 
@@ -73,11 +75,18 @@ function lease(costs: Costs, { work, state }: Job, span: Span): Uint8Array {
     const segment = segmentOf(span, segments, index);
     const opening = charged(costs, 'opening', () => openSegment(work, states[index]!, segment));
     // The opening travels as a blob, which its sender and each receiver hash.
-    charged(costs, 'opening', () => [reveal(root, digests, index), reveal(root, digests, index + 1), sha256Node(opening)]);
+    charged(costs, 'opening', () => [
+      reveal(root, digests, index),
+      reveal(root, digests, index + 1),
+      sha256Node(opening),
+    ]);
     for (let seat = 0; seat < panel; seat += 1) {
       charged(costs, 'checking', () => {
         sha256Node(opening);
-        assert.equal(checkSegment(work, opening, segment, digests[index]!, digests[index + 1]!, Uint8Array.of(seat), sha256Node), 'sound');
+        assert.equal(
+          checkSegment(work, opening, segment, digests[index]!, digests[index + 1]!, Uint8Array.of(seat), sha256Node),
+          'sound',
+        );
       });
     }
   }
@@ -89,7 +98,8 @@ function overheadRows({ integers, floats, data, commitments, opening, checking }
   const { audited } = deterrenceOf(parameters);
   const share = (ms: number): number => (100 * ms) / Math.min(integers, floats);
   // The sponsor and the worker each hash the data.
-  const checks = (auditRate: number, dataTimes = 1): number => 2 * data * dataTimes + commitments + auditRate * (opening + checking);
+  const checks = (auditRate: number, dataTimes = 1): number =>
+    2 * data * dataTimes + commitments + auditRate * (opening + checking);
   return [
     ['training in integers', 'ms', 0, integers],
     ['training in floats', 'ms', 0, floats],
@@ -106,7 +116,11 @@ function overheadRows({ integers, floats, data, commitments, opening, checking }
 
 function partRows({ work, state }: Job): Row[] {
   const [tries, times] = [4000, 200];
-  const [terms, before, witness] = [termsOf(work, sha256Node), stateDigest(state), witnessOf(work, state, 0, sha256Node)];
+  const [terms, before, witness] = [
+    termsOf(work, sha256Node),
+    stateDigest(state),
+    witnessOf(work, state, 0, sha256Node),
+  ];
   const repeated = (count: number, once: (index: number) => unknown): number =>
     timed(() => Array.from({ length: count }, (_, index) => once(index)))[1] / count;
   const challenge = challengeOf(Uint8Array.of(1));
@@ -119,7 +133,12 @@ function partRows({ work, state }: Job): Row[] {
   });
   return [
     ["Freivalds' check of a step's products, of computing them", '%', 0, (100 * checking) / multiplying],
-    ["the referee's step, with the portable SHA-256", 'ms', 2, repeated(times, () => assert(refereeStep(terms, 0, before, witness)))],
+    [
+      "the referee's step, with the portable SHA-256",
+      'ms',
+      2,
+      repeated(times, () => assert(refereeStep(terms, 0, before, witness))),
+    ],
     ['one try of a ticket', 'µs', 1, 1000 * repeated(tries, (nonce) => ticketDigest(before, nonce))],
   ];
 }
@@ -145,10 +164,20 @@ export function usefulWorkFigures(repeat: number): readonly Figure[] {
       ['usefulness: accuracy before', '%', 1, 100 * accuracyOf(first, test)!],
       ['usefulness: accuracy after', '%', 1, 100 * accuracyOf(state, test)!],
       ['usefulness: accuracy after training in floats', '%', 1, 100 * evaluateNetwork(network, weights, test).accuracy],
-      ["one auditor's check, of repeating the training", '%', 0, (100 * costs.checking) / parameters.panel / costs.integers],
+      [
+        "one auditor's check, of repeating the training",
+        '%',
+        0,
+        (100 * costs.checking) / parameters.panel / costs.integers,
+      ],
       ...partRows({ work, state }),
     ];
   }).slice(1);
-  return repetitions[0]!.map(([what, unit, digits], row) =>
-    ({ name: 'useful-work', what, unit, digits, spread: spreadOf(repetitions.map((rows) => rows[row]![3])) }));
+  return repetitions[0]!.map(([what, unit, digits], row) => ({
+    name: 'useful-work',
+    what,
+    unit,
+    digits,
+    spread: spreadOf(repetitions.map((rows) => rows[row]![3])),
+  }));
 }

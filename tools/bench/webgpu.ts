@@ -1,9 +1,12 @@
-/** Local training through WebGPU beside the WebAssembly kernels, on the device that this machine has. Without one there is no figure. */
+/**
+ * Local training through WebGPU beside the WebAssembly kernels, on the device that this machine has. Without one there
+ * is no figure.
+ */
 import { DeviceProcess } from '../../src/compute/webgpu/device-process.ts';
+import { DeviceFailure } from '../../src/ml/backend.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../src/ml/training/local-training.ts';
-import { DeviceFailure } from '../../src/ml/backend.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -1,6 +1,5 @@
 /** One workload in a process of its own, over the source of this checkout or of another one. */
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +30,10 @@ export class WorkloadProcess {
     this.#name = workload;
     const memoryMebibytes = workloads.find(({ name }) => name === workload)?.memoryMebibytes;
     const execArgv = memoryMebibytes === undefined ? [] : [`--max-old-space-size=${memoryMebibytes}`];
-    this.#child = fork(join(benchFolderOf(root), 'lane-process.ts'), [workload, long ? 'long' : 'short'], { cwd: root, execArgv });
+    this.#child = fork(join(benchFolderOf(root), 'lane-process.ts'), [workload, long ? 'long' : 'short'], {
+      cwd: root,
+      execArgv,
+    });
   }
 
   /** Repeats the workload once. Throws when that fails, since its time would mean nothing. */

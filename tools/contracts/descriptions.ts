@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
-import { operationsPath } from '../../src/live/node/control/answers.ts';
-import { controlDescription } from '../../src/live/node/control/description.ts';
 import { openApiOf } from '../../src/apps/peers/openapi.ts';
 import { operations as ofPeer } from '../../src/apps/peers/operations.ts';
+import { operationsPath } from '../../src/live/node/control/answers.ts';
+import { controlDescription } from '../../src/live/node/control/description.ts';
 import { workOf } from '../../src/live/service/work.ts';
 import { repositoryRoot } from '../../test/tidy/sources.ts';
 
@@ -45,7 +45,11 @@ export interface ApiRequest {
 export interface OpenApi {
   security?: object[];
   paths: Record<string, Record<string, ApiRequest>>;
-  components: { schemas: Record<string, JsonSchema>; responses: Record<string, Body>; securitySchemes: Record<string, object> };
+  components: {
+    schemas: Record<string, JsonSchema>;
+    responses: Record<string, Body>;
+    securitySchemes: Record<string, object>;
+  };
 }
 
 export const nodeApiFile = 'schemas/node-api.v1.json';
@@ -63,16 +67,22 @@ function nodeApi(): OpenApi {
   const description = asJson(controlDescription(workOf(systems), all));
   for (const name of Object.keys(all)) {
     const owners = roles.filter(({ operations = {} }) => name in operations);
-    if (owners.some(({ operations }) => operations![name] !== all[name])) throw new Error(`two roles define ${name} differently`);
+    if (owners.some(({ operations }) => operations![name] !== all[name]))
+      throw new Error(`two roles define ${name} differently`);
     description.paths[operationsPath + name]!['post']!['x-roles'] = owners.map((role) => role.name);
   }
   return description;
 }
 
-export const currentDescriptions = (): Record<string, OpenApi> => ({ [nodeApiFile]: nodeApi(), [peerApiFile]: asJson(openApiOf(ofPeer)) });
+export const currentDescriptions = (): Record<string, OpenApi> => ({
+  [nodeApiFile]: nodeApi(),
+  [peerApiFile]: asJson(openApiOf(ofPeer)),
+});
 
 export const requestsOf = ({ paths }: OpenApi): (ApiRequest & { method: string; path: string })[] =>
-  Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).map(([method, one]) => ({ ...one, method, path })));
+  Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, one]) => ({ ...one, method, path })),
+  );
 
 export const nameOfReference = (reference: string): string => reference.split('/').at(-1)!;
 

@@ -1,16 +1,16 @@
-/** The catalogue of events: every version of each kind of observation that has a schema, and the page that lists them. */
+/**
+ * The catalogue of events: every version of each kind of observation that has a schema, and the page that lists them.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { systems } from '../../src/actors/systems.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { encode } from '../../src/kernel/codec.ts';
-import type { ValueMap } from '../../src/kernel/codec.ts';
+import { encode, type ValueMap } from '../../src/kernel/codec.ts';
 import { describeValues, opened } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf } from '../../src/platform/json-value.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
-import { textIn } from './descriptions.ts';
-import type { JsonSchema } from './descriptions.ts';
+import { textIn, type JsonSchema } from './descriptions.ts';
 
 export const catalogueFile = 'schemas/events.v1.json';
 export const cataloguePage = 'docs/reference/events.md';
@@ -32,12 +32,19 @@ export interface EventVersion {
   readonly golden: { readonly data: unknown; readonly bytes: string };
 }
 
-export const frozenVersions = (): EventVersion[] => (JSON.parse(textIn(catalogueFile)) as { events: EventVersion[] }).events;
+export const frozenVersions = (): EventVersion[] =>
+  (JSON.parse(textIn(catalogueFile)) as { events: EventVersion[] }).events;
 
 export function currentKinds(): EventKind[] {
   const protocols = new Set(systems.flatMap(({ roles }) => roles).flatMap((role) => role.protocols));
   return [...protocols].flatMap(({ name: protocol, records, recordFields = {} }) =>
-    Object.entries(recordFields).map(([name, fields]) => ({ name, protocol, about: records[name]!, schema: Schema.Struct(fields) })));
+    Object.entries(recordFields).map(([name, fields]) => ({
+      name,
+      protocol,
+      about: records[name]!,
+      schema: Schema.Struct(fields),
+    })),
+  );
 }
 
 /** Without descriptions and with sorted lists of names, so that neither wording nor order makes a version. */
@@ -56,16 +63,23 @@ export const latestOf = (versions: readonly EventVersion[], name: string): Event
 /** The fullest of a few drawn values. */
 function goldenOf({ schema }: EventKind): EventVersion['golden'] {
   const gapsIn = (value: unknown): number => JSON.stringify(value).match(/null|\[\]|""/gu)?.length ?? 0;
-  const [data] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 16 }).toSorted((a, b) => gapsIn(a) - gapsIn(b)) as ValueMap[];
+  const [data] = fc
+    .sample(valuesOf(schema), { seed: 1, numRuns: 16 })
+    .toSorted((a, b) => gapsIn(a) - gapsIn(b)) as ValueMap[];
   return { data: jsonOf(data!), bytes: toHex(encode(data!)) };
 }
 
 /** Adds new kinds, and a version of each changed kind that `raised` names. It never changes or removes a version. */
 export function extendCatalogue(
-  frozen: readonly EventVersion[], kinds: readonly EventKind[], raised: readonly string[], since: string,
+  frozen: readonly EventVersion[],
+  kinds: readonly EventKind[],
+  raised: readonly string[],
+  since: string,
 ): { versions: EventVersion[]; refusals: string[] } {
   const versions = [...frozen];
-  const gone = new Set([...frozen.map(({ name }) => name), ...raised].filter((name) => !kinds.some((kind) => kind.name === name)));
+  const gone = new Set(
+    [...frozen.map(({ name }) => name), ...raised].filter((name) => !kinds.some((kind) => kind.name === name)),
+  );
   const refusals = [...gone].map((name) => `no protocol has a schema of the event ${name}`);
   for (const kind of kinds) {
     const [{ name }, schema, latest] = [kind, jsonSchemaOf(kind), latestOf(frozen, kind.name)];
@@ -73,7 +87,9 @@ export function extendCatalogue(
     if (latest === undefined || raised.includes(name)) {
       versions.push({ name, version: (latest?.version ?? 0) + 1, since, schema, golden: goldenOf(kind) });
     } else {
-      refusals.push(`the event ${name} differs from its version ${latest.version}: run \`npm run freeze -- --new-version ${name}\``);
+      refusals.push(
+        `the event ${name} differs from its version ${latest.version}: run \`npm run freeze -- --new-version ${name}\``,
+      );
     }
   }
   return { versions, refusals };
@@ -92,7 +108,10 @@ function typeWords(schema: JsonSchema): string {
 function fieldWords({ properties = {}, required = [] }: JsonSchema): string {
   const groups = new Map<string, string[]>();
   for (const [name, field] of Object.entries(properties)) {
-    groups.set(typeWords(field), [...groups.get(typeWords(field)) ?? [], `\`${name}${required.includes(name) ? '' : '?'}\``]);
+    groups.set(typeWords(field), [
+      ...(groups.get(typeWords(field)) ?? []),
+      `\`${name}${required.includes(name) ? '' : '?'}\``,
+    ]);
   }
   return [...groups].map(([type, names]) => `${names.join(', ')}: ${type}`).join('; ');
 }
@@ -111,10 +130,20 @@ An event does not carry its version, so go by the release that recorded it.
 `;
 
 export function pageOf(versions: readonly EventVersion[], kinds: readonly EventKind[]): string {
-  const rowsOf = ({ name, about }: EventKind): string[] => versions.filter((one) => one.name === name).map(({ version, since, schema }) =>
-    `| \`${name}\` | ${version} | ${since} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`);
-  const sections = [...new Set(kinds.map(({ protocol }) => protocol))].map((protocol) =>
-    `## ${protocol}\n\n| event | version | since | meaning | fields |\n|---|---|---|---|---|\n`
-    + kinds.filter((kind) => kind.protocol === protocol).flatMap(rowsOf).join(''));
+  const rowsOf = ({ name, about }: EventKind): string[] =>
+    versions
+      .filter((one) => one.name === name)
+      .map(
+        ({ version, since, schema }) =>
+          `| \`${name}\` | ${version} | ${since} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`,
+      );
+  const sections = [...new Set(kinds.map(({ protocol }) => protocol))].map(
+    (protocol) =>
+      `## ${protocol}\n\n| event | version | since | meaning | fields |\n|---|---|---|---|---|\n` +
+      kinds
+        .filter((kind) => kind.protocol === protocol)
+        .flatMap(rowsOf)
+        .join(''),
+  );
   return [head, ...sections].join('\n');
 }

@@ -1,4 +1,7 @@
-/** `npm run freeze [-- --new-version EVENT]`: takes additions into the frozen files. It writes nothing if a change is breaking. */
+/**
+ * `npm run freeze [-- --new-version EVENT]`: takes additions into the frozen files. It writes nothing if a change is
+ * breaking.
+ */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,10 +15,14 @@ const since = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: rep
 const { files, refusals } = updatedFiles({ raised: values['new-version'], since });
 
 if (refusals.length > 0) {
-  process.stderr.write(`Nothing was written, because these changes break version 1:\n${refusals.map((one) => `  ${one}\n`).join('')}`);
+  process.stderr.write(
+    `Nothing was written, because these changes break version 1:\n${refusals.map((one) => `  ${one}\n`).join('')}`,
+  );
   process.exitCode = 1;
 } else {
   const changed = Object.entries(files).filter(([file, text]) => text !== textIn(file));
   for (const [file, text] of changed) writeFileSync(join(repositoryRoot, file), text);
-  process.stdout.write(changed.length === 0 ? 'The frozen files are current.\n' : `Wrote ${changed.map(([file]) => file).join(', ')}.\n`);
+  process.stdout.write(
+    changed.length === 0 ? 'The frozen files are current.\n' : `Wrote ${changed.map(([file]) => file).join(', ')}.\n`,
+  );
 }

@@ -7,11 +7,14 @@ const table = (heads: readonly string[], rows: readonly string[][]): string =>
 
 function optionsTable(): string {
   const groups = Map.groupBy(learningOptions, (option) => `${option.key} ${option.ways.join()}`);
-  return table(['key', 'values', ...ways.map(labelOf)], [...groups.values()].map((options) => {
-    const { key, ways: taking } = options[0]!;
-    const values = options.map(({ name }) => (name === key ? 'any' : labelOf(name)));
-    return [labelOf(key), values.join(', '), ...ways.map((way) => (taking.includes(way) ? 'yes' : ''))];
-  }));
+  return table(
+    ['key', 'values', ...ways.map(labelOf)],
+    [...groups.values()].map((options) => {
+      const { key, ways: taking } = options[0]!;
+      const values = options.map(({ name }) => (name === key ? 'any' : labelOf(name)));
+      return [labelOf(key), values.join(', '), ...ways.map((way) => (taking.includes(way) ? 'yes' : ''))];
+    }),
+  );
 }
 
 const refusalRows = refusals.map(({ one, other, reason, remedy }) => [one.label, other.label, reason, remedy]);

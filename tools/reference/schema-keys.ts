@@ -44,11 +44,17 @@ function valuesOf(json: JsonSchema): string[] {
   if (json.anyOf !== undefined) return [...new Set(json.anyOf.flatMap(valuesOf))];
   if (json.enum !== undefined) return json.enum.map((value) => `\`${String(value)}\``);
   switch (json.type) {
-    case 'array': return [json.items ? `list of (${valuesOf(json.items).join(', ')})`.replace(/\((\w+)\)$/u, '$1s') : 'list'];
-    case 'object': return ['map'];
-    case 'integer': case 'number': return [`${json.type}${rangeOf(json)}`];
-    case 'string': return [/(?:^|or )a ([a-z ]+) such as /u.exec(json.description ?? '')?.[1] ?? 'string'];
-    default: return [json.type ?? 'any value'];
+    case 'array':
+      return [json.items ? `list of (${valuesOf(json.items).join(', ')})`.replace(/\((\w+)\)$/u, '$1s') : 'list'];
+    case 'object':
+      return ['map'];
+    case 'integer':
+    case 'number':
+      return [`${json.type}${rangeOf(json)}`];
+    case 'string':
+      return [/(?:^|or )a ([a-z ]+) such as /u.exec(json.description ?? '')?.[1] ?? 'string'];
+    default:
+      return [json.type ?? 'any value'];
   }
 }
 

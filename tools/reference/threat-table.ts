@@ -1,4 +1,7 @@
-/** The table of threats (assets/operator/threats.yaml): how it is read, its page, and its comparison with the results of a run of tests. */
+/**
+ * The table of threats (assets/operator/threats.yaml): how it is read, its page, and its comparison with the results of
+ * a run of tests.
+ */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 
@@ -16,11 +19,15 @@ export interface ThreatTable {
   boundaries: { name: string; about: string; method: string; threats: Threat[] }[];
 }
 
-export const readThreats = (): ThreatTable => parse(readFileSync(new URL('../../assets/operator/threats.yaml', import.meta.url), 'utf8'));
+export const readThreats = (): ThreatTable =>
+  parse(readFileSync(new URL('../../assets/operator/threats.yaml', import.meta.url), 'utf8'));
 
-export const citationsOf = ({ boundaries }: ThreatTable): { id: string; file: string; title: string }[] => boundaries
-  .flatMap(({ threats }) => threats)
-  .flatMap(({ id, tests }) => Object.entries(tests).flatMap(([file, titles]) => titles.map((title) => ({ id, file, title }))));
+export const citationsOf = ({ boundaries }: ThreatTable): { id: string; file: string; title: string }[] =>
+  boundaries
+    .flatMap(({ threats }) => threats)
+    .flatMap(({ id, tests }) =>
+      Object.entries(tests).flatMap(([file, titles]) => titles.map((title) => ({ id, file, title }))),
+    );
 
 /** By file, the tests that the runner knew. */
 export type Results = ReadonlyMap<string, readonly { readonly name: string; readonly state: string }[]>;
@@ -28,11 +35,18 @@ export type Results = ReadonlyMap<string, readonly { readonly name: string; read
 /** The cited tests of the files that ran, which the runner did not know (`absent`) or skipped. */
 export function unconfirmed(table: ThreatTable, results: Results): { isAbsent: boolean; words: string }[] {
   return citationsOf(table).flatMap(({ id, file, title }) => {
-    const parts = title.split(/%[sdifjoO#$%]|\$\w+(?:\.\w+)*/u).map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
+    const parts = title
+      .split(/%[sdifjoO#$%]|\$\w+(?:\.\w+)*/u)
+      .map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
     const tests = results.get(file)?.filter(({ name }) => new RegExp(`^${parts.join('.*')}$`, 'su').test(name));
     if (tests === undefined || tests.some(({ state }) => state !== 'skipped')) return [];
     const isAbsent = tests.length === 0;
-    return [{ isAbsent, words: `threat ${id}: ${file} > ${title} ${isAbsent ? 'did not run' : 'was skipped on this machine'}` }];
+    return [
+      {
+        isAbsent,
+        words: `threat ${id}: ${file} > ${title} ${isAbsent ? 'did not run' : 'was skipped on this machine'}`,
+      },
+    ];
   });
 }
 
@@ -51,12 +65,25 @@ See the [runbook](../operate/runbook.md) for incidents, and [launch](../operate/
 export function threatsPage({ boundaries }: ThreatTable): string {
   const cell = (text: string): string => text.replaceAll('|', '\\|');
   const rowOf = ({ category, threat, control, remaining, tests }: Threat): string => {
-    const links = Object.entries(tests).map(([file, titles]) =>
-      `[${file.slice('test/'.length, -'.test.ts'.length)}](../../${file} "${titles.join('; ').replaceAll('"', '&quot;')}")`);
+    const links = Object.entries(tests).map(
+      ([file, titles]) =>
+        `[${file.slice('test/'.length, -'.test.ts'.length)}](../../${file} "${titles.join('; ').replaceAll('"', '&quot;')}")`,
+    );
     return `| ${[category, threat, control ?? '**None.**', remaining ?? '', links.join(', ')].map(cell).join(' | ')} |`;
   };
-  return [introduction, ...boundaries.map(({ name, about, method, threats }) => [
-    `## ${name}`, '', about, '', `| ${method} | threat | control | remaining risk | tests |`, '|---|---|---|---|---|',
-    ...threats.map(rowOf), '',
-  ].join('\n'))].join('\n');
+  return [
+    introduction,
+    ...boundaries.map(({ name, about, method, threats }) =>
+      [
+        `## ${name}`,
+        '',
+        about,
+        '',
+        `| ${method} | threat | control | remaining risk | tests |`,
+        '|---|---|---|---|---|',
+        ...threats.map(rowOf),
+        '',
+      ].join('\n'),
+    ),
+  ].join('\n');
 }

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { systems } from '../../src/actors/systems.ts';
 import { scenarioJsonSchemaText } from '../../src/scenario/json-schema.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
-import { readThreats, threatsPage } from './threat-table.ts';
 import { combinationsPage } from './combinations-page.ts';
 import { scenarioReference } from './scenario-reference.ts';
+import { readThreats, threatsPage } from './threat-table.ts';
 
 const registry = createRegistry(systems);
 writeFileSync(new URL('../../scenario.schema.json', import.meta.url), scenarioJsonSchemaText(registry));

@@ -2,8 +2,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
-import { idAt } from './lock.ts';
-import type { Lock } from './lock.ts';
+import { idAt, type Lock } from './lock.ts';
 
 /** The folders of packages in the lock, each with the parts of dist that hold its code. */
 export type Bundled = ReadonlyMap<string, readonly string[]>;
@@ -15,7 +14,8 @@ export function packageOfModule(lock: Lock, module: string): string | undefined 
   const folder = path.startsWith('\0')
     ? `node_modules/${path.slice(1).split('/')[0]}`
     : /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+(?!.*node_modules\/)/u.exec(path)?.[0].slice(0, -1);
-  if (folder !== undefined && !(folder in lock)) throw new Error(`A page bundles ${JSON.stringify(module)}, which is not in the lock.`);
+  if (folder !== undefined && !(folder in lock))
+    throw new Error(`A page bundles ${JSON.stringify(module)}, which is not in the lock.`);
   return folder;
 }
 
@@ -35,10 +35,16 @@ const ownPartOf = (text: string): string => text.split('# Licenses of bundled de
 
 /** A package's licence files; without any, its README from the heading of the licence on. */
 function licenceTextsIn(folder: string): string[] {
-  const read = (pattern: RegExp): string[] => readdirSync(folder).filter((name) => pattern.test(name)).sort()
-    .map((name) => readFileSync(join(folder, name), 'utf8').replaceAll('\r\n', '\n'));
+  const read = (pattern: RegExp): string[] =>
+    readdirSync(folder)
+      .filter((name) => pattern.test(name))
+      .sort()
+      .map((name) => readFileSync(join(folder, name), 'utf8').replaceAll('\r\n', '\n'));
   const files = read(/^(?:licen[cs]e|copying|notice)/iu).map(ownPartOf);
-  const texts = files.length > 0 ? files : read(/^readme/iu).flatMap((text) => /^#* *licen[cs]e\b.*copyright.*/imsu.exec(text) ?? []);
+  const texts =
+    files.length > 0
+      ? files
+      : read(/^readme/iu).flatMap((text) => /^#* *licen[cs]e\b.*copyright.*/imsu.exec(text) ?? []);
   return texts.map((text) => text.trim());
 }
 
@@ -51,7 +57,9 @@ export function noticesOf(root: string, lock: Lock, bundled: Bundled): string {
     const texts = licenceTextsIn(join(root, folder));
     if (texts.length === 0) throw new Error(`${idAt(lock, folder)} is bundled, but has no licence text to pass on.`);
     texts.push(...(filesWithNotices[folder] ?? []).map((name) => openingCommentOf(join(root, folder, name))));
-    return [`${idAt(lock, folder)} (${lock[folder]!.license}), in ${bundled.get(folder)!.join(', ')}`, ...texts].join('\n\n');
+    return [`${idAt(lock, folder)} (${lock[folder]!.license}), in ${bundled.get(folder)!.join(', ')}`, ...texts].join(
+      '\n\n',
+    );
   });
   return `${['The files of Orrery contain code of these packages.', ...sections].join(`\n\n${'='.repeat(80)}\n`)}\n`;
 }

@@ -1,12 +1,13 @@
-/** The last step of build.mjs: builds the pages, checks licences, writes SBOM and notices, and gives the packed files fixed modes. */
+/**
+ * The last step of build.mjs: builds the pages, checks licences, writes SBOM and notices, and gives the packed files
+ * fixed modes.
+ */
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
-import { moduleRecorder, noticesOf, packageOfModule } from './bundled.ts';
-import type { Bundled } from './bundled.ts';
+import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
 import { licenceProblems } from './licences.ts';
-import { installedIn, readLock } from './lock.ts';
-import type { Lock } from './lock.ts';
+import { installedIn, readLock, type Lock } from './lock.ts';
 import { sbomOf } from './sbom.ts';
 
 const pages = { 'dist/page': '', 'dist/pages/peer': 'peer', 'dist/pages/chat': 'chat' };
@@ -21,16 +22,24 @@ async function buildPages(lock: Lock): Promise<Bundled> {
       writeFileSync(join(place, path), bytes);
     }
     for (const folder of new Set(modules.map((module) => packageOfModule(lock, module)))) {
-      if (folder !== undefined) bundled.set(folder, [...bundled.get(folder) ?? [], place]);
+      if (folder !== undefined) bundled.set(folder, [...(bundled.get(folder) ?? []), place]);
     }
   }
   return bundled;
 }
 
-/** npm packs a file with its mode, which depends on the umask of the checkout. It drops only the write bits of group and others. */
+/**
+ * npm packs a file with its mode, which depends on the umask of the checkout. It drops only the write bits of group and
+ * others.
+ */
 function fixModes(): void {
   const { files } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly files: readonly string[] };
-  for (const path of globSync(['package.json', 'README.md', 'LICENSE', ...files.flatMap((pattern) => [pattern, `${pattern}/**`])])) {
+  for (const path of globSync([
+    'package.json',
+    'README.md',
+    'LICENSE',
+    ...files.flatMap((pattern) => [pattern, `${pattern}/**`]),
+  ])) {
     const status = statSync(path);
     const mode = dirname(path) === 'bin' ? 0o755 : 0o644;
     if (status.isFile() && (status.mode & 0o7755) !== mode) chmodSync(path, mode);

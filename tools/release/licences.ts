@@ -1,10 +1,18 @@
 /** Checks the licence that each locked package declares, as an SPDX expression (SPDX 2.3, annex D). */
 import parse from 'spdx-expression-parse';
-import { idAt, nameAt } from './lock.ts';
-import type { Lock } from './lock.ts';
+import { idAt, nameAt, type Lock } from './lock.ts';
 
 /** Permissive licences, which ask for no more than a notice. */
-const allowed: ReadonlySet<string> = new Set(['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'CC0-1.0', 'ISC', 'MIT', 'Unlicense']);
+const allowed: ReadonlySet<string> = new Set([
+  '0BSD',
+  'Apache-2.0',
+  'BSD-2-Clause',
+  'BSD-3-Clause',
+  'CC0-1.0',
+  'ISC',
+  'MIT',
+  'Unlicense',
+]);
 
 export interface Exception {
   readonly names: RegExp;
@@ -14,8 +22,16 @@ export interface Exception {
 
 /** Each holds only for packages that are neither installed with Orrery nor bundled into it. */
 const knownExceptions: readonly Exception[] = [
-  { names: /^lightningcss(?:-|$)/u, licence: 'MPL-2.0', reason: "vite's CSS minifier; the licence covers its files and not its output" },
-  { names: /^argparse$/u, licence: 'Python-2.0', reason: "js-yaml's command line, which dclint brings; permissive, with longer terms" },
+  {
+    names: /^lightningcss(?:-|$)/u,
+    licence: 'MPL-2.0',
+    reason: "vite's CSS minifier; the licence covers its files and not its output",
+  },
+  {
+    names: /^argparse$/u,
+    licence: 'Python-2.0',
+    reason: "js-yaml's command line, which dclint brings; permissive, with longer terms",
+  },
   { names: /^spdx-exceptions$/u, licence: 'CC-BY-3.0', reason: 'a list of names, which only this check reads' },
 ];
 
@@ -46,7 +62,11 @@ export function licenceProblems(lock: Lock, shipped: ReadonlySet<string>, except
     if (exception !== undefined) unused.delete(exception);
     const subject = `${idAt(lock, folder)} ${objection}`;
     if (shipped.has(folder)) problems.push(`${subject}, and users get it: replace it.`);
-    else if (exception === undefined) problems.push(`${subject}: replace it, or add an exception to tools/release/licences.ts.`);
+    else if (exception === undefined)
+      problems.push(`${subject}: replace it, or add an exception to tools/release/licences.ts.`);
   }
-  return [...problems, ...[...unused].map(({ names }) => `No package needs the exception for ${names.source}: remove it.`)];
+  return [
+    ...problems,
+    ...[...unused].map(({ names }) => `No package needs the exception for ${names.source}: remove it.`),
+  ];
 }

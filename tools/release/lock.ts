@@ -1,8 +1,7 @@
 /** What users install with Orrery, read from package-lock.json, which lists the packages of all platforms. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { neededBy } from '../../src/platform/release/installed-dependencies.ts';
-import type { Needs } from '../../src/platform/release/installed-dependencies.ts';
+import { neededBy, type Needs } from '../../src/platform/release/installed-dependencies.ts';
 
 export interface Locked extends Needs {
   /** Only where the folder has another name. */
@@ -24,7 +23,8 @@ export type Lock = Readonly<Record<string, Locked>>;
 export const readLock = (root: string): Lock =>
   (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { readonly packages: Lock }).packages;
 
-export const nameAt = (lock: Lock, folder: string): string => lock[folder]!.name ?? folder.split('node_modules/').at(-1)!;
+export const nameAt = (lock: Lock, folder: string): string =>
+  lock[folder]!.name ?? folder.split('node_modules/').at(-1)!;
 export const idAt = (lock: Lock, folder: string): string => `${nameAt(lock, folder)}@${lock[folder]!.version}`;
 
 /** Searches upwards, as Node does. */
@@ -34,13 +34,19 @@ function folderOf(lock: Lock, name: string, from: string): string | undefined {
   return from === '' ? undefined : folderOf(lock, name, from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/'))));
 }
 
-/** The folders of a package's direct dependencies. npm leaves an optional one out of the lock if it cannot fetch it, which throws here. */
+/**
+ * The folders of a package's direct dependencies. npm leaves an optional one out of the lock if it cannot fetch it,
+ * which throws here.
+ */
 export function dependenciesAt(lock: Lock, from: string, wanted: 'all' | 'required' = 'all'): string[] {
-  return [...neededBy(lock[from]!)].filter(([, { isOptional }]) => wanted === 'all' || !isOptional).map(([name]) => {
-    const folder = folderOf(lock, name, from);
-    if (folder === undefined) throw new Error(`package-lock.json lacks ${name}, which ${idAt(lock, from)} needs: run "npm install".`);
-    return folder;
-  });
+  return [...neededBy(lock[from]!)]
+    .filter(([, { isOptional }]) => wanted === 'all' || !isOptional)
+    .map(([name]) => {
+      const folder = folderOf(lock, name, from);
+      if (folder === undefined)
+        throw new Error(`package-lock.json lacks ${name}, which ${idAt(lock, from)} needs: run "npm install".`);
+      return folder;
+    });
 }
 
 function reached(lock: Lock, wanted: 'all' | 'required'): Set<string> {
@@ -50,7 +56,10 @@ function reached(lock: Lock, wanted: 'all' | 'required'): Set<string> {
   return folders;
 }
 
-/** The folders that an installation has, in order. npm's marks do not tell them, because they count workspaces and optional peers. */
+/**
+ * The folders that an installation has, in order. npm's marks do not tell them, because they count workspaces and
+ * optional peers.
+ */
 export function installedIn(lock: Lock): Map<string, { readonly isOptional: boolean }> {
   const required = reached(lock, 'required');
   return new Map([...reached(lock, 'all')].sort().map((folder) => [folder, { isOptional: !required.has(folder) }]));
@@ -59,12 +68,20 @@ export function installedIn(lock: Lock): Map<string, { readonly isOptional: bool
 const without = (entry: object, keys: readonly string[]): object =>
   Object.fromEntries(Object.entries(entry).filter(([key]) => !keys.includes(key)));
 
-/** package.json and package-lock.json of a project in which `npm ci` installs the tarball with exactly the locked dependencies. */
+/**
+ * package.json and package-lock.json of a project in which `npm ci` installs the tarball with exactly the locked
+ * dependencies.
+ */
 export function pinnedProject(lock: Lock, tarball: string, integrity: string): Readonly<Record<string, object>> {
   const [name, resolved] = ['orrery-installation', `file:${tarball}`];
   const dependencies = { orrery: resolved };
-  const installed = [...installedIn(lock)].map(([folder, { isOptional }]) =>
-    [folder, { ...without(lock[folder]!, ['dev', 'devOptional', 'optional', 'peer']), ...(isOptional ? { optional: true } : {}) }]);
+  const installed = [...installedIn(lock)].map(([folder, { isOptional }]) => [
+    folder,
+    {
+      ...without(lock[folder]!, ['dev', 'devOptional', 'optional', 'peer']),
+      ...(isOptional ? { optional: true } : {}),
+    },
+  ]);
   const packages = {
     '': { name, dependencies },
     'node_modules/orrery': { ...without(lock['']!, ['name', 'workspaces', 'devDependencies']), resolved, integrity },

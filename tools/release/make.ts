@@ -1,17 +1,28 @@
 /**
- * `npm run release -- --key FILE [--out FOLDER]`: makes the signed release folder of the current commit, and publishes nothing.
+ * `npm run release -- --key FILE [--out FOLDER]`: makes the signed release folder of the current commit, and publishes
+ * nothing.
  *
  * It builds in a fresh clone with a fresh node_modules, so that no untracked, ignored or edited file gets in.
  */
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { publicKeyIn, fingerprintOf } from '../../src/platform/release/ssh-signature.ts';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { idAt, installedIn, pinnedProject, readLock } from './lock.ts';
 import { signRelease, writeJson } from './sign.ts';
 
@@ -22,7 +33,8 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** Gives the key's fingerprint. */
 function checkKey(file: string): string {
   if (!existsSync(file)) throw new Error(`There is no key ${file}: make one with "ssh-keygen -t ed25519 -f ${file}".`);
-  if (realpathSync(file).startsWith(realpathSync('.') + sep)) throw new Error(`${file} could be committed: move it out of the checkout.`);
+  if (realpathSync(file).startsWith(realpathSync('.') + sep))
+    throw new Error(`${file} could be committed: move it out of the checkout.`);
   if ((statSync(file).mode & 0o077) !== 0) throw new Error(`Others have access to ${file}: run "chmod 600 ${file}".`);
   const key = publicKeyIn(execute('.', 'ssh-keygen', '-y', '-f', file));
   if (key === undefined) throw new Error(`${file} is not an Ed25519 key: make one with "ssh-keygen -t ed25519".`);
@@ -48,7 +60,12 @@ function build(commit: string, scratch: string, keyFile: string, out: string): s
   const project = pinnedProject(lock, tarball, `sha512-${hash('sha512', bytes, 'base64')}`);
   for (const [name, value] of Object.entries(project)) writeJson(join(release, name), value);
   const dependencies = [...new Set([...installedIn(lock).keys()].map((folder) => idAt(lock, folder)))].sort();
-  const facts = { version: lock['']!.version, commit, tar: { sha256: hash('sha256', gunzipSync(bytes)) }, dependencies };
+  const facts = {
+    version: lock['']!.version,
+    commit,
+    tar: { sha256: hash('sha256', gunzipSync(bytes)) },
+    dependencies,
+  };
   signRelease(release, unpacked, facts, keyFile);
   cpSync(release, out, { recursive: true });
   return hash('sha256', bytes);
@@ -65,7 +82,9 @@ function makeRelease(): void {
   const commit = execute('.', 'git', 'rev-parse', 'HEAD');
   const scratch = mkdtempSync(join(tmpdir(), 'orrery-release-'));
   try {
-    process.stdout.write(`release=${out} commit=${commit} sha256=${build(commit, scratch, values.key, out)} key=${key}\n`);
+    process.stdout.write(
+      `release=${out} commit=${commit} sha256=${build(commit, scratch, values.key, out)} key=${key}\n`,
+    );
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }

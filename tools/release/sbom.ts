@@ -1,8 +1,10 @@
-/** The software bill of materials, in CycloneDX 1.6 (ECMA-424). It has no time, tool version or platform, so its bytes are stable. */
+/**
+ * The software bill of materials, in CycloneDX 1.6 (ECMA-424). It has no time, tool version or platform, so its bytes
+ * are stable.
+ */
 import { hash } from 'node:crypto';
 import type { Bundled } from './bundled.ts';
-import { dependenciesAt, idAt, installedIn, nameAt } from './lock.ts';
-import type { Lock } from './lock.ts';
+import { dependenciesAt, idAt, installedIn, nameAt, type Lock } from './lock.ts';
 
 const purlAt = (lock: Lock, folder: string): string =>
   `pkg:npm/${nameAt(lock, folder).replace('@', '%40')}@${encodeURIComponent(lock[folder]!.version)}`;
@@ -12,7 +14,8 @@ function componentAt(lock: Lock, folder: string): object {
   const [name, group] = nameAt(lock, folder).split('/').toReversed();
   const purl = purlAt(lock, folder);
   const digest = /sha512-(\S+)/u.exec(integrity ?? '')?.[1];
-  const hashes = digest === undefined ? undefined : [{ alg: 'SHA-512', content: Buffer.from(digest, 'base64').toString('hex') }];
+  const hashes =
+    digest === undefined ? undefined : [{ alg: 'SHA-512', content: Buffer.from(digest, 'base64').toString('hex') }];
   return { 'bom-ref': purl, type: 'library', group, name, version, purl, hashes, licenses: [{ expression: license }] };
 }
 
@@ -31,7 +34,9 @@ export function sbomOf(lock: Lock, bundled: Bundled): string {
   const purlsAt = (folders: readonly string[]): string[] => distinct(folders.map((folder) => purlAt(lock, folder)));
   const all = distinct([...installed.keys(), ...bundled.keys()]);
   // npm may put one version into several folders.
-  const copies = [...Map.groupBy(all, (folder) => idAt(lock, folder))].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, folders]) => folders);
+  const copies = [...Map.groupBy(all, (folder) => idAt(lock, folder))]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, folders]) => folders);
 
   const components = copies.map((folders) => {
     const { os = [], cpu = [], libc = [], hasInstallScript } = lock[folders[0]!]!;
@@ -40,7 +45,9 @@ export function sbomOf(lock: Lock, bundled: Bundled): string {
     const isRequired = places.length > 0 || folders.some((folder) => installed.get(folder)?.isOptional === false);
     const script = hasInstallScript ? ['true'] : [];
     const facts = { installed: [String(isInstalled)], 'bundled-in': places, os, cpu, libc, 'install-script': script };
-    const properties = Object.entries(facts).flatMap(([name, values]) => values.map((value) => ({ name: `orrery:${name}`, value })));
+    const properties = Object.entries(facts).flatMap(([name, values]) =>
+      values.map((value) => ({ name: `orrery:${name}`, value })),
+    );
     return { ...componentAt(lock, folders[0]!), scope: isRequired ? 'required' : 'optional', properties };
   });
   const dependencies = [
@@ -50,7 +57,11 @@ export function sbomOf(lock: Lock, bundled: Bundled): string {
       dependsOn: purlsAt(folders.flatMap((folder) => (installed.has(folder) ? dependenciesAt(lock, folder) : []))),
     })),
   ];
-  const contents = { metadata: { component: { ...componentAt(lock, ''), type: 'application' } }, components, dependencies };
+  const contents = {
+    metadata: { component: { ...componentAt(lock, ''), type: 'application' } },
+    components,
+    dependencies,
+  };
   const serialNumber = `urn:uuid:${uuidOf(JSON.stringify(contents))}`;
   return `${JSON.stringify({ bomFormat: 'CycloneDX', specVersion: '1.6', serialNumber, version: 1, ...contents }, undefined, 2)}\n`;
 }

@@ -18,8 +18,9 @@ import type { OptionName, OptionValues } from './options.ts';
 
 /**
  * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
- * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of each one
- * of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's private state.
+ * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of
+ * each one of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's
+ * private state.
  */
 export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 
@@ -41,7 +42,9 @@ export interface Turn<Memory> {
   readonly memory?: Memory;
   /** The events that copies receive instead; if omitted, the copy receives the original event. */
   readonly give?: readonly Given[];
-  /** The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies. */
+  /**
+   * The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies.
+   */
   readonly say?: readonly AdversaryCommand[];
 }
 
@@ -65,7 +68,10 @@ export interface Overheard {
   readonly message: Message;
 }
 
-/** What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the world's. */
+/**
+ * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the
+ * world's.
+ */
 export type Sighting = {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -90,7 +96,10 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Message kinds that its tap delivers. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
-  /** Acts that the vaults of its nodes have besides those of the role, such as one that signs what the role's own refuses. */
+  /**
+   * Acts that the vaults of its nodes have besides those of the role, such as one that signs what the role's own
+   * refuses.
+   */
   readonly acts?: readonly AnyAct[];
   /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
   readonly isCurious?: boolean;
@@ -123,7 +132,10 @@ const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 export function defineAdversary<Memory extends Value>(definition: AdversaryDefinition<Memory>): AdversaryDefinition {
   const { name, tap, overhears } = definition;
   assert(namePattern.test(name), `adversary "${name}" is not in lower-case with dashes`);
-  assert((tap === 'own') === (overhears.length === 0), `adversary ${name} must have both a tap and messages to overhear, or neither`);
+  assert(
+    (tap === 'own') === (overhears.length === 0),
+    `adversary ${name} must have both a tap and messages to overhear, or neither`,
+  );
   return Object.freeze(definition) as unknown as AdversaryDefinition;
 }
 

@@ -14,23 +14,40 @@ const Sides = Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength
 export const optionSchemas = {
   factor: attackFields.factor.annotate(about('The factor by which the attack multiplies an update.')),
   deviation: attackFields.deviation.annotate(about('Standard deviation of the noise, for each coordinate.')),
-  deviations: attackFields.z.annotate(about('Distance from the honest mean in standard deviations; null: the most that stays hidden.')),
+  deviations: attackFields.z.annotate(
+    about('Distance from the honest mean in standard deviations; null: the most that stays hidden.'),
+  ),
   share: attackFields.share.annotate(about('Share of the coordinates that are not finite numbers; at least one is.')),
-  perturbation: attackFields.perturbation
-    .annotate(about('Against what the honest mean is moved: the standard deviations, its own unit vector, or its signs.')),
-  victim: attackFields.victim
-    .annotate(about('Which honest worker is copied, from 0 in id order; null: the one that differs most in the first round.')),
-  against: Schema.NullOr(attackFields.against).annotate(about('The rule that the attack is made for; null: chosen by training.aggregate.')),
-  evaluations: attackFields.evaluations.annotate(about('How many factors the line search tries against the rule in each round.')),
-  search: attackFields.search.annotate(about('line: the line search of ByzFL; wide: also six small factors, which it can step over.')),
-  lag: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 }))
-    .annotate(about('How many rounds old an update is that is sent again.')),
+  perturbation: attackFields.perturbation.annotate(
+    about('Against what the honest mean is moved: the standard deviations, its own unit vector, or its signs.'),
+  ),
+  victim: attackFields.victim.annotate(
+    about('Which honest worker is copied, from 0 in id order; null: the one that differs most in the first round.'),
+  ),
+  against: Schema.NullOr(attackFields.against).annotate(
+    about('The rule that the attack is made for; null: chosen by training.aggregate.'),
+  ),
+  evaluations: attackFields.evaluations.annotate(
+    about('How many factors the line search tries against the rule in each round.'),
+  ),
+  search: attackFields.search.annotate(
+    about('line: the line search of ByzFL; wide: also six small factors, which it can step over.'),
+  ),
+  lag: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })).annotate(
+    about('How many rounds old an update is that is sent again.'),
+  ),
   patience: DurationUs.annotate(about('How long it waits for what its tap may still bring.')),
   // These nodes are validated later, against the whole scenario; the error suggests the closest name.
-  sides: Schema.NullOr(Sides)
-    .annotate(about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.')),
-  sidesByView: Schema.Array(Sides).check(Schema.isMaxLength(64))
-    .annotate(about('For each of the first views, all peers with which each copy exchanges its votes. Other messages go by `sides`.')),
+  sides: Schema.NullOr(Sides).annotate(
+    about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.'),
+  ),
+  sidesByView: Schema.Array(Sides)
+    .check(Schema.isMaxLength(64))
+    .annotate(
+      about(
+        'For each of the first views, all peers with which each copy exchanges its votes. Other messages go by `sides`.',
+      ),
+    ),
 } as const;
 
 export type OptionName = keyof typeof optionSchemas;

@@ -10,10 +10,14 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob } from '../../ml/tasks/task-inputs.ts';
 import type { ResultSubmitted } from '../../protocols/asynchronous/messages.ts';
 import { asynchronousOptionsOf } from '../../protocols/asynchronous/options.ts';
-import { changedResult, defineAdversary, ownPrefix } from '../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryDefinition } from '../adversaries/define.ts';
-import { compute, send } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+} from '../adversaries/define.ts';
+import { compute, send, type IssuedCommand } from '../define.ts';
 
 const alone = { roles: ['async-worker'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
 const hit = (what: string): AdversaryCommand => ({ type: 'act', what });
@@ -30,29 +34,53 @@ export const spoilUpdateTask = defineLearningTask({
     if (how === 'shortened') return { update: context.write(context.read(update).slice(0, -1)) };
     // These bytes are NaN as a coordinate, and as the scale of a compressed block.
     if (how === 'not a number') return { update: context.write(new Uint8Array(update.bytes).fill(0xff)) };
-    return { update: context.write(bytesOfFloats(readVector(model, update, 'update', context).map((change) => -factor * change))) };
+    return {
+      update: context.write(
+        bytesOfFloats(readVector(model, update, 'update', context).map((change) => -factor * change)),
+      ),
+    };
   },
 });
 
 type Spoiler = { readonly key: string; readonly input: ValueMap; readonly held: InputEvent | null };
 
 /** Holds back the result of the worker's task until its own task has changed the update in it. */
-function spoiling(name: string, how: typeof Spoiling.Type, about: string, reads: AdversaryDefinition['reads'] = {}): AdversaryDefinition {
+function spoiling(
+  name: string,
+  how: typeof Spoiling.Type,
+  about: string,
+  reads: AdversaryDefinition['reads'] = {},
+): AdversaryDefinition {
   return defineAdversary<Spoiler>({
-    ...alone, name, about, reads,
+    ...alone,
+    name,
+    about,
+    reads,
     start({ config, options: { factor = 1 } }) {
       const { model, compression } = asynchronousOptionsOf(config);
-      return { key: how === 'negated' || compression === null ? 'train' : 'compress', input: { model, how, factor }, held: null };
+      return {
+        key: how === 'negated' || compression === null ? 'train' : 'compress',
+        input: { model, how, factor },
+        held: null,
+      };
     },
     hear(memory, { event }) {
       if (event.type !== 'computed' || event['key'] !== memory.key) return undefined;
       const input = { ...memory.input, update: (event['result'] as ValueMap)['update']! };
-      return { memory: { ...memory, held: event }, give: [], say: [compute(spoilUpdateTask.name, `${ownPrefix}spoil`, input)] };
+      return {
+        memory: { ...memory, held: event },
+        give: [],
+        say: [compute(spoilUpdateTask.name, `${ownPrefix}spoil`, input)],
+      };
     },
     notice(memory, event) {
       const [held, rested] = [memory.held!, { ...memory, held: null }];
       if (event.type !== 'computed') return { memory: rested, give: [{ copy: 0, event: held }] };
-      return { memory: rested, give: [{ copy: 0, event: changedResult(held, event['result'] as ValueMap) }], say: [hit(`${how} update`)] };
+      return {
+        memory: rested,
+        give: [{ copy: 0, event: changedResult(held, event['result'] as ValueMap) }],
+        say: [hit(`${how} update`)],
+      };
     },
   });
 }
@@ -69,7 +97,14 @@ const futureVersion = defineAdversary<null>({
   start: () => null,
   speak(_, command) {
     const sent = submittedBy(command);
-    return sent && { say: [send(sent.to, { ...sent.result, version: sent.result.version + 1_000_000 }), hit('claimed a future version')] };
+    return (
+      sent && {
+        say: [
+          send(sent.to, { ...sent.result, version: sent.result.version + 1_000_000 }),
+          hit('claimed a future version'),
+        ],
+      }
+    );
   },
 });
 
@@ -96,14 +131,20 @@ const stuffing = defineAdversary<null>({
   speak(_, command) {
     const sent = submittedBy(command);
     if (sent === undefined) return undefined;
-    const again = [0, -1, 1].map((shift) => send(sent.to, { ...sent.result, assignment: sent.result.assignment + shift }));
+    const again = [0, -1, 1].map((shift) =>
+      send(sent.to, { ...sent.result, assignment: sent.result.assignment + shift }),
+    );
     return { say: [command, ...again, hit('repeated an update')] };
   },
 });
 
 export const asynchronousAdversaries: readonly AdversaryDefinition[] = [
-  spoiling('async-sign-flip', 'negated', 'Sends a parameter server its negated update, multiplied by `factor`.', { factor: 1 }),
+  spoiling('async-sign-flip', 'negated', 'Sends a parameter server its negated update, multiplied by `factor`.', {
+    factor: 1,
+  }),
   spoiling('async-wrong-length', 'shortened', 'Sends a parameter server an update that is a byte too short.'),
   spoiling('async-non-finite', 'not a number', 'Sends a parameter server an update that is full of NaN.'),
-  futureVersion, tooLate, stuffing,
+  futureVersion,
+  tooLate,
+  stuffing,
 ];

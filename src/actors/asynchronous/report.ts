@@ -21,10 +21,13 @@ function read(): ReportReader {
       }
     },
     tables: () => ({
-      'async-workers': tableOf(['worker', 'updates', 'staleness'], [...workers.keys()].sort().map((worker) => {
-        const { applied, lag } = workers.get(worker)!;
-        return { worker, updates: applied, staleness: Math.round((100 * lag) / applied) / 100 };
-      })),
+      'async-workers': tableOf(
+        ['worker', 'updates', 'staleness'],
+        [...workers.keys()].sort().map((worker) => {
+          const { applied, lag } = workers.get(worker)!;
+          return { worker, updates: applied, staleness: Math.round((100 * lag) / applied) / 100 };
+        }),
+      ),
       'async-troubles': tableOf(['what', 'times', 'first'], troubles.values()),
     }),
     spans: () => [],
@@ -32,11 +35,23 @@ function read(): ReportReader {
 }
 
 export const asynchronousReport: ReportDefinition = {
-  facts: { section: 'asynchronous', keys: ['dataset', 'model', 'rounds', 'buffer', 'stalenessMax', 'aggregate', 'compression'] },
+  facts: {
+    section: 'asynchronous',
+    keys: ['dataset', 'model', 'rounds', 'buffer', 'stalenessMax', 'aggregate', 'compression'],
+  },
   charts: [],
   read,
   listings: [
-    { title: 'Updates by worker', data: 'async-workers', lead: 'How many updates of each worker are in the model, and their mean lag.' },
-    { title: 'Discarded updates and long waits', data: 'async-troubles', isInSummary: true, lead: 'By reason, with the first of each.' },
+    {
+      title: 'Updates by worker',
+      data: 'async-workers',
+      lead: 'How many updates of each worker are in the model, and their mean lag.',
+    },
+    {
+      title: 'Discarded updates and long waits',
+      data: 'async-troubles',
+      isInSummary: true,
+      lead: 'By reason, with the first of each.',
+    },
   ],
 };

@@ -1,156 +1,196 @@
 /**
- * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that the full buffer
- * makes. Only then does the sender get its verdict. Evaluation runs beside that.
+ * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
+ * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
  */
 import { deviceFailed } from '../../kernel/tasks.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineRole, observe, reject, roleSetup, send } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
 import * as serving from './serving.ts';
 import type { Server } from './serving.ts';
-import { stepOf } from './steps.ts';
-import type { AsynchronousEvent, EventOf } from './steps.ts';
+import { stepOf, type AsynchronousEvent, type EventOf } from './steps.ts';
 
 type Given = { readonly context: Server; readonly event: AsynchronousEvent };
 
-const isOf = (key: string) => ({ event }: Given): boolean => 'key' in event && event.key === key;
+const isOf =
+  (key: string) =>
+  ({ event }: Given): boolean =>
+    'key' in event && event.key === key;
 const isOfUpdate = isOf('update');
-const isLost = (key: string) => (given: Given): boolean =>
-  isOf(key)(given) && given.event.type === 'computeFailed' && given.event.reason === deviceFailed;
+const isLost =
+  (key: string) =>
+  (given: Given): boolean =>
+    isOf(key)(given) && given.event.type === 'computeFailed' && given.event.reason === deviceFailed;
 
 /** The substates of one that runs an action, and runs it again some time after it has gone to `pausing`. */
 const trying = <const Action extends string>(action: Action) =>
   ({ initial: 'trying', states: { trying: { entry: action }, pausing: { after: { retry: 'trying' } } } }) as const;
-const pausingIf = <const Guard extends string>(guard: Guard) => ({ guard, target: '.pausing', actions: 'noteFailure' }) as const;
+const pausingIf = <const Guard extends string>(guard: Guard) =>
+  ({ guard, target: '.pausing', actions: 'noteFailure' }) as const;
 const fromWorkers = <const Action extends string>(action: Action) =>
   [{ guard: 'isFromWorker', actions: action }, { actions: 'rejectStranger' }] as const;
 
-const machine = roleSetup<Server, AsynchronousEvent>().extend({
-  delays: {
-    retry: ({ context }) => periodMs(context.options.retryAfter),
-    patience: ({ context }) => periodMs(context.options.patience),
-  },
-  guards: {
-    isFromWorker: ({ context, event }) => 'from' in event && serving.isWorker(context, event.from),
-    isOfUpdate,
-    isOfEvaluation: isOf('evaluation'),
-    isLoadLost: isLost('load'),
-    isUpdateLost: isLost('update'),
-    isEvaluationLost: isLost('evaluation'),
-    isRefusedTask: ({ event }) => event.type === 'computeFailed' && event.reason !== deviceFailed,
-    isUnfit: (given) => isOfUpdate(given) && given.event.type === 'computed' && given.event.result !== null,
-    fillsBuffer: (given) => isOfUpdate(given) && given.context.buffer.length + 1 >= given.context.options.buffer,
-    isComplete: ({ context }) => serving.isComplete(context),
-    isNextRefused: ({ context }) => serving.isNextRefused(context),
-    hasDiverged: ({ context }) => serving.hasDiverged(context),
-    hasUpdate: ({ context }) => context.inbox.length > 0,
-    isEvaluationDue: ({ context }) => serving.isEvaluationDue(context),
-    isLastEvaluation: (given) => isOf('evaluation')(given) && given.context.evaluated!.version >= given.context.options.rounds,
-  },
-  actions: {
-    restore: stepOf(serving.restore), load: stepOf(serving.load), begin: stepOf(serving.begin),
-    answerRequest: stepOf(serving.answerRequest), takeBack: stepOf(serving.takeBack), release: stepOf(serving.release),
-    answerQuery: stepOf(serving.answerQuery), receive: stepOf(serving.receive), sift: stepOf(serving.sift), check: stepOf(serving.check),
-    discardChecked: stepOf(serving.discardChecked), saveEntry: stepOf(serving.saveEntry), keepEntry: stepOf(serving.keepEntry),
-    applyBuffer: stepOf(serving.applyBuffer), holdNext: stepOf(serving.holdNext), saveModel: stepOf(serving.saveModel),
-    publish: stepOf(serving.publish), evaluate: stepOf(serving.evaluate), report: stepOf(serving.report), watch: stepOf(serving.watch),
-    noteFailure: stepOf(serving.noteFailure), noteDivergence: stepOf(serving.noteDivergence), dismiss: stepOf(serving.dismiss),
-    finish: stepOf<Server>(({ commands }) => commands.push(observe('parameter-server-finished', {}))),
-    dismissSender: stepOf<Server, EventOf<'ResultQueried'>>(({ commands }, { from }) => {
-      commands.push(send(from, { kind: 'AssignmentsEnded' }));
-    }),
-    rejectStranger: stepOf<Server>(({ commands }) => commands.push(reject('notAWorker'))),
-  },
-}).createMachine({
-  id: 'parameter-server',
-  context: ({ input }) => serving.serverOf(input),
-  initial: 'starting',
-  states: {
-    starting: { on: { restored: { target: 'loading', actions: 'restore' } } },
-    loading: {
-      ...trying('load'),
-      on: {
-        computed: { target: 'serving', actions: 'begin' },
-        computeFailed: [pausingIf('isLoadLost'), { target: 'ended', actions: 'noteFailure' }],
-      },
+const machine = roleSetup<Server, AsynchronousEvent>()
+  .extend({
+    delays: {
+      retry: ({ context }) => periodMs(context.options.retryAfter),
+      patience: ({ context }) => periodMs(context.options.patience),
     },
-    serving: {
-      type: 'parallel',
-      on: {
-        AssignmentRequested: fromWorkers('answerRequest'),
-        AssignmentReturned: fromWorkers('takeBack'),
-        ResultSubmitted: fromWorkers('receive'),
-        ResultQueried: fromWorkers('answerQuery'),
-        linkDown: { actions: 'release' },
-        computeFailed: { guard: 'isRefusedTask', target: 'ended', actions: 'noteFailure' },
+    guards: {
+      isFromWorker: ({ context, event }) => 'from' in event && serving.isWorker(context, event.from),
+      isOfUpdate,
+      isOfEvaluation: isOf('evaluation'),
+      isLoadLost: isLost('load'),
+      isUpdateLost: isLost('update'),
+      isEvaluationLost: isLost('evaluation'),
+      isRefusedTask: ({ event }) => event.type === 'computeFailed' && event.reason !== deviceFailed,
+      isUnfit: (given) => isOfUpdate(given) && given.event.type === 'computed' && given.event.result !== null,
+      fillsBuffer: (given) => isOfUpdate(given) && given.context.buffer.length + 1 >= given.context.options.buffer,
+      isComplete: ({ context }) => serving.isComplete(context),
+      isNextRefused: ({ context }) => serving.isNextRefused(context),
+      hasDiverged: ({ context }) => serving.hasDiverged(context),
+      hasUpdate: ({ context }) => context.inbox.length > 0,
+      isEvaluationDue: ({ context }) => serving.isEvaluationDue(context),
+      isLastEvaluation: (given) =>
+        isOf('evaluation')(given) && given.context.evaluated!.version >= given.context.options.rounds,
+    },
+    actions: {
+      restore: stepOf(serving.restore),
+      load: stepOf(serving.load),
+      begin: stepOf(serving.begin),
+      answerRequest: stepOf(serving.answerRequest),
+      takeBack: stepOf(serving.takeBack),
+      release: stepOf(serving.release),
+      answerQuery: stepOf(serving.answerQuery),
+      receive: stepOf(serving.receive),
+      sift: stepOf(serving.sift),
+      check: stepOf(serving.check),
+      discardChecked: stepOf(serving.discardChecked),
+      saveEntry: stepOf(serving.saveEntry),
+      keepEntry: stepOf(serving.keepEntry),
+      applyBuffer: stepOf(serving.applyBuffer),
+      holdNext: stepOf(serving.holdNext),
+      saveModel: stepOf(serving.saveModel),
+      publish: stepOf(serving.publish),
+      evaluate: stepOf(serving.evaluate),
+      report: stepOf(serving.report),
+      watch: stepOf(serving.watch),
+      noteFailure: stepOf(serving.noteFailure),
+      noteDivergence: stepOf(serving.noteDivergence),
+      dismiss: stepOf(serving.dismiss),
+      finish: stepOf<Server>(({ commands }) => commands.push(observe('parameter-server-finished', {}))),
+      dismissSender: stepOf<Server, EventOf<'ResultQueried'>>(({ commands }, { from }) => {
+        commands.push(send(from, { kind: 'AssignmentsEnded' }));
+      }),
+      rejectStranger: stepOf<Server>(({ commands }) => commands.push(reject('notAWorker'))),
+    },
+  })
+  .createMachine({
+    id: 'parameter-server',
+    context: ({ input }) => serving.serverOf(input),
+    initial: 'starting',
+    states: {
+      starting: { on: { restored: { target: 'loading', actions: 'restore' } } },
+      loading: {
+        ...trying('load'),
+        on: {
+          computed: { target: 'serving', actions: 'begin' },
+          computeFailed: [pausingIf('isLoadLost'), { target: 'ended', actions: 'noteFailure' }],
+        },
       },
-      states: {
-        updates: {
-          initial: 'idle',
-          states: {
-            idle: {
-              always: [
-                { guard: 'isComplete', target: 'complete' },
-                { guard: 'hasDiverged', target: '#parameter-server.ended', actions: 'noteDivergence' },
-                { guard: 'isNextRefused', actions: 'sift' },
-                { guard: 'hasUpdate', target: 'checking' },
-              ],
-            },
-            checking: {
-              ...trying('check'),
-              on: {
-                computed: [
-                  { guard: 'isUnfit', target: 'idle', actions: 'discardChecked' },
-                  { guard: 'fillsBuffer', target: 'applying' },
-                  { guard: 'isOfUpdate', target: 'buffering' },
+      serving: {
+        type: 'parallel',
+        on: {
+          AssignmentRequested: fromWorkers('answerRequest'),
+          AssignmentReturned: fromWorkers('takeBack'),
+          ResultSubmitted: fromWorkers('receive'),
+          ResultQueried: fromWorkers('answerQuery'),
+          linkDown: { actions: 'release' },
+          computeFailed: { guard: 'isRefusedTask', target: 'ended', actions: 'noteFailure' },
+        },
+        states: {
+          updates: {
+            initial: 'idle',
+            states: {
+              idle: {
+                always: [
+                  { guard: 'isComplete', target: 'complete' },
+                  { guard: 'hasDiverged', target: '#parameter-server.ended', actions: 'noteDivergence' },
+                  { guard: 'isNextRefused', actions: 'sift' },
+                  { guard: 'hasUpdate', target: 'checking' },
                 ],
-                computeFailed: pausingIf('isUpdateLost'),
+              },
+              checking: {
+                ...trying('check'),
+                on: {
+                  computed: [
+                    { guard: 'isUnfit', target: 'idle', actions: 'discardChecked' },
+                    { guard: 'fillsBuffer', target: 'applying' },
+                    { guard: 'isOfUpdate', target: 'buffering' },
+                  ],
+                  computeFailed: pausingIf('isUpdateLost'),
+                },
+              },
+              buffering: {
+                ...trying('saveEntry'),
+                on: { saved: { target: 'idle', actions: 'keepEntry' }, saveFailed: '.pausing' },
+              },
+              applying: {
+                ...trying('applyBuffer'),
+                on: {
+                  computed: { guard: 'isOfUpdate', target: 'saving', actions: 'holdNext' },
+                  computeFailed: pausingIf('isUpdateLost'),
+                },
+              },
+              saving: {
+                ...trying('saveModel'),
+                on: { saved: { target: 'idle', actions: 'publish' }, saveFailed: '.pausing' },
+              },
+              complete: {},
+            },
+          },
+          evaluation: {
+            initial: 'resting',
+            states: {
+              resting: { always: { guard: 'isEvaluationDue', target: 'evaluating' } },
+              evaluating: {
+                ...trying('evaluate'),
+                on: {
+                  computed: [
+                    { guard: 'isLastEvaluation', target: '#parameter-server.ended', actions: ['report', 'finish'] },
+                    { guard: 'isOfEvaluation', target: 'resting', actions: 'report' },
+                  ],
+                  computeFailed: pausingIf('isEvaluationLost'),
+                },
               },
             },
-            buffering: { ...trying('saveEntry'), on: { saved: { target: 'idle', actions: 'keepEntry' }, saveFailed: '.pausing' } },
-            applying: {
-              ...trying('applyBuffer'),
-              on: { computed: { guard: 'isOfUpdate', target: 'saving', actions: 'holdNext' }, computeFailed: pausingIf('isUpdateLost') },
-            },
-            saving: { ...trying('saveModel'), on: { saved: { target: 'idle', actions: 'publish' }, saveFailed: '.pausing' } },
-            complete: {},
           },
-        },
-        evaluation: {
-          initial: 'resting',
-          states: {
-            resting: { always: { guard: 'isEvaluationDue', target: 'evaluating' } },
-            evaluating: {
-              ...trying('evaluate'),
-              on: {
-                computed: [
-                  { guard: 'isLastEvaluation', target: '#parameter-server.ended', actions: ['report', 'finish'] },
-                  { guard: 'isOfEvaluation', target: 'resting', actions: 'report' },
-                ],
-                computeFailed: pausingIf('isEvaluationLost'),
-              },
-            },
+          watch: {
+            initial: 'watching',
+            states: { watching: { after: { patience: { target: 'watching', reenter: true, actions: 'watch' } } } },
           },
-        },
-        watch: {
-          initial: 'watching',
-          states: { watching: { after: { patience: { target: 'watching', reenter: true, actions: 'watch' } } } },
         },
       },
+      ended: {
+        entry: 'dismiss',
+        on: { AssignmentRequested: fromWorkers('dismissSender'), ResultQueried: fromWorkers('dismissSender') },
+      },
     },
-    ended: { entry: 'dismiss', on: { AssignmentRequested: fromWorkers('dismissSender'), ResultQueried: fromWorkers('dismissSender') } },
-  },
-});
+  });
 
 export const parameterServer = defineRole({
   name: 'parameter-server',
-  about: 'Gives its newest model to workers that are free, and applies their updates in buffers, without waiting for any of them.',
+  about:
+    'Gives its newest model to workers that are free, and applies their updates in buffers, without waiting for any of them.',
   machine,
   protocols: [asynchronousProtocol],
   knows: ['async-worker'],
-  tasks: [...learnerTasks, ...[checkUpdateTask, applyBufferTask, readTallyTask].map((task) => task.checkedBy(acceptanceOf))],
+  tasks: [
+    ...learnerTasks,
+    ...[checkUpdateTask, applyBufferTask, readTallyTask].map((task) => task.checkedBy(acceptanceOf)),
+  ],
   ticks: true,
 });

@@ -7,15 +7,36 @@ import { counted } from '../../kernel/plain-words.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { BufferApplied } from '../../protocols/asynchronous/invariants.ts';
-import { asynchronousOptionsOf, formOf, takesOneEach } from '../../protocols/asynchronous/options.ts';
-import type { AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
-import { entryKey, modelKey, nameOfModel, serverStateIn } from '../../protocols/asynchronous/records.ts';
-import type { Entry, SavedModel, Submission } from '../../protocols/asynchronous/records.ts';
-import { assignmentsAbove, isAwaited, refusalOfVersion } from '../../protocols/asynchronous/rules.ts';
-import type { Assignment, Refusal } from '../../protocols/asynchronous/rules.ts';
+import {
+  asynchronousOptionsOf,
+  formOf,
+  takesOneEach,
+  type AsynchronousOptions,
+} from '../../protocols/asynchronous/options.ts';
+import {
+  entryKey,
+  modelKey,
+  nameOfModel,
+  serverStateIn,
+  type Entry,
+  type SavedModel,
+  type Submission,
+} from '../../protocols/asynchronous/records.ts';
+import {
+  assignmentsAbove,
+  isAwaited,
+  refusalOfVersion,
+  type Assignment,
+  type Refusal,
+} from '../../protocols/asynchronous/rules.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
-import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../protocols/learning/learner/observations.ts';
+import {
+  roundEvaluated,
+  roundFinished,
+  roundOpened,
+  taskFailed,
+} from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
 import { compute, observe, reject, save, send } from '../define.ts';
@@ -25,7 +46,9 @@ import type { EventOf, Step } from './steps.ts';
 export interface Server {
   readonly options: AsynchronousOptions;
   readonly incarnation: number;
-  /** `model`, `buffer` and `counted` are always on the disk. The model is null only until the first weights are drawn. */
+  /**
+   * `model`, `buffer` and `counted` are always on the disk. The model is null only until the first weights are drawn.
+   */
   model: SavedModel | null;
   buffer: readonly Entry[];
   /** By worker, the last assignment that counted, or 0. */
@@ -41,7 +64,9 @@ export interface Server {
   waiting: readonly NodeId[];
   /** The model whose evaluation began last. */
   evaluated: { readonly version: number; readonly weights: BlobRef } | null;
-  /** The weights whose evaluation ended last. They are the model of a run that stops now, so they must not be collected. */
+  /**
+   * The weights whose evaluation ended last. They are the model of a run that stops now, so they must not be collected.
+   */
   reported: BlobRef | null;
   /** How many periods of `patience` have ended since the last step. */
   idlePeriods: number;
@@ -54,15 +79,29 @@ type Serving = Step<Server>;
 export function serverOf({ config, incarnation }: StartInput): Server {
   const options = asynchronousOptionsOf(config);
   return {
-    options, incarnation, model: null, buffer: [], counted: Object.fromEntries(learnersOf(options).map((worker) => [worker, 0])),
-    inbox: [], next: null, latest: {}, training: {}, waiting: [], evaluated: null, reported: null, idlePeriods: 0, unfit: {},
+    options,
+    incarnation,
+    model: null,
+    buffer: [],
+    counted: Object.fromEntries(learnersOf(options).map((worker) => [worker, 0])),
+    inbox: [],
+    next: null,
+    latest: {},
+    training: {},
+    waiting: [],
+    evaluated: null,
+    reported: null,
+    idlePeriods: 0,
+    unfit: {},
   };
 }
 
 export const isComplete = ({ model, options }: Server): boolean => model!.version >= options.rounds;
 export const isWorker = (server: Server, node: NodeId): boolean => Object.hasOwn(server.counted, node);
-const holds = (entries: readonly Submission[], sender: NodeId): boolean => entries.some(({ worker }) => worker === sender);
-const hasHadItsTurn = ({ options, buffer }: Server, worker: NodeId): boolean => takesOneEach(options.aggregate) && holds(buffer, worker);
+const holds = (entries: readonly Submission[], sender: NodeId): boolean =>
+  entries.some(({ worker }) => worker === sender);
+const hasHadItsTurn = ({ options, buffer }: Server, worker: NodeId): boolean =>
+  takesOneEach(options.aggregate) && holds(buffer, worker);
 const awaits = ({ latest, counted: last, incarnation }: Server, worker: NodeId, assignment: number): boolean =>
   isAwaited({ latest: latest[worker], counted: last[worker]!, incarnation }, assignment);
 const taskInput = (input: object): ValueMap => input as ValueMap;
@@ -75,12 +114,25 @@ export function restore({ context }: Serving, { records }: EventOf<'restored'>):
 
 export function load({ context: { options, model }, commands }: Serving): void {
   if (model === null) commands.push(firstWeightsCommand(options, 'load'));
-  else commands.push(compute(readTallyTask.name, 'load', { model: options.model, workers: options.learners.count, tally: model.tally }));
+  else
+    commands.push(
+      compute(readTallyTask.name, 'load', {
+        model: options.model,
+        workers: options.learners.count,
+        tally: model.tally,
+      }),
+    );
 }
 
 export function begin({ context, commands }: Serving, { result }: EventOf<'computed'>): void {
   const tally = context.model === null ? [] : (result as readonly number[]);
-  context.model ??= { version: 0, weights: (result as { weights: BlobRef }).weights, before: null, state: null, tally: null };
+  context.model ??= {
+    version: 0,
+    weights: (result as { weights: BlobRef }).weights,
+    before: null,
+    state: null,
+    tally: null,
+  };
   const last = Object.fromEntries(learnersOf(context.options).map((worker, index) => [worker, tally[index] ?? 0]));
   for (const { worker, assignment } of context.buffer) last[worker] = Math.max(last[worker] ?? 0, assignment);
   context.counted = last;
@@ -96,7 +148,8 @@ function assign({ context, commands, mono }: Serving): void {
   if (context.waiting.length === 0 || isComplete(context)) return;
   const { options, model, incarnation } = context;
   const training = Object.fromEntries(Object.entries(context.training).filter(([, untilUs]) => untilUs > mono));
-  const chosen = context.waiting.filter((worker) => !hasHadItsTurn(context, worker))
+  const chosen = context.waiting
+    .filter((worker) => !hasHadItsTurn(context, worker))
     .slice(0, options.concurrency - Object.keys(training).length);
   if (chosen.length === 0) return;
   const [{ version, weights }, latest] = [model!, { ...context.latest }];
@@ -120,7 +173,8 @@ export function answerRequest(step: Serving, { from, message: { after } }: Event
   const { context, commands } = step;
   const latest = context.latest[from];
   if (latest?.isOpen === true) {
-    if (latest.number !== after) return void commands.push(send(from, { kind: 'AssignmentPending', assignment: latest.number }));
+    if (latest.number !== after)
+      return void commands.push(send(from, { kind: 'AssignmentPending', assignment: latest.number }));
     close(step, from, latest);
   }
   if (!context.waiting.includes(from) && !holds(context.inbox, from)) context.waiting = [...context.waiting, from];
@@ -153,13 +207,17 @@ function judgeAgain({ context, commands }: Serving, worker: NodeId, assignment: 
 }
 
 export function answerQuery(step: Serving, { from, message: { assignment, copies } }: EventOf<'ResultQueried'>): void {
-  if (awaits(step.context, from, assignment)) step.commands.push(send(from, { kind: 'ResultMissed', assignment, copies }));
+  if (awaits(step.context, from, assignment))
+    step.commands.push(send(from, { kind: 'ResultMissed', assignment, copies }));
   else judgeAgain(step, from, assignment);
 }
 
 function tell({ commands }: Serving, { worker, assignment }: Submission, { reason, words }: Refusal): void {
   const sentence = `The update of ${worker} was discarded: ${words}.`;
-  commands.push(observe('result-discarded', { worker, assignment, reason, words: sentence }), reject(reason, { from: worker }));
+  commands.push(
+    observe('result-discarded', { worker, assignment, reason, words: sentence }),
+    reject(reason, { from: worker }),
+  );
 }
 
 /** The sender of a judged update is idle, so it need not ask for the next assignment. */
@@ -174,12 +232,16 @@ function discard(step: Serving, submission: Submission, refusal: Refusal): void 
   settle(step, submission, false);
 }
 
-export function receive(step: Serving, { from, message: { assignment, version, update } }: EventOf<'ResultSubmitted'>): void {
+export function receive(
+  step: Serving,
+  { from, message: { assignment, version, update } }: EventOf<'ResultSubmitted'>,
+): void {
   const { context } = step;
   const [submission, latest] = [{ worker: from, assignment, version, update }, context.latest[from]];
   if (!awaits(context, from, assignment)) {
     const isRepeated = assignment === context.counted[from] || assignment === latest?.number;
-    if (!isRepeated) tell(step, submission, { reason: 'notAssigned', words: `the worker has no open assignment ${assignment}` });
+    if (!isRepeated)
+      tell(step, submission, { reason: 'notAssigned', words: `the worker has no open assignment ${assignment}` });
     return judgeAgain(step, from, assignment);
   }
   close(step, from, { number: assignment, version: latest?.version ?? version });
@@ -188,11 +250,15 @@ export function receive(step: Serving, { from, message: { assignment, version, u
 }
 
 function refusalOfEntry(server: Server, { worker, version }: Submission): Refusal | undefined {
-  if (hasHadItsTurn(server, worker)) return { reason: 'secondInBuffer', words: 'under a robust rule a buffer takes one of each worker' };
+  if (hasHadItsTurn(server, worker))
+    return { reason: 'secondInBuffer', words: 'under a robust rule a buffer takes one of each worker' };
   return refusalOfVersion(version, server.latest[worker]!.version, server.model!.version, server.options.stalenessMax);
 }
 
-/** Staleness is judged here and not on arrival, because the model cannot change between this step and the update's verdict. */
+/**
+ * Staleness is judged here and not on arrival, because the model cannot change between this step and the update's
+ * verdict.
+ */
 export function sift(step: Serving): void {
   const { context } = step;
   for (const submission of context.inbox) {
@@ -203,7 +269,8 @@ export function sift(step: Serving): void {
   assign(step);
 }
 
-export const isNextRefused = (server: Server): boolean => server.inbox.length > 0 && refusalOfEntry(server, server.inbox[0]!) !== undefined;
+export const isNextRefused = (server: Server): boolean =>
+  server.inbox.length > 0 && refusalOfEntry(server, server.inbox[0]!) !== undefined;
 
 export function check({ context: { options, inbox }, commands }: Serving): void {
   commands.push(compute(checkUpdateTask.name, 'update', taskInput({ ...formOf(options), update: inbox[0]!.update })));
@@ -243,7 +310,9 @@ function acknowledge(step: Serving): void {
   const submission = context.inbox[0]!;
   const { worker, assignment } = submission;
   [context.counted, context.unfit] = [{ ...context.counted, [worker]: assignment }, {}];
-  commands.push(observe('result-counted', { worker, assignment, version: context.model!.version, buffered: context.buffer.length }));
+  commands.push(
+    observe('result-counted', { worker, assignment, version: context.model!.version, buffered: context.buffer.length }),
+  );
   settle(step, submission, true);
   assign(step);
 }
@@ -258,18 +327,33 @@ const fullBuffer = ({ buffer, inbox }: Server): Submission[] =>
 
 export function applyBuffer({ context, commands }: Serving): void {
   const [{ options }, { version, weights, before, state, tally }] = [context, context.model!];
-  commands.push(compute(applyBufferTask.name, 'update', taskInput({
-    ...formOf(options), ...mergeFields(options, version + 1, state), round: version + 1, weights, before, tally,
-    workers: options.learners.count, rule: options.aggregate, exponent: options.stalenessExponent, updates: fullBuffer(context),
-    ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
-  })));
+  commands.push(
+    compute(
+      applyBufferTask.name,
+      'update',
+      taskInput({
+        ...formOf(options),
+        ...mergeFields(options, version + 1, state),
+        round: version + 1,
+        weights,
+        before,
+        tally,
+        workers: options.learners.count,
+        rule: options.aggregate,
+        exponent: options.stalenessExponent,
+        updates: fullBuffer(context),
+        ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
+      }),
+    ),
+  );
 }
 
 export function holdNext({ context }: Serving, { result }: EventOf<'computed'>): void {
   context.next = result as SavedModel;
 }
 
-export const saveModel = ({ context: { next }, commands }: Serving): void => void commands.push(save(modelKey(next!.version), next));
+export const saveModel = ({ context: { next }, commands }: Serving): void =>
+  void commands.push(save(modelKey(next!.version), next));
 
 /** Workers see a version only once it is on the disk, so that no restart takes one back. */
 export function publish(step: Serving): void {
@@ -279,7 +363,11 @@ export function publish(step: Serving): void {
   const staleness = updates.reduce((sum, { version }) => sum + round - 1 - version, 0) / updates.length;
   const applied: BufferApplied = { round, updates, staleness, stalenessMax, takesOneEach: takesOneEach(aggregate) };
   [context.model, context.next, context.buffer, context.idlePeriods] = [context.next, null, [], 0];
-  commands.push(observe('buffer-applied', applied), roundFinished(round), ...(isComplete(context) ? [] : [roundOpened(round + 1)]));
+  commands.push(
+    observe('buffer-applied', applied),
+    roundFinished(round),
+    ...(isComplete(context) ? [] : [roundOpened(round + 1)]),
+  );
   acknowledge(step);
 }
 
@@ -288,7 +376,9 @@ export function publish(step: Serving): void {
 /** A version that is made during an evaluation may be passed over for a later one. */
 export function isEvaluationDue(server: Server): boolean {
   const [{ version }, { evaluateEvery }, last] = [server.model!, server.options, server.evaluated?.version ?? 0];
-  return version > last && (isComplete(server) || Math.floor(version / evaluateEvery) > Math.floor(last / evaluateEvery));
+  return (
+    version > last && (isComplete(server) || Math.floor(version / evaluateEvery) > Math.floor(last / evaluateEvery))
+  );
 }
 
 export function evaluate({ context, commands }: Serving): void {
@@ -323,7 +413,9 @@ const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
 
 function noteStop({ context, commands }: Serving, reason: string): void {
   const round = roundOf(context);
-  commands.push(observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` }));
+  commands.push(
+    observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` }),
+  );
 }
 
 export function noteFailure(step: Serving, { task, reason }: EventOf<'computeFailed'>): void {

@@ -1,13 +1,15 @@
+import type { Micros } from '../../kernel/time.ts';
 /** What the charts of server and worker share. */
 import type { AsynchronousMessage } from '../../protocols/asynchronous/messages.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { act } from '../define.ts';
-import type { IssuedCommand, RoleAction, RoleEvent } from '../define.ts';
+import { act, type IssuedCommand, type RoleAction, type RoleEvent } from '../define.ts';
 
 export type AsynchronousEvent = RoleEvent<AsynchronousMessage>;
 export type EventOf<Type extends AsynchronousEvent['type']> = Extract<AsynchronousEvent, { type: Type }>;
 
-/** A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing inside them. */
+/**
+ * A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing
+ * inside them.
+ */
 export interface Step<Context> {
   readonly context: Context;
   readonly commands: IssuedCommand[];

@@ -9,19 +9,16 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { cutShardTask } from '../../ml/tasks/shard-tasks.ts';
 import { trainTask } from '../../ml/tasks/training-tasks.ts';
-import type { ModelGiven, UpdateWanted } from '../../protocols/chain/training/messages.ts';
-import { chainTrainingOptionsOf } from '../../protocols/chain/training/options.ts';
-import type { ChainTrainingOptions } from '../../protocols/chain/training/options.ts';
-import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
 import type { ActionOf } from '../../protocols/chain/ledger/transactions.ts';
+import type { ModelGiven, UpdateWanted } from '../../protocols/chain/training/messages.ts';
+import { chainTrainingOptionsOf, type ChainTrainingOptions } from '../../protocols/chain/training/options.ts';
+import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
 import { compute } from '../define.ts';
 import { roleTasks } from '../learning/tasks.ts';
 import { clientRole } from './client/chart.ts';
 import { patienceTicks } from './client/follower.ts';
-import { firstView, jobProved, nodesOf, pollJob, takeJobName } from './client/job.ts';
-import type { JobView } from './client/job.ts';
-import { definePart } from './client/part.ts';
-import type { Happened, Own } from './client/part.ts';
+import { firstView, jobProved, nodesOf, pollJob, takeJobName, type JobView } from './client/job.ts';
+import { definePart, type Happened, type Own } from './client/part.ts';
 import type { Step } from './client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from './client/wallet.ts';
 
@@ -57,7 +54,9 @@ function work(step: Step, own: Own<State>): void {
   if (share === null) {
     if (failed === 0) return;
     own.set({ working: { round: 0, base: '' } });
-    return void step.commands.push(compute(cutShardTask.name, 'shard', { model, train, seed, partition, workers, worker }));
+    return void step.commands.push(
+      compute(cutShardTask.name, 'shard', { model, train, seed, partition, workers, worker }),
+    );
   }
   if (job?.status !== 'open' || share.samples === 0 || Math.max(failed, trained?.round ?? 0) > job.round) return;
   if (weights?.blob !== job.model) {
@@ -96,17 +95,33 @@ function contribute(step: Step, state: State): void {
   const pending = pendingOf(account)[0]?.transaction.action as ActionOf<'contribute'> | undefined;
   if (pending !== undefined && !isOpen(pending.round)) return withdrawLate(step, account, shownAt, 'roundClosed');
   if (trained === null || !isOpen(trained.round) || account.purse.taken > trained.round || !mayOrder(account)) return;
-  const { round, base, update: { blob: update } } = trained;
+  const {
+    round,
+    base,
+    update: { blob: update },
+  } = trained;
   const samples = optionsOf(state).samplesEach ?? share!.samples;
-  placeAction(step, account.name, { number: round, label: null }, { type: 'contribute', job: id, round, base, update, samples });
+  placeAction(
+    step,
+    account.name,
+    { number: round, label: null },
+    { type: 'contribute', job: id, round, base, update, samples },
+  );
 }
 
 const contributing = definePart<State>({
   name: 'contributing',
   initial: ({ config }) => ({
-    ...firstView(nodesOf(config, 'sponsor')[0]!), options: chainTrainingOptionsOf(config) as unknown as ValueMap,
+    ...firstView(nodesOf(config, 'sponsor')[0]!),
+    options: chainTrainingOptionsOf(config) as unknown as ValueMap,
     contributors: nodesOf(config, 'contributor'),
-    share: null, weights: null, wanted: null, working: null, failed: -1, trained: null, givenAt: 0,
+    share: null,
+    weights: null,
+    wanted: null,
+    working: null,
+    failed: -1,
+    trained: null,
+    givenAt: 0,
   }),
   accounts: ({ sponsor }, self) => ({ own: [self], others: [sponsor] }),
   start: (_, own, [sponsorKey]) => own.set({ sponsorKey: sponsorKey! }),
@@ -126,7 +141,8 @@ const contributing = definePart<State>({
     },
     UpdateWanted(step, own, from, { round }: UpdateWanted) {
       const { sponsor, trained, givenAt } = own.state;
-      if (from === sponsor && trained?.round === round && step.context.ticks > givenAt + 1) giveUpdate(step, own, trained);
+      if (from === sponsor && trained?.round === round && step.context.ticks > givenAt + 1)
+        giveUpdate(step, own, trained);
     },
   },
 });

@@ -1,7 +1,6 @@
 /** The chain's tab in the explorer. */
 import type { ViewDefinition, ViewPage } from '../system-view.ts';
-import { chainOf } from './explorer/cells.ts';
-import type { Chain } from './explorer/cells.ts';
+import { chainOf, type Chain } from './explorer/cells.ts';
 import { blocksPage, epochPage, oneViewPage, validatorsPage } from './explorer/consensus-pages.ts';
 import { History } from './explorer/history.ts';
 import { accountPage, accountsPage, eventsPage, proofsPage, transactionsPage } from './explorer/ledger-pages.ts';
@@ -29,6 +28,9 @@ export const chainView: ViewDefinition = {
   read(byzantine) {
     const history = new History(byzantine);
     let chain: Chain | undefined;
-    return { observation: (observation) => history.observe(observation), page: (path) => pageAt((chain ??= chainOf(history)), path) };
+    return {
+      observation: (observation) => history.observe(observation),
+      page: (path) => pageAt((chain ??= chainOf(history)), path),
+    };
   },
 };

@@ -1,33 +1,42 @@
 /**
- * The role `sponsor`: it posts a job, hands out its models, and closes each round with the updates that the chain names.
+ * The role `sponsor`: it posts a job, hands out its models, and closes each round with the updates that the chain
+ * names.
  *
  * Proofs tell it where the job stands, so after a restart it needs only its wallet and its models.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { vectorBytesOf } from '../../protocols/chain/training/messages.ts';
-import type { ModelWanted, UpdateGiven } from '../../protocols/chain/training/messages.ts';
+import { contributionsKey, jobKey, type Contribution, type JobEntry } from '../../protocols/chain/ledger/entries.ts';
+import { vectorBytesOf, type ModelWanted, type UpdateGiven } from '../../protocols/chain/training/messages.ts';
 import { chainTrainingOptionsOf } from '../../protocols/chain/training/options.ts';
 import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
-import { contributionsKey, jobKey } from '../../protocols/chain/ledger/entries.ts';
-import type { Contribution, JobEntry } from '../../protocols/chain/ledger/entries.ts';
 import { roleTasks } from '../learning/tasks.ts';
 import { clientRole } from './client/chart.ts';
 import { patienceTicks } from './client/follower.ts';
 import { nodesOf } from './client/job.ts';
-import { definePart } from './client/part.ts';
-import type { Own } from './client/part.ts';
+import { definePart, type Own } from './client/part.ts';
 import { read } from './client/reader.ts';
 import type { Step } from './client/step.ts';
 import { accountOf, mayOrder, placeAction } from './client/wallet.ts';
 import { computed, countShares, decline, makeFirstModel, makeNextModel, saved } from './sponsor/making.ts';
-import { currentOf, jobIdOf, jobLabel, modelRecords, optionsOf } from './sponsor/state.ts';
-import type { HeldModel, Making, State, Update } from './sponsor/state.ts';
+import {
+  currentOf,
+  jobIdOf,
+  jobLabel,
+  modelRecords,
+  optionsOf,
+  type HeldModel,
+  type Making,
+  type State,
+  type Update,
+} from './sponsor/state.ts';
 
 /** The update of a contributor, if the chain names it for the open round and its bytes are here. */
 function updateOf({ named, given }: State, worker: NodeId): Update | undefined {
   const [contribution, update] = [named[worker], given[worker]?.update];
-  return contribution && update?.blob === contribution.update ? { worker, update, samples: contribution.samples } : undefined;
+  return contribution && update?.blob === contribution.update
+    ? { worker, update, samples: contribution.samples }
+    : undefined;
 }
 
 function poll(step: Step, { state }: Own<State>): void {
@@ -37,7 +46,8 @@ function poll(step: Step, { state }: Own<State>): void {
   if (job === null || state.making !== null) return;
   for (const [index, node] of contributors.entries()) {
     if (named[node] === undefined) read(step, contributionsKey(keys[index]!));
-    else if (named[node] !== null && updateOf(state, node) === undefined) step.send(node, { kind: 'UpdateWanted', round: job.round + 1 });
+    else if (named[node] !== null && updateOf(state, node) === undefined)
+      step.send(node, { kind: 'UpdateWanted', round: job.round + 1 });
   }
 }
 
@@ -66,7 +76,10 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   else own.set({ named: { ...named, [node]: { update: found.update, samples: found.samples } } });
 }
 
-/** The number of an order is its round. If a refused transaction is executed after all, the wallet does not repeat its replacement. */
+/**
+ * The number of an order is its round. If a refused transaction is executed after all, the wallet does not repeat its
+ * replacement.
+ */
 function order(step: Step, own: Own<State>, { round, updates, weights }: Making): void {
   const { job, contributors, keys } = own.state;
   const [name, { rounds, reward, deadlineBlocks }] = [step.profile.self, optionsOf(own.state)];
@@ -92,7 +105,10 @@ function advance(step: Step, own: Own<State>): void {
   if (job?.status !== 'open' || shownAt < endedAt || currentOf(own.state) === undefined) return;
   const updates = contributors.flatMap((node) => updateOf(own.state, node) ?? []);
   const isAwaited = (node: NodeId): boolean =>
-    shares[node]! > 0 && named[node] !== null && !absent.includes(node) && !updates.some(({ worker }) => worker === node);
+    shares[node]! > 0 &&
+    named[node] !== null &&
+    !absent.includes(node) &&
+    !updates.some(({ worker }) => worker === node);
   const isDue = step.now - openedAt >= optionsOf(own.state).roundTimeout || !contributors.some(isAwaited);
   if (updates.length > 0 && isDue) makeNextModel(step, own, job.round + 1, updates);
 }
@@ -100,27 +116,51 @@ function advance(step: Step, own: Own<State>): void {
 function giveModel(step: Step, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
   const [{ job, models, contributors, served, absent }, { ticks }] = [own.state, step.context];
   const held = models.find(({ weights }) => weights.blob === model);
-  if (held === undefined || !contributors.includes(from)) return step.reject(held ? 'notContributor' : 'unknownModel', { from });
+  if (held === undefined || !contributors.includes(from))
+    return step.reject(held ? 'notContributor' : 'unknownModel', { from });
   // Within a status period a contributor gets only newer models, so it cannot make the sponsor send without end.
   if (served[from]?.at === ticks && served[from].round >= held.round) return step.reject('rateLimited', { from });
-  // After a restart of the sponsor, contributors may take some periods to ask again. Their time begins with the first request.
-  if (held.round === job?.round && Object.values(served).every(({ round }) => round !== held.round)) own.set({ openedAt: step.now });
-  own.set({ served: { ...served, [from]: { round: held.round, at: ticks } }, absent: absent.filter((node) => node !== from) });
+  // After a restart of the sponsor, contributors may take some periods to ask again. Their time begins with the first
+  // request.
+  if (held.round === job?.round && Object.values(served).every(({ round }) => round !== held.round))
+    own.set({ openedAt: step.now });
+  own.set({
+    served: { ...served, [from]: { round: held.round, at: ticks } },
+    absent: absent.filter((node) => node !== from),
+  });
   step.send(from, { kind: 'ModelGiven', weights: held.weights });
 }
 
 const sponsoring = definePart<State>({
   name: 'sponsoring',
   initial: ({ config }) => ({
-    options: chainTrainingOptionsOf(config) as unknown as ValueMap, vectorBytes: vectorBytesOf(config),
-    contributors: nodesOf(config, 'contributor'), keys: [], shares: null, models: [], job: null, shownAt: 0, endedAt: 0, openedAt: 0,
-    named: {}, given: {}, absent: [], served: {}, making: null, restUntil: 0,
+    options: chainTrainingOptionsOf(config) as unknown as ValueMap,
+    vectorBytes: vectorBytesOf(config),
+    contributors: nodesOf(config, 'contributor'),
+    keys: [],
+    shares: null,
+    models: [],
+    job: null,
+    shownAt: 0,
+    endedAt: 0,
+    openedAt: 0,
+    named: {},
+    given: {},
+    absent: [],
+    served: {},
+    making: null,
+    restUntil: 0,
   }),
   accounts: ({ contributors }, self) => ({ own: [self], others: contributors }),
-  start: (_, own, keys, records) => own.set({ keys, models: modelRecords.flatMap((key) => (records[key] as HeldModel | undefined) ?? []) }),
+  start: (_, own, keys, records) =>
+    own.set({ keys, models: modelRecords.flatMap((key) => (records[key] as HeldModel | undefined) ?? []) }),
   ended: (step, own, _, __, reason) =>
     own.set({ endedAt: step.height, restUntil: reason === null ? 0 : step.context.ticks + patienceTicks }),
-  poll, proved, advance, computed, saved,
+  poll,
+  proved,
+  advance,
+  computed,
+  saved,
   on: {
     JobWanted(step, _, from) {
       const job = jobIdOf(step);

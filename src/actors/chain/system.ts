@@ -15,8 +15,12 @@ export const chain: SystemDefinition = {
   roles: [validator, lightClient, sponsor, contributor],
   adversaries: [conflicter, equivocator, forger, forker, impersonator, nullifier, outdated, validatorTwins],
   view: chainView,
-  gauges: [{
-    name: 'orrery_chain_height', about: 'The height of the newest final block that the node has or has verified.',
-    kinds: ['block-finalized', 'state-synced', 'chain-restored', 'head-verified', 'checkpoint-restored'], field: 'height',
-  }],
+  gauges: [
+    {
+      name: 'orrery_chain_height',
+      about: 'The height of the newest final block that the node has or has verified.',
+      kinds: ['block-finalized', 'state-synced', 'chain-restored', 'head-verified', 'checkpoint-restored'],
+      field: 'height',
+    },
+  ],
 };

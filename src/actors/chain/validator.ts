@@ -1,73 +1,134 @@
 /**
  * The role `validator`: it votes by the rules of Simplex, executes and stores the final blocks, and serves other nodes.
  *
- * The chart is `opening → restoring → running`. Many views are open at once, so their stages are data (validator/context). A handler
- * only notes what has arrived; `advance` then does all that has become possible.
+ * The chart is `opening → restoring → running`. Many views are open at once, so their stages are data
+ * (validator/context). A handler only notes what has arrived; `advance` then does all that has become possible.
  */
 import type { AnyStateMachine } from 'xstate';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { vaultRecord } from '../../kernel/vault.ts';
-import { openChain, trustSet } from '../../protocols/chain/acts.ts';
-import type { Opened } from '../../protocols/chain/acts.ts';
+import { openChain, trustSet, type Opened } from '../../protocols/chain/acts.ts';
+import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
+import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import type { ChainMessage } from '../../protocols/chain/messages.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { chainOptionsOf } from '../../protocols/chain/options.ts';
 import { chainProtocol } from '../../protocols/chain/protocol.ts';
 import { validatorRecovery } from '../../protocols/chain/recovery.ts';
-import { validatorActs } from '../../protocols/chain/validator-acts.ts';
-import { openLog, voteLogActs } from '../../protocols/chain/vote-log.ts';
-import type { OpenedLog } from '../../protocols/chain/vote-log.ts';
-import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
-import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import type { SimplexMessage } from '../../protocols/chain/simplex/messages.ts';
 import { simplexOptionsOf } from '../../protocols/chain/simplex/options.ts';
 import { simplexProtocol } from '../../protocols/chain/simplex/protocol.ts';
-import { act, decline, defineRole, reject, roleSetup, vault } from '../define.ts';
-import type { IssuedCommand, RoleAction, RoleDefinition } from '../define.ts';
+import { validatorActs } from '../../protocols/chain/validator-acts.ts';
+import { openLog, voteLogActs, type OpenedLog } from '../../protocols/chain/vote-log.ts';
+import {
+  act,
+  decline,
+  defineRole,
+  reject,
+  roleSetup,
+  vault,
+  type IssuedCommand,
+  type RoleAction,
+  type RoleDefinition,
+} from '../define.ts';
 import { announce, archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
 import type { ByNode, ValidatorContext } from './validator/context.ts';
 import { advanceTip, halt } from './validator/finality.ts';
 import { finishGreeting, greetingContinuations } from './validator/greeting.ts';
 import { operate, operationContinuations } from './validator/operations.ts';
 import { giveBlock, takeBlock } from './validator/pending-blocks.ts';
-import { chainRecord, firstContext, foreignRecords, isRestored, restore, restoringContinuations } from './validator/restoring.ts';
-import type { Opening } from './validator/restoring.ts';
-import { giveCheckpoint, giveHead, giveHistory, giveProof, servingContinuations, takeTransaction } from './validator/serving.ts';
+import {
+  chainRecord,
+  firstContext,
+  foreignRecords,
+  isRestored,
+  restore,
+  restoringContinuations,
+  type Opening,
+} from './validator/restoring.ts';
+import {
+  giveCheckpoint,
+  giveHead,
+  giveHistory,
+  giveProof,
+  servingContinuations,
+  takeTransaction,
+} from './validator/serving.ts';
 import { Step, timerEvent } from './validator/step.ts';
 import {
-  advanceSync, mayCommit, syncingContinuations, syncTicked, takeBlocks, takeCheckpoint, takeHead, takeSnapshot, takeStatus,
+  advanceSync,
+  mayCommit,
+  syncingContinuations,
+  syncTicked,
+  takeBlocks,
+  takeCheckpoint,
+  takeHead,
+  takeSnapshot,
+  takeStatus,
 } from './validator/syncing.ts';
 import { advanceView, proposalTimedOut, takeProposal, viewContinuations, viewTimedOut } from './validator/views.ts';
-import { giveCertificates, signAndForward, takeAccusation, takeCertificate, takeVote, votingContinuations } from './validator/voting.ts';
+import {
+  giveCertificates,
+  signAndForward,
+  takeAccusation,
+  takeCertificate,
+  takeVote,
+  votingContinuations,
+} from './validator/voting.ts';
 
 type Context = Opening | ValidatorContext;
 type AnyEvent = Stamp & { readonly type: string };
 type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
 type Received = SimplexMessage | ChainMessage;
-type Takers = { readonly [Message in Received as Message['kind']]?: (step: Step, from: NodeId, message: Message) => void };
+type Takers = {
+  readonly [Message in Received as Message['kind']]?: (step: Step, from: NodeId, message: Message) => void;
+};
 
 const fromAnyNode: Takers = {
-  HeadWanted: giveHead, ProofWanted: giveProof, CheckpointWanted: giveCheckpoint,
+  HeadWanted: giveHead,
+  ProofWanted: giveProof,
+  CheckpointWanted: giveCheckpoint,
   TransactionSubmitted: (step, from, { transaction }) => takeTransaction(step, { by: 'client', from }, transaction),
 };
 
 const fromValidators: Takers = {
-  BlockProposed: takeProposal, VoteCast: takeVote, Certified: takeCertificate, CertificatesWanted: giveCertificates,
-  BlockWanted: giveBlock, BlockFound: takeBlock, Accused: takeAccusation,
-  ChainStatus: takeStatus, HistoryWanted: giveHistory, BlocksGiven: takeBlocks, SnapshotGiven: takeSnapshot, HeadGiven: takeHead,
+  BlockProposed: takeProposal,
+  VoteCast: takeVote,
+  Certified: takeCertificate,
+  CertificatesWanted: giveCertificates,
+  BlockWanted: giveBlock,
+  BlockFound: takeBlock,
+  Accused: takeAccusation,
+  ChainStatus: takeStatus,
+  HistoryWanted: giveHistory,
+  BlocksGiven: takeBlocks,
+  SnapshotGiven: takeSnapshot,
+  HeadGiven: takeHead,
   CheckpointGiven: takeCheckpoint,
   TransactionPassed: (step, from, { transaction }) => takeTransaction(step, { by: 'validator', from }, transaction),
 };
 
-/** Only these enable anything by themselves. All other messages take effect with an answer of the vault, or not at all. */
+/**
+ * Only these enable anything by themselves. All other messages take effect with an answer of the vault, or not at all.
+ */
 const advancing = new Set(['BlockFound', 'ChainStatus', 'CheckpointGiven']);
 
-const continuations = new Map([
-  votingContinuations, viewContinuations, greetingContinuations, archiveContinuations, servingContinuations, syncingContinuations,
-  restoringContinuations, operationContinuations,
-].flat().map((continuation) => [continuation.name, continuation]));
+const continuations = new Map(
+  [
+    votingContinuations,
+    viewContinuations,
+    greetingContinuations,
+    archiveContinuations,
+    servingContinuations,
+    syncingContinuations,
+    restoringContinuations,
+    operationContinuations,
+  ]
+    .flat()
+    .map((continuation) => [continuation.name, continuation]),
+);
 
 function advance(step: Step): void {
   if (!isRestored(step.context)) return;
@@ -114,11 +175,14 @@ function handling<Event>(handle: (step: Step, event: Event) => void, advances: b
 
 const messageTransitions = Object.entries({ ...fromAnyNode, ...fromValidators }).map(([kind, take]) => {
   const isOpen = kind in fromAnyNode;
-  return [kind, handling((step, { from, message }: { from: NodeId; message: never }) => {
-    if (step.context.muted[from] !== undefined) step.reject('muted', from);
-    else if (isOpen || from.startsWith('validator-')) take(step, from, message);
-    else step.reject('notAValidator', from);
-  }, advancing.has(kind))] as const;
+  return [
+    kind,
+    handling((step, { from, message }: { from: NodeId; message: never }) => {
+      if (step.context.muted[from] !== undefined) step.reject('muted', from);
+      else if (isOpen || from.startsWith('validator-')) take(step, from, message);
+      else step.reject('notAValidator', from);
+    }, advancing.has(kind)),
+  ] as const;
 });
 
 const onVault = { vaultDone: handling(vaultAnswered), vaultRefused: handling(vaultAnswered) };
@@ -159,17 +223,23 @@ const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {
   const [opened, log] = (event as AnyEvent & { results: readonly Value[] }).results as [Opened, OpenedLog];
   const step = new Step(firstContext(context as Opening, opened, log), event.dice);
   const foreign = foreignRecords(context as Opening, opened.chain);
-  if (!(context as Opening).hasRun) for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });
+  if (!(context as Opening).hasRun)
+    for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });
   if (foreign === undefined) restore(step);
   else halt(step, foreign);
   advance(step);
   return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
 });
 
-const declining = (reason: string): Transition =>
-  ({ actions: act<Context, AnyEvent>(({ event }) => ({ commands: [decline((event as AnyEvent & { id: string }).id, reason)] })) });
+const declining = (reason: string): Transition => ({
+  actions: act<Context, AnyEvent>(({ event }) => ({
+    commands: [decline((event as AnyEvent & { id: string }).id, reason)],
+  })),
+});
 
-const noteRefusal = act<Context, AnyEvent>(({ event }) => ({ commands: [reject((event as AnyEvent & ValueMap)['reason'] as string)] }));
+const noteRefusal = act<Context, AnyEvent>(({ event }) => ({
+  commands: [reject((event as AnyEvent & ValueMap)['reason'] as string)],
+}));
 
 function validatorChart(): AnyStateMachine {
   return roleSetup<Context, AnyEvent>().createMachine({

@@ -8,8 +8,7 @@
  */
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
 import { assert, present } from '../../kernel/assert.ts';
-import { actType, defineRole, stampOf } from '../define.ts';
-import type { IssuedCommand, RoleDefinition } from '../define.ts';
+import { actType, defineRole, stampOf, type IssuedCommand, type RoleDefinition } from '../define.ts';
 import { placesOf, stateNodeOf } from './places.ts';
 import { kindOfKey } from './watched.ts';
 
@@ -43,7 +42,10 @@ function forceGuard(machine: AnyStateMachine, transition: string, answer: boolea
 
 /** The timer is armed as before, and no transition awaits its firing. */
 function dropTimer(machine: AnyStateMachine, timer: string): void {
-  const { source, eventType } = present(placesOf(machine).timers.find(({ name }) => name === timer), `the timer "${timer}"`);
+  const { source, eventType } = present(
+    placesOf(machine).timers.find(({ name }) => name === timer),
+    `the timer "${timer}"`,
+  );
   (stateNodeOf(machine, source).transitions as Map<string, AnyTransitionDefinition[]>).delete(eventType);
 }
 
@@ -61,7 +63,8 @@ interface HandedOut {
 
 /** A machine that treats each save of a kind as done once it is issued, and ignores the disk's acknowledgement. */
 function withoutWaiting(machine: AnyStateMachine, records: string): AnyStateMachine {
-  const isAwaited = (command: IssuedCommand): command is Save => command.type === 'save' && kindOfKey(command.key) === records;
+  const isAwaited = (command: IssuedCommand): command is Save =>
+    command.type === 'save' && kindOfKey(command.key) === records;
   /** Takes a step, then immediately the steps that the acknowledgements of its saves would trigger. */
   const released = (take: (scope: Scope) => Snapshot, event: unknown, scope: Scope): Snapshot => {
     const saves: Save[] = [];

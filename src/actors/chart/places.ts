@@ -68,7 +68,10 @@ export function placesOf({ root }: AnyStateMachine): ChartPlaces {
 
 /** The state of a name. Throws where there is none. */
 export function stateNodeOf({ root }: AnyStateMachine, name: string): AnyStateNode {
-  return present(descendantsOf(root).find((node) => stateName(node) === name), `the state "${name}"`);
+  return present(
+    descendantsOf(root).find((node) => stateName(node) === name),
+    `the state "${name}"`,
+  );
 }
 
 function descendantsOf(node: AnyStateNode): AnyStateNode[] {
@@ -84,7 +87,11 @@ function definitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
   return [...[...node.transitions.values()].flat(), ...(node.always ?? [])] as AnyTransitionDefinition[];
 }
 
-function placeOf(definition: AnyTransitionDefinition, node: AnyStateNode, unique: (name: string) => string): TransitionPlace {
+function placeOf(
+  definition: AnyTransitionDefinition,
+  node: AnyStateNode,
+  unique: (name: string) => string,
+): TransitionPlace {
   const source = stateName(node);
   const event = eventName(definition.eventType, node);
   const targets = (definition.target ?? []) as readonly AnyStateNode[];
@@ -92,7 +99,10 @@ function placeOf(definition: AnyTransitionDefinition, node: AnyStateNode, unique
   const where = targets.length === 0 ? source : `${source} → ${targets.map(stateName).join(' + ')}`;
   return {
     name: unique(`${where} on ${event}${guard === null ? '' : ` if ${guard}`}`),
-    source, event, guard, definition,
+    source,
+    event,
+    guard,
+    definition,
     timer: definition.eventType.startsWith('xstate.after.') ? timerName(event, source) : null,
     targets: targets.map(stateName),
     enters: [...new Set(targets.flatMap((target) => [...ancestorsOf(target), ...namesWithin(target)]))],
@@ -109,7 +119,11 @@ function eventName(eventType: string, { id }: AnyStateNode): string {
 /** A guard is a name, an object with a type, or a function; a composite guard is named by its operator and operands. */
 function guardName(guard: unknown): string {
   if (typeof guard === 'string') return guard;
-  const { type, name, guards } = guard as { readonly type?: string; readonly name?: string; readonly guards?: readonly unknown[] };
+  const { type, name, guards } = guard as {
+    readonly type?: string;
+    readonly name?: string;
+    readonly guards?: readonly unknown[];
+  };
   if (guards !== undefined) return `${name ?? 'of'}(${guards.map(guardName).join(', ')})`;
   return type ?? (name === undefined || name === '' || name === 'guard' ? 'a condition' : name);
 }
@@ -124,7 +138,8 @@ function namesWithin(node: AnyStateNode): string[] {
   const own = node.parent === undefined ? [] : [stateName(node)];
   if (node.type === 'parallel') return [...own, ...childrenOf(node).flatMap(namesWithin)];
   if (node.type !== 'compound') return own;
-  const begins = ((node.initial as { readonly target?: readonly AnyStateNode[] }).target ?? []) as readonly AnyStateNode[];
+  const begins = ((node.initial as { readonly target?: readonly AnyStateNode[] }).target ??
+    []) as readonly AnyStateNode[];
   return [...own, ...begins.flatMap(namesWithin)];
 }
 

@@ -20,7 +20,8 @@ export function shapeOf({ root }: AnyStateMachine): StateShape[] {
 function shapesWithin(node: AnyStateNode, parent: string | null): StateShape[] {
   const { path, key, type } = node;
   const id = path.length === 0 ? rootName : path.join('.');
-  const begins = type === 'compound' ? (node.initial as { readonly target?: readonly AnyStateNode[] }).target?.[0] : undefined;
+  const begins =
+    type === 'compound' ? (node.initial as { readonly target?: readonly AnyStateNode[] }).target?.[0] : undefined;
   const inner = Object.values(node.states) as AnyStateNode[];
   const own: StateShape = { id, key, parent, type, initial: begins === undefined ? null : begins.path.join('.') };
   return [own, ...inner.flatMap((state) => shapesWithin(state, id))];

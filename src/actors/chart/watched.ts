@@ -6,10 +6,8 @@
  * places; host/intent.ts gives them names and merges runs.
  */
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
-import { defineRole } from '../define.ts';
-import type { RoleDefinition } from '../define.ts';
-import { placesOf } from './places.ts';
-import type { ChartPlaces } from './places.ts';
+import { defineRole, type RoleDefinition } from '../define.ts';
+import { placesOf, type ChartPlaces } from './places.ts';
 
 /** The stepper of a chart reports its steps to this. */
 export interface ChartWatch {
@@ -33,7 +31,10 @@ type PlainGuard = (given: GuardArguments, parameters: unknown) => boolean;
 /** A composite guard (and, or, not), as xstate 5.33.3 resolves it. */
 type MadeGuard = { readonly check: (snapshot: unknown, given: GuardArguments, self: unknown) => boolean };
 
-/** What the listener of a plain condition does, so that the compiled stepper can do it without the listener's three calls. */
+/**
+ * What the listener of a plain condition does, so that the compiled stepper can do it without the listener's three
+ * calls.
+ */
 export interface GuardMarks {
   readonly condition: PlainGuard;
   readonly answers: Uint8Array;
@@ -99,17 +100,26 @@ export function kindOfKey(key: string): string {
 export function watchedRole(role: RoleDefinition): WatchedRole {
   const machine = role.machine.provide({});
   const watch = new ChartMarks(placesOf(machine));
-  for (const [index, { definition }] of watch.places.transitions.entries()) listenToGuard(machine, definition, index, watch);
+  for (const [index, { definition }] of watch.places.transitions.entries())
+    listenToGuard(machine, definition, index, watch);
   return Object.freeze({ ...defineRole({ ...role, machine }), watch });
 }
 
 /** Puts a listener in place of a transition's guard; it answers as the guard does. */
-function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefinition, index: number, watch: ChartMarks): void {
+function listenToGuard(
+  machine: AnyStateMachine,
+  definition: AnyTransitionDefinition,
+  index: number,
+  watch: ChartMarks,
+): void {
   const { guard } = definition;
   if (guard === undefined) return;
   const parametersOf = parametersBy(guard);
   const guards = machine.implementations.guards as Readonly<Record<string, PlainGuard | MadeGuard>>;
-  const resolved = typeof guard === 'function' ? (guard as PlainGuard | MadeGuard) : guards[typeof guard === 'string' ? guard : guard.type];
+  const resolved =
+    typeof guard === 'function'
+      ? (guard as PlainGuard | MadeGuard)
+      : guards[typeof guard === 'string' ? guard : guard.type];
   // xstate itself reports an unknown guard when it evaluates it.
   if (resolved === undefined) return;
   const listen = (answer: boolean): boolean => {
@@ -119,7 +129,8 @@ function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefini
   const watched = definition as { guard?: unknown };
   if ('check' in resolved) {
     // A function with a `check` is given the snapshot, which composite guards need.
-    const check = (snapshot: unknown, given: GuardArguments): boolean => listen(resolved.check(snapshot, given, resolved));
+    const check = (snapshot: unknown, given: GuardArguments): boolean =>
+      listen(resolved.check(snapshot, given, resolved));
     watched.guard = Object.assign(() => false, { check });
   } else {
     const listener = (given: GuardArguments): boolean => listen(resolved(given, parametersOf(given)));

@@ -8,19 +8,24 @@
  * tells rumours, because a later one does not know how many there were.
  */
 import type { StartInput } from '../../kernel/contract.ts';
-import { choose } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+import { choose, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
 import type { GossipMessage, RumourPassed } from '../../protocols/gossip/messages.ts';
 import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
-import { gossipOptionsOf } from '../../protocols/gossip/options.ts';
-import type { GossipOptions } from '../../protocols/gossip/options.ts';
+import { gossipOptionsOf, type GossipOptions } from '../../protocols/gossip/options.ts';
 import { gossipProtocol } from '../../protocols/gossip/protocol.ts';
-import { countsOf, heardOf, lacksSome, missingThere, withHeard } from '../../protocols/gossip/rules.ts';
-import type { Heard } from '../../protocols/gossip/rules.ts';
-import { act, defineRole, record, roleSetup, send } from '../define.ts';
-import type { Effects, IssuedCommand, RoleEvent } from '../define.ts';
+import { countsOf, heardOf, lacksSome, missingThere, withHeard, type Heard } from '../../protocols/gossip/rules.ts';
+import {
+  act,
+  defineRole,
+  record,
+  roleSetup,
+  send,
+  type Effects,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
 
 interface GossiperContext {
@@ -43,7 +48,8 @@ function gossiperChart() {
       },
       delays: {
         tellEvery: ({ context }) => periodMs(context.options.tellEvery),
-        compareEvery: ({ context, event }) => perhapsSooner(periodMs(context.options.compareEvery), event.dice, 'compared early'),
+        compareEvery: ({ context, event }) =>
+          perhapsSooner(periodMs(context.options.compareEvery), event.dice, 'compared early'),
       },
       actions: { begin, tell, compare, take, answer, takeMissed },
     })
@@ -100,7 +106,10 @@ const tell = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   const text = `${self} tells of ${number}`.slice(0, options.size).padEnd(options.size, '.');
   return {
     context: { heard: withHeard(heard, self, [text]) },
-    commands: [hearing(self, number, 'itself'), ...passing(context, event.dice, { teller: self, number, hopsLeft: options.ttl, text })],
+    commands: [
+      hearing(self, number, 'itself'),
+      ...passing(context, event.dice, { teller: self, number, hopsLeft: options.ttl, text }),
+    ],
   };
 });
 
@@ -118,7 +127,8 @@ function passing(
   const message: GossipMessage = { kind: 'RumourPassed', teller, number, text, hopsLeft: hopsLeft - 1 };
   const receivers = Math.min(options.fanOut ?? 0, neighbours.length);
   const commands: IssuedCommand[] = [];
-  for (let index = 0; index < receivers; index += 1) commands.push(send(neighbours[(start + index) % neighbours.length]!, message));
+  for (let index = 0; index < receivers; index += 1)
+    commands.push(send(neighbours[(start + index) % neighbours.length]!, message));
   return commands;
 }
 
@@ -149,7 +159,9 @@ const compare = act<GossiperContext, GossiperEvent>(({ context, event }) => {
 const answer = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   if (event.type !== 'HeardCompared') return {};
   const { from, message } = event;
-  const repeated = missingThere(context.heard, message.heard).map((missing) => send(from, { kind: 'RumoursRepeated', ...missing }));
+  const repeated = missingThere(context.heard, message.heard).map((missing) =>
+    send(from, { kind: 'RumoursRepeated', ...missing }),
+  );
   const asksBack = !message.back && lacksSome(context.heard, message.heard);
   return { commands: asksBack ? [...repeated, comparing(from, context.heard, true)] : repeated };
 });

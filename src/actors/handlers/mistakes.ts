@@ -1,4 +1,6 @@
-/** Checks of what users give to `protocol`, `role` and the properties. Node runs TypeScript without checking its types. */
+/**
+ * Checks of what users give to `protocol`, `role` and the properties. Node runs TypeScript without checking its types.
+ */
 import * as Schema from 'effect/Schema';
 import { editDistance } from '../../kernel/misspelt.ts';
 import { unencodableIn } from '../../kernel/plain-values.ts';
@@ -10,7 +12,9 @@ type Table = Readonly<Record<string, unknown>>;
 
 /** `what` is the beginning of a sentence, such as `the protocol "ping" has no message`. */
 export function unknownName(what: string, name: unknown, known: readonly string[]): Error {
-  const near = known.find((one) => editDistance(String(name).slice(0, 80).toLowerCase(), one.toLowerCase()) <= Math.min(2, one.length / 3));
+  const near = known.find(
+    (one) => editDistance(String(name).slice(0, 80).toLowerCase(), one.toLowerCase()) <= Math.min(2, one.length / 3),
+  );
   const list = known.length === 0 ? 'it declares none' : `it has ${known.join(', ')}`;
   return new Error(`${what} ${JSON.stringify(name)}: ${near === undefined ? list : `did you mean "${near}"?`}`);
 }
@@ -28,7 +32,9 @@ export function checkCall(maker: string, name: unknown, parts: unknown, known: r
 }
 
 export function asyncHandler(name: string, owner: string): Error {
-  return new Error(`the handler "${name}" of ${owner} is async: leave out \`async\`, and wait with a timer or for a message`);
+  return new Error(
+    `the handler "${name}" of ${owner} is async: leave out \`async\`, and wait with a timer or for a message`,
+  );
 }
 
 export function checkHandlers(owner: string, handlers: object): void {
@@ -46,7 +52,8 @@ export function checkSchemas(owner: string, fields: unknown): void {
     throw new Error(`${owner} needs an object with a schema for each field, such as { n: Count }, or {} for none`);
   }
   for (const [name, schema] of Object.entries(fields)) {
-    if (!Schema.isSchema(schema)) throw new Error(`the field "${name}" of ${owner} is not a schema, such as Count or Schema.String`);
+    if (!Schema.isSchema(schema))
+      throw new Error(`the field "${name}" of ${owner} is not a schema, such as Count or Schema.String`);
   }
 }
 

@@ -1,4 +1,7 @@
-/** What a handler can read and do. Its calls are collected as the context and the commands of one step, so the role stays a fold. */
+/**
+ * What a handler can read and do. Its calls are collected as the context and the commands of one step, so the role
+ * stays a fold.
+ */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ArmCommand, CancelCommand, Stamp } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
@@ -7,8 +10,7 @@ import { copyOf } from '../../kernel/plain-values.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
-import { answer, compute, decline, reject, save, vault } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import { answer, compute, decline, reject, save, vault, type IssuedCommand } from '../define.ts';
 import { checkKeys, frozen, unknownName } from './mistakes.ts';
 import type { CheckedCommands, DataArgument, Kinds } from './protocol.ts';
 
@@ -16,7 +18,10 @@ import type { CheckedCommands, DataArgument, Kinds } from './protocol.ts';
 export type Frozen<T> = T extends Uint8Array ? T : T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T;
 
 type DurationText = `${number}${'us' | 'ms' | 's' | 'm' | 'h'}`;
-/** `'100ms'`, or computed microseconds, as a `Duration` option holds them. A literal number is refused: it shows no unit. */
+/**
+ * `'100ms'`, or computed microseconds, as a `Duration` option holds them. A literal number is refused: it shows no
+ * unit.
+ */
 type Delay<Given> = DurationText | (number extends Given ? Given : never);
 
 /** The types of one role. */
@@ -32,14 +37,22 @@ export interface RoleTypes {
 
 export interface Speaker<Messages extends Kinds, Observations extends Kinds> {
   /** Sends a message to one node or to each of a list. It may be lost. */
-  send<Kind extends keyof Messages & string>(to: NodeId | readonly NodeId[], kind: Kind, ...data: DataArgument<Messages[Kind]>): void;
+  send<Kind extends keyof Messages & string>(
+    to: NodeId | readonly NodeId[],
+    kind: Kind,
+    ...data: DataArgument<Messages[Kind]>
+  ): void;
   /** Tells properties and the trace what has happened. */
   observe<Kind extends keyof Observations & string>(kind: Kind, ...data: DataArgument<Observations[Kind]>): void;
 }
 
 /** What waits until a record is on the disk. It is dropped if the save fails or the node dies first. */
 export interface AfterSave<Messages extends Kinds, Observations extends Kinds> {
-  thenSend<Kind extends keyof Messages & string>(to: NodeId | readonly NodeId[], kind: Kind, ...data: DataArgument<Messages[Kind]>): this;
+  thenSend<Kind extends keyof Messages & string>(
+    to: NodeId | readonly NodeId[],
+    kind: Kind,
+    ...data: DataArgument<Messages[Kind]>
+  ): this;
   thenObserve<Kind extends keyof Observations & string>(kind: Kind, ...data: DataArgument<Observations[Kind]>): this;
 }
 
@@ -59,14 +72,22 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   every<Given extends number | string>(period: Delay<Given>, timer: T['timer']): void;
   cancel(timer: T['timer']): void;
   /** Writes a record, which `start` gets after a restart. Null removes it. */
-  save<Key extends keyof T['disk'] & string>(key: Key, value: Frozen<T['disk'][Key]>): AfterSave<T['messages'], T['observations']>;
+  save<Key extends keyof T['disk'] & string>(
+    key: Key,
+    value: Frozen<T['disk'][Key]>,
+  ): AfterSave<T['messages'], T['observations']>;
   /** Runs one of the role's `tasks`; `computed` or `computeFailed` follows, with the same key. */
   compute(task: string, key: string, input: Value): void;
-  /** Runs some of the role's `acts`, all or none. `vaultDone` or `vaultRefused` is the next input, with the same ticket. */
+  /**
+   * Runs some of the role's `acts`, all or none. `vaultDone` or `vaultRefused` is the next input, with the same ticket.
+   */
   vault(ticket: Value, ...calls: readonly VaultCall[]): void;
   /** Sends a message encrypted, under a session that an act has installed. */
   sendSealed<Kind extends keyof T['messages'] & string>(
-    to: NodeId, session: string, kind: Kind, ...data: DataArgument<T['messages'][Kind]>
+    to: NodeId,
+    session: string,
+    kind: Kind,
+    ...data: DataArgument<T['messages'][Kind]>
   ): void;
   /** Ends an `operation` of the node's owner. */
   answer(id: string, result: Value): void;
@@ -81,7 +102,9 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   now(): Micros;
   /** The time since this start. Timers count it, and it never jumps. */
   mono(): Micros;
-  /** Ends the node's work: no handler runs again, but saves under way complete. The role has to say `concludes: true`. */
+  /**
+   * Ends the node's work: no handler runs again, but saves under way complete. The role has to say `concludes: true`.
+   */
   finish(): void;
 }
 
@@ -139,7 +162,9 @@ export function speakerInto(commands: Draft['commands'], checked: CheckedCommand
 const contextKey = Symbol('context');
 type WithContext = { readonly [contextKey]: HandlerContext };
 
-/** All nodes share one getter. One of its own would make each node a dictionary, which is slow to build and to collect. */
+/**
+ * All nodes share one getter. One of its own would make each node a dictionary, which is slow to build and to collect.
+ */
 const stateField: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
@@ -157,10 +182,17 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
   let draws = 0;
   // A context that was read from a checkpoint is not frozen yet.
   const node: Omit<RoleNode<RoleTypes>, 'state'> & Origin & WithContext = {
-    self: context.self, incarnation: context.incarnation, from: event.from, session: event.session, send, observe,
-    known: frozen(context.known, 'known'), options: role.keep(context.options, 'options'),
+    self: context.self,
+    incarnation: context.incarnation,
+    from: event.from,
+    session: event.session,
+    send,
+    observe,
+    known: frozen(context.known, 'known'),
+    options: role.keep(context.options, 'options'),
     set(changes) {
-      if (typeof changes !== 'object') throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
+      if (typeof changes !== 'object')
+        throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
       checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
       context.state = frozen({ ...context.state, ...changes }, 'state');
     },
@@ -171,12 +203,13 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
     compute: (task, key, input) => void commands.push(compute(task, key, copyOf(input))),
     vault(ticket, ...calls) {
       if (calls.length === 0 || calls.some((call) => typeof call?.act !== 'string')) {
-        throw new Error('vault takes a ticket and calls of acts, as in vault(\'key\', makeKey.call({}))');
+        throw new Error("vault takes a ticket and calls of acts, as in vault('key', makeKey.call({}))");
       }
       commands.push(vault(role.keep(ticket, 'ticket'), ...role.keep(calls, 'input')));
     },
     sendSealed(to, session, kind, data?: object) {
-      if (typeof session !== 'string' || typeof kind !== 'string') throw new Error('sendSealed takes a node, a session, a kind and fields');
+      if (typeof session !== 'string' || typeof kind !== 'string')
+        throw new Error('sendSealed takes a node, a session, a kind and fields');
       commands.push({ ...role.checked.send(to, kind, data), session });
     },
     answer: (id, result) => void commands.push(answer(id, role.keep(result, 'result'))),
@@ -184,9 +217,9 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
     reject: (reason, data) => void commands.push(reject(reason, data)),
     pick(items) {
       if (!(items?.length > 0)) throw new Error('pick needs a list with at least one item');
-      return items[choose(event.dice, `pick ${draws += 1}`, items.length)]!;
+      return items[choose(event.dice, `pick ${(draws += 1)}`, items.length)]!;
     },
-    random: () => uniform(event.dice, `random ${draws += 1}`),
+    random: () => uniform(event.dice, `random ${(draws += 1)}`),
     now: () => event.at,
     mono: () => event.mono,
     finish() {
@@ -210,7 +243,9 @@ export function cancelTimer({ owner, timers }: RoleFacts, { context, commands }:
 function startTimer(role: RoleFacts, draft: Draft, timer: string, delay: string | number, repeats: boolean): void {
   const delayUs = typeof delay === 'number' ? Math.round(delay) : readQuantity(String(delay), dimensions.duration);
   if (delayUs === undefined || !Number.isSafeInteger(delayUs) || delayUs < (repeats ? 1 : 0)) {
-    throw new Error(`a timer cannot wait for "${delay}": write the duration and then the name, as in after('100ms', 'retry')`);
+    throw new Error(
+      `a timer cannot wait for "${delay}": write the duration and then the name, as in after('100ms', 'retry')`,
+    );
   }
   const id = cancelTimer(role, draft, timer);
   if (repeats) draft.context.periods = { ...draft.context.periods, [timer]: delayUs };

@@ -1,14 +1,20 @@
 /** The short forms of properties: a handler for each kind of observation that they watch. */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, satisfied } from '../../kernel/properties.ts';
-import type { Fact, Observation, Outcome, Property, PropertyKind } from '../../kernel/properties.ts';
+import {
+  factOf,
+  satisfied,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+  type PropertyKind,
+} from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { worldKinds } from '../../kernel/world-kinds.ts';
 import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
-import { checkProtocol } from './protocol.ts';
-import type { DataOf, Kinds, None, Protocol } from './protocol.ts';
+import { checkProtocol, type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';
 
 export interface Seen<Memory> {
   /** What the property remembers of this run. Handlers change it in place. */
@@ -28,42 +34,53 @@ export interface PropertyParts<Observations extends Kinds, Memory> {
   readonly memory?: Memory;
   /** A handler returns whether the property holds, `violated(why, ...facts)`, or `irrelevant`. */
   readonly on: NoInfer<
-    { readonly [Kind in keyof Observations]?: Check<DataOf<Observations[Kind]>, Memory> } &
-    { readonly [kind: `world-${string}`]: Check<Observation['data'], Memory> }
+    { readonly [Kind in keyof Observations]?: Check<DataOf<Observations[Kind]>, Memory> } & {
+      readonly [kind: `world-${string}`]: Check<Observation['data'], Memory>;
+    }
   >;
 }
 
 type PropertyMaker = <Observations extends Kinds, Memory extends object = None>(
-  name: string, parts: PropertyParts<Observations, Memory>,
+  name: string,
+  parts: PropertyParts<Observations, Memory>,
 ) => Property;
 
-const makerOf = (kind: PropertyKind): PropertyMaker => (name, parts) => {
-  checkCall(kind, name, parts, ['protocol', 'memory', 'on']);
-  const { protocol, memory: first = {} } = parts;
-  const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
-  const owner = `the property "${name}"`;
-  checkProtocol(owner, protocol);
-  checkKeys(`the protocol "${protocol.name}" has no observation`, on, [...Object.keys(protocol.records), ...Object.keys(worldKinds)]);
-  checkHandlers(owner, on);
-  if (Object.keys(on).length === 0) throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
-  if (typeof first !== 'object') throw new Error(`the memory of ${owner} has to be an object, such as { count: 0 }`);
-  frozen(first, 'memory');
-  return {
-    name, kind, watches: Object.keys(on),
-    start: () => structuredClone(first) as Value,
-    observe(memory, observation) {
-      const { node, at, data } = observation;
-      const fact = (words = `observed ${observation.kind} ${JSON.stringify(data)}`): Fact => factOf(observation, words);
-      const answer = on[observation.kind]!(data, { memory, node, at, fact });
-      if (typeof answer === 'boolean') return answer ? satisfied : { applies: true, holds: false, facts: [fact()] };
-      if (isPromise(answer)) throw asyncMistake('its handler');
-      if (answer?.applies === undefined) {
-        throw new Error(`its handler returned ${String(answer)}: return true, false, violated(…) or irrelevant`);
-      }
-      return answer.facts?.length === 0 ? { ...answer, facts: [fact()] } : answer;
-    },
+const makerOf =
+  (kind: PropertyKind): PropertyMaker =>
+  (name, parts) => {
+    checkCall(kind, name, parts, ['protocol', 'memory', 'on']);
+    const { protocol, memory: first = {} } = parts;
+    const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
+    const owner = `the property "${name}"`;
+    checkProtocol(owner, protocol);
+    checkKeys(`the protocol "${protocol.name}" has no observation`, on, [
+      ...Object.keys(protocol.records),
+      ...Object.keys(worldKinds),
+    ]);
+    checkHandlers(owner, on);
+    if (Object.keys(on).length === 0)
+      throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
+    if (typeof first !== 'object') throw new Error(`the memory of ${owner} has to be an object, such as { count: 0 }`);
+    frozen(first, 'memory');
+    return {
+      name,
+      kind,
+      watches: Object.keys(on),
+      start: () => structuredClone(first) as Value,
+      observe(memory, observation) {
+        const { node, at, data } = observation;
+        const fact = (words = `observed ${observation.kind} ${JSON.stringify(data)}`): Fact =>
+          factOf(observation, words);
+        const answer = on[observation.kind]!(data, { memory, node, at, fact });
+        if (typeof answer === 'boolean') return answer ? satisfied : { applies: true, holds: false, facts: [fact()] };
+        if (isPromise(answer)) throw asyncMistake('its handler');
+        if (answer?.applies === undefined) {
+          throw new Error(`its handler returned ${String(answer)}: return true, false, violated(…) or irrelevant`);
+        }
+        return answer.facts?.length === 0 ? { ...answer, facts: [fact()] } : answer;
+      },
+    };
   };
-};
 
 /** Safety: no observation may violate it. It is checked in every run of a role that lists it. */
 export const always: PropertyMaker = makerOf('always');
@@ -74,5 +91,8 @@ export const eventually: PropertyMaker = makerOf('eventually');
 
 /** Properties as a role's definition lists them. */
 export function byStanding(properties: readonly Property[] = []): { invariants: Property[]; phrases: Property[] } {
-  return { invariants: properties.filter(({ kind }) => kind === 'always'), phrases: properties.filter(({ kind }) => kind !== 'always') };
+  return {
+    invariants: properties.filter(({ kind }) => kind === 'always'),
+    phrases: properties.filter(({ kind }) => kind !== 'always'),
+  };
 }

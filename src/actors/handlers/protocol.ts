@@ -1,13 +1,21 @@
-/** The short form of a protocol: the fields of its messages, observations and options, from which handlers get their types. */
+/**
+ * The short form of a protocol: the fields of its messages, observations and options, from which handlers get their
+ * types.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { frozenWithOwnBytes } from '../../kernel/plain-values.ts';
-import type { frozen } from '../../kernel/plain-values.ts';
+import { frozenWithOwnBytes, type frozen } from '../../kernel/plain-values.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { defineMessage, defineProtocol, PrivateRefSchema } from '../../protocols/define.ts';
-import type { Measure, ProtocolDefinition, SectionDefinition } from '../../protocols/define.ts';
+import {
+  defineMessage,
+  defineProtocol,
+  PrivateRefSchema,
+  type Measure,
+  type ProtocolDefinition,
+  type SectionDefinition,
+} from '../../protocols/define.ts';
 import { observe, send } from '../define.ts';
 import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
 
@@ -19,8 +27,11 @@ export type DataOf<F extends Fields> = Schema.Struct<F>['Type'];
 /** The last argument of `send` and `observe`, which may be left out where no field is required. */
 export type DataArgument<F extends Fields> = None extends DataOf<F> ? [data?: DataOf<F>] : [data: DataOf<F>];
 
-export interface ProtocolParts<Messages extends Kinds, Observations extends Kinds, Options extends Fields>
-  extends Partial<Pick<ProtocolDefinition, 'about' | 'version' | 'transport' | 'tolerates'>> {
+export interface ProtocolParts<
+  Messages extends Kinds,
+  Observations extends Kinds,
+  Options extends Fields,
+> extends Partial<Pick<ProtocolDefinition, 'about' | 'version' | 'transport' | 'tolerates'>> {
   /** By kind, in PascalCase. */
   readonly messages: Messages;
   /** What nodes tell properties, by kind. A scenario can expect each kind: `sometimes: answered`. */
@@ -34,8 +45,11 @@ export interface ProtocolParts<Messages extends Kinds, Observations extends Kind
   readonly measures?: readonly Measure[];
 }
 
-export interface Protocol<Messages extends Kinds = Kinds, Observations extends Kinds = Kinds, Options extends Fields = Fields>
-  extends ProtocolDefinition {
+export interface Protocol<
+  Messages extends Kinds = Kinds,
+  Observations extends Kinds = Kinds,
+  Options extends Fields = Fields,
+> extends ProtocolDefinition {
   readonly fields: { readonly messages: Messages; readonly observations: Observations; readonly options: Options };
 }
 
@@ -44,7 +58,18 @@ export type MessageOf<P extends Protocol> = {
   [Kind in keyof P['fields']['messages'] & string]: { readonly kind: Kind } & DataOf<P['fields']['messages'][Kind]>;
 }[keyof P['fields']['messages'] & string];
 
-const partNames = ['messages', 'observations', 'options', 'keys', 'sealed', 'measures', 'about', 'version', 'transport', 'tolerates'];
+const partNames = [
+  'messages',
+  'observations',
+  'options',
+  'keys',
+  'sealed',
+  'measures',
+  'about',
+  'version',
+  'transport',
+  'tolerates',
+];
 
 /** Defines a protocol. Messages travel over streams unless `transport` says otherwise. */
 export function protocol<Messages extends Kinds, Observations extends Kinds = None, Options extends Fields = None>(
@@ -52,24 +77,47 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
   parts: ProtocolParts<Messages, Observations, Options>,
 ): Protocol<Messages, Observations, Options> {
   checkCall('protocol', name, parts, partNames);
-  const { messages = {}, observations = {}, options, keys = {}, sealed = [], ...others } = parts as ProtocolParts<Kinds, Kinds, Fields>;
+  const {
+    messages = {},
+    observations = {},
+    options,
+    keys = {},
+    sealed = [],
+    ...others
+  } = parts as ProtocolParts<Kinds, Kinds, Fields>;
   for (const [kind, fields] of Object.entries(messages)) {
     checkSchemas(`the message ${kind}`, fields);
-    if ('kind' in fields) throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
+    if ('kind' in fields)
+      throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
   }
   for (const [kind, fields] of Object.entries(observations)) {
     checkSchemas(`the observation "${kind}"`, fields);
-    if (kind.startsWith('world-')) throw new Error(`the observation "${kind}" begins with "world-", as only the world's own do: rename it`);
+    if (kind.startsWith('world-'))
+      throw new Error(`the observation "${kind}" begins with "world-", as only the world's own do: rename it`);
   }
   checkKeys(`the protocol "${name}" has no message`, keys, Object.keys(messages));
-  checkKeys(`the protocol "${name}" has no message`, Object.fromEntries(sealed.map((kind) => [kind, true])), Object.keys(messages));
-  const aboutOf = (fields: Fields): string => `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
+  checkKeys(
+    `the protocol "${name}" has no message`,
+    Object.fromEntries(sealed.map((kind) => [kind, true])),
+    Object.keys(messages),
+  );
+  const aboutOf = (fields: Fields): string =>
+    `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
   const definition: Protocol = {
-    name, about: `The protocol ${name}.`, version: 1, transport: 'stream', tolerates: { crash: 'not stated', byzantine: 'none' },
+    name,
+    about: `The protocol ${name}.`,
+    version: 1,
+    transport: 'stream',
+    tolerates: { crash: 'not stated', byzantine: 'none' },
     messages: Object.entries(messages).map(([kind, fields]) =>
-      defineMessage(kind, fields, keys[kind], { sealed: sealed.includes(kind), private: privateFieldOf(kind, fields) })),
+      defineMessage(kind, fields, keys[kind], { sealed: sealed.includes(kind), private: privateFieldOf(kind, fields) }),
+    ),
     records: Object.fromEntries(Object.entries(observations).map(([kind, fields]) => [kind, aboutOf(fields)])),
-    invariants: [], phrases: [], measures: [], ...sectionOf(name, options), ...others,
+    invariants: [],
+    phrases: [],
+    measures: [],
+    ...sectionOf(name, options),
+    ...others,
     recordFields: observations,
     fields: { messages, observations, options: options ?? {} },
   };
@@ -78,7 +126,8 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
 
 function privateFieldOf(kind: string, fields: Fields): string | undefined {
   const [field, second] = Object.keys(fields).filter((name) => fields[name] === PrivateRefSchema);
-  if (second !== undefined) throw new Error(`the message ${kind} has two Private fields, "${field}" and "${second}": it may have one`);
+  if (second !== undefined)
+    throw new Error(`the message ${kind} has two Private fields, "${field}" and "${second}": it may have one`);
   return field;
 }
 
@@ -86,11 +135,18 @@ function privateFieldOf(kind: string, fields: Fields): string | undefined {
 export function sectionOf(key: string, options: Fields | undefined): { readonly section?: SectionDefinition } {
   if (options === undefined) return {};
   checkSchemas(`the options of "${key}"`, options);
-  return { section: { key, about: `Options of ${key}.`, schema: Schema.Struct(options) as unknown as SectionDefinition['schema'] } };
+  return {
+    section: {
+      key,
+      about: `Options of ${key}.`,
+      schema: Schema.Struct(options) as unknown as SectionDefinition['schema'],
+    },
+  };
 }
 
 export function checkProtocol(owner: string, given: Protocol | undefined): void {
-  if (given?.fields === undefined) throw new Error(`${owner} needs a \`protocol\` that comes from protocol('my-name', { messages })`);
+  if (given?.fields === undefined)
+    throw new Error(`${owner} needs a \`protocol\` that comes from protocol('my-name', { messages })`);
 }
 
 /** Makes the commands of a protocol. A wrong kind or field throws in the sender, where the mistake is. */
@@ -100,14 +156,22 @@ export interface CheckedCommands {
 }
 
 /** `keep` protects the data of a command from later changes. */
-export function commandsOf({ name, messages, fields }: Protocol, keep: typeof frozen = frozenWithOwnBytes): CheckedCommands {
+export function commandsOf(
+  { name, messages, fields }: Protocol,
+  keep: typeof frozen = frozenWithOwnBytes,
+): CheckedCommands {
   const sent = new Map(messages.map(({ kind, accepts }) => [kind, accepts]));
-  const observed = new Map(Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]));
+  const observed = new Map(
+    Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]),
+  );
   return {
     send(to, kind, data) {
-      if (to === undefined) throw new Error('send has no receiver: `known` has only the roles in `knows`, and only a message has a `from`');
+      if (to === undefined)
+        throw new Error('send has no receiver: `known` has only the roles in `knows`, and only a message has a `from`');
       if (typeof to !== 'string' || typeof kind !== 'string') {
-        throw new Error(`send takes a node, a kind and fields, as in send(from, 'Pong', { n }), and got ${JSON.stringify([to, kind])}`);
+        throw new Error(
+          `send takes a node, a kind and fields, as in send(from, 'Pong', { n }), and got ${JSON.stringify([to, kind])}`,
+        );
       }
       const accepts = sent.get(kind);
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no message`, kind, [...sent.keys()]);
@@ -120,7 +184,8 @@ export function commandsOf({ name, messages, fields }: Protocol, keep: typeof fr
     },
     observe(kind, data) {
       const accepts = observed.get(kind);
-      if (accepts === undefined) throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
+      if (accepts === undefined)
+        throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
       const copy: ValueMap = { ...data };
       if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
       return observe(kind, keep(copy, kind));

@@ -1,4 +1,7 @@
-/** The short form of a role whose nodes replicate a state machine with Raft. The commands of the log are messages of clients. */
+/**
+ * The short form of a role whose nodes replicate a state machine with Raft. The commands of the log are messages of
+ * clients.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -11,31 +14,43 @@ import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/r
 import { raftOptionFields } from '../../protocols/raft/options.ts';
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { replicated } from '../../protocols/raft/state-machine.ts';
-import { defineRole } from '../define.ts';
-import type { IssuedCommand, RoleDefinition } from '../define.ts';
+import { defineRole, type IssuedCommand, type RoleDefinition } from '../define.ts';
 import { replicaChart } from '../raft/replica.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { checkCall, checkHandlers, checkKeys, checkSchemas, explained, wrongFields } from './mistakes.ts';
-import { speakerInto, without } from './node.ts';
-import type { Speaker } from './node.ts';
+import { speakerInto, without, type Speaker } from './node.ts';
 import { byStanding } from './property.ts';
-import { checkProtocol, commandsOf, sectionOf } from './protocol.ts';
-import type { DataOf, Fields, Kinds, Protocol } from './protocol.ts';
+import {
+  checkProtocol,
+  commandsOf,
+  sectionOf,
+  type DataOf,
+  type Fields,
+  type Kinds,
+  type Protocol,
+} from './protocol.ts';
 
 export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds, State extends Fields> {
   readonly about?: string;
-  /** What clients and replicas say to each other. A request names its client in a field, because a follower passes it on. */
+  /**
+   * What clients and replicas say to each other. A request names its client in a field, because a follower passes it
+   * on.
+   */
   readonly protocol: Protocol<Messages, Observations>;
   /** The fields of the state, which travels in snapshots. */
   readonly schema: State;
   /** The state before the first request. */
   readonly state: NoInfer<DataOf<State>>;
   /** By kind of request, the state after it. A request that a client repeats may be applied twice. */
-  readonly apply: NoInfer<{ readonly [Kind in keyof Messages]?: (request: DataOf<Messages[Kind]>, state: DataOf<State>) => DataOf<State> }>;
+  readonly apply: NoInfer<{
+    readonly [Kind in keyof Messages]?: (request: DataOf<Messages[Kind]>, state: DataOf<State>) => DataOf<State>;
+  }>;
   /** What the leader does once a request is committed and applied. */
   readonly answer?: NoInfer<{
-    readonly [Kind in keyof Messages]?:
-      (request: DataOf<Messages[Kind]>, leader: Speaker<Messages, Observations> & { readonly state: DataOf<State> }) => void | undefined;
+    readonly [Kind in keyof Messages]?: (
+      request: DataOf<Messages[Kind]>,
+      leader: Speaker<Messages, Observations> & { readonly state: DataOf<State> },
+    ) => void | undefined;
   }>;
   readonly properties?: readonly Property[];
 }
@@ -50,7 +65,13 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
   parts: ReplicaParts<Messages, Observations, State>,
 ): RoleDefinition {
   checkCall('replica', name, parts, ['protocol', 'schema', 'state', 'apply', 'answer', 'properties', 'about']);
-  const { protocol, schema, state: first, apply = {}, answer = {} } = parts as unknown as ReplicaParts<Kinds, Kinds, Fields>;
+  const {
+    protocol,
+    schema,
+    state: first,
+    apply = {},
+    answer = {},
+  } = parts as unknown as ReplicaParts<Kinds, Kinds, Fields>;
   const owner = `the role "${name}"`;
   checkProtocol(owner, protocol);
   checkSchemas(`the schema of ${owner}`, schema);
@@ -77,14 +98,29 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
     },
   });
   const raft = defineProtocol({
-    name: `${name}-raft`, about: `Raft among the nodes of ${name}.`, version: protocol.version, transport: 'stream',
+    name: `${name}-raft`,
+    about: `Raft among the nodes of ${name}.`,
+    version: protocol.version,
+    transport: 'stream',
     tolerates: { crash: 'fewer than half of the replicas at one time', byzantine: 'none' },
-    messages: machine.messages, records: raftObservations, invariants: raftInvariants, phrases: raftPhrases, measures: [], ...raftSection,
+    messages: machine.messages,
+    records: raftObservations,
+    invariants: raftInvariants,
+    phrases: raftPhrases,
+    measures: [],
+    ...raftSection,
   });
   const checked = commandsOf(protocol);
   return defineRole({
-    name, about: parts.about ?? 'Replicates a state machine with Raft.', protocols: [protocol, raft], knows: [name], tasks: [],
-    ticks: true, recovery: raftRecovery, buggifyPoints: seatPoints, ...byStanding(parts.properties),
+    name,
+    about: parts.about ?? 'Replicates a state machine with Raft.',
+    protocols: [protocol, raft],
+    knows: [name],
+    tasks: [],
+    ticks: true,
+    recovery: raftRecovery,
+    buggifyPoints: seatPoints,
+    ...byStanding(parts.properties),
     machine: replicaChart<Message, ValueMap, Message>({
       machine,
       section: 'raft',

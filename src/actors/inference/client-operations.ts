@@ -17,14 +17,22 @@ const ownRequest = ({ running, waiting }: Client, name: string): Request | undef
 
 function beginOwn(turn: ClientTurn, id: string, { prompt, tokensMax, sampling }: InputOf<'inference.begin'>): void {
   const { node, commands } = turn;
-  const { manifest: { shape }, cacheTokens } = node.options;
+  const {
+    manifest: { shape },
+    cacheTokens,
+  } = node.options;
   const roomTokens = cacheTokens - prompt.length;
-  if (prompt.length + tokensMax > shape.contextTokens || roomTokens <= 0) return void commands.push(decline(id, 'contextTooLong'));
+  if (prompt.length + tokensMax > shape.contextTokens || roomTokens <= 0)
+    return void commands.push(decline(id, 'contextTooLong'));
   if (prompt.some((token) => token >= shape.vocabulary)) return void commands.push(decline(id, 'badToken'));
   if (!hasRoom(node)) return void commands.push(decline(id, 'busy'));
   const { temperature, topK, topP, seed } = sampling;
   const request = begin(turn, {
-    prompt, tokensMax: Math.min(tokensMax, roomTokens), sampling: { temperature, topK, topP, seed }, text: null, expected: null,
+    prompt,
+    tokensMax: Math.min(tokensMax, roomTokens),
+    sampling: { temperature, topK, topP, seed },
+    text: null,
+    expected: null,
   });
   commands.push(answer(id, { request } satisfies BeginAnswer));
 }
@@ -32,7 +40,8 @@ function beginOwn(turn: ClientTurn, id: string, { prompt, tokensMax, sampling }:
 /** An earlier read of the request has timed out, and ends empty. */
 function read({ node, commands }: ClientTurn, operation: string, { request, from }: InputOf<'inference.read'>): void {
   const earlier = node.readers.find((reader) => reader.request === request);
-  if (earlier !== undefined) commands.push(answer(earlier.operation, { tokens: [], end: null, words: '' } satisfies ReadAnswer));
+  if (earlier !== undefined)
+    commands.push(answer(earlier.operation, { tokens: [], end: null, words: '' } satisfies ReadAnswer));
   node.readers = [...node.readers.filter((reader) => reader !== earlier), { operation, request, from }];
 }
 
@@ -45,7 +54,12 @@ function cancel(turn: ClientTurn, id: string, input: InputOf<'inference.cancel'>
 }
 
 function describe(turn: ClientTurn, id: string): void {
-  const { model: name, manifest: { digest, shape, endTokens }, verifyEvery, cacheTokens } = turn.node.options;
+  const {
+    model: name,
+    manifest: { digest, shape, endTokens },
+    verifyEvery,
+    cacheTokens,
+  } = turn.node.options;
   const all = { from: 0, to: layerCount(shape) };
   const route = routeOf(turn, all, () => false) ?? [];
   const works = (server: string, layer: number): boolean =>
@@ -56,7 +70,10 @@ function describe(turn: ClientTurn, id: string): void {
 }
 
 const operations: Readonly<Record<string, (turn: ClientTurn, id: string, input: never) => void>> = {
-  'inference.begin': beginOwn, 'inference.read': read, 'inference.cancel': cancel, 'inference.model': describe,
+  'inference.begin': beginOwn,
+  'inference.read': read,
+  'inference.cancel': cancel,
+  'inference.model': describe,
 };
 
 function answerReaders({ node, commands }: ClientTurn): void {
@@ -65,14 +82,18 @@ function answerReaders({ node, commands }: ClientTurn): void {
     if (request !== undefined && request.settled - request.promptTokens <= from) return true;
     const tokens = (request === undefined ? ended?.tokens : releasedOf(request))?.slice(from);
     if (tokens === undefined) commands.push(decline(operation, 'unknownRequest'));
-    else commands.push(answer(operation, { tokens, end: ended?.end ?? null, words: ended?.words ?? '' } satisfies ReadAnswer));
+    else
+      commands.push(
+        answer(operation, { tokens, end: ended?.end ?? null, words: ended?.words ?? '' } satisfies ReadAnswer),
+      );
     return false;
   });
 }
 
 export const clientOperations: Part<Client> = {
   on: {
-    operation: (turn, { id, name, input }: { id: string; name: string; input: ValueMap }) => operations[name]?.(turn, id, input as never),
+    operation: (turn, { id, name, input }: { id: string; name: string; input: ValueMap }) =>
+      operations[name]?.(turn, id, input as never),
   },
   settle(turn) {
     answerReaders(turn);

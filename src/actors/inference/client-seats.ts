@@ -1,31 +1,33 @@
 /** How a client chooses the servers of a request, and replaces them. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { costFactorOf } from '../../protocols/device-policy/rules.ts';
-import { afterFailure, noExperience } from '../../protocols/inference/deadlines.ts';
-import type { Experience } from '../../protocols/inference/deadlines.ts';
+import { afterFailure, noExperience, type Experience } from '../../protocols/inference/deadlines.ts';
 import type { Dismissal, Duty } from '../../protocols/inference/observations.ts';
-import { discredit, duties, split } from '../../protocols/inference/transcript.ts';
-import type { Conviction, Stage } from '../../protocols/inference/transcript.ts';
 import type { DoubtReason } from '../../protocols/inference/placement/messages.ts';
 import { cheapestRoute } from '../../protocols/inference/placement/routes.ts';
 import type { Hop, Span } from '../../protocols/inference/placement/spans.ts';
 import { doubt } from '../../protocols/inference/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/inference/receipts/dues.ts';
+import { discredit, duties, split, type Conviction, type Stage } from '../../protocols/inference/transcript.ts';
 import { send } from '../define.ts';
-import { nextName } from './client-state.ts';
-import type { Client, ClientTurn, Request } from './client-state.ts';
+import { nextName, type Client, type ClientTurn, type Request } from './client-state.ts';
 import { noteConviction } from './receipts/client.ts';
 import { note } from './turn.ts';
 
 /** Where a session belongs. */
 export type Place = { readonly request: Request; readonly stage: Stage; readonly duty: Duty };
 
-export const placesOf = (requests: readonly Request[]): Place[] => requests.flatMap((request) =>
-  request.stages.flatMap((stage) => duties.flatMap((duty) => (stage[duty] ? [{ request, stage, duty }] : []))));
+export const placesOf = (requests: readonly Request[]): Place[] =>
+  requests.flatMap((request) =>
+    request.stages.flatMap((stage) => duties.flatMap((duty) => (stage[duty] ? [{ request, stage, duty }] : []))),
+  );
 
 export const spanOf = ({ request, stage: { from, to } }: Omit<Place, 'duty'>) => ({ request: request.id, from, to });
 
-/** A server that counts as slow gets no steps that could show otherwise. So a client forgets what it has not confirmed for this long. */
+/**
+ * A server that counts as slow gets no steps that could show otherwise. So a client forgets what it has not confirmed
+ * for this long.
+ */
 const rememberedUs = 300_000_000;
 
 export function experienceOf({ experience, settledAt }: Client, server: NodeId): Experience {
@@ -44,18 +46,30 @@ export function doubtServer({ node, commands, now }: ClientTurn, server: NodeId,
   commands.push(...stepped.commands);
 }
 
-export const isLeaving = ({ placement }: Client, server: NodeId): boolean => placement.view[server]?.offer.device.duty === 'leaving';
+export const isLeaving = ({ placement }: Client, server: NodeId): boolean =>
+  placement.view[server]?.offer.device.duty === 'leaving';
 
 /** What a server's predicted time is multiplied by in a route; Infinity bars it. */
 function priceOf({ node, now }: ClientTurn, server: NodeId): number {
   const { ratio, restsUntil } = experienceOf(node, server);
   if (restsUntil > now) return Infinity;
-  return ratio * costFactorOfServer(node.receipts, server)
-    * costFactorOf(node.placement.view[server]!.offer.device, node.options.devicePolicy);
+  return (
+    ratio *
+    costFactorOfServer(node.receipts, server) *
+    costFactorOf(node.placement.view[server]!.offer.device, node.options.devicePolicy)
+  );
 }
 
-export function routeOf(turn: ClientTurn, { from, to }: Span, isExcluded: (server: NodeId, layer: number) => boolean): Hop[] | null {
-  return cheapestRoute(turn.node.placement, { span: { from, to }, isExcluded, factorOf: (server) => priceOf(turn, server) });
+export function routeOf(
+  turn: ClientTurn,
+  { from, to }: Span,
+  isExcluded: (server: NodeId, layer: number) => boolean,
+): Hop[] | null {
+  return cheapestRoute(turn.node.placement, {
+    span: { from, to },
+    isExcluded,
+    factorOf: (server) => priceOf(turn, server),
+  });
 }
 
 /** The servers that cannot give a stage a new opinion. */
@@ -70,7 +84,9 @@ function routeForSeat(turn: ClientTurn, stage: Stage, excluded: readonly NodeId[
   };
   const hasBegun = stage.rows.length > 0 || excluded.length > 0;
   const whole = hasBegun ? routeOf(turn, stage, (server) => excluded.includes(server) || !isWhole(server)) : null;
-  return whole === null ? routeOf(turn, stage, (server) => excluded.includes(server)) : [{ ...whole[0]!, to: stage.to }];
+  return whole === null
+    ? routeOf(turn, stage, (server) => excluded.includes(server))
+    : [{ ...whole[0]!, to: stage.to }];
 }
 
 export function closeSeat(turn: ClientTurn, { stage, duty }: Place): void {
@@ -87,11 +103,15 @@ export function dismiss(turn: ClientTurn, place: Place, reason: Dismissal): void
   else closeSeat(turn, place);
   Object.assign(request, { setbacks: request.setbacks + 1, isHurried: true });
   const experience = experienceOf(turn.node, server);
-  if (reason !== 'dissent' && experience.restsUntil <= turn.now) learn(turn, server, afterFailure(experience, turn.now));
+  if (reason !== 'dissent' && experience.restsUntil <= turn.now)
+    learn(turn, server, afterFailure(experience, turn.now));
   note(turn, 'inference-replaced', { ...spanOf(place), server, reason });
 }
 
-/** Requests that do not fit into the caches together would push each other out for ever. So the youngest goes back to the queue. */
+/**
+ * Requests that do not fit into the caches together would push each other out for ever. So the youngest goes back to
+ * the queue.
+ */
 export function deferYoungest(turn: ClientTurn): void {
   const { node } = turn;
   const youngest = node.running.at(-1)!;
@@ -102,7 +122,8 @@ export function deferYoungest(turn: ClientTurn): void {
 }
 
 export function dismissEverywhere(turn: ClientTurn, server: NodeId, reason: Dismissal): void {
-  for (const place of placesOf(turn.node.running)) if (place.stage[place.duty]!.server === server) dismiss(turn, place, reason);
+  for (const place of placesOf(turn.node.running))
+    if (place.stage[place.duty]!.server === server) dismiss(turn, place, reason);
 }
 
 export function convict(turn: ClientTurn, place: Place, { server, reason }: Conviction): void {
@@ -115,13 +136,16 @@ export function convict(turn: ClientTurn, place: Place, { server, reason }: Conv
 
 /** Fills the empty seats of a stage. Returns false if it has split the stage instead. */
 function staffStage(turn: ClientTurn, request: Request, stage: Stage): boolean {
-  const assigned = (server: NodeId, duty: Duty): void => note(turn, 'inference-assigned', { ...spanOf({ request, stage }), server, duty });
+  const assigned = (server: NodeId, duty: Duty): void =>
+    note(turn, 'inference-assigned', { ...spanOf({ request, stage }), server, duty });
   // A checker has the keys and values of all but the last window, so it takes over fastest.
   if (stage.worker === null && stage.checker !== null) {
     assigned(stage.checker.server, 'worker');
     Object.assign(stage, { worker: stage.checker, checker: null });
   }
-  const vacant = duties.filter((duty) => stage[duty] === null && (duty === 'worker' || turn.node.options.verifyEvery !== null));
+  const vacant = duties.filter(
+    (duty) => stage[duty] === null && (duty === 'worker' || turn.node.options.verifyEvery !== null),
+  );
   const chosen: NodeId[] = [];
   while (chosen.length < vacant.length) {
     const route = routeForSeat(turn, stage, [...involvedIn(stage), ...chosen]);

@@ -1,13 +1,16 @@
-/** The state of a client. It saves no request: after a restart, those of the scenario begin again and those of its owner are gone. */
+/**
+ * The state of a client. It saves no request: after a restart, those of the scenario begin again and those of its owner
+ * are gone.
+ */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Sampling } from '../../ml/transformer/sampling.ts';
 import type { Experience } from '../../protocols/inference/deadlines.ts';
 import type { Ending } from '../../protocols/inference/observations.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
+import type { Watch } from '../../protocols/inference/placement/view.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import type { Transcript } from '../../protocols/inference/transcript.ts';
-import type { Watch } from '../../protocols/inference/placement/view.ts';
 import type { ClientReceipts } from './receipts/client.ts';
 import type { Turn } from './turn.ts';
 

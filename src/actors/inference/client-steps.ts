@@ -4,25 +4,43 @@ import type { Micros } from '../../kernel/time.ts';
 import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/deadlines.ts';
 import type { InferenceMessage, LayerStep } from '../../protocols/inference/messages.ts';
 import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
-import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
-import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
 import { hopUs } from '../../protocols/inference/placement/routes.ts';
 import { noteDenial } from '../../protocols/inference/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/inference/receipts/dues.ts';
-import { reject, send } from '../define.ts';
-import type { RoleEvent } from '../define.ts';
 import {
-  convict, deferYoungest, dismiss, dismissEverywhere, doubtServer, experienceOf, involvedIn, isLeaving, learn, placesOf, routeOf, spanOf,
+  accept,
+  inputsOf,
+  prefixOf,
+  reachOf,
+  undrawn,
+  type Conviction,
+  type Row,
+} from '../../protocols/inference/transcript.ts';
+import { reject, send, type RoleEvent } from '../define.ts';
+import {
+  convict,
+  deferYoungest,
+  dismiss,
+  dismissEverywhere,
+  doubtServer,
+  experienceOf,
+  involvedIn,
+  isLeaving,
+  learn,
+  placesOf,
+  routeOf,
+  spanOf,
+  type Place,
 } from './client-seats.ts';
-import type { Place } from './client-seats.ts';
 import type { Client, ClientTurn, Request } from './client-state.ts';
 import { noteAnswer } from './receipts/client.ts';
-import { note } from './turn.ts';
-import type { Part } from './turn.ts';
+import { note, type Part } from './turn.ts';
 
 type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
 
-/** After this share of its patience, a client tells placement that a server is silent, so that others take its layers. */
+/**
+ * After this share of its patience, a client tells placement that a server is silent, so that others take its layers.
+ */
 const silentShare = 1 / 32;
 /** After this share, it takes the server for gone. */
 const goneShare = 1 / 4;
@@ -30,7 +48,9 @@ const goneShare = 1 / 4;
 const lateShare = 1 / 2;
 /** A replacement must replay the context, so it pays only against a server that is this many times slower. */
 const spareFactor = 8;
-/** A request that is refused as `full` tries other servers. After this many setbacks, the client runs fewer requests. */
+/**
+ * A request that is refused as `full` tries other servers. After this many setbacks, the client runs fewer requests.
+ */
 const crowdedSetbacks = 4;
 
 export const endsAtToken = ({ options }: Client, { tokens, promptTokens }: Request): boolean =>
@@ -44,15 +64,23 @@ function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep
   const { session, steps, position, pending } = stage[duty]!;
   const end = position + pending!.count;
   return {
-    kind: 'LayerStep', session, step: steps, model: options.manifest.digest, from: stage.from, to: stage.to, position,
-    prefix: prefixOf(request, end), ...payloadOf(inputsOf(request, stage, position, end)),
+    kind: 'LayerStep',
+    session,
+    step: steps,
+    model: options.manifest.digest,
+    from: stage.from,
+    to: stage.to,
+    position,
+    prefix: prefixOf(request, end),
+    ...payloadOf(inputsOf(request, stage, position, end)),
     draw: pending!.drawn === 0 ? null : { sampling: request.sampling, last: pending!.drawn },
   };
 }
 
 /**
- * Bounds a server's own deadline, which grows as the server slows down little by little, by what spare servers would take. A spare may
- * lie about its speed to push honest servers out. So one that has just failed does not count, and each setback doubles the least bound.
+ * Bounds a server's own deadline, which grows as the server slows down little by little, by what spare servers would
+ * take. A spare may lie about its speed to push honest servers out. So one that has just failed does not count, and
+ * each setback doubles the least bound.
  */
 function allowedUs(turn: ClientTurn, { request, stage }: Place, count: number, ownUs: Micros): Micros {
   const { node } = turn;
@@ -63,7 +91,10 @@ function allowedUs(turn: ClientTurn, { request, stage }: Place, count: number, o
     return involvedIn(stage).includes(server) || (failures > 0 && turn.now < restsUntil + lateShare * patience);
   };
   const spare = ownUs > leastUs ? routeOf(turn, stage, isNoSpare) : null;
-  const spareUs = spare?.reduce((sum, hop) => sum + experienceOf(node, hop.server).ratio * hopUs(node.placement, hop, count), 0);
+  const spareUs = spare?.reduce(
+    (sum, hop) => sum + experienceOf(node, hop.server).ratio * hopUs(node.placement, hop, count),
+    0,
+  );
   return Math.ceil(Math.min(ownUs, lateShare * patience, Math.max(leastUs, spareFactor * (spareUs ?? Infinity))));
 }
 
@@ -76,16 +107,25 @@ export function sendSteps(turn: ClientTurn, request: Request): void {
     const seat = stage[duty]!;
     const count = Math.min(chunkTokens, reachOf(request, stage, duty, pace) - seat.position);
     if (seat.pending !== null || count <= 0) continue;
-    const drawn = stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
+    const drawn =
+      stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
     // Placement may have lost sight of a server that still answers.
-    const expectedUs = hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
-    const lateAt = now + allowedUs(turn, place, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
-    Object.assign(seat, { steps: seat.steps + 1, pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt } });
+    const expectedUs =
+      hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
+    const lateAt =
+      now + allowedUs(turn, place, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
+    Object.assign(seat, {
+      steps: seat.steps + 1,
+      pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt },
+    });
     turn.commands.push(send(seat.server, stepOf(node, place)));
   }
 }
 
-/** Replaces servers that are late or want to leave, where others can take their layers. Otherwise it repeats a late step. */
+/**
+ * Replaces servers that are late or want to leave, where others can take their layers. Otherwise it repeats a late
+ * step.
+ */
 export function relieve(turn: ClientTurn, request: Request): void {
   const { node, now } = turn;
   for (const place of placesOf([request])) {
@@ -99,8 +139,11 @@ export function relieve(turn: ClientTurn, request: Request): void {
     if (!isLate && !isLeaving(node, server)) continue;
     const involved = involvedIn(place.stage);
     // A server that wants to leave would soon hand the layers back, so it replaces only one that seems gone.
-    const isGone = isLate && (!(server in node.placement.view) || now - pending.sentAt >= goneShare * node.options.patience);
-    if (routeOf(turn, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(node, other))) !== null) {
+    const isGone =
+      isLate && (!(server in node.placement.view) || now - pending.sentAt >= goneShare * node.options.patience);
+    if (
+      routeOf(turn, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(node, other))) !== null
+    ) {
       if (isLate) learn(turn, server, afterMiss(experienceOf(node, server), pending.expectedUs, now - pending.sentAt));
       dismiss(turn, place, isLate ? 'slow' : 'leaving');
     } else if (isLate && pending.repeatAt <= now) {
@@ -112,7 +155,11 @@ export function relieve(turn: ClientTurn, request: Request): void {
 }
 
 /** Undefined for the answer to a step that was rolled back, or answered before. */
-function placeOf({ running }: Client, server: NodeId, { session, step }: Pick<LayerStep, 'session' | 'step'>): Place | undefined {
+function placeOf(
+  { running }: Client,
+  server: NodeId,
+  { session, step }: Pick<LayerStep, 'session' | 'step'>,
+): Place | undefined {
   return placesOf(running).find(({ stage, duty }) => {
     const seat = stage[duty]!;
     return seat.session === session && seat.server === server && seat.steps === step && seat.pending !== null;
@@ -160,8 +207,10 @@ function takeRefusal(turn: ClientTurn, { from: server, message }: Happened<'Laye
   const place = placeOf(turn.node, server, message);
   if (place === undefined) return;
   dismiss(turn, place, message.reason);
-  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && turn.node.running.length > 1) deferYoungest(turn);
-  if (message.reason === 'notHeld') turn.node.placement = noteDenial(turn.node.placement, server, place.stage, turn.now);
+  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && turn.node.running.length > 1)
+    deferYoungest(turn);
+  if (message.reason === 'notHeld')
+    turn.node.placement = noteDenial(turn.node.placement, server, place.stage, turn.now);
   if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(turn, server, 'refuses');
 }
 
@@ -171,5 +220,6 @@ export const clientSteps: Part<Client> = {
     LayerStepRefused: takeRefusal,
     linkDown: (turn, { peer }: Happened<'linkDown'>) => dismissEverywhere(turn, peer, 'linkDown'),
   },
-  dueAt: ({ running }) => Math.min(...placesOf(running).map(({ stage, duty }) => stage[duty]!.pending?.repeatAt ?? Infinity)),
+  dueAt: ({ running }) =>
+    Math.min(...placesOf(running).map(({ stage, duty }) => stage[duty]!.pending?.repeatAt ?? Infinity)),
 };

@@ -3,10 +3,10 @@ import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
-import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
-import { draftOf } from '../../protocols/inference/transcript.ts';
 import { placementProtocol } from '../../protocols/inference/placement/protocol.ts';
+import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
+import { draftOf } from '../../protocols/inference/transcript.ts';
 import { defineRole } from '../define.ts';
 import { clientOperations } from './client-operations.ts';
 import { clientRequests } from './client-requests.ts';
@@ -21,11 +21,21 @@ function start(input: StartInput): Client {
   const { self, incarnation, config } = input;
   const options = inferenceOptionsOf(config);
   return {
-    self, incarnation, options,
+    self,
+    incarnation,
+    options,
     placement: startClientPlacement(input),
     ...startClientReceipts(input),
     planned: options.requests.filter(({ client }) => client === self),
-    running: [], waiting: [], ended: [], readers: [], decodings: [], named: 0, experience: {}, isCrowded: false, settledAt: 0,
+    running: [],
+    waiting: [],
+    ended: [],
+    readers: [],
+    decodings: [],
+    named: 0,
+    experience: {},
+    isCrowded: false,
+    settledAt: 0,
   };
 }
 
@@ -37,17 +47,13 @@ function isDone(client: Client): boolean {
 
 export const inferenceClient = defineRole({
   name: 'inference-client',
-  about: 'Generates tokens by sending each step through servers of layers, has them checked, and replaces servers that fail.',
+  about:
+    'Generates tokens by sending each step through servers of layers, has them checked, and replaces servers that fail.',
   machine: machineOf<Client>({
     id: 'inference-client',
-    parts: [
-      clientPlacement,
-      clientSteps,
-      clientRequests,
-      clientOperations,
-      clientReceipts,
-    ],
-    start, isDone,
+    parts: [clientPlacement, clientSteps, clientRequests, clientOperations, clientReceipts],
+    start,
+    isDone,
     copy: (client) => ({ ...client, running: client.running.map(draftOf) }),
     busy: 'generating',
     isBusy: ({ running }) => running.length > 0,

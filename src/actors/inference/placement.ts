@@ -3,34 +3,58 @@ import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
-import { placementMessages, serverRole } from '../../protocols/inference/placement/messages.ts';
-import type { PlacementMessage } from '../../protocols/inference/placement/messages.ts';
+import { placementMessages, serverRole, type PlacementMessage } from '../../protocols/inference/placement/messages.ts';
 import type { PlacementOptions } from '../../protocols/inference/placement/options.ts';
-import { startPlacement, stepPlacement } from '../../protocols/inference/placement/placement.ts';
-import type { PlacementInput } from '../../protocols/inference/placement/placement.ts';
+import { startPlacement, stepPlacement, type PlacementInput } from '../../protocols/inference/placement/placement.ts';
 import { layerCostsOf } from '../../protocols/inference/placement/spans.ts';
 import type { Placement } from '../../protocols/inference/placement/state.ts';
-import { startWatch, stepWatch } from '../../protocols/inference/placement/view.ts';
-import type { Stepped, Watch, WatchInput, WatchSetup } from '../../protocols/inference/placement/view.ts';
+import {
+  startWatch,
+  stepWatch,
+  type Stepped,
+  type Watch,
+  type WatchInput,
+  type WatchSetup,
+} from '../../protocols/inference/placement/view.ts';
 import { settingsProblem } from '../../protocols/inference/placement/words.ts';
 import type { Part, Turn } from './turn.ts';
 
 type Configuration = {
-  readonly inference: InferenceOptions; readonly placement: PlacementOptions; readonly known: Readonly<Record<string, readonly NodeId[]>>;
+  readonly inference: InferenceOptions;
+  readonly placement: PlacementOptions;
+  readonly known: Readonly<Record<string, readonly NodeId[]>>;
 };
 
 function setupOf({ self, config }: Pick<StartInput, 'self' | 'config'>): WatchSetup {
-  const { inference: { manifest, cacheTokens }, placement, known } = config as Configuration;
-  return { self, servers: known[serverRole] ?? [], manifest, options: placement, costs: layerCostsOf(manifest, cacheTokens) };
+  const {
+    inference: { manifest, cacheTokens },
+    placement,
+    known,
+  } = config as Configuration;
+  return {
+    self,
+    servers: known[serverRole] ?? [],
+    manifest,
+    options: placement,
+    costs: layerCostsOf(manifest, cacheTokens),
+  };
 }
 
 export const startClientPlacement = (input: StartInput): Watch => startWatch(setupOf(input));
 
 export function startServerPlacement(input: StartInput): Placement {
-  const { inference: { cacheTokens, holders, devicePolicy, verifyEvery }, known } = input.config as Configuration;
+  const {
+    inference: { cacheTokens, holders, devicePolicy, verifyEvery },
+    known,
+  } = input.config as Configuration;
   return startPlacement({
-    ...setupOf(input), incarnation: input.incarnation, clients: known['inference-client'] ?? [], devicePolicy,
-    hasAllWeights: holders.includes(input.self), cacheTokens, needsTwo: verifyEvery !== null,
+    ...setupOf(input),
+    incarnation: input.incarnation,
+    clients: known['inference-client'] ?? [],
+    devicePolicy,
+    hasAllWeights: holders.includes(input.self),
+    cacheTokens,
+    needsTwo: verifyEvery !== null,
   });
 }
 
@@ -49,11 +73,16 @@ function partOf<State extends Watch, Input extends PlacementInput>(
     turn.node.placement = state;
     turn.commands.push(...commands);
   };
-  const hear = (turn: Turn<{ placement: State }>, { from, message }: Stamp & { from: NodeId; message: PlacementMessage }): void =>
-    take(turn, { type: 'message', from, message });
+  const hear = (
+    turn: Turn<{ placement: State }>,
+    { from, message }: Stamp & { from: NodeId; message: PlacementMessage },
+  ): void => take(turn, { type: 'message', from, message });
   const beat = (turn: Turn<{ placement: State }>): void => take(turn, { type: 'beat' });
   return {
-    on: { restored: beat, ...Object.fromEntries([...kinds.map((kind) => [kind, hear]), ...events.map((type) => [type, take])]) },
+    on: {
+      restored: beat,
+      ...Object.fromEntries([...kinds.map((kind) => [kind, hear]), ...events.map((type) => [type, take])]),
+    },
     dueAt: ({ placement }) => placement.beatAt,
     wake: beat,
   };
@@ -62,5 +91,7 @@ function partOf<State extends Watch, Input extends PlacementInput>(
 export const clientPlacement = partOf<Watch, WatchInput>(stepWatch, ['LayersOffered'], ['linkUp', 'linkDown']);
 
 export const serverPlacement = partOf<Placement, PlacementInput>(
-  stepPlacement, placementMessages.map(({ kind }) => kind), ['linkUp', 'linkDown', 'deviceRead', 'computed', 'computeFailed'],
+  stepPlacement,
+  placementMessages.map(({ kind }) => kind),
+  ['linkUp', 'linkDown', 'deviceRead', 'computed', 'computeFailed'],
 );

@@ -4,8 +4,8 @@ import type { Micros } from '../../kernel/time.ts';
 import type { Past } from '../../ml/transformer/task-inputs.ts';
 import type { LayerStep, LayerStepDone } from '../../protocols/inference/messages.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
-import type { Earnings } from '../../protocols/inference/receipts/earnings.ts';
 import type { Placement } from '../../protocols/inference/placement/state.ts';
+import type { Earnings } from '../../protocols/inference/receipts/earnings.ts';
 import type { Settling } from './receipts/settling.ts';
 import type { Turn } from './turn.ts';
 

@@ -1,21 +1,25 @@
 /**
- * How a server computes steps. Those that arrive during one batch form the next, so requests join and leave between tokens
- * (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
+ * How a server computes steps. Those that arrive during one batch form the next, so requests join and leave between
+ * tokens (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { spanWeights } from '../../ml/transformer/manifest.ts';
 import { layerCount } from '../../ml/transformer/shape.ts';
 import type { ForwardResult, StepRequest, StepResult } from '../../ml/transformer/task-inputs.ts';
-import { stepBytesMax } from '../../protocols/inference/messages.ts';
-import type { Chunks, InferenceMessage, LayerStep, LayerStepDone, RefusalReason } from '../../protocols/inference/messages.ts';
+import {
+  stepBytesMax,
+  type Chunks,
+  type InferenceMessage,
+  type LayerStep,
+  type LayerStepDone,
+  type RefusalReason,
+} from '../../protocols/inference/messages.ts';
 import { positionsIn, stepTokensOf } from '../../protocols/inference/payloads.ts';
 import { servedSpan } from '../../protocols/inference/placement/placement.ts';
-import { compute, reject, send } from '../define.ts';
-import type { RoleEvent } from '../define.ts';
+import { compute, reject, send, type RoleEvent } from '../define.ts';
 import { admitsClient, chargeStep } from './receipts/server.ts';
 import type { Job, Server, ServerTurn, Session } from './server-state.ts';
-import { note } from './turn.ts';
-import type { Part } from './turn.ts';
+import { note, type Part } from './turn.ts';
 
 type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
 
@@ -25,7 +29,10 @@ const sessionOf = ({ sessions }: Server, client: NodeId, id: string): Session | 
   sessions.find((session) => session.id === id && session.client === client);
 
 function keep({ node }: ServerTurn, session: Session): void {
-  node.sessions = [...node.sessions.filter(({ client, id }) => id !== session.id || client !== session.client), session];
+  node.sessions = [
+    ...node.sessions.filter(({ client, id }) => id !== session.id || client !== session.client),
+    session,
+  ];
 }
 
 function close({ node }: ServerTurn, isClosed: (session: Session) => boolean): void {
@@ -48,11 +55,18 @@ function isHeld({ placement }: Server, { from, to }: LayerStep): boolean {
 function hasRoom({ sessions, options }: Server, client: NodeId, step: LayerStep, tokens: number): boolean {
   const others = sessions.filter((session) => session.id !== step.session || session.client !== client);
   const overlapping = others.filter(({ from, to }) => from < step.to && step.from < to);
-  return others.length < options.sessions && others.filter((session) => session.client === client).length < options.sessionsPerClient
-    && overlapping.reduce((sum, session) => sum + session.tokens, tokens) <= options.cacheTokens;
+  return (
+    others.length < options.sessions &&
+    others.filter((session) => session.client === client).length < options.sessionsPerClient &&
+    overlapping.reduce((sum, session) => sum + session.tokens, tokens) <= options.cacheTokens
+  );
 }
 
-function reasonToRefuse(server: Server, { client, step, count }: Job, session: Session | undefined): RefusalReason | null {
+function reasonToRefuse(
+  server: Server,
+  { client, step, count }: Job,
+  session: Session | undefined,
+): RefusalReason | null {
   const { digest, shape } = server.options.manifest;
   if (step.model !== digest) return 'otherModel';
   if (!isHeld(server, step)) return 'notHeld';
@@ -83,7 +97,13 @@ function takeStep(turn: ServerTurn, { from: client, message: step }: Happened<'L
 function requestOf(server: Server, { client, step }: Job): StepRequest {
   const { from, position, prefix, tokens, activations, draw } = step;
   const { past } = sessionOf(server, client, step.session)!;
-  return { past, position, prefix, input: from === 0 ? { tokens } : { activations }, ...(draw === null ? {} : { draw }) };
+  return {
+    past,
+    position,
+    prefix,
+    input: from === 0 ? { tokens } : { activations },
+    ...(draw === null ? {} : { draw }),
+  };
 }
 
 /** A batch is the first step of the queue, and those of the same layers that fit beside it. */
@@ -101,14 +121,28 @@ function beginBatch(turn: ServerTurn): void {
   });
   node.queue = node.queue.filter((job) => !node.batch.includes(job));
   node.batches += 1;
-  const [span, requests] = [spanWeights(node.options.manifest, from, to), node.batch.map((job) => requestOf(node, job))];
+  const [span, requests] = [
+    spanWeights(node.options.manifest, from, to),
+    node.batch.map((job) => requestOf(node, job)),
+  ];
   turn.commands.push(compute('inference/forward', batchKey(node), { span, requests, inlineBytesMax: stepBytesMax }));
   if (requests.length > 1) note(turn, 'inference-batch', { from, to, steps: requests.length, tokens });
 }
 
-function answerStep(turn: ServerTurn, { client, step, count }: Job, session: Session, { past, tokens, activations }: StepResult): void {
+function answerStep(
+  turn: ServerTurn,
+  { client, step, count }: Job,
+  session: Session,
+  { past, tokens, activations }: StepResult,
+): void {
   // A step fits into a frame, so none of its activations is a blob.
-  const result: LayerStepDone = { kind: 'LayerStepDone', session: session.id, step: step.step, tokens, activations: activations as Chunks };
+  const result: LayerStepDone = {
+    kind: 'LayerStepDone',
+    session: session.id,
+    step: step.step,
+    tokens,
+    activations: activations as Chunks,
+  };
   keep(turn, { ...session, past, result, heardAt: turn.now });
   turn.commands.push(send(client, result));
   chargeStep(turn, client, step, count, result);
@@ -122,7 +156,8 @@ function endBatch(turn: ServerTurn, key: string, steps: ForwardResult['steps'] |
     const [session, result] = [sessionOf(node, job.client, job.step.session), steps?.[index]];
     // The client may have closed the session or rolled it back meanwhile.
     if (session?.step !== job.step.step) continue;
-    if (result === undefined || 'refused' in result) refuse(turn, job.client, job.step, result === undefined ? 'failed' : 'badStep');
+    if (result === undefined || 'refused' in result)
+      refuse(turn, job.client, job.step, result === undefined ? 'failed' : 'badStep');
     else answerStep(turn, job, session, result);
   }
   // Clients take turns, so that one with many sessions delays the others by one batch.
@@ -143,7 +178,8 @@ export const serverSteps: Part<Server> = {
     LayerSessionClosed: (turn, { from, message }: Happened<'LayerSessionClosed'>) =>
       close(turn, ({ client, id }) => client === from && id === message.session),
     linkDown: (turn, { peer }: Happened<'linkDown'>) => close(turn, ({ client }) => client === peer),
-    computed: (turn, { key, result }: Happened<'computed'>) => endBatch(turn, key, (result as ForwardResult | null)?.steps ?? null),
+    computed: (turn, { key, result }: Happened<'computed'>) =>
+      endBatch(turn, key, (result as ForwardResult | null)?.steps ?? null),
     computeFailed: (turn, { key }: Happened<'computeFailed'>) => endBatch(turn, key, null),
   },
   settle: beginBatch,

@@ -2,24 +2,29 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
-import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { placementProtocol } from '../../protocols/inference/placement/protocol.ts';
+import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { serverReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { defineRole } from '../define.ts';
 import { serverPlacement, startServerPlacement, whyServerUnfit } from './placement.ts';
-import { receiptNeeds } from './receipts/terms.ts';
 import { serverReceiptActs, serverReceipts, startServerReceipts } from './receipts/server.ts';
 import { serverSettling, startSettling } from './receipts/settling.ts';
+import { receiptNeeds } from './receipts/terms.ts';
 import type { Server } from './server-state.ts';
 import { serverSteps } from './server-steps.ts';
 import { machineOf } from './turn.ts';
 
 function start(input: StartInput): Server {
   return {
-    self: input.self, options: inferenceOptionsOf(input.config),
+    self: input.self,
+    options: inferenceOptionsOf(input.config),
     placement: startServerPlacement(input),
-    receipts: startServerReceipts(input), settling: startSettling(input),
-    sessions: [], queue: [], batch: [], batches: 0,
+    receipts: startServerReceipts(input),
+    settling: startSettling(input),
+    sessions: [],
+    queue: [],
+    batch: [],
+    batches: 0,
   };
 }
 
@@ -28,12 +33,7 @@ export const layerServer = defineRole({
   about: 'Holds a span of the layers of a language model, and computes the steps of clients in batches.',
   machine: machineOf<Server>({
     id: 'layer-server',
-    parts: [
-      serverPlacement,
-      serverSteps,
-      serverReceipts,
-      serverSettling,
-    ],
+    parts: [serverPlacement, serverSteps, serverReceipts, serverSettling],
     start,
     busy: 'serving',
     isBusy: ({ sessions }) => sessions.length > 0,

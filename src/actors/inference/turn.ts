@@ -3,8 +3,7 @@ import type { StartInput } from '../../kernel/contract.ts';
 import type { Dice } from '../../kernel/draws.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InferenceObservations } from '../../protocols/inference/observations.ts';
-import { act, observe, roleSetup } from '../define.ts';
-import type { IssuedCommand, RoleEvent } from '../define.ts';
+import { act, observe, roleSetup, type IssuedCommand, type RoleEvent } from '../define.ts';
 
 /** A step under way. `node` is a shallow copy of the state, whose fields the step replaces. */
 export interface Turn<State> {
@@ -24,7 +23,11 @@ export interface Part<State> {
   readonly wake?: (turn: Turn<State>) => void;
 }
 
-export function note<Kind extends keyof InferenceObservations>(turn: Turn<unknown>, kind: Kind, data: InferenceObservations[Kind]): void {
+export function note<Kind extends keyof InferenceObservations>(
+  turn: Turn<unknown>,
+  kind: Kind,
+  data: InferenceObservations[Kind],
+): void {
   turn.commands.push(observe(kind, data));
 }
 
@@ -47,7 +50,12 @@ export function machineOf<State extends object>({ id, parts, start, copy, busy, 
   type Given = { readonly context: Context<State> };
   const step = (take: (turn: Turn<State>, part: Part<State>, event: RoleEvent) => void) =>
     act<Context<State>, RoleEvent>(({ context, event }) => {
-      const turn = { node: copy?.(context.node) ?? { ...context.node }, commands: [], now: event.mono, dice: event.dice };
+      const turn = {
+        node: copy?.(context.node) ?? { ...context.node },
+        commands: [],
+        now: event.mono,
+        dice: event.dice,
+      };
       for (const part of parts) take(turn, part, event);
       for (const part of parts) part.settle?.(turn);
       const dueAt = parts.reduce((earliest, part) => Math.min(earliest, part.dueAt?.(turn.node) ?? Infinity), Infinity);
@@ -55,7 +63,8 @@ export function machineOf<State extends object>({ id, parts, start, copy, busy, 
     });
   const types = new Set(['restored', ...parts.flatMap(({ on = {} }) => Object.keys(on))]);
   // Deadlines mostly move later or end, and an early alarm does no harm.
-  const needsEarlierAlarm = ({ context }: Given): boolean => (context.dueAt ?? Infinity) < (context.alarmAt ?? Infinity);
+  const needsEarlierAlarm = ({ context }: Given): boolean =>
+    (context.dueAt ?? Infinity) < (context.alarmAt ?? Infinity);
   const ending = isDone === undefined ? [] : [{ guard: ({ context }: Given) => isDone(context.node), target: '#done' }];
   return roleSetup<Context<State>, RoleEvent>()
     .extend({

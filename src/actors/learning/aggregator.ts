@@ -2,14 +2,14 @@
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { leaderActs } from '../../protocols/learning/private-training/leader-acts.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
-import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { roundCommitProtocol } from '../../protocols/learning/round-commit/protocol.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { workSharingProtocol } from '../../protocols/learning/work-sharing/protocol.ts';
-import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
+import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';
+import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import { presencePoints } from './presence.ts';
 import { aggregatorTasks } from './tasks.ts';
 
@@ -23,7 +23,9 @@ export const aggregator = defineRole({
   recovery: raftRecovery,
   knowsKeysOf: ['worker'],
   tasks: aggregatorTasks,
-  records: { 'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw' },
+  records: {
+    'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw',
+  },
   acts: leaderActs,
   needsVault: (config) => trainingOptionsOf(config).secureAggregation !== undefined,
   agreements: aggregatorAgreements,

@@ -13,18 +13,31 @@ import { limits } from '../../kernel/limits.ts';
 import { asItWas } from '../../kernel/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MembershipMessage, PeerEntry } from '../../protocols/learning/membership/messages.ts';
-import { membershipOptionsOf } from '../../protocols/learning/membership/options.ts';
-import type { MembershipOptions } from '../../protocols/learning/membership/options.ts';
+import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
-import { exchangeParts, isNewer, isOverdue, isPresent, peersOfRole } from '../../protocols/learning/membership/rules.ts';
-import type { KnownPeer } from '../../protocols/learning/membership/rules.ts';
+import {
+  exchangeParts,
+  isNewer,
+  isOverdue,
+  isPresent,
+  peersOfRole,
+  type KnownPeer,
+} from '../../protocols/learning/membership/rules.ts';
 import { viewDigest } from '../../protocols/learning/membership/view-digest.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
-import { act, defineRole, record, reject, roleSetup, send } from '../define.ts';
-import type { Effects, IssuedCommand, RoleEvent } from '../define.ts';
+import {
+  act,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  send,
+  type Effects,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
-import { findRow, putRow, rowsIn, sizeOf, treeFilter } from './roster-tree.ts';
-import type { RosterTree } from './roster-tree.ts';
+import { findRow, putRow, rowsIn, sizeOf, treeFilter, type RosterTree } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
 /** `struckOff` keeps an expired peer from being reported twice. */
@@ -46,7 +59,8 @@ function bootstrapChart() {
     .extend({
       actions: { begin, hear, answer, exchange, passOn, learn },
       delays: {
-        exchangeEvery: ({ context, event }) => perhapsSooner(periodMs(context.options.exchangeEvery), event.dice, 'exchanged early'),
+        exchangeEvery: ({ context, event }) =>
+          perhapsSooner(periodMs(context.options.exchangeEvery), event.dice, 'exchanged early'),
       },
     })
     .createMachine({
@@ -103,7 +117,8 @@ const answer = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
 const exchange = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   const { options, others } = context;
   const round = context.round + 1;
-  const isSilent = (peer: Peer) => !peer.struckOff && !peer.departed && !isPresent(peer, event.mono, options.presenceTimeout);
+  const isSilent = (peer: Peer) =>
+    !peer.struckOff && !peer.departed && !isPresent(peer, event.mono, options.presenceTimeout);
   const silent = rowsIn(context.peers).filter(isSilent);
   const peers = silent.reduce((tree, peer) => putRow(tree, { ...peer, struckOff: true }), context.peers);
   const present = presentPeers(context, event.mono);
@@ -118,7 +133,10 @@ const exchange = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
 /** Answers another bootstrap's digest with the entries known here, if the views differ or it asks for a refresh. */
 const passOn = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   if (event.type !== 'ViewCompared') return {};
-  const { from, message: { round, digest, refresh } } = event;
+  const {
+    from,
+    message: { round, digest, refresh },
+  } = event;
   if (!context.others.includes(from)) return { commands: [reject('foreignExchange', { from })] };
   if (!refresh && digest === viewDigest(presentPeers(context, event.mono))) return {};
   const parts = exchangeParts(rowsIn(context.peers), event.mono, context.options.presenceTimeout);
@@ -144,7 +162,9 @@ const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effect
   return { context: { peers }, commands };
 });
 
-/** Merges one entry, announced at `heardUs`. Emits an observation only for a new, restarted, returned or departed peer. */
+/**
+ * Merges one entry, announced at `heardUs`. Emits an observation only for a new, restarted, returned or departed peer.
+ */
 function take(
   peers: RosterTree<Peer>,
   said: PeerEntry,

@@ -8,24 +8,28 @@
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
-import { CountOrOff, withDefault } from '../../protocols/quantities.ts';
 import { onlyWithinRounds } from '../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../protocols/learning/training/messages.ts';
-import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
-import type { TrainingOptions } from '../../protocols/learning/training/options.ts';
+import { trainingOptionsOf, type TrainingOptions } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
-import { act, defineRole, raise, record, roleSetup, send } from '../define.ts';
-import type { RoleEvent } from '../define.ts';
+import { CountOrOff, withDefault } from '../../protocols/quantities.ts';
+import { act, defineRole, raise, record, roleSetup, send, type RoleEvent } from '../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
-import { askForPeers, firstPresence, presenceDelays, presencePoints, presenceRegion } from './presence.ts';
-import type { Leaving, WithPresence } from './presence.ts';
+import {
+  askForPeers,
+  firstPresence,
+  presenceDelays,
+  presencePoints,
+  presenceRegion,
+  type Leaving,
+  type WithPresence,
+} from './presence.ts';
 
 /** Unanswered requests after which a client switches to another aggregator. */
 const questionsUnheardMax = 2;
@@ -57,7 +61,10 @@ const theEnd = {
 
 /** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
 const askingWhere = <Here extends 'requesting' | 'stopping'>(target: Here) =>
-  [{ guard: 'leadsOn', target, reenter: true, actions: 'turnTo' }, { guard: 'isFromCommittee', actions: 'turnTo' }] as const;
+  [
+    { guard: 'leadsOn', target, reenter: true, actions: 'turnTo' },
+    { guard: 'isFromCommittee', actions: 'turnTo' },
+  ] as const;
 
 const asking = {
   restoring: { on: { restored: { target: 'seeking' } } },
@@ -84,7 +91,10 @@ const asking = {
     on: {
       ...theEnd,
       TrainingStarted: { guard: 'isFromCommittee', actions: 'noteAnswer' },
-      RoundReported: [{ guard: 'stopIsDue', target: 'stopping' }, { guard: 'isFromCommittee', actions: 'noteAnswer' }],
+      RoundReported: [
+        { guard: 'stopIsDue', target: 'stopping' },
+        { guard: 'isFromCommittee', actions: 'noteAnswer' },
+      ],
       Redirected: [
         { guard: 'leadsOn', actions: ['turnTo', 'follow'] },
         { guard: 'isFromCommittee', actions: 'turnTo' },
@@ -126,18 +136,35 @@ function clientChart() {
         // Every fourth try asks the bootstraps again, in case the aggregator has changed.
         shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
         stopIsDue: ({ context, event }) =>
-          event.type === 'RoundReported' && isAggregator(event.from) &&
-          context.stopAfterRound !== null && event.message.round >= context.stopAfterRound,
+          event.type === 'RoundReported' &&
+          isAggregator(event.from) &&
+          context.stopAfterRound !== null &&
+          event.message.round >= context.stopAfterRound,
       },
       delays: {
         ...presenceDelays,
         followEvery: ({ context }) => periodMs(context.options.followEvery),
         tryAgain: ({ context, event }) =>
-          perhapsSooner(retryDelayMs(context.options.retryAfter, context.attempt, event.dice), event.dice, 'asked again early'),
+          perhapsSooner(
+            retryDelayMs(context.options.retryAfter, context.attempt, event.dice),
+            event.dice,
+            'asked again early',
+          ),
       },
       actions: {
-        seek, chooseAggregator, askForAnother, avoidAggregator, turnTo, tryAnew, noteAnswer, request, recordStarted, follow,
-        requestStop, recordEnd, confirmReach,
+        seek,
+        chooseAggregator,
+        askForAnother,
+        avoidAggregator,
+        turnTo,
+        tryAnew,
+        noteAnswer,
+        request,
+        recordStarted,
+        follow,
+        requestStop,
+        recordEnd,
+        confirmReach,
       },
     })
     .createMachine({
@@ -155,7 +182,15 @@ function clientChart() {
 function firstContext(input: StartInput): ClientContext {
   const { stopAfterRound } = input.config[clientSection.key] as { stopAfterRound: number | null };
   const options = trainingOptionsOf(input.config);
-  return { presence: firstPresence(input), options, stopAfterRound, aggregator: null, ...afterAnAnswer, attempt: 0, sequence: 0 };
+  return {
+    presence: firstPresence(input),
+    options,
+    stopAfterRound,
+    aggregator: null,
+    ...afterAnAnswer,
+    attempt: 0,
+    sequence: 0,
+  };
 }
 
 /** The fields that an aggregator's answer resets. */
@@ -182,7 +217,8 @@ const chooseAggregator = act<ClientContext, ClientEvent>(({ context, event }) =>
 
 /** The aggregator does not answer a stop: asks for others. */
 const askForAnother = act<ClientContext, ClientEvent>(({ context }) => ({
-  context: { avoided: [...context.avoided, toAggregator(context)] }, commands: askForPeers(context.presence, 'aggregator', context.attempt),
+  context: { avoided: [...context.avoided, toAggregator(context)] },
+  commands: askForPeers(context.presence, 'aggregator', context.attempt),
 }));
 
 /** The aggregator does not answer: avoid it in the next choice. */
@@ -192,7 +228,10 @@ const avoidAggregator = act<ClientContext, ClientEvent>(({ context }) => ({
 
 /** Follows a redirect. Its target may be down, so this does not count as an answer yet. */
 const turnTo = act<ClientContext, ClientEvent>(({ context, event }) =>
-  event.type === 'Redirected' ? { context: { aggregator: event.message.to, unheard: 0, redirects: context.redirects + 1 } } : {});
+  event.type === 'Redirected'
+    ? { context: { aggregator: event.message.to, unheard: 0, redirects: context.redirects + 1 } }
+    : {},
+);
 
 /** Resets the redirect count when a timer starts a new attempt. */
 const tryAnew = act<ClientContext, ClientEvent>(() => ({ context: { redirects: 0 } }));
@@ -210,12 +249,16 @@ const recordStarted = act<ClientContext, ClientEvent>(({ event }) =>
         context: { ...afterAnAnswer, attempt: 0, aggregator: event.from },
         commands: [record('client-started', { aggregator: event.from, round: event.message.round })],
       }
-    : {});
+    : {},
+);
 
 const follow = act<ClientContext, ClientEvent>(({ context }) => {
   const sequence = context.sequence + 1;
   const unheard = context.unheard + 1;
-  return { context: { sequence, unheard }, commands: [send(toAggregator(context), { kind: 'TrainingFollowed', sequence })] };
+  return {
+    context: { sequence, unheard },
+    commands: [send(toAggregator(context), { kind: 'TrainingFollowed', sequence })],
+  };
 });
 
 const requestStop = act<ClientContext, ClientEvent>(({ context }) => {
@@ -224,7 +267,8 @@ const requestStop = act<ClientContext, ClientEvent>(({ context }) => {
 });
 
 const confirmReach = act<ClientContext, ClientEvent>(({ event }) =>
-  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {});
+  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
+);
 
 const recordEnd = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type === 'TrainingStopped') {
@@ -240,8 +284,9 @@ const clientSection: SectionDefinition = {
   key: 'client',
   about: 'What clients want besides a model.',
   schema: Schema.Struct({
-    stopAfterRound: withDefault(CountOrOff, 'off')
-      .annotateKey({ description: 'The round after which clients stop the training.' }),
+    stopAfterRound: withDefault(CountOrOff, 'off').annotateKey({
+      description: 'The round after which clients stop the training.',
+    }),
   }),
   idleKeys: [onlyWithinRounds('stopAfterRound')],
 };

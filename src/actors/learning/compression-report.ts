@@ -1,4 +1,6 @@
-/** What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached. */
+/**
+ * What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached.
+ */
 import { tableOf } from '../../kernel/table.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
 
@@ -21,7 +23,8 @@ function readAlso(reader: ReportReader): ReportReader {
       refused.set(worker, { worker, updates, 'last round': Number(data['round']), 'last reason': data['detail'] });
     }
   };
-  const rows = () => (total.bytes === 0 ? [] : [{ ...total, 'times fewer': rounded(total['uncompressed bytes'] / total.bytes, 10) }]);
+  const rows = () =>
+    total.bytes === 0 ? [] : [{ ...total, 'times fewer': rounded(total['uncompressed bytes'] / total.bytes, 10) }];
   return {
     observation(observation) {
       count(observation);
@@ -29,7 +32,10 @@ function readAlso(reader: ReportReader): ReportReader {
     },
     tables: () => ({
       ...reader.tables(),
-      'compressed-updates': tableOf(['method', 'updates', 'bytes', 'uncompressed bytes', 'times fewer', 'accuracy'], rows()),
+      'compressed-updates': tableOf(
+        ['method', 'updates', 'bytes', 'uncompressed bytes', 'times fewer', 'accuracy'],
+        rows(),
+      ),
       'unreadable-updates': tableOf(['worker', 'updates', 'last round', 'last reason'], [...refused.values()]),
     }),
     spans: (endUs) => reader.spans(endUs),
@@ -38,12 +44,17 @@ function readAlso(reader: ReportReader): ReportReader {
 
 /** The same report with sections on compression. */
 export function withCompression(report: ReportDefinition): ReportDefinition {
-  const lead = 'The updates that workers compressed, what they would be as float32, and the accuracy of the last model.';
+  const lead =
+    'The updates that workers compressed, what they would be as float32, and the accuracy of the last model.';
   return {
     ...report,
     listings: [
       { title: 'Compression', lead, data: 'compressed-updates', isInSummary: true },
-      { title: 'Unreadable updates', lead: 'Compressed updates that their rounds went on without.', data: 'unreadable-updates' },
+      {
+        title: 'Unreadable updates',
+        lead: 'Compressed updates that their rounds went on without.',
+        data: 'unreadable-updates',
+      },
       ...(report.listings ?? []),
     ],
     read: () => readAlso(report.read()),

@@ -2,5 +2,10 @@
 import type { ProgressDefinition } from '../system.ts';
 
 export const learnerProgress: ProgressDefinition = {
-  opened: 'round-opened', closed: 'round-finished', field: 'round', count: 'rounds', quality: 'accuracy', isTrafficInSummary: () => true,
+  opened: 'round-opened',
+  closed: 'round-finished',
+  field: 'round',
+  count: 'rounds',
+  quality: 'accuracy',
+  isTrafficInSummary: () => true,
 };

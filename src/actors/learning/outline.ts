@@ -9,7 +9,11 @@ export const learningOutline: SystemOutline = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
   progress: {
-    opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy',
+    opened: 'round-opened',
+    closed: 'round-closed',
+    field: 'round',
+    count: 'rounds',
+    quality: 'accuracy',
     isTrafficInSummary: ({ training }) => (training?.['compression'] ?? null) !== null,
   },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },

@@ -1,3 +1,4 @@
+import { present } from '../../kernel/assert.ts';
 /**
  * How every role but the bootstraps announces itself (a chart region) and looks up peers.
  *
@@ -5,14 +6,10 @@
  * gracefully it says so. Asking for addresses goes to one bootstrap at a time, to another one at each try.
  */
 import type { StartInput } from '../../kernel/contract.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { present } from '../../kernel/assert.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
-import { membershipOptionsOf } from '../../protocols/learning/membership/options.ts';
-import type { MembershipOptions } from '../../protocols/learning/membership/options.ts';
-import { act, record, send, stampOf } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
+import { act, record, send, stampOf, type IssuedCommand } from '../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 
 /** Raised by a role that leaves gracefully, for all regions of its chart. */
@@ -39,11 +36,21 @@ export function firstPresence({ self, incarnation, config }: StartInput): Presen
   const known = config['known'] as { readonly [role: string]: readonly NodeId[] };
   const role = present(parseNodeId(self), 'the role in a node id').role;
   const bootstraps = known['bootstrap'] ?? [];
-  return { self, role, life: incarnation, bootstraps, announcement: 0, unanswered: 0, options: membershipOptionsOf(config) };
+  return {
+    self,
+    role,
+    life: incarnation,
+    bootstraps,
+    announcement: 0,
+    unanswered: 0,
+    options: membershipOptionsOf(config),
+  };
 }
 
 /** The region's buggify points, for its role. */
-export const presencePoints = { 'announced early': 'a node announces itself again after an eighth of the time' } as const;
+export const presencePoints = {
+  'announced early': 'a node announces itself again after an eighth of the time',
+} as const;
 
 /** Delays of the region, for the `setup` of its role. */
 export const presenceDelays = {

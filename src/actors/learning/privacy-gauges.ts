@@ -1,28 +1,34 @@
-/** The privacy budget among the metrics of a live worker. They name no person. */
-import { epsilonOf } from '../../protocols/personal-data/budget.ts';
-import type { Budget } from '../../protocols/personal-data/budget.ts';
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
+/** The privacy budget among the metrics of a live worker. They name no person. */
+import { epsilonOf, type Budget } from '../../protocols/personal-data/budget.ts';
 import type { GaugeDefinition, NodeAtRest } from '../system.ts';
 
 const optionsOf = ({ role, config }: NodeAtRest): PrivateOptions =>
-  (role === 'worker' && 'training' in config ? trainingOptionsOf(config) : {});
+  role === 'worker' && 'training' in config ? trainingOptionsOf(config) : {};
 
 function mostSpent(node: NodeAtRest): number | undefined {
   const { privacy, consent } = optionsOf(node);
   if (privacy === undefined || consent === undefined) return undefined;
-  const budgets = node.vault()
+  const budgets = node
+    .vault()
     .filter(({ handle }) => handle.startsWith('personal/budget/') && handle.endsWith(`/${consent.dataProduct}`));
   return budgets.reduce((most, { value }) => Math.max(most, epsilonOf((value as Budget).charges, privacy.delta)), 0);
 }
 
 export const privacyGauges: readonly GaugeDefinition[] = [
   {
-    name: 'orrery_privacy_epsilon_spent', about: 'The most privacy budget that one person of this worker has spent.',
-    kinds: ['budget-charged'], field: 'epsilon', initial: mostSpent,
+    name: 'orrery_privacy_epsilon_spent',
+    about: 'The most privacy budget that one person of this worker has spent.',
+    kinds: ['budget-charged'],
+    field: 'epsilon',
+    initial: mostSpent,
   },
   {
-    name: 'orrery_privacy_epsilon_budget', about: "The scenario's privacy budget of each person.",
-    kinds: ['budget-charged'], field: 'budget', initial: (node) => optionsOf(node).privacy?.epsilon,
+    name: 'orrery_privacy_epsilon_budget',
+    about: "The scenario's privacy budget of each person.",
+    kinds: ['budget-charged'],
+    field: 'budget',
+    initial: (node) => optionsOf(node).privacy?.epsilon,
   },
 ];

@@ -3,11 +3,9 @@
  *
  * Adding or replacing a row copies one path, where a roster copies all rows. A small tree is a roster.
  */
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
-import { rosterOf, rowOf, withRow } from './roster.ts';
-import type { Roster, Row } from './roster.ts';
+import { rosterOf, rowOf, withRow, type Roster, type Row } from './roster.ts';
 
 export type RosterTree<R extends Row> = Roster<R> | Branch<R>;
 
@@ -34,7 +32,8 @@ const joined = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]
 /** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
 export function treeFilter<R extends Row>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
   const filter = rememberedByIdentity((tree: RosterTree<R>): readonly R[] =>
-    'rows' in tree ? tree.rows.filter(isWanted) : joined(tree.children.map(filter)));
+    'rows' in tree ? tree.rows.filter(isWanted) : joined(tree.children.map(filter)),
+  );
   return filter;
 }
 
@@ -70,7 +69,8 @@ function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
 }
 
 const isTooWide = (tree: RosterTree<Row>): boolean => ('rows' in tree ? tree.rows : tree.children).length > widthMax;
-const firstNodeOf = (tree: RosterTree<Row>): NodeId => ('rows' in tree ? tree.rows[0]!.node : firstNodeOf(tree.children[0]!));
+const firstNodeOf = (tree: RosterTree<Row>): NodeId =>
+  'rows' in tree ? tree.rows[0]!.node : firstNodeOf(tree.children[0]!);
 
 function halvesOf<R extends Row>(tree: RosterTree<R>): readonly RosterTree<R>[] {
   const half = widthMax / 2;
@@ -79,5 +79,9 @@ function halvesOf<R extends Row>(tree: RosterTree<R>): readonly RosterTree<R>[] 
 }
 
 function branchOf<R extends Row>(children: readonly RosterTree<R>[]): Branch<R> {
-  return { children, borders: children.slice(1).map(firstNodeOf), size: children.reduce((sum, child) => sum + sizeOf(child), 0) };
+  return {
+    children,
+    borders: children.slice(1).map(firstNodeOf),
+    size: children.reduce((sum, child) => sum + sizeOf(child), 0),
+  };
 }

@@ -5,8 +5,7 @@
  * a checkpoint. Replacing a row costs one copy of an array, which is why heartbeats of many nodes stay cheap. For
  * thousands of rows there is roster-tree.ts.
  */
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 
 export type Row = { readonly node: NodeId };
 

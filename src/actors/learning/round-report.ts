@@ -6,10 +6,8 @@
  * `worker-suspected`…). Where no role emits them, the tables have no rows.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Cell, Table } from '../../kernel/table.ts';
-import { microsPerMs, microsPerSecond } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../system.ts';
 
 /** What was observed of one round, which may be unfinished. */
@@ -64,8 +62,15 @@ class Rounds implements ReportReader {
 
   #failed(node: string, data: ValueMap): void {
     let [task, reason] = [textIn(data, 'task'), textIn(data, 'reason')];
-    if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`)) [task, reason] = ['', 'other reasons'];
-    const failure = this.#failures.get(`${task} ${reason}`) ?? { task, reason, count: 0, nodes: new Set(), rounds: new Set() };
+    if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`))
+      [task, reason] = ['', 'other reasons'];
+    const failure = this.#failures.get(`${task} ${reason}`) ?? {
+      task,
+      reason,
+      count: 0,
+      nodes: new Set(),
+      rounds: new Set(),
+    };
     this.#failures.set(`${task} ${reason}`, failure);
     failure.count += 1;
     failure.nodes.add(node);
@@ -74,7 +79,13 @@ class Rounds implements ReportReader {
   }
 
   #failedTasks(): Table {
-    const rows = Array.from(this.#failures.values(), (one) => [one.task, one.reason, firstFew(one.nodes), firstFew(one.rounds), one.count]);
+    const rows = Array.from(this.#failures.values(), (one) => [
+      one.task,
+      one.reason,
+      firstFew(one.nodes),
+      firstFew(one.rounds),
+      one.count,
+    ]);
     return { columns: ['task', 'reason', 'nodes', 'rounds', 'count'], rows };
   }
 
@@ -102,15 +113,31 @@ class Rounds implements ReportReader {
   }
 
   tables(): Readonly<Record<string, Table>> {
-    return { attendance: this.#attendance(), 'commit-delay': this.#commitDelays(), 'failed-tasks': this.#failedTasks() };
+    return {
+      attendance: this.#attendance(),
+      'commit-delay': this.#commitDelays(),
+      'failed-tasks': this.#failedTasks(),
+    };
   }
 
-  /** Columns: round, closed_s, who (admitted or else selected, counted, suspected), workers. Three rows per closed round. */
+  /**
+   * Columns: round, closed_s, who (admitted or else selected, counted, suspected), workers. Three rows per closed
+   * round.
+   */
   #attendance(): Table {
     const rows = this.#inOrder().flatMap(({ round, closedUs, attendance, admitted, selected, suspected }) => {
       if (closedUs === undefined || attendance === undefined) return [];
-      const counts = Object.entries({ ...(selected === undefined ? { admitted } : { selected }), counted: attendance, suspected });
-      return counts.map(([who, workers]) => ({ round, closed_s: closedUs / microsPerSecond, who, workers: workers ?? null }));
+      const counts = Object.entries({
+        ...(selected === undefined ? { admitted } : { selected }),
+        counted: attendance,
+        suspected,
+      });
+      return counts.map(([who, workers]) => ({
+        round,
+        closed_s: closedUs / microsPerSecond,
+        who,
+        workers: workers ?? null,
+      }));
     });
     return tableOf(['round', 'closed_s', 'who', 'workers'], rows);
   }
@@ -137,8 +164,11 @@ class Rounds implements ReportReader {
       const counted = attendance === undefined ? 'finished' : `${attendance} of ${admitted ?? '?'} workers counted`;
       const state = closedUs === undefined ? 'never closed' : counted;
       return {
-        lane: 'rounds', what: overdueUs !== undefined ? 'overdue round' : index % 2 === 0 ? 'round' : 'next round',
-        beginUs: openedUs!, endUs: closedUs ?? endUs, label: round % every === 0 ? String(round) : '',
+        lane: 'rounds',
+        what: overdueUs !== undefined ? 'overdue round' : index % 2 === 0 ? 'round' : 'next round',
+        beginUs: openedUs!,
+        endUs: closedUs ?? endUs,
+        label: round % every === 0 ? String(round) : '',
         detail: `round ${round}, ${state}${overdueUs === undefined ? '' : ', overdue'}`,
       };
     });
@@ -166,26 +196,42 @@ function numberIn(data: ValueMap, field: string): number | undefined {
 }
 
 export const roundReport: ReportDefinition = {
-  facts: { section: 'training', keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'] },
+  facts: {
+    section: 'training',
+    keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'],
+  },
   charts: [
     {
-      name: 'attendance', title: 'Attendance', data: 'attendance', measure: 'attendance',
-      caption: 'Workers that were admitted or selected, whose updates are in the round’s model, and that were suspected when it closed.',
+      name: 'attendance',
+      title: 'Attendance',
+      data: 'attendance',
+      measure: 'attendance',
+      caption:
+        'Workers that were admitted or selected, whose updates are in the round’s model, and that were suspected when it closed.',
     },
     {
-      name: 'commit-delay', title: 'Last update to decided model', data: 'delays',
+      name: 'commit-delay',
+      title: 'Last update to decided model',
+      data: 'delays',
       caption: 'How long after its last counted update a round’s model was known, at the first member and at the last.',
       comparison: {
         caption: 'Milliseconds until the first member knew a round’s model.',
-        values: ({ rows }) => rows.filter(([, , until]) => until === firstMember)
-          .map(([round, , , delay]) => ({ round: Number(round), value: Number(delay) })),
+        values: ({ rows }) =>
+          rows
+            .filter(([, , until]) => until === firstMember)
+            .map(([round, , , delay]) => ({ round: Number(round), value: Number(delay) })),
       },
     },
   ],
   read: () => new Rounds(),
-  listings: [{ title: 'Failed tasks', lead: 'Computations that gave no result, by their reason.', data: 'failed-tasks' }],
+  listings: [
+    { title: 'Failed tasks', lead: 'Computations that gave no result, by their reason.', data: 'failed-tasks' },
+  ],
   nodeMetrics: {
-    noun: 'client', kind: 'client-trained', roundField: 'round', setting: 'training.clientMetrics=true',
+    noun: 'client',
+    kind: 'client-trained',
+    roundField: 'round',
+    setting: 'training.clientMetrics=true',
     shown: [
       { field: 'sharedAccuracy', title: 'Accuracy of the shared model', better: 'higher' },
       { field: 'sharedLoss', title: 'Loss of the shared model', better: 'lower' },

@@ -1,4 +1,7 @@
-/** Federated learning: workers train, a committee of aggregators agrees on one model in each round, clients follow the training. */
+/**
+ * Federated learning: workers train, a committee of aggregators agrees on one model in each round, clients follow the
+ * training.
+ */
 import type { SystemDefinition } from '../system.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';

@@ -12,6 +12,15 @@ export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => 
 export const workerTasks: readonly TaskDefinition[] = [...roleTasks, trainPrivatelyTask.checkedBy(acceptanceOf)];
 
 export const aggregatorTasks: readonly TaskDefinition[] = [
-  ...roleTasks, countedLists.write, countedLists.read, admittedLists.write, admittedLists.read,
-  selectedLists.read, selectTask, noteTrialsTask, addMaskedTask, mergeTotalsTask.checkedBy(acceptanceOf), leakageTask,
+  ...roleTasks,
+  countedLists.write,
+  countedLists.read,
+  admittedLists.write,
+  admittedLists.read,
+  selectedLists.read,
+  selectTask,
+  noteTrialsTask,
+  addMaskedTask,
+  mergeTotalsTask.checkedBy(acceptanceOf),
+  leakageTask,
 ];

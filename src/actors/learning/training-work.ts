@@ -1,21 +1,29 @@
 /** A training as work of a live network: the role that requests it, and its progress as one node sees it. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../system.ts';
 
 /** The field that holds the round number, by kind of observation or sent message. */
 const roundKeys: Readonly<Record<string, string>> = {
-  'round-opened': 'round', 'round-closed': 'round', 'training-finished': 'rounds', 'training-stopped': 'round',
-  'update-sent': 'round', HeartbeatSent: 'round',
-  'client-started': 'round', 'client-finished': 'rounds',
+  'round-opened': 'round',
+  'round-closed': 'round',
+  'training-finished': 'rounds',
+  'training-stopped': 'round',
+  'update-sent': 'round',
+  HeartbeatSent: 'round',
+  'client-started': 'round',
+  'client-finished': 'rounds',
 };
 
 /** What observations say about whether the training runs. */
 const phaseByKind: Readonly<Record<string, WorkState['phase']>> = {
-  'training-started': 'running', 'round-opened': 'running', 'update-sent': 'running', 'client-started': 'running',
-  'training-finished': 'finished', 'training-stopped': 'stopped',
+  'training-started': 'running',
+  'round-opened': 'running',
+  'update-sent': 'running',
+  'client-started': 'running',
+  'training-finished': 'finished',
+  'training-stopped': 'stopped',
 };
 
 class TrainingView implements WorkView {
@@ -43,7 +51,10 @@ class TrainingView implements WorkView {
     if (round !== undefined) this.#round = this.#follows ? round : Math.max(this.#round ?? 0, round);
   }
 
-  /** A client trusts aggregators' reports. They are read from the messages, because its actor emits no observation for them. */
+  /**
+   * A client trusts aggregators' reports. They are read from the messages, because its actor emits no observation for
+   * them.
+   */
   heard(from: NodeId, { kind, round, accuracy }: Message): void {
     if (kind !== 'RoundReported' || !this.#follows || parseNodeId(from)?.role !== 'aggregator') return;
     this.#round = numberOf(round) ?? this.#round;
@@ -63,8 +74,14 @@ export const trainingWork: WorkDefinition = {
   asker: { role: 'client', section: 'client', stopping: { stopAfterRound: 0 } },
   quality: { name: 'accuracy', about: 'Of the last model that it evaluated or was told of, from 0 to 1.' },
   gauges: {
-    orrery_round: { figure: 'round', about: 'The newest round of the training that the node takes part in or follows.' },
-    orrery_model_accuracy_ratio: { figure: 'quality', about: 'Accuracy of the last model that the node evaluated or was told of.' },
+    orrery_round: {
+      figure: 'round',
+      about: 'The newest round of the training that the node takes part in or follows.',
+    },
+    orrery_model_accuracy_ratio: {
+      figure: 'quality',
+      about: 'Accuracy of the last model that the node evaluated or was told of.',
+    },
   },
   follow: () => new TrainingView(),
 };

@@ -1,3 +1,7 @@
+import { buggify } from '../../kernel/buggify.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { deviceFailed } from '../../kernel/tasks.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
@@ -14,11 +18,6 @@ import { trainingOptionsOf } from '../../protocols/learning/training/options.ts'
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax } from '../../protocols/learning/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../protocols/learning/training/transfers.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import { buggify } from '../../kernel/buggify.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { limits } from '../../kernel/limits.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
 import { defineRole, raise, roleSetup } from '../define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
@@ -26,20 +25,74 @@ import { takeReading } from './device-reports.ts';
 import { presenceDelays, presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
 import {
-  askAnother, askToJoin, askWhoServes, avoidAggregator, beat, chooseAggregator, confirm, confirmAgain, giveUpRound, noteLostUpdate,
-  noteReceipt, recordFailure, refuseStale, sayGoodbye, saveShard, seek, submit, takeRecords, takeRound, takeServer, takeShare, takeUpdate,
-  train, trainTask, tryAnew, turnTo, confirmReach,
+  askAnother,
+  askToJoin,
+  askWhoServes,
+  avoidAggregator,
+  beat,
+  chooseAggregator,
+  confirm,
+  confirmAgain,
+  giveUpRound,
+  noteLostUpdate,
+  noteReceipt,
+  recordFailure,
+  refuseStale,
+  sayGoodbye,
+  saveShard,
+  seek,
+  submit,
+  takeRecords,
+  takeRound,
+  takeServer,
+  takeShare,
+  takeUpdate,
+  train,
+  trainTask,
+  tryAnew,
+  turnTo,
+  confirmReach,
 } from './worker/actions.ts';
 import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './worker/compressing.ts';
-import { firstContext, holdingOf, shardKey, storedShardOf, workerSection } from './worker/context.ts';
-import type { WorkerContext, WorkerEvent } from './worker/context.ts';
 import {
-  answerSum, askVaultForAnswer, diskRefused, isMasking, isOfSum, isOpening, isSealing, isWithdrawal, mask, noteRefusal, openRows,
-  restoreEnrolled, saveSealed, sumsSecurely, takeMasked, trainOnOpened,
+  firstContext,
+  holdingOf,
+  shardKey,
+  storedShardOf,
+  workerSection,
+  type WorkerContext,
+  type WorkerEvent,
+} from './worker/context.ts';
+import {
+  answerSum,
+  askVaultForAnswer,
+  diskRefused,
+  isMasking,
+  isOfSum,
+  isOpening,
+  isSealing,
+  isWithdrawal,
+  mask,
+  noteRefusal,
+  openRows,
+  restoreEnrolled,
+  saveSealed,
+  sumsSecurely,
+  takeMasked,
+  trainOnOpened,
 } from './worker/privacy.ts';
 import {
-  evaluate, givesMore, hasModelToEvaluate, hasStateToSave, isEvaluation, isSaveOfRound, releaseUpdate, restoreTrained, saveTrained,
-  takeEvaluation, takeTrained,
+  evaluate,
+  givesMore,
+  hasModelToEvaluate,
+  hasStateToSave,
+  isEvaluation,
+  isSaveOfRound,
+  releaseUpdate,
+  restoreTrained,
+  saveTrained,
+  takeEvaluation,
+  takeTrained,
 } from './worker/training.ts';
 
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
@@ -104,7 +157,10 @@ const joining = {
       saved: { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
-      vaultRefused: [{ guard: 'diskRefused', target: 'storingDelayed' }, { guard: 'isSealing', actions: ['noteRefusal', 'saveSealed'] }],
+      vaultRefused: [
+        { guard: 'diskRefused', target: 'storingDelayed' },
+        { guard: 'isSealing', actions: ['noteRefusal', 'saveSealed'] },
+      ],
     },
   },
   storingDelayed: { after: { tryAgain: { target: 'storing' } } },
@@ -169,8 +225,14 @@ const working = {
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
       ],
-      vaultDone: [{ guard: 'isWithdrawal', actions: 'openRows' }, { guard: 'isOpening', actions: 'trainOnOpened' }],
-      vaultRefused: [{ guard: 'diskRefused', target: 'recovering' }, { guard: 'isOpening', ...refusedByVault }],
+      vaultDone: [
+        { guard: 'isWithdrawal', actions: 'openRows' },
+        { guard: 'isOpening', actions: 'trainOnOpened' },
+      ],
+      vaultRefused: [
+        { guard: 'diskRefused', target: 'recovering' },
+        { guard: 'isOpening', ...refusedByVault },
+      ],
     },
   },
   /** Its device failed, and not the training: the round may still need the update. */
@@ -208,7 +270,10 @@ const working = {
     entry: 'saveTrained',
     on: {
       ...whileInRound,
-      saved: [{ guard: 'isSaveOfSum', target: 'masking' }, { guard: 'isSaveOfRound', target: 'submitting', actions: 'releaseUpdate' }],
+      saved: [
+        { guard: 'isSaveOfSum', target: 'masking' },
+        { guard: 'isSaveOfRound', target: 'submitting', actions: 'releaseUpdate' },
+      ],
       saveFailed: { guard: 'isSaveOfRound', target: 'savingDelayed' },
     },
   },
@@ -237,37 +302,54 @@ const working = {
 /** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
 const heartbeatsUnheardMax = 5;
 
-const isAggregator = rememberedByText(limits.nodesMax, (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator');
+const isAggregator = rememberedByText(
+  limits.nodesMax,
+  (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator',
+);
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
 /** The round that the event opens; 0 unless it is RoundOpened from an aggregator. */
-const roundOpenedBy = ({ event }: Step): number => (event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0);
+const roundOpenedBy = ({ event }: Step): number =>
+  event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0;
 
 const repeatsRound = ({ context, event }: Step): boolean =>
   event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round === context.round;
 
 /** Whether the update is on its way to the sender of this event. */
 const isOnItsWay = ({ context: { submitted, pace }, event }: Step): boolean =>
-  'from' in event && submitted !== null && submitted.to === event.from && submitted.bytes > 0 && isUnderWay(submitted, pace, 0, event.mono);
+  'from' in event &&
+  submitted !== null &&
+  submitted.to === event.from &&
+  submitted.bytes > 0 &&
+  isUnderWay(submitted, pace, 0, event.mono);
 
 const isReceiptOfRound = ({ context, event }: Step): boolean =>
   event.type === 'UpdateReceived' && isAggregator(event.from) && event.message.round === context.round;
 
 const isTrainingOfRound = ({ context, event }: Step): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && (event.task === trainTask || event.task === trainPrivatelyTask.name)
-  && event.key === `round-${context.round}`;
+  (event.type === 'computed' || event.type === 'computeFailed') &&
+  (event.task === trainTask || event.task === trainPrivatelyTask.name) &&
+  event.key === `round-${context.round}`;
 
-const reopensSavedRound = (step: Step): boolean => step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round;
+const reopensSavedRound = (step: Step): boolean =>
+  step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round;
 
 const privacyGuards = {
-  isSealing, isWithdrawal, isOpening, isMasking, isOfSum, diskRefused, sumsSecurely,
+  isSealing,
+  isWithdrawal,
+  isOpening,
+  isMasking,
+  isOfSum,
+  diskRefused,
+  sumsSecurely,
   reopensSavedSum: (step: Step): boolean => sumsSecurely(step) && reopensSavedRound(step),
   isSaveOfSum: (step: Step): boolean => sumsSecurely(step) && isSaveOfRound(step),
 };
 
 const compressionGuards = {
-  hasUpdateToCompress, isCompression,
+  hasUpdateToCompress,
+  isCompression,
   mayCompressAgain: (step: Step): boolean =>
     isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
 };
@@ -277,7 +359,9 @@ function workerSetup() {
     guards: {
       // If buggify drops the stored shard, the aggregator sends it again.
       hasShard: ({ event }) =>
-        event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
+        event.type === 'restored' &&
+        storedShardOf(event.records) !== undefined &&
+        !buggify(event.dice, 'share dropped'),
       foundSomebody: ({ event }) => event.type === 'PeersFound' && event.message.peers.length > 0,
       isFromCommittee: ({ event }) => 'from' in event && isAggregator(event.from),
       leadsOn: ({ context, event }) =>
@@ -289,14 +373,20 @@ function workerSetup() {
         (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
       // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
       bringsShare: ({ context, event }) =>
-        event.type === 'JoinAccepted' && isAggregator(event.from) && (!event.message.kept || holdingOf(context.held) !== null),
-      isEmptyShare: ({ event }) => event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
+        event.type === 'JoinAccepted' &&
+        isAggregator(event.from) &&
+        (!event.message.kept || holdingOf(context.held) !== null),
+      isEmptyShare: ({ event }) =>
+        event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
       // Every fourth try asks the bootstraps again, in case the aggregator has changed.
       shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
       isShard: ({ event }) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
       // After a restart only its disk knows which rounds it has trained in.
       opensNewRound: (step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
-      reopensSavedRound, repeatsRound, ...privacyGuards, ...compressionGuards,
+      reopensSavedRound,
+      repeatsRound,
+      ...privacyGuards,
+      ...compressionGuards,
       // Do not resend while the update is in flight: the aggregator may just not have received it yet.
       repeatsAnswered: ({ context, event }) =>
         repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
@@ -304,16 +394,22 @@ function workerSetup() {
       isWondering: ({ context }) => context.wondering,
       isTrainingOfRound,
       gaveMoreThanUpdate: (step) => givesMore(step) && isTrainingOfRound(step),
-      hasModelToEvaluate, isEvaluation, hasStateToSave, isSaveOfRound,
+      hasModelToEvaluate,
+      isEvaluation,
+      hasStateToSave,
+      isSaveOfRound,
       mayTrainAgain: ({ context, event }) =>
         isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
       isReceiptOfRound,
       mayLeave: ({ context, event }) =>
-        isReceiptOfRound({ context, event }) && context.leaveAfterRound !== null && context.round >= context.leaveAfterRound,
+        isReceiptOfRound({ context, event }) &&
+        context.leaveAfterRound !== null &&
+        context.round >= context.leaveAfterRound,
     },
     delays: {
       ...presenceDelays,
-      heartbeatEvery: ({ context, event }) => perhapsLater(periodMs(context.options.heartbeatEvery), event.dice, 'heartbeat late'),
+      heartbeatEvery: ({ context, event }) =>
+        perhapsLater(periodMs(context.options.heartbeatEvery), event.dice, 'heartbeat late'),
       // Wait longer while an update may be in flight; all other requests are small.
       tryAgain: ({ context: { options, attempt, submitted, pace }, event }) => {
         const usualMs = retryDelayMs(options.retryAfter, attempt, event.dice);
@@ -322,11 +418,51 @@ function workerSetup() {
       },
     },
     actions: {
-      takeRecords, seek, chooseAggregator, askToJoin, takeShare, saveShard, confirm, confirmAgain, avoidAggregator, turnTo, tryAnew,
-      askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
-      noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
-      restoreEnrolled, saveSealed, openRows, trainOnOpened, noteRefusal, mask, takeMasked, askVaultForAnswer, answerSum,
-      compress, takeCompressed, restoreResidual, takeReading, confirmReach,
+      takeRecords,
+      seek,
+      chooseAggregator,
+      askToJoin,
+      takeShare,
+      saveShard,
+      confirm,
+      confirmAgain,
+      avoidAggregator,
+      turnTo,
+      tryAnew,
+      askWhoServes,
+      askAnother,
+      beat,
+      takeRound,
+      takeServer,
+      train,
+      takeUpdate,
+      recordFailure,
+      giveUpRound,
+      submit,
+      noteLostUpdate,
+      noteReceipt,
+      sayGoodbye,
+      refuseStale,
+      restoreTrained,
+      takeTrained,
+      evaluate,
+      takeEvaluation,
+      saveTrained,
+      releaseUpdate,
+      restoreEnrolled,
+      saveSealed,
+      openRows,
+      trainOnOpened,
+      noteRefusal,
+      mask,
+      takeMasked,
+      askVaultForAnswer,
+      answerSum,
+      compress,
+      takeCompressed,
+      restoreResidual,
+      takeReading,
+      confirmReach,
     },
   });
 }

@@ -1,9 +1,7 @@
-/** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
-import { signCommitting } from '../../protocols/market/exchange/acts.ts';
-import type { Committing } from '../../protocols/market/exchange/acts.ts';
 import { owesSecret } from '../../protocols/market/duties.ts';
-import { beaconKey, memberKey } from '../../protocols/market/entries.ts';
-import type { Beacon } from '../../protocols/market/entries.ts';
+import { beaconKey, memberKey, type Beacon } from '../../protocols/market/entries.ts';
+/** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
+import { signCommitting, type Committing } from '../../protocols/market/exchange/acts.ts';
 import { stakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
@@ -15,13 +13,16 @@ import type { Wish } from './party/state.ts';
 
 const sitsInBeacon = ({ beacon, account }: State): boolean => beacon?.open?.members.includes(account) === true;
 
-const committing = ({ member }: State, call: Committing): Wish['sign'] => (ordered) =>
-  signCommitting.call({ ...ordered, commitments: member?.commitments ?? 0, call });
+const committing =
+  ({ member }: State, call: Committing): Wish['sign'] =>
+  (ordered) =>
+    signCommitting.call({ ...ordered, commitments: member?.commitments ?? 0, call });
 
 /** Every lease waits for the beacon, so its secret goes before all else. */
 function secretOf(step: Step, state: State): Wish | undefined {
   const { beacon, beaconAt, member, memberAt, account } = state;
-  if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline) return undefined;
+  if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline)
+    return undefined;
   const [{ round }, shownAt] = [beacon, Math.min(beaconAt, memberAt)];
   return { name: `beacon ${round}`, deadline: 0, shownAt, sign: committing(state, { type: 'beacon', round }) };
 }
@@ -35,36 +36,47 @@ function standingOf(step: Step, state: State): Wish | undefined {
   }
   if (sitsInBeacon(state)) return undefined;
   if (member?.standing !== 'paused') return withdrawalOf(step, state);
-  return memberWish(state, 'update', committing(state, { type: 'update', stake: missingStake(step, state), ...settings }));
+  return memberWish(
+    state,
+    'update',
+    committing(state, { type: 'update', stake: missingStake(step, state), ...settings }),
+  );
 }
 
-export const auditor = partyRole<State>('Stakes, gives secrets to the beacon, checks sampled work, and disputes what is false.', {
-  side: 'auditor',
-  initial({ config }, party) {
-    const { workload, player, parameters } = party;
-    const [friends = [], ring = []] = player.strategy === 'colluding'
-      ? [playersOf(config, 'worker', 'colluding'), playersOf(config, 'auditor', 'colluding')] : [];
-    const stake = stakeOf(workload, 'auditor', workload.stepGas, parameters);
-    return { ...party, member: null, memberAt: 0, stake, friends, ring, ringKeys: [], beacon: null, beaconAt: 0 };
+export const auditor = partyRole<State>(
+  'Stakes, gives secrets to the beacon, checks sampled work, and disputes what is false.',
+  {
+    side: 'auditor',
+    initial({ config }, party) {
+      const { workload, player, parameters } = party;
+      const [friends = [], ring = []] =
+        player.strategy === 'colluding'
+          ? [playersOf(config, 'worker', 'colluding'), playersOf(config, 'auditor', 'colluding')]
+          : [];
+      const stake = stakeOf(workload, 'auditor', workload.stepGas, parameters);
+      return { ...party, member: null, memberAt: 0, stake, friends, ring, ringKeys: [], beacon: null, beaconAt: 0 };
+    },
+    others: ({ ring }) => ring,
+    start: (own, ringKeys) => own.set({ ringKeys }),
+    poll(step, { state }) {
+      read(step, memberKey(state.account));
+      read(step, beaconKey);
+    },
+    moves: takesPart,
+    proved(step, own, key, value) {
+      if (key === beaconKey) own.set({ beacon: value as Beacon, beaconAt: step.height });
+      memberProved(step, own, key, value, () => false);
+    },
+    wishes(step, own) {
+      prepareDefences(step, own);
+      return [secretOf(step, own.state), standingOf(step, own.state)];
+    },
+    wishFor: findingOf,
+    overtakenAt({ beacon, beaconAt, account }, call) {
+      if (call.type !== 'beacon' || beacon === null) return undefined;
+      return beacon.round > call.round || (beacon.round === call.round && !owesSecret(beacon, account))
+        ? beaconAt
+        : undefined;
+    },
   },
-  others: ({ ring }) => ring,
-  start: (own, ringKeys) => own.set({ ringKeys }),
-  poll(step, { state }) {
-    read(step, memberKey(state.account));
-    read(step, beaconKey);
-  },
-  moves: takesPart,
-  proved(step, own, key, value) {
-    if (key === beaconKey) own.set({ beacon: value as Beacon, beaconAt: step.height });
-    memberProved(step, own, key, value, () => false);
-  },
-  wishes(step, own) {
-    prepareDefences(step, own);
-    return [secretOf(step, own.state), standingOf(step, own.state)];
-  },
-  wishFor: findingOf,
-  overtakenAt({ beacon, beaconAt, account }, call) {
-    if (call.type !== 'beacon' || beacon === null) return undefined;
-    return beacon.round > call.round || (beacon.round === call.round && !owesSecret(beacon, account)) ? beaconAt : undefined;
-  },
-});
+);

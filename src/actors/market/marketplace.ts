@@ -1,16 +1,14 @@
 /**
- * The marketplace: one node that runs the real ledger and all participants of a market, with a block each second. It has no consensus,
- * network or signatures, so a study can afford thousands of runs.
+ * The marketplace: one node that runs the real ledger and all participants of a market, with a block each second. It
+ * has no consensus, network or signatures, so a study can afford thousands of runs.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy.ts';
 import { marketProtocol } from '../../protocols/market/protocol.ts';
 import { sometimes } from '../../protocols/sometimes.ts';
-import { act, defineRole, reject, roleSetup } from '../define.ts';
-import type { Effects, RoleEvent } from '../define.ts';
-import { advance, openMarket } from './marketplace/blocks.ts';
-import type { Advanced } from './marketplace/blocks.ts';
+import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../define.ts';
+import { advance, openMarket, type Advanced } from './marketplace/blocks.ts';
 import type { Market } from './marketplace/floor.ts';
 import { marketplaceSection } from './marketplace/options.ts';
 import { marketplaceMeasures } from './marketplace/results.ts';
@@ -22,7 +20,10 @@ interface Context {
   readonly isOver: boolean;
 }
 
-const effectsOf = ({ market, commands, isOver }: Advanced): Effects<Context> => ({ context: { market, isOver }, commands });
+const effectsOf = ({ market, commands, isOver }: Advanced): Effects<Context> => ({
+  context: { market, isOver },
+  commands,
+});
 
 const open = act<Context, RoleEvent>(({ context: { config, incarnation }, event }) => {
   // It keeps no ledger on its disk, and a second genesis would contradict the first.
@@ -33,7 +34,11 @@ const open = act<Context, RoleEvent>(({ context: { config, incarnation }, event 
 const makeBlock = act<Context, RoleEvent>(({ context, event }) => effectsOf(advance(context.market!, event.dice)));
 
 const chart = roleSetup<Context, RoleEvent>()
-  .extend({ guards: { isOver: ({ context }) => context.isOver }, delays: { block: 1_000 }, actions: { open, makeBlock } })
+  .extend({
+    guards: { isOver: ({ context }) => context.isOver },
+    delays: { block: 1_000 },
+    actions: { open, makeBlock },
+  })
   .createMachine({
     id: 'marketplace',
     context: ({ input: { config, incarnation } }) => ({ config, incarnation, market: null, isOver: false }),
@@ -57,7 +62,9 @@ export const marketplace = defineRole({
   tasks: [],
   concludes: true,
   section: marketplaceSection,
-  records: { 'market-closed': 'the last job of a marketplace has ended: the profits by strategy, and what became of the jobs' },
+  records: {
+    'market-closed': 'the last job of a marketplace has ended: the profits by strategy, and what became of the jobs',
+  },
   phrases: [sometimes('a worker of the marketplace died', 'participant-absent', ({ is }) => is === 'dead')],
   measures: marketplaceMeasures,
 });

@@ -4,19 +4,26 @@ import { isFirstReport } from '../../protocols/market/profits.ts';
 
 /** By a job's state, or by the event that has followed within that state. */
 const waits: Readonly<Record<string, string>> = {
-  'draft': 'draft: waits for its sponsor to fund it',
-  'funded': 'funded: waits for a free worker whose price, speed and stake fit',
+  draft: 'draft: waits for its sponsor to fund it',
+  funded: 'funded: waits for a free worker whose price, speed and stake fit',
   'lease-offered': 'funded: waits for a worker to answer an offer',
-  'assigned': 'assigned: waits for the worker to commit',
-  'committed': 'committed: waits for the beacon',
+  assigned: 'assigned: waits for the worker to commit',
+  committed: 'committed: waits for the beacon',
   'challenge-drawn': 'committed: waits for the worker to reveal',
-  'revealed': 'revealed: waits for the review',
-  'disputed': 'disputed: waits for a move',
-  'resolved': 'resolved: waits for the rest of the review',
+  revealed: 'revealed: waits for the review',
+  disputed: 'disputed: waits for a move',
+  resolved: 'resolved: waits for the rest of the review',
 };
 
-export const openJobKinds: ReadonlySet<string> =
-  new Set(['market-opened', 'member-joined', 'member-moved', 'job-moved', 'lease-offered', 'challenge-drawn', 'job-closed']);
+export const openJobKinds: ReadonlySet<string> = new Set([
+  'market-opened',
+  'member-joined',
+  'member-moved',
+  'job-moved',
+  'lease-offered',
+  'challenge-drawn',
+  'job-closed',
+]);
 
 export class OpenJobs {
   readonly #booked = {};
@@ -33,14 +40,23 @@ export class OpenJobs {
     else if (kind === 'member-moved') {
       this.#members.set(account, { role: this.#members.get(account)?.role ?? '', isActive: data['to'] === 'active' });
     } else if (kind === 'job-closed') this.#stages.delete(job);
-    else if (data['from'] === null || this.#stages.has(job)) this.#stages.set(job, kind === 'job-moved' ? String(data['to']) : kind);
+    else if (data['from'] === null || this.#stages.has(job))
+      this.#stages.set(job, kind === 'job-moved' ? String(data['to']) : kind);
   }
 
   /** One for each open job. */
   reasons(): string[] {
-    const active = (role: string): number => [...this.#members.values()].filter((one) => one.isActive && one.role === role).length;
-    const lack = active('auditor') < this.#panel ? `funded: waits for ${this.#panel} active auditors, and has ${active('auditor')}`
-      : active('worker') === 0 ? 'funded: waits for a worker, and none is active' : undefined;
-    return Array.from(this.#stages.values(), (stage) => (stage === 'funded' ? lack : undefined) ?? waits[stage] ?? stage);
+    const active = (role: string): number =>
+      [...this.#members.values()].filter((one) => one.isActive && one.role === role).length;
+    const lack =
+      active('auditor') < this.#panel
+        ? `funded: waits for ${this.#panel} active auditors, and has ${active('auditor')}`
+        : active('worker') === 0
+          ? 'funded: waits for a worker, and none is active'
+          : undefined;
+    return Array.from(
+      this.#stages.values(),
+      (stage) => (stage === 'funded' ? lack : undefined) ?? waits[stage] ?? stage,
+    );
   }
 }

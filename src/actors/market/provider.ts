@@ -1,9 +1,17 @@
-/** The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has checked. */
-import { reputationKey } from '../../protocols/chain/ledger/entries.ts';
-import type { ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
+/**
+ * The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has
+ * checked.
+ */
+import { reputationKey, type ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
-import { admissionKey, consentKey, hasEnded, memberKey } from '../../protocols/market/entries.ts';
-import type { Admission, MarketJob } from '../../protocols/market/entries.ts';
+import {
+  admissionKey,
+  consentKey,
+  hasEnded,
+  memberKey,
+  type Admission,
+  type MarketJob,
+} from '../../protocols/market/entries.ts';
 import { tokensOf } from '../../protocols/market/profits.ts';
 import { identityStakesOf } from '../../protocols/market/strategies.ts';
 import { providerStakeOf } from '../../protocols/market/workload.ts';
@@ -28,9 +36,18 @@ export const provider = partyRole<State>('Stakes, trains the leases that the mar
     const sybils = playersOf(config, 'worker', 'sybil');
     const owner = sybils[sybils.indexOf(self) - (sybils.indexOf(self) % stakes.length)] ?? self;
     return {
-      ...party, member: null, memberAt: 0, stake: stakes[0]!, owner, ledger: plan.parameters, reputation: null,
-      friends: player.strategy === 'colluding' ? playersOf(config, 'auditor', 'colluding') : [], friendKeys: [],
-      admission: null, admissionAt: 0, search: null,
+      ...party,
+      member: null,
+      memberAt: 0,
+      stake: stakes[0]!,
+      owner,
+      ledger: plan.parameters,
+      reputation: null,
+      friends: player.strategy === 'colluding' ? playersOf(config, 'auditor', 'colluding') : [],
+      friendKeys: [],
+      admission: null,
+      admissionAt: 0,
+      search: null,
     };
   },
   others: ({ friends }) => friends,
@@ -53,7 +70,8 @@ export const provider = partyRole<State>('Stakes, trains the leases that the mar
     // The next worker, or a sponsor that was away, may need the model that it made.
     memberProved(step, own, key, value, ({ holder }) => holder === step.profile.self);
     const [id, job] = [folderAt(own.state, key), value as MarketJob | null];
-    if (id !== undefined && job !== null && hasEnded(job.status)) dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));
+    if (id !== undefined && job !== null && hasEnded(job.status))
+      dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));
   },
   wishes(step, own) {
     prepareLeases(step, own);

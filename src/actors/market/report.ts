@@ -1,10 +1,16 @@
 /** What the report of a run shows of a market: the profit accounts, and what became of jobs and leases. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Cell, Table } from '../../kernel/table.ts';
-import { book, bookedKinds, noProfits, ownerOf, perHead, statementsOf } from '../../protocols/market/profits.ts';
-import type { Profits } from '../../protocols/market/profits.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import {
+  book,
+  bookedKinds,
+  noProfits,
+  ownerOf,
+  perHead,
+  statementsOf,
+  type Profits,
+} from '../../protocols/market/profits.ts';
 import { sides } from '../../protocols/market/strategies.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 import { OpenJobs, openJobKinds } from './open-jobs.ts';
@@ -15,8 +21,13 @@ const sums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest', 'pr
 const costs: ReadonlySet<string> = new Set(['charged', 'fees', 'effort', 'interest']);
 
 /** Costs are negative, so that a row adds up to its profit. */
-const signed = (record: Readonly<Record<string, Cell>>): Record<string, Cell> => Object.fromEntries(Object.entries(record)
-  .map(([name, cell]) => [name, typeof cell === 'number' ? (costs.has(name) ? -1 : 1) * Math.round(cell) || 0 : cell]));
+const signed = (record: Readonly<Record<string, Cell>>): Record<string, Cell> =>
+  Object.fromEntries(
+    Object.entries(record).map(([name, cell]) => [
+      name,
+      typeof cell === 'number' ? (costs.has(name) ? -1 : 1) * Math.round(cell) || 0 : cell,
+    ]),
+  );
 
 /** Counts rows, which are equal if all their cells are. */
 class Tally {
@@ -36,7 +47,11 @@ class Tally {
 function leaseRow(profits: Profits, { job, lease, worker, outcome }: ValueMap): string[] {
   const open = profits.jobs[job as string];
   const isFalse = open !== undefined && open.lease === lease && open.cheaters.includes(worker as string);
-  return [ownerOf(profits, worker as string)?.strategy ?? 'unknown', isFalse ? 'falsified' : 'not falsified', String(outcome)];
+  return [
+    ownerOf(profits, worker as string)?.strategy ?? 'unknown',
+    isFalse ? 'falsified' : 'not falsified',
+    String(outcome),
+  ];
 }
 
 function read(): ReportReader {
@@ -66,10 +81,10 @@ function read(): ReportReader {
       const [waiting, columns] = [new Tally(), ['end', 'reason', 'jobs']];
       for (const reason of open.reasons()) waiting.add(['open', reason]);
       return {
-        'strategies': tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(signed)),
-        'jobs': { columns, rows: [ended, waiting].flatMap((tally) => tally.table(columns).rows) },
-        'leases': leases.table(['worker', 'work', 'outcome', 'leases']),
-        'accounts': tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(signed)),
+        strategies: tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(signed)),
+        jobs: { columns, rows: [ended, waiting].flatMap((tally) => tally.table(columns).rows) },
+        leases: leases.table(['worker', 'work', 'outcome', 'leases']),
+        accounts: tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(signed)),
       };
     },
     spans: () => [],
@@ -82,12 +97,23 @@ export const marketReport: ReportDefinition = {
   read,
   listings: [
     {
-      title: 'Mean profit per head, in tokens', data: 'strategies', isInSummary: true,
-      lead: 'Profit is what was earned, and the worth of the true work received, less charges, transaction fees, '
-        + 'the cost of computing, and interest on locked tokens.',
+      title: 'Mean profit per head, in tokens',
+      data: 'strategies',
+      isInSummary: true,
+      lead:
+        'Profit is what was earned, and the worth of the true work received, less charges, transaction fees, ' +
+        'the cost of computing, and interest on locked tokens.',
     },
     { title: 'Jobs', data: 'jobs', isInSummary: true, lead: 'How the jobs ended, and what the open ones wait for.' },
-    { title: 'Leases', data: 'leases', lead: 'How the leases ended, by the strategy of the worker, and by whether it falsified the work.' },
-    { title: 'Profit accounts', data: 'accounts', lead: `Of the first ${participantsShownMax} participants, in tokens.` },
+    {
+      title: 'Leases',
+      data: 'leases',
+      lead: 'How the leases ended, by the strategy of the worker, and by whether it falsified the work.',
+    },
+    {
+      title: 'Profit accounts',
+      data: 'accounts',
+      lead: `Of the first ${participantsShownMax} participants, in tokens.`,
+    },
   ],
 };

@@ -1,12 +1,23 @@
-/** The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result. */
+/**
+ * The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result.
+ */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { isLess } from '../../protocols/chain/ledger/amounts.ts';
-import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
-import { consentKey, hasEnded, jobIdOf, pricesKey, sponsorKey, witnessKey } from '../../protocols/market/entries.ts';
-import type { ConsentEntry, Prices, Sponsor } from '../../protocols/market/entries.ts';
-import { arrivalsOf } from '../../protocols/market/workload.ts';
 import type { Digest } from '../../protocols/chain/simplex/votes.ts';
+import {
+  consentKey,
+  hasEnded,
+  jobIdOf,
+  pricesKey,
+  sponsorKey,
+  witnessKey,
+  type ConsentEntry,
+  type Prices,
+  type Sponsor,
+} from '../../protocols/market/entries.ts';
+import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
+import { arrivalsOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
@@ -17,10 +28,10 @@ import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
 import { dueNumber, fundingOf, postingOf, revocationsOf, revokes } from './requester/posting.ts';
 import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
-import { madeJobOf, numberLabel } from './requester/state.ts';
-import type { State } from './requester/state.ts';
+import { madeJobOf, numberLabel, type State } from './requester/state.ts';
 
-const numberIn = ({ folders }: State, id: Digest): number | undefined => folders[id]?.items[numberLabel]?.value as number | undefined;
+const numberIn = ({ folders }: State, id: Digest): number | undefined =>
+  folders[id]?.items[numberLabel]?.value as number | undefined;
 
 /** A requester that has lost records finds the numbers of its jobs by their ids. */
 function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
@@ -44,9 +55,11 @@ function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
   const ended = job !== null && hasEnded(job.status) ? job : null;
   // A model that it has is being measured.
   if (ended !== null && stateLabel(ended.artifact) in items) return;
-  const saved = Object.keys(items).sort().filter((label) => label.startsWith(stateLabel('')) && items[label]!.record !== null);
+  const saved = Object.keys(items)
+    .sort()
+    .filter((label) => label.startsWith(stateLabel('')) && items[label]!.record !== null);
   const newest = saved.map((label) => items[label]!).sort((a, b) => b.era - a.era)[0];
-  conclude(step, own, id, ended, ended === null ? newest?.value as BlobRef | undefined : undefined);
+  conclude(step, own, id, ended, ended === null ? (newest?.value as BlobRef | undefined) : undefined);
 }
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
@@ -80,31 +93,43 @@ function tendJobs(step: Step, own: Own<State>): void {
   step.observe('requester-finished', { requesters, jobs: arrivals.length });
 }
 
-const requesting = partyRole<State>('Posts and funds training jobs on its own data, and reviews each result before it approves it.', {
-  side: 'sponsor',
-  initial({ config, self }, party) {
-    const nodes = nodesOf(config, 'requester');
-    const [index, requesters] = [nodes.indexOf(self), nodes.length];
-    return {
-      ...party, options: requesterOptionsOf(config), index, requesters, arrivals: arrivalsOf(party.workload, index, requesters),
-      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, isFinished: false,
-    };
+const requesting = partyRole<State>(
+  'Posts and funds training jobs on its own data, and reviews each result before it approves it.',
+  {
+    side: 'sponsor',
+    initial({ config, self }, party) {
+      const nodes = nodesOf(config, 'requester');
+      const [index, requesters] = [nodes.indexOf(self), nodes.length];
+      return {
+        ...party,
+        options: requesterOptionsOf(config),
+        index,
+        requesters,
+        arrivals: arrivalsOf(party.workload, index, requesters),
+        sponsor: null,
+        sponsorAt: 0,
+        prices: null,
+        pricesAt: 0,
+        consents: {},
+        isFinished: false,
+      };
+    },
+    poll(step, { state }) {
+      if (state.isFinished) return;
+      read(step, sponsorKey(state.account));
+      const hasDraft = Object.values(state.folders).some(({ job }) => job?.status === 'draft');
+      if (hasDraft || dueNumber(step, state) !== undefined) read(step, pricesKey);
+    },
+    moves: (_, { status }) => !hasEnded(status),
+    proved,
+    wishes(step, own) {
+      tendJobs(step, own);
+      return [...revocationsOf(step, own), postingOf(step, own)];
+    },
+    wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
+    overtakenAt: ({ prices, pricesAt }, call) =>
+      call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined,
   },
-  poll(step, { state }) {
-    if (state.isFinished) return;
-    read(step, sponsorKey(state.account));
-    const hasDraft = Object.values(state.folders).some(({ job }) => job?.status === 'draft');
-    if (hasDraft || dueNumber(step, state) !== undefined) read(step, pricesKey);
-  },
-  moves: (_, { status }) => !hasEnded(status),
-  proved,
-  wishes(step, own) {
-    tendJobs(step, own);
-    return [...revocationsOf(step, own), postingOf(step, own)];
-  },
-  wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
-  overtakenAt: ({ prices, pricesAt }, call) =>
-    (call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined),
-});
+);
 
 export const requester = defineRole({ ...requesting, section: requestersSection });

@@ -1,10 +1,8 @@
 /** Phones that attack the mesh. Each also runs an honest phone. */
-import { choose, expand } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
-import { defineAdversary, ownPrefix } from '../adversaries/define.ts';
-import type { AdversaryCommand } from '../adversaries/define.ts';
+import { defineAdversary, ownPrefix, type AdversaryCommand } from '../adversaries/define.ts';
 import { send } from '../define.ts';
 
 const ofPhones = { roles: ['phone'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
@@ -24,7 +22,8 @@ const spammer = 'deadbeefdeadbeef';
 const flooder = defineAdversary<readonly NodeId[]>({
   ...ofPhones,
   name: 'mesh-flooder',
-  about: 'Sends each neighbour 200 packets a second: floods to no one, first fragments that never end, and requests to sync.',
+  about:
+    'Sends each neighbour 200 packets a second: floods to no one, first fragments that never end, and requests to sync.',
   start: () => [],
   hear(neighbours, { event }) {
     if (event.type === 'restored') return { say: [nextBurst] };
@@ -34,12 +33,16 @@ const flooder = defineAdversary<readonly NodeId[]>({
   },
   notice(neighbours, _event, { at, dice }) {
     const frames = Array.from({ length: 200 }, (_, index) => {
-      const [type, payload] = ([
-        [packetTypes.direct, junk(dice, `flood ${index}`, 16)],
-        [packetTypes.fragment, Uint8Array.of(...junk(dice, `fragment ${index}`, 8), 0, 0, 0, 2, packetTypes.post, 0)],
-        [packetTypes.sync, new Uint8Array(3)],
-      ] as const)[index % 3]!;
-      return encodePacket(packetOf(type, spammer, Math.max(0, Math.floor(at / 1_000)), payload, { ttl: ttlMax, recipient: spammer }));
+      const [type, payload] = (
+        [
+          [packetTypes.direct, junk(dice, `flood ${index}`, 16)],
+          [packetTypes.fragment, Uint8Array.of(...junk(dice, `fragment ${index}`, 8), 0, 0, 0, 2, packetTypes.post, 0)],
+          [packetTypes.sync, new Uint8Array(3)],
+        ] as const
+      )[index % 3]!;
+      return encodePacket(
+        packetOf(type, spammer, Math.max(0, Math.floor(at / 1_000)), payload, { ttl: ttlMax, recipient: spammer }),
+      );
     });
     const sends = neighbours.flatMap((to) => frames.map((bytes) => frameTo(to, bytes)));
     return { say: sends.length === 0 ? [nextBurst] : [nextBurst, ...sends, { type: 'act', what: 'flooded' }] };

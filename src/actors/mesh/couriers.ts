@@ -2,13 +2,11 @@
 import type { NodeId } from '../../kernel/ids.ts';
 import { letterIn, lockOf, tagIn } from '../../protocols/mesh/acts.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
-import { packetId, packetOf, packetTypes, shortDigest } from '../../protocols/mesh/packet.ts';
-import type { Packet } from '../../protocols/mesh/packet.ts';
+import { packetId, packetOf, packetTypes, shortDigest, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, copiesOf, spray, unlimitedCopies } from '../../protocols/mesh/rules.ts';
 import { observe } from '../define.ts';
 import { flood, queueRelay } from './flooding.ts';
-import { ownId, refuse, transmit } from './turn.ts';
-import type { Carried, Neighbour, Outgoing, Turn } from './turn.ts';
+import { ownId, refuse, transmit, type Carried, type Neighbour, type Outgoing, type Turn } from './turn.ts';
 
 /** Puts an envelope into the pool, within the quotas. A full pool gives up one that is delivered. */
 export function store(turn: Turn, id: string, packet: Packet): Carried | undefined {
@@ -34,12 +32,16 @@ export function carry(turn: Turn, id: string, envelope: Packet, holders: readonl
   if (entry === undefined) return;
   commands.push(observe('mesh-envelope-taken', { packet: id.slice(0, 16), copies }));
   if (copies === unlimitedCopies) return queueRelay(turn, { id, packet: entry.packet, holders });
-  transmit(turn, phone.neighbours.filter(({ tags }) => tags.includes(entry.tag)).map(({ node }) => node), { ...entry.packet, ttl: 1 });
+  transmit(
+    turn,
+    phone.neighbours.filter(({ tags }) => tags.includes(entry.tag)).map(({ node }) => node),
+    { ...entry.packet, ttl: 1 },
+  );
 }
 
 /**
- * Gives an envelope to a neighbour that lacks it, and returns the frames sent. The recipient costs no copy: an announce can be
- * replayed, so only a receipt ends the carrying.
+ * Gives an envelope to a neighbour that lacks it, and returns the frames sent. The recipient costs no copy: an announce
+ * can be replayed, so only a receipt ends the carrying.
  */
 export function handOver(turn: Turn, entry: Carried, { node, tags }: Neighbour): number {
   const { phone } = turn;
@@ -47,13 +49,17 @@ export function handOver(turn: Turn, entry: Carried, { node, tags }: Neighbour):
   const isRecipient = packet.ttl !== unlimitedCopies && tags.includes(entry.tag);
   const { given, kept } = isRecipient ? { given: 1, kept: packet.ttl } : spray(packet.ttl);
   if (given === 0) return 0;
-  if (kept < packet.ttl) phone.carried = phone.carried.map((one) => (one === entry ? { ...one, packet: { ...packet, ttl: kept } } : one));
+  if (kept < packet.ttl)
+    phone.carried = phone.carried.map((one) => (one === entry ? { ...one, packet: { ...packet, ttl: kept } } : one));
   return transmit(turn, [node], { ...packet, ttl: given });
 }
 
-export const receiptPacket = (turn: Turn, receipt: Uint8Array): Packet => packetOf(packetTypes.receipt, ownId(turn), turn.nowMs, receipt);
+export const receiptPacket = (turn: Turn, receipt: Uint8Array): Packet =>
+  packetOf(packetTypes.receipt, ownId(turn), turn.nowMs, receipt);
 
-/** A receipt ends its message in the outbox and in the pool. Sync spreads it among the phones that carry the envelope. */
+/**
+ * A receipt ends its message in the outbox and in the pool. Sync spreads it among the phones that carry the envelope.
+ */
 export function takeReceipt(turn: Turn, receipt: Uint8Array, by: 'flood' | 'courier'): void {
   const { phone, commands } = turn;
   const lock = shortDigest(receipt);
@@ -69,12 +75,19 @@ export function takeReceipt(turn: Turn, receipt: Uint8Array, by: 'flood' | 'cour
   phone.relays = phone.relays.filter(({ id }) => id !== entry.id);
 }
 
-/** Floods a private message, as a new packet each time. Couriers get it when the first attempt has brought no receipt. */
+/**
+ * Floods a private message, as a new packet each time. Couriers get it when the first attempt has brought no receipt.
+ */
 export function attempt(turn: Turn, outgoing: Outgoing): Outgoing {
-  const { phone: { options }, now, nowMs } = turn;
+  const {
+    phone: { options },
+    now,
+    nowMs,
+  } = turn;
   const { envelope, recipient, attempts } = outgoing;
   if (attempts === 1) carry(turn, packetId(envelope), { ...envelope, ttl: unlimitedCopies }, []);
-  if (attempts >= options.attempts || ageRefusal(envelope.timestampMs, nowMs, options) !== undefined) return { ...outgoing, dueAt: null };
+  if (attempts >= options.attempts || ageRefusal(envelope.timestampMs, nowMs, options) !== undefined)
+    return { ...outgoing, dueAt: null };
   flood(turn, packetOf(packetTypes.direct, ownId(turn), nowMs, letterIn(envelope), { recipient }));
   let waitUs = options.retryAfter;
   for (let tripled = 0; tripled < attempts; tripled += 1) waitUs *= 3;
@@ -82,5 +95,7 @@ export function attempt(turn: Turn, outgoing: Outgoing): Outgoing {
 }
 
 export function retry(turn: Turn): void {
-  turn.phone.outbox = turn.phone.outbox.map((one) => (one.dueAt !== null && one.dueAt <= turn.now ? attempt(turn, one) : one));
+  turn.phone.outbox = turn.phone.outbox.map((one) =>
+    one.dueAt !== null && one.dueAt <= turn.now ? attempt(turn, one) : one,
+  );
 }

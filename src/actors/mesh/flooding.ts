@@ -1,19 +1,21 @@
 /** Flooding: a phone passes each new packet on once, after a jitter, to the neighbours that have not sent it. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { bounds } from '../../protocols/mesh/bounds.ts';
-import { packetId, packetTypes } from '../../protocols/mesh/packet.ts';
-import type { Packet } from '../../protocols/mesh/packet.ts';
+import { packetId, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { duplicatesThatCancel, fanOut, withSeen } from '../../protocols/mesh/rules.ts';
 import { observe } from '../define.ts';
-import { refuse, transmit } from './turn.ts';
-import type { Arrival, Relay, Turn } from './turn.ts';
+import { refuse, transmit, type Arrival, type Relay, type Turn } from './turn.ts';
 
 /** Sends a packet of its own to all neighbours. */
 export function flood(turn: Turn, packet: Packet): void {
   const { phone, now } = turn;
   const { ttl } = phone.options;
   phone.seen = withSeen(phone.seen, { id: packetId(packet), ttl, at: now });
-  transmit(turn, phone.neighbours.map(({ node }) => node), { ...packet, ttl });
+  transmit(
+    turn,
+    phone.neighbours.map(({ node }) => node),
+    { ...packet, ttl },
+  );
 }
 
 /** Queues a relay. One of the same packet that still waits is replaced. */
@@ -35,7 +37,9 @@ export function takeFlood(turn: Turn, { id, packet, from }: Arrival, isRelayed: 
   const { phone, now, commands } = turn;
   const ttl = onwardTtl(turn, packet);
   phone.seen = withSeen(phone.seen, { id, ttl, at: now });
-  commands.push(observe('mesh-flood-taken', { packet: id.slice(0, 16), from: ttl === phone.options.ttl ? null : from }));
+  commands.push(
+    observe('mesh-flood-taken', { packet: id.slice(0, 16), from: ttl === phone.options.ttl ? null : from }),
+  );
   if (isRelayed && ttl > 0) queueRelay(turn, { id, packet: { ...packet, ttl, isResponse: false }, holders: [from] });
 }
 
@@ -43,7 +47,8 @@ export function takeFlood(turn: Turn, { id, packet, from }: Arrival, isRelayed: 
 export function noteDuplicate({ phone }: Turn, id: string, from: NodeId): void {
   if (phone.relays.length === 0) return;
   phone.relays = phone.relays.map((one) =>
-    (one.id === id && !one.holders.includes(from) ? { ...one, holders: [...one.holders, from] } : one));
+    one.id === id && !one.holders.includes(from) ? { ...one, holders: [...one.holders, from] } : one,
+  );
 }
 
 /** Sync repairs what a post misses, so only posts are cancelled or sent to a subset. */

@@ -2,22 +2,18 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { begin, meshActs } from '../../protocols/mesh/acts.ts';
-import type { Written } from '../../protocols/mesh/acts.ts';
+import { begin, meshActs, type Written } from '../../protocols/mesh/acts.ts';
 import { fullBuckets } from '../../protocols/mesh/bounds.ts';
 import { meshOptionsOf } from '../../protocols/mesh/options.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
-import { meshProtocol } from '../../protocols/mesh/protocol.ts';
-import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
+import { meshProtocol, type MeshFrame } from '../../protocols/mesh/protocol.ts';
 import { jitterUs, nothingShown, restoreShown } from '../../protocols/mesh/rules.ts';
-import { act, defineRole, observe, roleSetup, vault } from '../define.ts';
-import type { RoleEvent } from '../define.ts';
+import { act, defineRole, observe, roleSetup, vault, type RoleEvent } from '../define.ts';
 import { retry } from './couriers.ts';
 import { sendRelays } from './flooding.ts';
 import { finishShowing, receiveFrame, takeChecked } from './receiving.ts';
 import { forgetExpired, requestSync } from './sync.ts';
-import { refuse, transmit } from './turn.ts';
-import type { Phone, Turn } from './turn.ts';
+import { refuse, transmit, type Phone, type Turn } from './turn.ts';
 import { drawPlan, sendWritten, writeNext } from './workload.ts';
 
 type PhoneEvent = RoleEvent<MeshFrame>;
@@ -28,7 +24,12 @@ const upkeepEveryUs = 15_000_000;
 /** An action that takes a turn. */
 function step(take: (turn: Turn, event: PhoneEvent) => void) {
   return act<Phone, PhoneEvent>(({ context, event }) => {
-    const turn = { phone: { ...context }, commands: [], now: event.mono, nowMs: Math.max(0, Math.floor(event.at / 1_000)) };
+    const turn = {
+      phone: { ...context },
+      commands: [],
+      now: event.mono,
+      nowMs: Math.max(0, Math.floor(event.at / 1_000)),
+    };
     take(turn, event);
     return { wholeContext: turn.phone, commands: turn.commands };
   });
@@ -42,7 +43,10 @@ function restore({ phone, commands, nowMs }: Turn, event: PhoneEvent): void {
 
 function takeAnswer(turn: Turn, event: PhoneEvent): void {
   const { phone, commands } = turn;
-  const { checking, options: { ttl, carries } } = phone;
+  const {
+    checking,
+    options: { ttl, carries },
+  } = phone;
   phone.checking = null;
   if (event.type === 'vaultRefused') refuse(turn, event.reason);
   if (event.type !== 'vaultDone') return;
@@ -66,10 +70,18 @@ function changeLink(turn: Turn, event: PhoneEvent): void {
 
 function keepUp(turn: Turn): void {
   const { seen, relays, posts, carried, outbox, shown, showing, neighbours } = turn.phone;
-  turn.commands.push(observe('phone-stores-counted', {
-    seen: seen.length, relays: relays.length, posts: posts.length, carried: carried.length, outbox: outbox.length,
-    shown: shown.messages.length, showing: showing.length, assemblies: Math.max(0, ...neighbours.map((one) => one.assemblies.length)),
-  }));
+  turn.commands.push(
+    observe('phone-stores-counted', {
+      seen: seen.length,
+      relays: relays.length,
+      posts: posts.length,
+      carried: carried.length,
+      outbox: outbox.length,
+      shown: shown.messages.length,
+      showing: showing.length,
+      assemblies: Math.max(0, ...neighbours.map((one) => one.assemblies.length)),
+    }),
+  );
   forgetExpired(turn);
   requestSync(turn, neighbours);
 }
@@ -77,8 +89,19 @@ function keepUp(turn: Turn): void {
 function firstContext(input: StartInput): Phone {
   const options = meshOptionsOf(input.config);
   return {
-    self: input.self, options, announce: null, neighbours: [], seen: [], relays: [], posts: [], carried: [], outbox: [],
-    shown: nothingShown, showing: [], checking: null, plan: drawPlan(input, options),
+    self: input.self,
+    options,
+    announce: null,
+    neighbours: [],
+    seen: [],
+    relays: [],
+    posts: [],
+    carried: [],
+    outbox: [],
+    shown: nothingShown,
+    showing: [],
+    checking: null,
+    plan: drawPlan(input, options),
   };
 }
 
@@ -97,14 +120,23 @@ const machine = roleSetup<Phone, PhoneEvent>()
       nextAttempt: ({ context: { outbox, options }, event }) =>
         waitMs(Math.min(event.mono + options.retryAfter, ...outbox.map(({ dueAt }) => dueAt ?? Infinity)), event),
       nextMessage: ({ context, event }) => waitMs(context.plan[0]!.at, event),
-      upkeep: ({ context, event }) => ((context.options.syncEvery ?? upkeepEveryUs) * (0.75 + uniform(event.dice, 'upkeep') / 2)) / 1_000,
+      upkeep: ({ context, event }) =>
+        ((context.options.syncEvery ?? upkeepEveryUs) * (0.75 + uniform(event.dice, 'upkeep') / 2)) / 1_000,
     },
     actions: {
-      restore: step(restore), takeAnswer: step(takeAnswer), changeLink: step(changeLink), keepUp: step(keepUp),
-      sendRelays: step(sendRelays), retry: step(retry), writeNext: step(writeNext),
+      restore: step(restore),
+      takeAnswer: step(takeAnswer),
+      changeLink: step(changeLink),
+      keepUp: step(keepUp),
+      sendRelays: step(sendRelays),
+      retry: step(retry),
+      writeNext: step(writeNext),
       receive: step((turn, event) => event.type === 'MeshFrame' && receiveFrame(turn, event.from, event.message.bytes)),
-      finishShowing: step((turn, event) =>
-        (event.type === 'saved' || event.type === 'saveFailed') && finishShowing(turn, event.ticket, event.type === 'saved')),
+      finishShowing: step(
+        (turn, event) =>
+          (event.type === 'saved' || event.type === 'saveFailed') &&
+          finishShowing(turn, event.ticket, event.type === 'saved'),
+      ),
     },
   })
   .createMachine({

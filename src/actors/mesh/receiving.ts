@@ -1,21 +1,32 @@
-/** What a phone does with a frame. A signed packet enters no store, and is not passed on, before the vault has verified it. */
+/**
+ * What a phone does with a frame. A signed packet enters no store, and is not passed on, before the vault has verified
+ * it.
+ */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { checkAnnounce, read, receiptBytes } from '../../protocols/mesh/acts.ts';
-import type { Read } from '../../protocols/mesh/acts.ts';
+import { checkAnnounce, read, receiptBytes, type Read } from '../../protocols/mesh/acts.ts';
 import { bounds, postsPerSenderMax } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
 import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
-import { decodePacket, packetId, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
-import type { Packet } from '../../protocols/mesh/packet.ts';
+import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { observe, save } from '../define.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
 import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
 import { answerSync } from './sync.ts';
-import { admits, changeNeighbour, check, findStored, neighbourOf, ownId, refuse, transmit } from './turn.ts';
-import type { Arrival, Turn } from './turn.ts';
+import {
+  admits,
+  changeNeighbour,
+  check,
+  findStored,
+  neighbourOf,
+  ownId,
+  refuse,
+  transmit,
+  type Arrival,
+  type Turn,
+} from './turn.ts';
 
 /** All receivers of one frame share its packet and id. */
 const decoded = rememberedByIdentity(decodePacket);
@@ -41,9 +52,11 @@ function receivePacket(turn: Turn, from: NodeId, packet: Packet, isFragmented: b
   if (type === packetTypes.receipt && payload.length !== receiptBytes) return refuse(turn, 'badReceipt');
   if (type === packetTypes.receipt && recipient === null) return takeReceipt(turn, payload, 'courier');
   const arrival = { from, id: idOf(packet), packet, isFragmented };
-  if (type === packetTypes.announce) return check(turn, arrival, checkAnnounce.call({ packet, day: dayOf(turn.nowMs) }));
+  if (type === packetTypes.announce)
+    return check(turn, arrival, checkAnnounce.call({ packet, day: dayOf(turn.nowMs) }));
   if (type === packetTypes.envelope) return receiveEnvelope(turn, arrival);
-  if (type !== packetTypes.post && type !== packetTypes.direct && type !== packetTypes.receipt) return refuse(turn, 'unknownType');
+  if (type !== packetTypes.post && type !== packetTypes.direct && type !== packetTypes.receipt)
+    return refuse(turn, 'unknownType');
   if (packet.ttl === 0 || packet.ttl > ttlMax) return refuse(turn, 'badTtl');
   receiveFlood(turn, arrival);
 }
@@ -65,14 +78,18 @@ function checkIfTimely(turn: Turn, arrival: Arrival): void {
 const admitsFlood = (turn: Turn, { from, packet, isFragmented }: Arrival): boolean =>
   admits(turn, from, 'floods', isFragmented ? framesOf(packet).length : 1);
 
-/** A copy with a higher TTL is passed on again, so that one whose TTL was lowered, or that took a detour, cannot end the flood. */
+/**
+ * A copy with a higher TTL is passed on again, so that one whose TTL was lowered, or that took a detour, cannot end the
+ * flood.
+ */
 function receiveFlood(turn: Turn, arrival: Arrival): void {
   const { id, packet, from } = arrival;
   const isPost = packet.type === packetTypes.post;
   const isOwn = !isPost && packet.recipient === ownId(turn);
   const seen = findSeen(turn.phone.seen, id);
   if (seen !== undefined) {
-    const goesFurther = !isOwn && onwardTtl(turn, packet) > seen.ttl && onwardTtl(turn, packet) < turn.phone.options.ttl;
+    const goesFurther =
+      !isOwn && onwardTtl(turn, packet) > seen.ttl && onwardTtl(turn, packet) < turn.phone.options.ttl;
     if (goesFurther && (isPost || admitsFlood(turn, arrival))) return takeFlood(turn, arrival, true);
     if (isPost && packet.isResponse) keepPost(turn, id, packet);
     return noteDuplicate(turn, id, from);
@@ -138,9 +155,12 @@ export function finishShowing(turn: Turn, message: string, isSaved: boolean): vo
     return;
   }
   const { type, ttl, isResponse } = arrival.packet;
-  const by = type === packetTypes.envelope ? 'courier' : type === packetTypes.direct ? 'direct' : isResponse ? 'sync' : 'flood';
+  const by =
+    type === packetTypes.envelope ? 'courier' : type === packetTypes.direct ? 'direct' : isResponse ? 'sync' : 'flood';
   const hops = by === 'direct' || by === 'flood' ? phone.options.ttl - ttl + 1 : null;
-  commands.push(observe('mesh-delivered', { message, author: opened.author, by, hops, isFragmented: arrival.isFragmented }));
+  commands.push(
+    observe('mesh-delivered', { message, author: opened.author, by, hops, isFragmented: arrival.isFragmented }),
+  );
   acknowledge(turn, opened, arrival);
 }
 

@@ -1,17 +1,20 @@
 /** What the report of a run shows of the mesh. */
 import { tableOf } from '../../kernel/table.ts';
-import { crossingUs, emptyHistory, fatesOf, note } from '../../protocols/mesh/reach.ts';
-import type { Fate } from '../../protocols/mesh/reach.ts';
+import { crossingUs, emptyHistory, fatesOf, note, type Fate } from '../../protocols/mesh/reach.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const groups: Readonly<Record<string, readonly Fate['reach'][]>> = {
-  'within the TTL': ['path'], 'by couriers': ['couriers'], reachable: ['path', 'couriers'], unreachable: ['none'],
+  'within the TTL': ['path'],
+  'by couriers': ['couriers'],
+  reachable: ['path', 'couriers'],
+  unreachable: ['none'],
   all: ['path', 'couriers', 'none'],
 };
 
 const pointsMax = 200;
 
-const delaysOf = (fates: readonly Fate[]): number[] => fates.flatMap(({ delayUs }) => delayUs ?? []).sort((a, b) => a - b);
+const delaysOf = (fates: readonly Fate[]): number[] =>
+  fates.flatMap(({ delayUs }) => delayUs ?? []).sort((a, b) => a - b);
 const percent = (part: number, whole: number): number => Math.round((10_000 * part) / whole) / 100;
 const seconds = (us: number): number => Math.round(us / 10_000) / 100;
 
@@ -26,16 +29,22 @@ function read(): ReportReader {
     tables() {
       const all = fatesOf(history, endAt);
       const kinds = ['private', 'public'].map((kind) => ({ kind, fates: all.filter((fate) => fate.kind === kind) }));
-      const shares = kinds.flatMap(({ kind, fates }) => Object.entries(groups).flatMap(([recipients, reaches]) => {
-        const group = fates.filter(({ reach }) => reaches.includes(reach));
-        const delays = delaysOf(group);
-        const median_s = delays.length === 0 ? null : seconds(delays[delays.length >> 1]!);
-        const [count, delivered] = [group.length, delays.length];
-        return count === 0 ? [] : [{ kind, recipients, count, delivered, percent: percent(delivered, count), median_s }];
-      }));
-      const curves = kinds.flatMap(({ kind, fates }) => delaysOf(fates)
-        .map((us, index) => ({ kind, delay_s: seconds(us), percent: percent(index + 1, fates.length) }))
-        .filter((_, index, { length }) => (length - 1 - index) % Math.ceil(length / pointsMax) === 0));
+      const shares = kinds.flatMap(({ kind, fates }) =>
+        Object.entries(groups).flatMap(([recipients, reaches]) => {
+          const group = fates.filter(({ reach }) => reaches.includes(reach));
+          const delays = delaysOf(group);
+          const median_s = delays.length === 0 ? null : seconds(delays[delays.length >> 1]!);
+          const [count, delivered] = [group.length, delays.length];
+          return count === 0
+            ? []
+            : [{ kind, recipients, count, delivered, percent: percent(delivered, count), median_s }];
+        }),
+      );
+      const curves = kinds.flatMap(({ kind, fates }) =>
+        delaysOf(fates)
+          .map((us, index) => ({ kind, delay_s: seconds(us), percent: percent(index + 1, fates.length) }))
+          .filter((_, index, { length }) => (length - 1 - index) % Math.ceil(length / pointsMax) === 0),
+      );
       return {
         reach: tableOf(['kind', 'recipients', 'count', 'delivered', 'percent', 'median_s'], shares),
         'mesh-delivery': tableOf(['kind', 'delay_s', 'percent'], curves),
@@ -47,14 +56,23 @@ function read(): ReportReader {
 
 export const meshReport: ReportDefinition = {
   facts: { section: 'mesh', keys: ['ttl', 'copies'] },
-  charts: [{
-    name: 'mesh-delivery', title: 'Delivery against time', data: 'deliveries',
-    caption: 'The share of all recipients, reachable or not, that had a message so long after it was sent.',
-  }],
+  charts: [
+    {
+      name: 'mesh-delivery',
+      title: 'Delivery against time',
+      data: 'deliveries',
+      caption: 'The share of all recipients, reachable or not, that had a message so long after it was sent.',
+    },
+  ],
   read,
-  listings: [{
-    title: 'Messages of the mesh', data: 'reach', isInSummary: true,
-    lead: 'Recipients by how the radio links could have reached them, and how many got their message. '
-      + `A link counts only if it stands for ${seconds(crossingUs)} s. Messages often cross faster, so some "unreachable" ones get theirs.`,
-  }],
+  listings: [
+    {
+      title: 'Messages of the mesh',
+      data: 'reach',
+      isInSummary: true,
+      lead:
+        'Recipients by how the radio links could have reached them, and how many got their message. ' +
+        `A link counts only if it stands for ${seconds(crossingUs)} s. Messages often cross faster, so some "unreachable" ones get theirs.`,
+    },
+  ],
 };

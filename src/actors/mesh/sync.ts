@@ -1,16 +1,15 @@
 /**
- * Sync: a phone sends a filter of what it holds, and its neighbour answers with the posts, envelopes and receipts that are not in it.
- * The payload of a request is one byte, 1 if the sender wants an announce, and the filter. The timestamp is the filter's salt.
+ * Sync: a phone sends a filter of what it holds, and its neighbour answers with the posts, envelopes and receipts that
+ * are not in it. The payload of a request is one byte, 1 if the sender wants an announce, and the filter. The timestamp
+ * is the filter's salt.
  */
 import { concatBytes } from '../../kernel/bytes.ts';
 import { responseFramesMax } from '../../protocols/mesh/bounds.ts';
 import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
-import { packetOf, packetTypes } from '../../protocols/mesh/packet.ts';
-import type { Packet } from '../../protocols/mesh/packet.ts';
+import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf } from '../../protocols/mesh/rules.ts';
 import { handOver, receiptPacket } from './couriers.ts';
-import { admits, ownId, refuse, transmit } from './turn.ts';
-import type { Neighbour, Turn } from './turn.ts';
+import { admits, ownId, refuse, transmit, type Neighbour, type Turn } from './turn.ts';
 
 export function forgetExpired({ phone, nowMs }: Turn): void {
   const lives = ({ timestampMs }: Packet): boolean => ageRefusal(timestampMs, nowMs, phone.options) !== 'expired';
@@ -26,8 +25,14 @@ export function requestSync(turn: Turn, neighbours: readonly Neighbour[]): void 
   for (const { receipt, lockKey } of phone.carried) if (receipt !== null) keys.push(lockKey);
   const filter = buildFilter(keys, nowMs);
   for (const wants of [0, 1]) {
-    const receivers = neighbours.filter(({ tagsDay }) => Number(tagsDay !== dayOf(nowMs)) === wants).map(({ node }) => node);
-    transmit(turn, receivers, packetOf(packetTypes.sync, ownId(turn), nowMs, concatBytes(Uint8Array.of(wants), filter)));
+    const receivers = neighbours
+      .filter(({ tagsDay }) => Number(tagsDay !== dayOf(nowMs)) === wants)
+      .map(({ node }) => node);
+    transmit(
+      turn,
+      receivers,
+      packetOf(packetTypes.sync, ownId(turn), nowMs, concatBytes(Uint8Array.of(wants), filter)),
+    );
   }
 }
 
@@ -42,9 +47,11 @@ export function answerSync(turn: Turn, neighbour: Neighbour, { payload, timestam
   for (const entry of phone.carried) {
     if (frames >= responseFramesMax) break;
     if (entry.receipt === null) frames += holds(entry.key) ? 0 : handOver(turn, entry, neighbour);
-    else if (!holds(entry.lockKey) && holds(entry.key)) frames += transmit(turn, to, receiptPacket(turn, entry.receipt));
+    else if (!holds(entry.lockKey) && holds(entry.key))
+      frames += transmit(turn, to, receiptPacket(turn, entry.receipt));
   }
   for (const { key, packet } of phone.posts) {
-    if (frames < responseFramesMax && !holds(key)) frames += transmit(turn, to, { ...packet, ttl: 1, isResponse: true });
+    if (frames < responseFramesMax && !holds(key))
+      frames += transmit(turn, to, { ...packet, ttl: 1, isResponse: true });
   }
 }

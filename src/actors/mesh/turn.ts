@@ -3,17 +3,14 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import type { Read } from '../../protocols/mesh/acts.ts';
-import { takeTokens } from '../../protocols/mesh/bounds.ts';
-import type { Buckets } from '../../protocols/mesh/bounds.ts';
+import { takeTokens, type Buckets } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
-import { framesOf } from '../../protocols/mesh/fragments.ts';
-import type { Assembly } from '../../protocols/mesh/fragments.ts';
+import { framesOf, type Assembly } from '../../protocols/mesh/fragments.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import type { Packet, PeerId } from '../../protocols/mesh/packet.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
 import type { Seen, Shown } from '../../protocols/mesh/rules.ts';
-import { reject, send, vault } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import { reject, send, vault, type IssuedCommand } from '../define.ts';
 
 export type Neighbour = {
   readonly node: NodeId;
@@ -32,16 +29,28 @@ export type Stored = { readonly id: string; readonly key: number; readonly packe
 
 /** An envelope, whose TTL holds the copies. Once its receipt is known, that travels in its place. */
 export type Carried = Stored & {
-  readonly tag: string; readonly lock: string; readonly lockKey: number; readonly receipt: Uint8Array | null;
+  readonly tag: string;
+  readonly lock: string;
+  readonly lockKey: number;
+  readonly receipt: Uint8Array | null;
 };
 
 /** A private message without a receipt. `dueAt` is null after the last attempt. */
 export type Outgoing = {
-  readonly message: string; readonly recipient: PeerId; readonly envelope: Packet; readonly attempts: number; readonly dueAt: Micros | null;
+  readonly message: string;
+  readonly recipient: PeerId;
+  readonly envelope: Packet;
+  readonly attempts: number;
+  readonly dueAt: Micros | null;
 };
 
 /** A whole packet from a neighbour. */
-export type Arrival = { readonly from: NodeId; readonly id: string; readonly packet: Packet; readonly isFragmented: boolean };
+export type Arrival = {
+  readonly from: NodeId;
+  readonly id: string;
+  readonly packet: Packet;
+  readonly isFragmented: boolean;
+};
 
 /** A message of the workload; `to` is null for a post. */
 export type Planned = { readonly at: Micros; readonly to: NodeId | null; readonly bytes: number };
@@ -94,7 +103,8 @@ export function transmit({ commands }: Turn, receivers: readonly NodeId[], packe
   return frames.length;
 }
 
-export const neighbourOf = ({ phone }: Turn, node: NodeId): Neighbour | undefined => phone.neighbours.find((one) => one.node === node);
+export const neighbourOf = ({ phone }: Turn, node: NodeId): Neighbour | undefined =>
+  phone.neighbours.find((one) => one.node === node);
 
 export function changeNeighbour({ phone }: Turn, node: NodeId, changes: Partial<Neighbour>): void {
   phone.neighbours = phone.neighbours.map((one) => (one.node === node ? { ...one, ...changes } : one));
@@ -103,7 +113,8 @@ export function changeNeighbour({ phone }: Turn, node: NodeId, changes: Partial<
 /** Whether the rate of a link allows `count` more; if not, that is counted. */
 export function admits(turn: Turn, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
   const buckets = takeTokens(neighbourOf(turn, from)!.buckets, bucket, turn.now, count);
-  if (buckets === undefined) refuse(turn, { frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
+  if (buckets === undefined)
+    refuse(turn, { frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
   else changeNeighbour(turn, from, { buckets });
   return buckets !== undefined;
 }

@@ -2,8 +2,7 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { write } from '../../protocols/mesh/acts.ts';
-import type { Written } from '../../protocols/mesh/acts.ts';
+import { write, type Written } from '../../protocols/mesh/acts.ts';
 import { bounds } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import { packetId } from '../../protocols/mesh/packet.ts';
@@ -11,8 +10,7 @@ import { observe, vault } from '../define.ts';
 import { attempt } from './couriers.ts';
 import { flood } from './flooding.ts';
 import { keepPost } from './receiving.ts';
-import { refuse } from './turn.ts';
-import type { Planned, Turn } from './turn.ts';
+import { refuse, type Planned, type Turn } from './turn.ts';
 
 /** A phone's share of the workload, in the order of time. A restarted phone sends nothing. */
 export function drawPlan({ self, incarnation, config, dice }: StartInput, options: MeshOptions): Planned[] {
@@ -24,7 +22,10 @@ export function drawPlan({ self, incarnation, config, dice }: StartInput, option
   for (let number = own; number < messages + posts; number += phones.length) {
     plan.push({
       at: sendFrom + Math.floor(uniform(dice, `time ${number}`) * (sendUntil - sendFrom)),
-      to: number < messages ? phones[(own + 1 + choose(dice, `recipient ${number}`, phones.length - 1)) % phones.length]! : null,
+      to:
+        number < messages
+          ? phones[(own + 1 + choose(dice, `recipient ${number}`, phones.length - 1)) % phones.length]!
+          : null,
       bytes: uniform(dice, `length ${number}`) < options.long ? options.longSize : options.size,
     });
   }

@@ -1,14 +1,12 @@
-/** Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets. */
+/**
+ * Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets.
+ */
 import { concatBytes } from '../../kernel/bytes.ts';
-import { choose } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+import { choose, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { inPieces } from '../../protocols/mixnet/messages.ts';
-import type { MixPacket, Pieces } from '../../protocols/mixnet/messages.ts';
-import { defineAdversary } from '../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryDefinition } from '../adversaries/define.ts';
-import { observe, send } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import { inPieces, type MixPacket, type Pieces } from '../../protocols/mixnet/messages.ts';
+import { defineAdversary, type AdversaryCommand, type AdversaryDefinition } from '../adversaries/define.ts';
+import { observe, send, type IssuedCommand } from '../define.ts';
 import { without } from '../handlers/node.ts';
 import { drawBytes, memberOf } from './member.ts';
 
@@ -24,8 +22,10 @@ function sentBy(command: IssuedCommand): Sent | undefined {
 
 const sending = ({ to, packet }: Sent): IssuedCommand => send(to, { kind: 'MixPacket', packet });
 /** A packet besides those of the role. The scorer has to know of every packet on a link. */
-const adding = (sent: Sent): IssuedCommand[] =>
-  [sending(sent), observe('mix-packet-sent', { packet: '', to: sent.to, carries: 'abuse', attempt: 1 })];
+const adding = (sent: Sent): IssuedCommand[] => [
+  sending(sent),
+  observe('mix-packet-sent', { packet: '', to: sent.to, carries: 'abuse', attempt: 1 }),
+];
 const hit = (what: string): AdversaryCommand => ({ type: 'act', what });
 const isTurn = (dice: Dice, oneIn: number): boolean => choose(dice, 'abuse', oneIn) === 0;
 
@@ -33,7 +33,12 @@ const isTurn = (dice: Dice, oneIn: number): boolean => choose(dice, 'abuse', one
 const linkObserver = defineAdversary<boolean>({
   name: 'link-observer',
   about: 'Sees the sender, receiver, times and size of each packet of a mixnet, on every link.',
-  roles: ['mix-observer'], tap: 'traffic', overhears: ['MixPacket'], copies: 1, reads: {}, isCurious: true,
+  roles: ['mix-observer'],
+  tap: 'traffic',
+  overhears: ['MixPacket'],
+  copies: 1,
+  reads: {},
+  isCurious: true,
   start: () => false,
   notice(hasSeen, event) {
     const seen = observe('mix-link-seen', without(event, 'type'));
@@ -45,11 +50,15 @@ const curiousMix = defineAdversary<boolean>({
   ...alone,
   name: 'curious-mix',
   about: 'Mixes correctly, and tells the observer which packet left as which.',
-  roles: ['mix'], isCurious: true,
+  roles: ['mix'],
+  isCurious: true,
   start: () => false,
   speak(hasTold, command) {
     if (command.type !== 'record' || command.kind !== 'mix-forwarded') return undefined;
-    return { memory: true, say: [command, observe('mix-disclosed', command.data), ...(hasTold ? [] : [hit('disclosed its packets')])] };
+    return {
+      memory: true,
+      say: [command, observe('mix-disclosed', command.data), ...(hasTold ? [] : [hit('disclosed its packets')])],
+    };
   },
 });
 
@@ -73,7 +82,7 @@ const replayer = defineAdversary<Recorded>({
     return { memory, say: [command, ...adding(kept[choose(dice, 'replay', kept.length)]!), hit('replayed a packet')] };
   },
   hear: ({ latest }, { event }) =>
-    (event.type === 'linkUp' ? { say: latest.filter(({ to }) => to === event['peer']).flatMap(adding) } : undefined),
+    event.type === 'linkUp' ? { say: latest.filter(({ to }) => to === event['peer']).flatMap(adding) } : undefined,
 });
 
 const tagger = defineAdversary<number>({
@@ -86,7 +95,8 @@ const tagger = defineAdversary<number>({
     const sent = sentBy(command);
     if (sent === undefined || !isTurn(dice, 8)) return undefined;
     const packet = concatBytes(...sent.packet);
-    const [part, start, end] = choose(dice, 'part', 2) === 0 ? ['header', 0, headerBytes] : ['payload', headerBytes, packet.length];
+    const [part, start, end] =
+      choose(dice, 'part', 2) === 0 ? ['header', 0, headerBytes] : ['payload', headerBytes, packet.length];
     packet[start + choose(dice, 'byte', end - start)]! ^= 1 << choose(dice, 'bit', 8);
     return { say: [sending({ to: sent.to, packet: inPieces(packet) }), hit(`tagged a ${part}`)] };
   },
@@ -95,7 +105,7 @@ const tagger = defineAdversary<number>({
 const garbageSender = defineAdversary<null>({
   ...alone,
   name: 'garbage-sender',
-  about: 'Follows each of its packets of a mixnet with random bytes, of a packet\'s length or shorter.',
+  about: "Follows each of its packets of a mixnet with random bytes, of a packet's length or shorter.",
   roles: members,
   start: () => null,
   speak(_memory, command, _copy, { dice }) {
@@ -108,4 +118,10 @@ const garbageSender = defineAdversary<null>({
   },
 });
 
-export const mixnetAdversaries: readonly AdversaryDefinition[] = [linkObserver, curiousMix, replayer, tagger, garbageSender];
+export const mixnetAdversaries: readonly AdversaryDefinition[] = [
+  linkObserver,
+  curiousMix,
+  replayer,
+  tagger,
+  garbageSender,
+];

@@ -1,8 +1,10 @@
 /**
- * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one, and otherwise drop
- * cover to a random client. Loops are a second process. So its link looks the same whether or not it has anything to say.
+ * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one, and
+ * otherwise drop cover to a random client. Loops are a second process. So its link looks the same whether or not it has
+ * anything to say.
  *
- * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the acknowledgement.
+ * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the
+ * acknowledgement.
  */
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -11,21 +13,45 @@ import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import type { Pieces } from '../../protocols/mixnet/messages.ts';
-import { workloadSection } from '../../protocols/mixnet/options.ts';
-import type { Workload } from '../../protocols/mixnet/options.ts';
-import { forgetReplies, unwrapPacket, wrapAnswer, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
-import type { Letter, Opened } from '../../protocols/mixnet/packet-acts.ts';
+import { workloadSection, type Workload } from '../../protocols/mixnet/options.ts';
+import {
+  forgetReplies,
+  unwrapPacket,
+  wrapAnswer,
+  wrapLetter,
+  type Letter,
+  type Opened,
+} from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
-import { appendTag, emptyLog, keepKeys } from '../../protocols/mixnet/tag-log.ts';
-import type { TagLog } from '../../protocols/mixnet/tag-log.ts';
+import { appendTag, emptyLog, keepKeys, type TagLog } from '../../protocols/mixnet/tag-log.ts';
 import { defineRole, observe, reject, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { without } from '../handlers/node.ts';
 import {
-  ask, countRefusal, drawBytes, drawId, gapMs, hearDirectory, keepUp, memberOf, noText, openPacket, repeating, routeTo, sendLoop,
-  settleProbe, startProbe, stepOf, takeAnswer, turn,
+  ask,
+  countRefusal,
+  drawBytes,
+  drawId,
+  gapMs,
+  hearDirectory,
+  keepUp,
+  memberOf,
+  noText,
+  openPacket,
+  repeating,
+  routeTo,
+  sendLoop,
+  settleProbe,
+  startProbe,
+  stepOf,
+  takeAnswer,
+  turn,
+  type EventOf,
+  type Member,
+  type MixnetEvent,
+  type Step,
+  type Ticket,
 } from './member.ts';
-import type { EventOf, Member, MixnetEvent, Step, Ticket } from './member.ts';
 
 /** `born` is 0 before the first attempt. */
 type Unanswered = { readonly to: NodeId; readonly text: Uint8Array; readonly born: number; readonly attempts: number };
@@ -50,8 +76,10 @@ function clientOf(input: StartInput): Client {
   const member = memberOf(input);
   const workload = input.config[workloadSection.key] as Workload;
   const others = member.clients.filter((client) => client !== input.self);
-  const contacts = Array.from({ length: Math.min(workload.contacts, others.length) }, (_, index) =>
-    others.splice(choose(input.dice, `contact ${index}`, others.length), 1)[0]!);
+  const contacts = Array.from(
+    { length: Math.min(workload.contacts, others.length) },
+    (_, index) => others.splice(choose(input.dice, `contact ${index}`, others.length), 1)[0]!,
+  );
   return { ...member, workload, contacts, written: 0, outbox: {}, queue: [], tags: emptyLog, received: emptyLog };
 }
 
@@ -74,7 +102,12 @@ function write(step: Step<Client>): void {
 /** False if there is no route. The message then waits as if the attempt were lost, but no mix is blamed. */
 function attempt(step: Step<Client>, id: string): boolean {
   const { context } = step;
-  const { self, geometry, epoch, options: { patience, sendEvery } } = context;
+  const {
+    self,
+    geometry,
+    epoch,
+    options: { patience, sendEvery },
+  } = context;
   const before = context.outbox[id]!;
   const [route, back] = [routeTo(step, before.to, `${id} out`), routeTo(step, self, `${id} back`)];
   if (route === undefined || back === undefined) {
@@ -83,7 +116,8 @@ function attempt(step: Step<Client>, id: string): boolean {
   }
   const message = { ...before, born: before.born || epoch, attempts: before.attempts + 1 };
   context.outbox = { ...context.outbox, [id]: message };
-  // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with copies.
+  // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with
+  // copies.
   startProbe(step, id, [route, back], (patience + 4 * (sendEvery ?? 0)) * Math.min(1 + before.attempts / 4, 4));
   const letter: Letter = { kind: 'message', id, born: message.born, text: message.text };
   const call = wrapLetter.call({ geometry, route, letter, back: { route: back, attempt: message.attempts } });
@@ -96,7 +130,8 @@ function sendNext(step: Step<Client>): boolean {
   const { context } = step;
   for (let [item] = context.queue; item !== undefined; [item] = context.queue) {
     context.queue = context.queue.slice(1);
-    if (typeof item !== 'string') ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: context.geometry, ...item }));
+    if (typeof item !== 'string')
+      ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: context.geometry, ...item }));
     if (typeof item !== 'string' || attempt(step, item)) return true;
   }
   return false;
@@ -106,7 +141,8 @@ function takeTurn(step: Step<Client>): void {
   if (sendNext(step)) return;
   const { clients, published, geometry, epoch } = step.context;
   const listed = clients.filter((client) => published[client] !== undefined);
-  const route = listed.length === 0 ? undefined : routeTo(step, listed[choose(step.dice, 'drop at', listed.length)]!, 'drop');
+  const route =
+    listed.length === 0 ? undefined : routeTo(step, listed[choose(step.dice, 'drop at', listed.length)]!, 'drop');
   if (route === undefined) return;
   const letter: Letter = { kind: 'drop', id: '', born: epoch, text: noText };
   ask(step, { for: 'sending', carries: 'drop' }, wrapLetter.call({ geometry, route, letter }));
@@ -136,7 +172,9 @@ function retransmit(step: Step<Client>): void {
 /** New keys may give a route to the messages that had none. */
 function resume(step: Step<Client>): void {
   const { context } = step;
-  for (const id of Object.keys(context.probes).filter((one) => context.probes[one]!.mixes.length === 0).sort()) {
+  for (const id of Object.keys(context.probes)
+    .filter((one) => context.probes[one]!.mixes.length === 0)
+    .sort()) {
     context.probes = without(context.probes, id);
     enqueue(step, id);
   }
@@ -144,7 +182,7 @@ function resume(step: Step<Client>): void {
 
 /** The epochs whose messages are accepted. The sender may be one epoch ahead. */
 const birthsOf = ({ epoch, options: { lifetime } }: Client): string[] =>
-  (epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age)));
+  epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age));
 
 /** Every new packet is answered, since the earlier reply may be lost. Only the first one of a message is delivered. */
 function receive(step: Step<Client>, { key, tag, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
@@ -190,46 +228,55 @@ function answered(step: Step<Client>, { ticket, results: [result] }: EventOf<'va
   context.received = keepKeys(context.received, birthsOf(context)).log;
 }
 
-const machine = roleSetup<Client, MixnetEvent>().extend({
-  delays: {
-    turn: ({ context, event }) => gapMs(context.options.sendEvery, event.dice, 'turn'),
-    loop: ({ context, event }) => gapMs(context.options.loopEvery, event.dice, 'loop'),
-    thought: ({ context: { written, workload, contacts }, event }) =>
-      gapMs(written < workload.messages && contacts.length > 0 ? workload.writeEvery : null, event.dice, 'thought'),
-    upkeep: ({ context }) => periodMs(context.options.announceEvery),
-  },
-  actions: {
-    restore: stepOf<Client>(turn), answered: stepOf(answered), write: stepOf(write), takeTurn: stepOf(takeTurn),
-    open: stepOf<Client, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
-    hearDirectory: stepOf<Client, EventOf<'MixKeysPublished'>>(hearDirectory),
-    countRefusal: stepOf<Client, EventOf<'vaultRefused'>>(countRefusal),
-    loop: stepOf<Client>((step) => sendLoop(step, step.context.layers)), retransmit: stepOf(retransmit),
-  },
-}).createMachine({
-  id: 'mix-client',
-  context: ({ input }) => clientOf(input),
-  initial: 'starting',
-  states: {
-    starting: { on: { restored: { target: 'running', actions: 'restore' } } },
-    running: {
-      type: 'parallel',
-      on: {
-        MixPacket: { actions: 'open' }, MixKeysPublished: { actions: 'hearDirectory' },
-        vaultDone: { actions: 'answered' }, vaultRefused: { actions: 'countRefusal' },
-      },
-      states: {
-        stream: repeating('turn', 'takeTurn'),
-        loops: repeating('loop', 'loop'),
-        author: repeating('thought', 'write'),
-        keys: repeating('upkeep', 'retransmit'),
+const machine = roleSetup<Client, MixnetEvent>()
+  .extend({
+    delays: {
+      turn: ({ context, event }) => gapMs(context.options.sendEvery, event.dice, 'turn'),
+      loop: ({ context, event }) => gapMs(context.options.loopEvery, event.dice, 'loop'),
+      thought: ({ context: { written, workload, contacts }, event }) =>
+        gapMs(written < workload.messages && contacts.length > 0 ? workload.writeEvery : null, event.dice, 'thought'),
+      upkeep: ({ context }) => periodMs(context.options.announceEvery),
+    },
+    actions: {
+      restore: stepOf<Client>(turn),
+      answered: stepOf(answered),
+      write: stepOf(write),
+      takeTurn: stepOf(takeTurn),
+      open: stepOf<Client, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
+      hearDirectory: stepOf<Client, EventOf<'MixKeysPublished'>>(hearDirectory),
+      countRefusal: stepOf<Client, EventOf<'vaultRefused'>>(countRefusal),
+      loop: stepOf<Client>((step) => sendLoop(step, step.context.layers)),
+      retransmit: stepOf(retransmit),
+    },
+  })
+  .createMachine({
+    id: 'mix-client',
+    context: ({ input }) => clientOf(input),
+    initial: 'starting',
+    states: {
+      starting: { on: { restored: { target: 'running', actions: 'restore' } } },
+      running: {
+        type: 'parallel',
+        on: {
+          MixPacket: { actions: 'open' },
+          MixKeysPublished: { actions: 'hearDirectory' },
+          vaultDone: { actions: 'answered' },
+          vaultRefused: { actions: 'countRefusal' },
+        },
+        states: {
+          stream: repeating('turn', 'takeTurn'),
+          loops: repeating('loop', 'loop'),
+          author: repeating('thought', 'write'),
+          keys: repeating('upkeep', 'retransmit'),
+        },
       },
     },
-  },
-});
+  });
 
 export const mixClient = defineRole({
   name: 'mix-client',
-  about: 'Sends messages among cover traffic through a mixnet until they are answered, and echoes those that it receives.',
+  about:
+    'Sends messages among cover traffic through a mixnet until they are answered, and echoes those that it receives.',
   machine,
   protocols: [mixnetProtocol],
   section: workloadSection,

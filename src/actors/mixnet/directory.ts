@@ -1,19 +1,18 @@
 /**
- * The directory of a mixnet: counts epochs, collects the signed keys of mixes and clients, and publishes those of the current epoch.
- * Its timer is the only clock of the epochs, so the clocks of other nodes need not agree. It saves only the number of the epoch.
+ * The directory of a mixnet: counts epochs, collects the signed keys of mixes and clients, and publishes those of the
+ * current epoch. Its timer is the only clock of the epochs, so the clocks of other nodes need not agree. It saves only
+ * the number of the epoch.
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
 import { verifyKeys } from '../../protocols/mixnet/key-acts.ts';
-import { revisionOf } from '../../protocols/mixnet/messages.ts';
-import type { Announcement, MixKeysPublished } from '../../protocols/mixnet/messages.ts';
+import { revisionOf, type Announcement, type MixKeysPublished } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { defineRole, observe, reject, roleSetup, save, send, vault } from '../define.ts';
 import { periodMs } from '../delays.ts';
-import { memberOf, repeating, stepOf } from './member.ts';
-import type { EventOf, MixnetEvent, Step } from './member.ts';
+import { memberOf, repeating, stepOf, type EventOf, type MixnetEvent, type Step } from './member.ts';
 
 interface Directory {
   readonly options: MixnetOptions;
@@ -40,10 +39,14 @@ function directoryOf(input: StartInput): Directory {
   return { options, mixes, members: [...mixes, ...clients], epoch: 0, keys: [], hasNews: false, reported: {} };
 }
 
-const published = ({ epoch, keys }: Directory): MixKeysPublished =>
-  ({ kind: 'MixKeysPublished', epoch, keys: keys.filter((key) => key.epoch === epoch) });
+const published = ({ epoch, keys }: Directory): MixKeysPublished => ({
+  kind: 'MixKeysPublished',
+  epoch,
+  keys: keys.filter((key) => key.epoch === epoch),
+});
 
-const propose = ({ commands }: Step<Directory>, epoch: number): void => void commands.push(save(epochRecord, epoch, String(epoch)));
+const propose = ({ commands }: Step<Directory>, epoch: number): void =>
+  void commands.push(save(epochRecord, epoch, String(epoch)));
 
 function publish({ context, commands }: Step<Directory>): void {
   const message = published(context);
@@ -99,33 +102,37 @@ function list({ context, commands }: Step<Directory>, { ticket, results }: Event
   }
 }
 
-const machine = roleSetup<Directory, MixnetEvent>().extend({
-  delays: {
-    epoch: ({ context }) => periodMs(context.options.epoch),
-    news: ({ context }) => periodMs(context.options.announceEvery, newsPerPeriod),
-  },
-  actions: {
-    restore: stepOf(restore), hear: stepOf(hear), list: stepOf(list),
-    propose: stepOf<Directory>((step) => propose(step, step.context.epoch + 1)),
-    begin: stepOf<Directory, EventOf<'saved'>>((step, { ticket }) => begin(step, Number(ticket))),
-    tell: stepOf<Directory>((step) => {
-      if (step.context.epoch === 0) propose(step, 1);
-      if (step.context.hasNews) publish(step);
-    }),
-  },
-}).createMachine({
-  id: 'mix-directory',
-  context: ({ input }) => directoryOf(input),
-  initial: 'starting',
-  states: {
-    starting: { on: { restored: { target: 'serving', actions: 'restore' } } },
-    serving: {
-      type: 'parallel',
-      on: { MixKeysAnnounced: { actions: 'hear' }, vaultDone: { actions: 'list' }, saved: { actions: 'begin' } },
-      states: { epochs: repeating('epoch', 'propose'), news: repeating('news', 'tell') },
+const machine = roleSetup<Directory, MixnetEvent>()
+  .extend({
+    delays: {
+      epoch: ({ context }) => periodMs(context.options.epoch),
+      news: ({ context }) => periodMs(context.options.announceEvery, newsPerPeriod),
     },
-  },
-});
+    actions: {
+      restore: stepOf(restore),
+      hear: stepOf(hear),
+      list: stepOf(list),
+      propose: stepOf<Directory>((step) => propose(step, step.context.epoch + 1)),
+      begin: stepOf<Directory, EventOf<'saved'>>((step, { ticket }) => begin(step, Number(ticket))),
+      tell: stepOf<Directory>((step) => {
+        if (step.context.epoch === 0) propose(step, 1);
+        if (step.context.hasNews) publish(step);
+      }),
+    },
+  })
+  .createMachine({
+    id: 'mix-directory',
+    context: ({ input }) => directoryOf(input),
+    initial: 'starting',
+    states: {
+      starting: { on: { restored: { target: 'serving', actions: 'restore' } } },
+      serving: {
+        type: 'parallel',
+        on: { MixKeysAnnounced: { actions: 'hear' }, vaultDone: { actions: 'list' }, saved: { actions: 'begin' } },
+        states: { epochs: repeating('epoch', 'propose'), news: repeating('news', 'tell') },
+      },
+    },
+  });
 
 export const mixDirectory = defineRole({
   name: 'mix-directory',

@@ -1,30 +1,42 @@
-/** What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead mixes. */
+/**
+ * What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead
+ * mixes.
+ */
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../kernel/contract.ts';
-import { expand, exponential, uniform } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
-import { revisionOf } from '../../protocols/mixnet/messages.ts';
-import type { Announcement, MixKeysPublished, MixnetMessage, Pieces } from '../../protocols/mixnet/messages.ts';
+import {
+  revisionOf,
+  type Announcement,
+  type MixKeysPublished,
+  type MixnetMessage,
+  type Pieces,
+} from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
-import { geometryFor, unwrapPacket, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
-import type { Letter, Outgoing } from '../../protocols/mixnet/packet-acts.ts';
-import { drawRoute, layersOf } from '../../protocols/mixnet/routes.ts';
-import type { Layers, Route } from '../../protocols/mixnet/routes.ts';
+import {
+  geometryFor,
+  unwrapPacket,
+  wrapLetter,
+  type Letter,
+  type Outgoing,
+} from '../../protocols/mixnet/packet-acts.ts';
+import { drawRoute, layersOf, type Layers, type Route } from '../../protocols/mixnet/routes.ts';
 import type { Geometry } from '../../protocols/mixnet/sphinx/geometry.ts';
-import { act, observe, reject, send, vault } from '../define.ts';
-import type { IssuedCommand, RoleAction, RoleEvent } from '../define.ts';
+import { act, observe, reject, send, vault, type IssuedCommand, type RoleAction, type RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { without } from '../handlers/node.ts';
 
 export type MixnetEvent = RoleEvent<MixnetMessage>;
 export type EventOf<Type extends MixnetEvent['type']> = Extract<MixnetEvent, { type: Type }>;
 
-/** A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing inside them. */
+/**
+ * A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing
+ * inside them.
+ */
 export interface Step<Context> extends Stamp {
   readonly context: Context;
   readonly commands: IssuedCommand[];
@@ -35,7 +47,13 @@ export function stepOf<Context extends object, Event extends MixnetEvent = Mixne
   take: (step: Step<Context>, event: Event) => void,
 ): RoleAction<Context, MixnetEvent> {
   return act<Context, MixnetEvent>(({ context, event }) => {
-    const step: Step<Context> = { context: { ...context }, commands: [], at: event.at, mono: event.mono, dice: event.dice };
+    const step: Step<Context> = {
+      context: { ...context },
+      commands: [],
+      at: event.at,
+      mono: event.mono,
+      dice: event.dice,
+    };
     take(step, event as Event);
     return { wholeContext: step.context, commands: step.commands };
   });
@@ -84,9 +102,21 @@ export function memberOf({ self, incarnation, config }: StartInput): Member {
   const options = config['mixnet'] as MixnetOptions;
   const known = config['known'] as Readonly<Record<string, readonly NodeId[] | undefined>>;
   return {
-    self, incarnation, options, geometry: geometryFor(options), layers: layersOf(known['mix']!, options.layers),
-    clients: known['mix-client'] ?? [], directory: known['mix-directory']![0]!,
-    epoch: 0, overlapEndsAt: 0, own: [], isBehind: false, retired: [], published: {}, probes: {}, losses: {},
+    self,
+    incarnation,
+    options,
+    geometry: geometryFor(options),
+    layers: layersOf(known['mix']!, options.layers),
+    clients: known['mix-client'] ?? [],
+    directory: known['mix-directory']![0]!,
+    epoch: 0,
+    overlapEndsAt: 0,
+    own: [],
+    isBehind: false,
+    retired: [],
+    published: {},
+    probes: {},
+    losses: {},
   };
 }
 
@@ -111,7 +141,9 @@ export function turn(step: Step<Member>): void {
 
 function announce({ context: { directory, epoch, own, published }, commands }: Step<Member>): void {
   const keys = own.filter((key) => key.epoch >= epoch).slice(0, 3);
-  commands.push(send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys }));
+  commands.push(
+    send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys }),
+  );
 }
 
 function takeOwnKeys(step: Step<Member>, own: readonly Announcement[]): void {
@@ -124,12 +156,16 @@ function takeOwnKeys(step: Step<Member>, own: readonly Announcement[]): void {
   announce(step);
 }
 
-export function hearDirectory(step: Step<Member>, { from, message }: { from: NodeId; message: MixKeysPublished }): void {
+export function hearDirectory(
+  step: Step<Member>,
+  { from, message }: { from: NodeId; message: MixKeysPublished },
+): void {
   const { directory, epoch, published, layers, clients } = step.context;
   if (from !== directory) return void step.commands.push(reject('notTheDirectory'));
   if (message.epoch < epoch || message.epoch === 0) return;
   const isMember = (node: NodeId): boolean => clients.includes(node) || layers.some((layer) => layer.includes(node));
-  const isNew = ({ node, serial }: Announcement): boolean => message.epoch > epoch || serial > (published[node]?.serial ?? -1);
+  const isNew = ({ node, serial }: Announcement): boolean =>
+    message.epoch > epoch || serial > (published[node]?.serial ?? -1);
   const keys = message.keys.filter((key) => key.epoch === message.epoch && isMember(key.node) && isNew(key));
   ask(step, { for: 'verifying', epoch: message.epoch, count: keys.length }, verifyKeys.call({ keys }));
 }
@@ -137,7 +173,10 @@ export function hearDirectory(step: Step<Member>, { from, message }: { from: Nod
 function takePublished(step: Step<Member>, epoch: number, keys: readonly Announcement[]): void {
   const { context } = step;
   const isNewEpoch = epoch > context.epoch;
-  context.published = { ...(isNewEpoch ? {} : context.published), ...Object.fromEntries(keys.map((key) => [key.node, key])) };
+  context.published = {
+    ...(isNewEpoch ? {} : context.published),
+    ...Object.fromEntries(keys.map((key) => [key.node, key])),
+  };
   if (!isNewEpoch) return;
   // Without loops, only this gives a suspected mix another chance.
   if (context.options.loopEvery === null) context.losses = {};
@@ -146,12 +185,17 @@ function takePublished(step: Step<Member>, epoch: number, keys: readonly Announc
   turn(step);
 }
 
-/** Announces the node's keys, erases the previous one after its overlap, and returns the ids of the probes that are overdue. */
+/**
+ * Announces the node's keys, erases the previous one after its overlap, and returns the ids of the probes that are
+ * overdue.
+ */
 export function keepUp(step: Step<Member>): readonly string[] {
   const { own, epoch, overlapEndsAt, isBehind, probes } = step.context;
   if (isBehind || (step.mono >= overlapEndsAt && own.some((key) => key.epoch < epoch))) turn(step);
   else announce(step);
-  const overdue = Object.keys(probes).filter((id) => probes[id]!.dueAt <= step.mono).sort();
+  const overdue = Object.keys(probes)
+    .filter((id) => probes[id]!.dueAt <= step.mono)
+    .sort();
   for (const id of overdue) settleProbe(step, id, 'lost');
   return overdue;
 }
@@ -175,12 +219,17 @@ export function takeAnswer(step: Step<Member>, ticket: Ticket, result: Value): v
     const { to, name, packet } = result as Outgoing;
     const { carries, attempt = 1 } = ticket;
     // A reply block comes from outside, and may name any first hop.
-    if (carries === 'reply' && !step.context.layers[0]!.includes(to)) return void step.commands.push(reject('badReplyBlock'));
-    step.commands.push(send(to, { kind: 'MixPacket', packet }), observe('mix-packet-sent', { packet: name, to, carries, attempt }));
+    if (carries === 'reply' && !step.context.layers[0]!.includes(to))
+      return void step.commands.push(reject('badReplyBlock'));
+    step.commands.push(
+      send(to, { kind: 'MixPacket', packet }),
+      observe('mix-packet-sent', { packet: name, to, carries, attempt }),
+    );
   }
 }
 
-export const countRefusal = (step: Step<Member>, { reason }: EventOf<'vaultRefused'>): void => void step.commands.push(reject(reason));
+export const countRefusal = (step: Step<Member>, { reason }: EventOf<'vaultRefused'>): void =>
+  void step.commands.push(reject(reason));
 
 // Probes
 
@@ -192,7 +241,12 @@ export function routeTo({ context, dice }: Step<Member>, to: NodeId, purpose: st
 }
 
 /** Expects something to come back over these routes, within their delays and `waitUs`. */
-export function startProbe({ context, mono }: Step<Member>, id: string, routes: readonly Route[], waitUs: Micros): void {
+export function startProbe(
+  { context, mono }: Step<Member>,
+  id: string,
+  routes: readonly Route[],
+  waitUs: Micros,
+): void {
   const mixes = inIdOrder(new Set(routes.flatMap((route) => route.slice(0, -1).map(({ node }) => node))));
   const dueAt = routes.flat().reduce((sum, { delay }) => sum + delay, mono + waitUs);
   context.probes = { ...context.probes, [id]: { mixes, dueAt } };
@@ -216,7 +270,11 @@ export const noText = new Uint8Array(0);
 /** Sends a packet to the node itself. Loops avoid no mix, so they also find one that works again. */
 export function sendLoop(step: Step<Member>, through: Layers): void {
   const { self, published, options, geometry, epoch } = step.context;
-  const route = drawRoute({ through, to: self, keys: published, avoided: [], meanDelay: options.delay }, step.dice, 'loop');
+  const route = drawRoute(
+    { through, to: self, keys: published, avoided: [], meanDelay: options.delay },
+    step.dice,
+    'loop',
+  );
   if (route === undefined || route.length === 1) return;
   const letter: Letter = { kind: 'loop', id: drawId(step.dice), born: epoch, text: noText };
   startProbe(step, letter.id, [route], options.patience);

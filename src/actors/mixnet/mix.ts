@@ -1,26 +1,38 @@
 /**
  * A mix: takes one layer off each packet, holds it for the delay that its sender chose, and passes it on.
  *
- * A packet leaves only after its replay tag is durable. One write is under way at a time, and the tags that arrive meanwhile
- * share the next one.
+ * A packet leaves only after its replay tag is durable. One write is under way at a time, and the tags that arrive
+ * meanwhile share the next one.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
-import { unwrapPacket, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
-import type { Opened, Outgoing } from '../../protocols/mixnet/packet-acts.ts';
+import { unwrapPacket, wrapLetter, type Opened, type Outgoing } from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { longestDelay } from '../../protocols/mixnet/routes.ts';
-import { appendTag, emptyLog, keepKeys, restoreLog, takePages } from '../../protocols/mixnet/tag-log.ts';
-import type { TagLog } from '../../protocols/mixnet/tag-log.ts';
-import { defineRole, observe, reject, roleSetup, save, send } from '../define.ts';
-import type { RoleDefinition } from '../define.ts';
+import { appendTag, emptyLog, keepKeys, restoreLog, takePages, type TagLog } from '../../protocols/mixnet/tag-log.ts';
+import { defineRole, observe, reject, roleSetup, save, send, type RoleDefinition } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import {
-  countRefusal, gapMs, hearDirectory, keepUp, memberOf, openPacket, repeating, sendLoop, settleProbe, stepOf, takeAnswer, turn,
+  countRefusal,
+  gapMs,
+  hearDirectory,
+  keepUp,
+  memberOf,
+  openPacket,
+  repeating,
+  sendLoop,
+  settleProbe,
+  stepOf,
+  takeAnswer,
+  turn,
+  type EventOf,
+  type Member,
+  type MixnetEvent,
+  type Step,
+  type Ticket,
 } from './member.ts';
-import type { EventOf, Member, MixnetEvent, Step, Ticket } from './member.ts';
 
 /** `name` is that under which the packet arrived. */
 type Held = { readonly name: string; readonly onward: Outgoing; readonly leavesAt: Micros };
@@ -63,9 +75,14 @@ function answered(step: Step<Mix>, { ticket, results: [result] }: EventOf<'vault
   for (const record of removed) step.commands.push(save(record, null, 'removal'));
 }
 
-function refusalOf({ layers, layer, clients, options, unsaved, saving, pool }: Mix, delay: Micros, { to }: Outgoing): string | undefined {
+function refusalOf(
+  { layers, layer, clients, options, unsaved, saving, pool }: Mix,
+  delay: Micros,
+  { to }: Outgoing,
+): string | undefined {
   // The loops of mixes go on from the last layer to the first.
-  const isNext = layers[(layer + 1) % layers.length]!.includes(to) || (layer === layers.length - 1 && clients.includes(to));
+  const isNext =
+    layers[(layer + 1) % layers.length]!.includes(to) || (layer === layers.length - 1 && clients.includes(to));
   if (!isNext) return 'badNextHop';
   if (delay > longestDelay(options.delay)) return 'delayTooLong';
   return unsaved.length + saving.length + pool.length >= options.queueMax ? 'mixFull' : undefined;
@@ -74,7 +91,9 @@ function refusalOf({ layers, layer, clients, options, unsaved, saving, pool }: M
 function admit(step: Step<Mix>, opened: Opened): void {
   const { context, commands } = step;
   if (opened.kind === 'letter') {
-    return opened.letter.kind === 'loop' ? settleProbe(step, opened.letter.id, 'returned') : void commands.push(reject('badLetter'));
+    return opened.letter.kind === 'loop'
+      ? settleProbe(step, opened.letter.id, 'returned')
+      : void commands.push(reject('badLetter'));
   }
   const { key, tag, name, delay, onward } = opened;
   const tags = refusalOf(context, delay, onward) ?? appendTag(context.tags, key, tag, context.options.tagsMax);
@@ -88,7 +107,12 @@ function write({ context, commands }: Step<Mix>): void {
   const { log, pages } = takePages(context.tags);
   for (const [record, bytes] of pages) commands.push(save(record, bytes, 'page'));
   // Without a page, the keys of all these packets have been erased meanwhile, and the packets end with them.
-  Object.assign(context, { tags: log, saving: pages.length > 0 ? context.unsaved : [], unsaved: [], pagesDue: pages.length });
+  Object.assign(context, {
+    tags: log,
+    saving: pages.length > 0 ? context.unsaved : [],
+    unsaved: [],
+    pagesDue: pages.length,
+  });
 }
 
 function written(step: Step<Mix>, { type, ticket }: EventOf<'saved' | 'saveFailed'>): void {
@@ -107,7 +131,10 @@ function written(step: Step<Mix>, { type, ticket }: EventOf<'saved' | 'saveFaile
 
 function release({ context, commands, mono }: Step<Mix>): void {
   const due = context.pool.findLastIndex(({ leavesAt }) => leavesAt <= mono) + 1;
-  for (const { name, onward: { to, packet, name: as } } of context.pool.slice(0, due)) {
+  for (const {
+    name,
+    onward: { to, packet, name: as },
+  } of context.pool.slice(0, due)) {
     commands.push(send(to, { kind: 'MixPacket', packet }), observe('mix-forwarded', { packet: name, as, to }));
   }
   context.pool = context.pool.slice(due);
@@ -122,64 +149,78 @@ function loop(step: Step<Mix>): void {
 export const mixSteps = { restore, answered, written };
 
 function chartOf(steps: typeof mixSteps): RoleDefinition['machine'] {
-  return roleSetup<Mix, MixnetEvent>().extend({
-    delays: {
-      departure: ({ context: { pool: [first] }, event }) => periodMs(first === undefined ? null : Math.max(1, first.leavesAt - event.mono)),
-      loop: ({ context, event }) => gapMs(context.options.mixLoopEvery, event.dice, 'loop'),
-      upkeep: ({ context }) => periodMs(context.options.announceEvery),
-    },
-    actions: {
-      restore: stepOf(steps.restore), answered: stepOf(steps.answered), written: stepOf(steps.written), release: stepOf(release),
-      open: stepOf<Mix, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
-      hearDirectory: stepOf<Mix, EventOf<'MixKeysPublished'>>(hearDirectory),
-      countRefusal: stepOf<Mix, EventOf<'vaultRefused'>>(countRefusal),
-      loop: stepOf(loop), keepUp: stepOf<Mix>(keepUp),
-    },
-  }).createMachine({
-    id: 'mix',
-    context: ({ input }) => mixOf(input),
-    initial: 'starting',
-    states: {
-      starting: { on: { restored: { target: 'mixing', actions: 'restore' } } },
-      mixing: {
-        type: 'parallel',
-        on: {
-          MixPacket: { actions: 'open' }, MixKeysPublished: { actions: 'hearDirectory' },
-          vaultDone: { actions: 'answered' }, vaultRefused: { actions: 'countRefusal' },
-        },
-        states: {
-          pool: {
-            initial: 'holding',
-            states: {
-              holding: {
-                after: { departure: { target: 'holding', reenter: true, actions: 'release' } },
-                on: {
-                  saved: { target: 'holding', reenter: true, actions: 'written' },
-                  saveFailed: { target: 'holding', reenter: true, actions: 'written' },
+  return roleSetup<Mix, MixnetEvent>()
+    .extend({
+      delays: {
+        departure: ({
+          context: {
+            pool: [first],
+          },
+          event,
+        }) => periodMs(first === undefined ? null : Math.max(1, first.leavesAt - event.mono)),
+        loop: ({ context, event }) => gapMs(context.options.mixLoopEvery, event.dice, 'loop'),
+        upkeep: ({ context }) => periodMs(context.options.announceEvery),
+      },
+      actions: {
+        restore: stepOf(steps.restore),
+        answered: stepOf(steps.answered),
+        written: stepOf(steps.written),
+        release: stepOf(release),
+        open: stepOf<Mix, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
+        hearDirectory: stepOf<Mix, EventOf<'MixKeysPublished'>>(hearDirectory),
+        countRefusal: stepOf<Mix, EventOf<'vaultRefused'>>(countRefusal),
+        loop: stepOf(loop),
+        keepUp: stepOf<Mix>(keepUp),
+      },
+    })
+    .createMachine({
+      id: 'mix',
+      context: ({ input }) => mixOf(input),
+      initial: 'starting',
+      states: {
+        starting: { on: { restored: { target: 'mixing', actions: 'restore' } } },
+        mixing: {
+          type: 'parallel',
+          on: {
+            MixPacket: { actions: 'open' },
+            MixKeysPublished: { actions: 'hearDirectory' },
+            vaultDone: { actions: 'answered' },
+            vaultRefused: { actions: 'countRefusal' },
+          },
+          states: {
+            pool: {
+              initial: 'holding',
+              states: {
+                holding: {
+                  after: { departure: { target: 'holding', reenter: true, actions: 'release' } },
+                  on: {
+                    saved: { target: 'holding', reenter: true, actions: 'written' },
+                    saveFailed: { target: 'holding', reenter: true, actions: 'written' },
+                  },
                 },
               },
             },
+            loops: repeating('loop', 'loop'),
+            keys: repeating('upkeep', 'keepUp'),
           },
-          loops: repeating('loop', 'loop'),
-          keys: repeating('upkeep', 'keepUp'),
         },
       },
-    },
-  });
+    });
 }
 
 /** A mix with these steps. Tests plant bugs in them. */
-export const mixWith = (steps: typeof mixSteps): RoleDefinition => defineRole({
-  name: 'mix',
-  about: 'Takes one layer off each Sphinx packet, refuses replays, and forwards the packet after its delay.',
-  machine: chartOf(steps),
-  protocols: [mixnetProtocol],
-  knows: ['mix', 'mix-client', 'mix-directory'],
-  tasks: [],
-  recovery: sphinxKeyRecovery,
-  acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter],
-  ticks: true,
-  confidential: true,
-});
+export const mixWith = (steps: typeof mixSteps): RoleDefinition =>
+  defineRole({
+    name: 'mix',
+    about: 'Takes one layer off each Sphinx packet, refuses replays, and forwards the packet after its delay.',
+    machine: chartOf(steps),
+    protocols: [mixnetProtocol],
+    knows: ['mix', 'mix-client', 'mix-directory'],
+    tasks: [],
+    recovery: sphinxKeyRecovery,
+    acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter],
+    ticks: true,
+    confidential: true,
+  });
 
 export const mix = mixWith(mixSteps);

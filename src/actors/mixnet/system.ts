@@ -1,4 +1,7 @@
-/** A mixnet: clients exchange messages through layers of mixes, which hide from an observer of all links who writes to whom. */
+/**
+ * A mixnet: clients exchange messages through layers of mixes, which hide from an observer of all links who writes to
+ * whom.
+ */
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import type { SystemDefinition } from '../system.ts';
@@ -12,7 +15,12 @@ import { mixnetOutline } from './outline.ts';
 const mixObserver = defineRole({
   name: 'mix-observer',
   about: 'Takes no part in a mixnet. It is the node that the adversary link-observer wraps.',
-  machine: roleSetup<object, MixnetEvent>().createMachine({ id: 'mix-observer', context: {}, initial: 'idle', states: { idle: {} } }),
+  machine: roleSetup<object, MixnetEvent>().createMachine({
+    id: 'mix-observer',
+    context: {},
+    initial: 'idle',
+    states: { idle: {} },
+  }),
   protocols: [mixnetProtocol],
   knows: [],
   tasks: [],

@@ -1,9 +1,9 @@
 /** What the owner of a node can ask of chat. */
 import * as Schema from 'effect/Schema';
-import { ChatIdSchema, departures, membersMax, textBytesMax } from '../../protocols/peers/chat/messages.ts';
 import { CountSchema } from '../../protocols/define.ts';
-import { described } from '../../protocols/quantities.ts';
+import { ChatIdSchema, departures, membersMax, textBytesMax } from '../../protocols/peers/chat/messages.ts';
 import { chatModes } from '../../protocols/peers/sessions/contacts.ts';
+import { described } from '../../protocols/quantities.ts';
 import type { OperationDefinition } from './part.ts';
 
 const chat = described(ChatIdSchema, 'The id of the chat.');
@@ -50,11 +50,16 @@ export const chatReceive: OperationDefinition = {
   about: 'Lists chats and their new messages, and erases the messages that were read before.',
   input: Schema.Struct({
     chat: described(Schema.optionalKey(ChatIdSchema), 'The id of one chat; by default, all.'),
-    after: described(Schema.optionalKey(CountSchema), 'The index of the last message that you have read. 0 only looks.'),
+    after: described(
+      Schema.optionalKey(CountSchema),
+      'The index of the last message that you have read. 0 only looks.',
+    ),
   }),
   result: Schema.Struct({
     chats: Schema.Array(ChatView),
-    messages: Schema.Array(Schema.Struct({ chat, index: CountSchema, from: Schema.String, number: CountSchema, text: Schema.String })),
+    messages: Schema.Array(
+      Schema.Struct({ chat, index: CountSchema, from: Schema.String, number: CountSchema, text: Schema.String }),
+    ),
   }),
 };
 

@@ -1,4 +1,7 @@
-/** What the actor holds of its chats: members and timers. Everything durable or secret is in the vault (protocols/peers/chat/store). */
+/**
+ * What the actor holds of its chats: members and timers. Everything durable or secret is in the vault
+ * (protocols/peers/chat/store).
+ */
 import type { Micros } from '../../kernel/time.ts';
 import type { Member } from '../../protocols/peers/chat/messages.ts';
 import type { ChatOptions } from '../../protocols/peers/chat/options.ts';

@@ -1,4 +1,7 @@
-/** The people of a scenario. They use chat through its operations: at each turn they read, and then write one message in each chat. */
+/**
+ * The people of a scenario. They use chat through its operations: at each turn they read, and then write one message in
+ * each chat.
+ */
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -15,7 +18,9 @@ export function workloadOf({ self, config }: StartInput, { groups, members }: Ch
   if (groups === 0) return null;
   const peers = (config['known'] as { peer?: readonly NodeId[] } | undefined)?.peer ?? [];
   const own = peers.indexOf(self);
-  const founds = Array.from({ length: groups }, (_, group) => Math.floor((group * peers.length) / groups)).includes(own);
+  const founds = Array.from({ length: groups }, (_, group) => Math.floor((group * peers.length) / groups)).includes(
+    own,
+  );
   return { guests: founds ? [...peers, ...peers].slice(own + 1, own + members) : [], due: null };
 }
 
@@ -30,7 +35,11 @@ export function planTurn(node: ChatNode): void {
   node.wakeAt(due);
 }
 
-export function startWorkload(node: ChatNode, records: Readonly<Record<string, unknown>>, damaged: readonly string[]): void {
+export function startWorkload(
+  node: ChatNode,
+  records: Readonly<Record<string, unknown>>,
+  damaged: readonly string[],
+): void {
   node.observe('chat-started', { vaultLost: damaged.includes('$vault') });
   if (records[finishedKey] === true) change(node, { guests: [] });
   planTurn(node);
@@ -53,7 +62,9 @@ export function onOutcome(node: ChatNode, ticket: string, outcome: Outcome): voi
   if (peers.length > 0 && !chats.some(({ founded }) => founded)) node.operate('chat.start', { peers }, 'start');
   for (const { chat, state, founded, sent, unsent, members } of chats) {
     if (state === 'closed') continue;
-    const isAllRead = members.every((member) => member.received >= options.messages || !['invited', 'joined'].includes(member.state));
+    const isAllRead = members.every(
+      (member) => member.received >= options.messages || !['invited', 'joined'].includes(member.state),
+    );
     if (sent < options.messages) {
       node.vault(['compose', chat], compose.call({ chat }));
     } else if (options.close && founded && unsent === 0 && isAllRead) {

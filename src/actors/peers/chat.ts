@@ -1,22 +1,33 @@
-/** The part of a peer that chats. It passes operations and messages to the vault, carries out the effects, and keeps the timers. */
+/**
+ * The part of a peer that chats. It passes operations and messages to the vault, carries out the effects, and keeps the
+ * timers.
+ */
 import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
-import { chatActs, closeChat, expire, loadChats, readChats, retry, sendText, startChat, takeMessage } from '../../protocols/peers/chat/acts.ts';
-import type { Reading, Report } from '../../protocols/peers/chat/acts.ts';
-import { chatMessages } from '../../protocols/peers/chat/messages.ts';
-import type { ChatMessage, Member } from '../../protocols/peers/chat/messages.ts';
+import {
+  chatActs,
+  closeChat,
+  expire,
+  loadChats,
+  readChats,
+  retry,
+  sendText,
+  startChat,
+  takeMessage,
+  type Reading,
+  type Report,
+} from '../../protocols/peers/chat/acts.ts';
+import { chatMessages, type ChatMessage, type Member } from '../../protocols/peers/chat/messages.ts';
 import type { ChatOptions } from '../../protocols/peers/chat/options.ts';
 import { chatProtocol } from '../../protocols/peers/chat/protocol.ts';
-import { founder } from '../../protocols/peers/chat/store.ts';
-import type { Effect } from '../../protocols/peers/chat/store.ts';
+import { founder, type Effect } from '../../protocols/peers/chat/store.ts';
 import { fingerprintOf, idOf } from '../../protocols/peers/handshake/identity.ts';
 import { onlyIntroduced, sharedAddress } from '../../protocols/peers/sessions/contacts.ts';
 import { chatClose, chatReceive, chatSend, chatStart } from './chat-operations.ts';
 import type { ChatNode, ChatState, Tracked, Wait } from './chat-state.ts';
 import { onOutcome, planTurn, startWorkload, wakeWorkload, workloadOf } from './chat-workload.ts';
-import { definePart } from './part.ts';
-import type { Part, PeerName } from './part.ts';
+import { definePart, type Part, type PeerName } from './part.ts';
 
 /** The purpose of a vault command, and the sender of its message, the id of its operation, or its chat. */
 type Ticket = readonly ['load' | 'message' | 'operation' | 'read' | 'timer' | 'compose', string];
@@ -24,7 +35,10 @@ type Ticket = readonly ['load' | 'message' | 'operation' | 'read' | 'timer' | 'c
 const doublingsMax = 3;
 /** The fields of observations that name a member. */
 const memberFields = ['from', 'by', 'member'];
-/** Refusals of what no honest member sends. A failed opening is not one: the founder may have told the two ends different terms. */
+/**
+ * Refusals of what no honest member sends. A failed opening is not one: the founder may have told the two ends
+ * different terms.
+ */
 const offences = new Set(['badMembers', 'badPrekeys', 'wrongMode']);
 const laterEntries = "a later version of Orrery wrote this node's chats: upgrade Orrery";
 
@@ -99,8 +113,13 @@ function answerOf(node: ChatNode, readings: readonly Reading[]): ValueMap {
     const { chat, summary } = reading;
     if (summary === null) continue;
     const known = node.state.chats[chat]!.members;
-    const members = reading.members.map(({ member, state, acknowledged, received }) =>
-      ({ peer: nameOf(node, known[member]!), fingerprint: known[member]!.fingerprint, state, acknowledged, received }));
+    const members = reading.members.map(({ member, state, acknowledged, received }) => ({
+      peer: nameOf(node, known[member]!),
+      fingerprint: known[member]!.fingerprint,
+      state,
+      acknowledged,
+      received,
+    }));
     chats.push({ chat, ...summary, members });
     for (const { index, from, number, text } of reading.messages) {
       messages.push({ chat, index, from: nameOf(node, known[from]!), number, text });
@@ -119,7 +138,8 @@ function vaultDone(node: ChatNode, [purpose, subject]: Ticket, [result]: readonl
 
 /** Nothing has changed, so a retransmission or the next timer tries again. */
 function vaultRefused(node: ChatNode, [purpose, subject]: Ticket, reason: string): void {
-  if (purpose === 'operation' || purpose === 'read') node.decline(subject, reason === 'laterFormat' ? laterEntries : reason);
+  if (purpose === 'operation' || purpose === 'read')
+    node.decline(subject, reason === 'laterFormat' ? laterEntries : reason);
   else if (purpose === 'message' && offences.has(reason)) node.blame(subject, reason);
   else node.reject(reason);
 }
@@ -186,8 +206,14 @@ export const chatPart: Part = definePart<ChatState>({
   acts: chatActs,
   operations: [
     { ...chatStart, run: start },
-    { ...chatSend, run: (node, input: { chat: string; text: PrivateRef }, id) => node.vault(['operation', id], sendText.call(input)) },
-    { ...chatReceive, run: (node, input: { chat?: string; after?: number }, id) => node.vault(['read', id], readChats.call(input)) },
+    {
+      ...chatSend,
+      run: (node, input: { chat: string; text: PrivateRef }, id) => node.vault(['operation', id], sendText.call(input)),
+    },
+    {
+      ...chatReceive,
+      run: (node, input: { chat?: string; after?: number }, id) => node.vault(['read', id], readChats.call(input)),
+    },
     { ...chatClose, run: (node, input: { chat: string }, id) => node.vault(['operation', id], closeChat.call(input)) },
   ],
   on: Object.fromEntries(chatMessages.map(({ kind }) => [kind, onMessage])),
@@ -196,7 +222,10 @@ export const chatPart: Part = definePart<ChatState>({
     return { options, chats: {}, workload: workloadOf(input, options) };
   },
   start(node, records, damaged) {
-    const { options: { chatsMax, unreadMax, unsentMax }, workload } = node.state;
+    const {
+      options: { chatsMax, unreadMax, unsentMax },
+      workload,
+    } = node.state;
     node.vault(['load', ''], loadChats.call({ chatsMax, unreadMax, unsentMax, observed: workload !== null }));
     if (workload !== null) startWorkload(node, records, damaged);
   },

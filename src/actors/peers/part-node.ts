@@ -1,4 +1,7 @@
-/** One part's view of a step. It marks the part's tickets, records, tasks and timer with its name, so that the answers find it. */
+/**
+ * One part's view of a step. It marks the part's tickets, records, tasks and timer with its name, so that the answers
+ * find it.
+ */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { Dice } from '../../kernel/draws.ts';
@@ -9,8 +12,7 @@ import { compute, save } from '../define.ts';
 import type { Contact, Encryption, PartNode, PeerName, SessionName } from './part.ts';
 import { contactNamed, contactWithKey } from './session-contacts.ts';
 import { dismiss, introduce } from './session-operations.ts';
-import { partOperation } from './session-state.ts';
-import type { Step } from './session-state.ts';
+import { partOperation, type Step } from './session-state.ts';
 import { blame, connect, sendOrQueue } from './session-traffic.ts';
 
 export class PartView implements PartNode<unknown> {
@@ -136,6 +138,11 @@ export class PartView implements PartNode<unknown> {
   operate(name: string, input: ValueMap, ticket: string = ''): void {
     const { context, notices } = this.#step;
     context.operations += 1;
-    notices.push({ type: 'operation', id: `${partOperation}${this.#name}/${context.operations}/${ticket}`, name, input });
+    notices.push({
+      type: 'operation',
+      id: `${partOperation}${this.#name}/${context.operations}/${ticket}`,
+      name,
+      input,
+    });
   }
 }

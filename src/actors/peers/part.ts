@@ -1,6 +1,6 @@
 /**
- * The role `peer` consists of parts, such as chat. A part addresses peers by name and receives only messages that arrived sealed
- * in a session with an accepted peer. It takes no part in handshakes.
+ * The role `peer` consists of parts, such as chat. A part addresses peers by name and receives only messages that
+ * arrived sealed in a session with an accepted peer. It takes no part in handshakes.
  */
 import type * as Schema from 'effect/Schema';
 import type { ActDefinition } from '../../crypto/acts.ts';
@@ -19,7 +19,10 @@ export type { Contact, Encryption, PeerName };
 /** Its entry in the vault is `sessionHandle(link, id)`. */
 export type SessionName = { readonly link: string; readonly id: string };
 
-/** What a handler can read and do. Its calls become the context and the commands of one step. Call the methods on the object. */
+/**
+ * What a handler can read and do. Its calls become the context and the commands of one step. Call the methods on the
+ * object.
+ */
 export interface PartNode<State> {
   readonly self: NodeId;
   readonly incarnation: number;
@@ -55,7 +58,10 @@ export interface PartNode<State> {
   compute(task: string, key: string, input: Value): void;
   /** Each part has its own keys of records and tasks. */
   save(key: string, value: Value, ticket?: string): void;
-  /** Asks for `wake` at this `mono`. Only the earliest request is kept, so `wake` asks again for the deadlines that remain. */
+  /**
+   * Asks for `wake` at this `mono`. Only the earliest request is kept, so `wake` asks again for the deadlines that
+   * remain.
+   */
   wakeAt(mono: Micros): void;
   observe(kind: string, data: ValueMap): void;
   reject(reason: string, data?: ValueMap): void;
@@ -64,7 +70,10 @@ export interface PartNode<State> {
   /** Ends an operation, in this step or a later one. */
   answer(id: string, result: ValueMap): void;
   decline(id: string, reason: string): void;
-  /** Issues an operation of any part, as the owner would, after this handler. `operated` gets the outcome with the `ticket`. */
+  /**
+   * Issues an operation of any part, as the owner would, after this handler. `operated` gets the outcome with the
+   * `ticket`.
+   */
   operate(name: string, input: ValueMap, ticket?: string): void;
 }
 
@@ -73,7 +82,10 @@ export interface OperationDefinition {
   /** `area.verb`. */
   readonly name: string;
   readonly about: string;
-  /** As the owner writes it in JSON, without transformations or defaults. The role checks all fields but the private ones. */
+  /**
+   * As the owner writes it in JSON, without transformations or defaults. The role checks all fields but the private
+   * ones.
+   */
   readonly input: Schema.Struct<Schema.Struct.Fields>;
   readonly result: Schema.Struct<Schema.Struct.Fields>;
   /** Input fields that reach the handler as `PrivateRef`s. */
@@ -103,13 +115,16 @@ export interface Part<State = unknown> {
   readonly on: Readonly<Record<string, (node: PartNode<State>, message: never, from: PeerName) => void>>;
   /** `config.known.peer` lists the peers of a scenario. */
   initial(start: StartInput): State;
-  /** Runs first, once identity and contacts are loaded. A part without work does nothing here, which keeps model checking small. */
+  /**
+   * Runs first, once identity and contacts are loaded. A part without work does nothing here, which keeps model
+   * checking small.
+   */
   start?(node: PartNode<State>, records: ValueMap, damaged: readonly string[]): void;
   /** Also when a new session replaces an old one, whose messages in flight may be lost. */
   sessionUp?(node: PartNode<State>, peer: PeerName): void;
   /**
-   * The last session has ended, a dial has failed and its waiting messages are dropped, or the contact was `removed`. The next `send`
-   * dials again and may fail within its step, so retry from `wake`.
+   * The last session has ended, a dial has failed and its waiting messages are dropped, or the contact was `removed`.
+   * The next `send` dials again and may fail within its step, so retry from `wake`.
    */
   sessionDown?(node: PartNode<State>, peer: PeerName, reason: string): void;
   /** The owner has removed the contact with this key. */

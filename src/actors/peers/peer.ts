@@ -14,22 +14,27 @@ import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { handshakeActs, sessionCiphers } from '../../protocols/peers/handshake/acts.ts';
 import { loadIdentity, scenarioKeys } from '../../protocols/peers/handshake/identity.ts';
 import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
-import { ownKey } from '../../protocols/security.ts';
 import { closeCodes, handshakeKinds } from '../../protocols/peers/sessions/messages.ts';
 import { sessionOptionsOf } from '../../protocols/peers/sessions/options.ts';
 import { sessionsProtocol } from '../../protocols/peers/sessions/protocol.ts';
-import { act, defineRole, roleSetup, vault } from '../define.ts';
-import type { IssuedCommand, RoleDefinition } from '../define.ts';
+import { ownKey } from '../../protocols/security.ts';
+import { act, defineRole, roleSetup, vault, type IssuedCommand, type RoleDefinition } from '../define.ts';
 import { PartView } from './part-node.ts';
 import type { OperationDefinition, Part } from './part.ts';
 import { parts as builtinParts } from './parts.ts';
 import { restoreContacts } from './session-contacts.ts';
-import { dial, handshakeFailed, handshakeStepped, takeHello, takeLater, takeRefusal } from './session-handshake.ts';
-import type { HandshakeTicket } from './session-handshake.ts';
+import {
+  dial,
+  handshakeFailed,
+  handshakeStepped,
+  takeHello,
+  takeLater,
+  takeRefusal,
+  type HandshakeTicket,
+} from './session-handshake.ts';
 import { releaseLink } from './session-life.ts';
 import { saveEnded, sessionOperations } from './session-operations.ts';
-import { ownName, ownTicket, Step, timerEvent } from './session-state.ts';
-import type { Notice, PeerContext } from './session-state.ts';
+import { ownName, ownTicket, Step, timerEvent, type Notice, type PeerContext } from './session-state.ts';
 import { controlHandlers, heardIn, linkLost, probe, wakeSessions } from './session-traffic.ts';
 
 type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
@@ -48,16 +53,32 @@ function firstContext(parts: readonly Part[], start: StartInput): PeerContext {
   const peers = (config['known'] as Readonly<Record<string, readonly NodeId[]>> | undefined)?.['peer'] ?? [];
   return {
     profile: {
-      self, incarnation, options, known: options.identity === 'scenario' && peers.length > 1 ? peers : [], key: '', restored: null,
-      encryption: { handshake: options.handshake, mode: options.mode }, contacts: [], guests: [], refused: {}, saving: [],
+      self,
+      incarnation,
+      options,
+      known: options.identity === 'scenario' && peers.length > 1 ? peers : [],
+      key: '',
+      restored: null,
+      encryption: { handshake: options.handshake, mode: options.mode },
+      contacts: [],
+      guests: [],
+      refused: {},
+      saving: [],
       tables: { addressRate: [], identityRate: [], offenceRate: [], bans: [], greetings: [], trusted: [] },
-      dialled: 0, answered: 0, probes: 0,
+      dialled: 0,
+      answered: 0,
+      probes: 0,
     },
-    sessions: [], outboxes: [], wakes: {}, parts: parts.map((part) => part.initial(start)), operations: 0,
+    sessions: [],
+    outboxes: [],
+    wakes: {},
+    parts: parts.map((part) => part.initial(start)),
+    operations: 0,
   };
 }
 
-const insidersOf = ({ profile: { known, options } }: Step): readonly NodeId[] => known.slice(0, known.length - options.outsiders);
+const insidersOf = ({ profile: { known, options } }: Step): readonly NodeId[] =>
+  known.slice(0, known.length - options.outsiders);
 
 function askForIdentity(step: Step): void {
   const { self, known } = step.profile;
@@ -70,7 +91,11 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
   const { records, damaged } = restored as Happened<'restored'>;
   const [key, keys] = [toHex(results[0] as Uint8Array), results[1] as readonly Uint8Array[]];
   step.set({ key, restored: null });
-  restoreContacts(step, insidersOf(step).map((name, index) => ({ name, key: toHex(keys[index]!), address: name })), records);
+  restoreContacts(
+    step,
+    insidersOf(step).map((name, index) => ({ name, key: toHex(keys[index]!), address: name })),
+    records,
+  );
   for (const name of damaged) step.reject('damagedRecord', { key: name });
   step.commands.push(ownKey(key));
   step.observe('peer-started', { key, outsider: !insidersOf(step).includes(self) });
@@ -78,8 +103,13 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
     const prefix = `${part.name}/`;
     const own = (names: readonly string[]): string[] =>
       names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
-    const ownRecords = Object.fromEntries(own(Object.keys(records).sort()).map((name) => [name, records[prefix + name]!]));
-    part.start?.(new PartView(step, part.name, index), ownRecords, [...own(damaged), ...damaged.filter((name) => name === '$vault')]);
+    const ownRecords = Object.fromEntries(
+      own(Object.keys(records).sort()).map((name) => [name, records[prefix + name]!]),
+    );
+    part.start?.(new PartView(step, part.name, index), ownRecords, [
+      ...own(damaged),
+      ...damaged.filter((name) => name === '$vault'),
+    ]);
   }
   for (const { from, to } of options.dials) if (from === self) dial(step, to);
   if (options.probeEvery !== null) step.wakeAt(step.now + options.probeEvery, 'probe');
@@ -98,7 +128,9 @@ function timerHandler(name: string, wake: (step: Step) => void): Handlers {
 }
 
 function messageHandlers(parts: readonly Part[]): Handlers {
-  const handlers: Handlers = { HandshakeRefused: (step, { from, message }: Arrived) => takeRefusal(step, from, message) };
+  const handlers: Handlers = {
+    HandshakeRefused: (step, { from, message }: Arrived) => takeRefusal(step, from, message),
+  };
   for (const [hello, ...later] of Object.values(handshakeKinds)) {
     handlers[hello] = (step, { from, message }: Arrived) => takeHello(step, from, message);
     for (const kind of later) handlers[kind] = (step, { from, message }: Arrived) => takeLater(step, from, message);
@@ -127,7 +159,8 @@ const linkHandlers: Handlers = {
   sendRefused(step, { to: link, kind, reason }: Happened<'sendRefused'>) {
     step.count(reason);
     // Any other message is merely lost; keep-alive finds a session that can send nothing more.
-    if (Object.values(handshakeKinds).some(([hello]) => hello === kind) || reason === 'unknownPeer') linkLost(step, link, reason);
+    if (Object.values(handshakeKinds).some(([hello]) => hello === kind) || reason === 'unknownPeer')
+      linkLost(step, link, reason);
   },
   openFailed(step, { peer: link, reason }: Happened<'openFailed'>) {
     step.count(reason);
@@ -156,19 +189,28 @@ function answerHandlers(parts: readonly Part[]): Handlers {
     handlers[type] = (step, event: Happened<typeof type>) => {
       const name = event.key.slice(0, event.key.indexOf('/'));
       const index = names.indexOf(name);
-      if (index >= 0) parts[index]![type]?.(new PartView(step, name, index), { ...event, key: event.key.slice(name.length + 1) } as never);
+      if (index >= 0)
+        parts[index]![type]?.(new PartView(step, name, index), {
+          ...event,
+          key: event.key.slice(name.length + 1),
+        } as never);
       else if ('ticket' in event) saveEnded(step, event.ticket, type === 'saved');
     };
   }
   return handlers;
 }
 
-function checked({ name, input: { fields }, privateFields = [] }: OperationDefinition, run: RunOperation): [string, RunOperation] {
+function checked(
+  { name, input: { fields }, privateFields = [] }: OperationDefinition,
+  run: RunOperation,
+): [string, RunOperation] {
   const unchecked = Object.fromEntries(privateFields.map((field) => [field, Schema.optionalKey(Schema.Unknown)]));
   const accepts = acceptanceOf(Schema.Struct({ ...fields, ...unchecked }));
   const required = privateFields.filter((field) => fields[field]!.ast.context?.isOptional !== true);
   const isValid = (input: ValueMap): boolean =>
-    accepts(input) && required.every((field) => field in input) && Object.keys(input).every((field) => Object.hasOwn(fields, field));
+    accepts(input) &&
+    required.every((field) => field in input) &&
+    Object.keys(input).every((field) => Object.hasOwn(fields, field));
   return [name, (step, input, id) => (isValid(input) ? run(step, input, id) : step.finish(id, { reason: 'badInput' }))];
 }
 
@@ -176,12 +218,15 @@ function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => 
   const runs = new Map([
     ...sessionOperations.map((one) => checked(one, one.run as RunOperation)),
     ...parts.flatMap(({ name, operations: own = [] }, index) =>
-      own.map((one) => checked(one, (step, input, id) => one.run(new PartView(step, name, index), input as never, id)))),
+      own.map((one) => checked(one, (step, input, id) => one.run(new PartView(step, name, index), input as never, id))),
+    ),
   ]);
   return (step, notice) => {
     if (notice.type === 'operation') {
       const run = runs.get(notice.name);
-      return run === undefined ? step.finish(notice.id, { reason: 'unknownOperation' }) : run(step, notice.input, notice.id);
+      return run === undefined
+        ? step.finish(notice.id, { reason: 'unknownOperation' })
+        : run(step, notice.input, notice.id);
     }
     if (notice.type === 'operated') {
       const [, name, , ...ticket] = notice.id.split('/');
@@ -199,18 +244,23 @@ function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => 
 
 function chartOf(parts: readonly Part[]): AnyStateMachine {
   const tell = noticeHandler(parts);
-  const action = (handle: Handler): ReturnType<typeof act<PeerContext, PeerEvent>> => act<PeerContext, PeerEvent>(({ context, event }) => {
-    const step = new Step(context, event);
-    handle(step, event as never);
-    for (let index = 0; index < step.notices.length; index += 1) {
-      assert(index < noticesMax, 'the parts of a peer keep one step going without end');
-      tell(step, step.notices[index]!);
-    }
-    return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
-  });
+  const action = (handle: Handler): ReturnType<typeof act<PeerContext, PeerEvent>> =>
+    act<PeerContext, PeerEvent>(({ context, event }) => {
+      const step = new Step(context, event);
+      handle(step, event as never);
+      for (let index = 0; index < step.notices.length; index += 1) {
+        assert(index < noticesMax, 'the parts of a peer keep one step going without end');
+        tell(step, step.notices[index]!);
+      }
+      return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
+    });
   const running: Handlers = Object.assign(
-    { operation: tell }, messageHandlers(parts), linkHandlers, answerHandlers(parts),
-    timerHandler(ownName, wakeSessions), timerHandler('probe', probe),
+    { operation: tell },
+    messageHandlers(parts),
+    linkHandlers,
+    answerHandlers(parts),
+    timerHandler(ownName, wakeSessions),
+    timerHandler('probe', probe),
     ...parts.map((part, index) => timerHandler(part.name, (step) => part.wake?.(new PartView(step, part.name, index)))),
   );
   const restore = action((step, { type, records, damaged }: Happened<'restored'>) => {
@@ -226,14 +276,23 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
         on: {
           restored: { actions: restore },
           vaultDone: { target: 'running', actions: action((step, event) => begin(parts, step, event)) },
-          vaultRefused: { target: 'withoutIdentity', actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)) },
+          vaultRefused: {
+            target: 'withoutIdentity',
+            actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)),
+          },
         },
       },
       withoutIdentity: {
         after: { 1000: { target: 'starting', actions: action(askForIdentity) } },
-        on: { operation: { actions: action((step, { id }: Happened<'operation'>) => step.finish(id, { reason: 'noIdentity' })) } },
+        on: {
+          operation: {
+            actions: action((step, { id }: Happened<'operation'>) => step.finish(id, { reason: 'noIdentity' })),
+          },
+        },
       },
-      running: { on: Object.fromEntries(Object.entries(running).map(([type, handle]) => [type, { actions: action(handle) }])) },
+      running: {
+        on: Object.fromEntries(Object.entries(running).map(([type, handle]) => [type, { actions: action(handle) }])),
+      },
     },
   });
 }
@@ -260,4 +319,7 @@ export function peerWith(parts: readonly Part[]): RoleDefinition {
 export const peer: RoleDefinition = peerWith(builtinParts);
 
 /** All that the owner of a peer can ask for. */
-export const operations: readonly OperationDefinition[] = [...sessionOperations, ...builtinParts.flatMap((part) => part.operations ?? [])];
+export const operations: readonly OperationDefinition[] = [
+  ...sessionOperations,
+  ...builtinParts.flatMap((part) => part.operations ?? []),
+];

@@ -1,8 +1,9 @@
-/** The role `proxy`: a node that faults can strike. Forwarding is the network's job, as it is the transport's on live nodes. */
-import { proxyProtocol } from '../../protocols/peers/proxy/protocol.ts';
-import type { ProxyOptions } from '../../protocols/peers/proxy/protocol.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import type { RoleDefinition } from '../define.ts';
+/**
+ * The role `proxy`: a node that faults can strike. Forwarding is the network's job, as it is the transport's on live
+ * nodes.
+ */
+import { proxyProtocol, type ProxyOptions } from '../../protocols/peers/proxy/protocol.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
 
 export const proxy: RoleDefinition = defineRole({
   name: 'proxy',

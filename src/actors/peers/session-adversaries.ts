@@ -6,11 +6,22 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { forgetSession, initiate, proceed } from '../../protocols/peers/handshake/acts.ts';
 import { identityHandle, loadIdentity, scenarioKeys } from '../../protocols/peers/handshake/identity.ts';
 import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
-import { fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/peers/sessions/messages.ts';
-import type { HandshakeMessage } from '../../protocols/peers/sessions/messages.ts';
+import {
+  fieldsOf,
+  handshakeKinds,
+  prologue,
+  protocolVersion,
+  type HandshakeMessage,
+} from '../../protocols/peers/sessions/messages.ts';
 import { sessionOptionsOf } from '../../protocols/peers/sessions/options.ts';
-import { defineAdversary, ownPrefix } from '../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryDefinition, Overheard, Turn } from '../adversaries/define.ts';
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type Overheard,
+  type Turn,
+} from '../adversaries/define.ts';
 import { send, vault } from '../define.ts';
 
 type Caller = {
@@ -32,8 +43,10 @@ const nextCall: AdversaryCommand = { type: 'arm', id: tick, delayUs: 50_000, eve
 const keptMax = 64;
 
 /** The victims are called in turn. */
-const placeOf = ({ victims }: Caller, call: number): { link: NodeId; session: string } =>
-  ({ link: victims[call % victims.length]!, session: `call.${call}` });
+const placeOf = ({ victims }: Caller, call: number): { link: NodeId; session: string } => ({
+  link: victims[call % victims.length]!,
+  session: `call.${call}`,
+});
 
 function callNext(memory: Caller): Turn<Caller> {
   const { calls, handshake, keys } = memory;
@@ -63,7 +76,13 @@ function sendWritten(memory: Caller, { ticket, results }: InputEvent, { spoil }:
 /** Begins twenty handshakes a second, each under a fresh key. The role that it wraps never runs. */
 function caller(name: string, about: string, calling: Calling): AdversaryDefinition {
   return defineAdversary<Caller>({
-    name, about, roles: ['peer'], tap: 'own', overhears: [], copies: 1, reads: {},
+    name,
+    about,
+    roles: ['peer'],
+    tap: 'own',
+    overhears: [],
+    copies: 1,
+    reads: {},
     start({ config, honest }) {
       const { handshake, pattern } = sessionOptionsOf(config);
       return { handshake: handshake === 'compatible' ? handshake : pattern, victims: honest, keys: [], calls: 0 };
@@ -87,11 +106,19 @@ function caller(name: string, about: string, calling: Calling): AdversaryDefinit
 /** Plays its role, and also sends each handshake message of an honest peer to one of its ends. */
 function repeater(name: string, about: string, end: 'from' | 'to'): AdversaryDefinition {
   return defineAdversary<readonly NodeId[]>({
-    name, about, roles: ['peer'], tap: 'allHonest', overhears: Object.values(handshakeKinds).flat(), copies: 1, reads: {},
+    name,
+    about,
+    roles: ['peer'],
+    tap: 'allHonest',
+    overhears: Object.values(handshakeKinds).flat(),
+    copies: 1,
+    reads: {},
     start: ({ honest }) => honest,
     notice(honest, event) {
       const heard = event as unknown as Overheard;
-      return honest.includes(heard[end]) ? { say: [send(heard[end], heard.message), { type: 'act', what: 'repeated a message' }] } : {};
+      return honest.includes(heard[end])
+        ? { say: [send(heard[end], heard.message), { type: 'act', what: 'repeated a message' }] }
+        : {};
     },
   });
 }
@@ -100,9 +127,14 @@ export const sessionAdversaries: readonly AdversaryDefinition[] = [
   caller('identity-flood', 'Completes twenty handshakes a second, each under a fresh key.', { finishes: true }),
   caller('slow-handshakes', 'Begins twenty handshakes a second, and finishes none.', {}),
   caller('bad-keys', 'Begins handshakes with keys of low order or wrong length.', {
-    spoil: (hello, call) => ({ ...hello, ['key' in hello ? 'key' : 'ephemeral']: new Uint8Array(call % 7 === 0 ? 31 : 32) }),
+    spoil: (hello, call) => ({
+      ...hello,
+      ['key' in hello ? 'key' : 'ephemeral']: new Uint8Array(call % 7 === 0 ? 31 : 32),
+    }),
   }),
-  caller('other-version', 'Begins handshakes of an unknown version.', { spoil: (hello) => ({ ...hello, version: '2.0' }) }),
+  caller('other-version', 'Begins handshakes of an unknown version.', {
+    spoil: (hello) => ({ ...hello, version: '2.0' }),
+  }),
   repeater('handshake-replay', 'Sends the handshake messages of honest peers to their receivers again.', 'to'),
   repeater('handshake-reflection', 'Sends the handshake messages of honest peers back to their senders.', 'from'),
 ];

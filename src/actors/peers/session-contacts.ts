@@ -6,26 +6,42 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { idOf } from '../../protocols/peers/handshake/identity.ts';
-import { AddressSchema, chatModes, handshakes, KeySchema, PeerNameSchema } from '../../protocols/peers/sessions/contacts.ts';
-import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import {
+  AddressSchema,
+  chatModes,
+  handshakes,
+  KeySchema,
+  PeerNameSchema,
+  type Contact,
+  type Encryption,
+  type PeerName,
+} from '../../protocols/peers/sessions/contacts.ts';
 import { save } from '../define.ts';
-import { ownName } from './session-state.ts';
-import type { Step } from './session-state.ts';
+import { ownName, type Step } from './session-state.ts';
 
 const format = 1;
 
 export const contactRecord = (key: string): string => `${ownName}/contact/${key}`;
 export const encryptionRecord = `${ownName}/encryption`;
 
-export const EncryptionSchema = Schema.Struct({ handshake: Schema.Literals(handshakes), mode: Schema.Literals(chatModes) });
+export const EncryptionSchema = Schema.Struct({
+  handshake: Schema.Literals(handshakes),
+  mode: Schema.Literals(chatModes),
+});
 const isEncryption = acceptanceOf(EncryptionSchema);
-export const isContact = acceptanceOf(Schema.Struct({
-  name: PeerNameSchema, key: KeySchema, address: Schema.NullOr(AddressSchema),
-  metIn: Schema.optionalKey(Schema.Literals(addressRanges)),
-}));
+export const isContact = acceptanceOf(
+  Schema.Struct({
+    name: PeerNameSchema,
+    key: KeySchema,
+    address: Schema.NullOr(AddressSchema),
+    metIn: Schema.optionalKey(Schema.Literals(addressRanges)),
+  }),
+);
 
-export const contactNamed = ({ profile }: Step, name: PeerName): Contact | undefined => profile.contacts.find((one) => one.name === name);
-export const contactWithKey = ({ profile }: Step, key: string): Contact | undefined => profile.contacts.find((one) => one.key === key);
+export const contactNamed = ({ profile }: Step, name: PeerName): Contact | undefined =>
+  profile.contacts.find((one) => one.name === name);
+export const contactWithKey = ({ profile }: Step, key: string): Contact | undefined =>
+  profile.contacts.find((one) => one.key === key);
 
 /** The name of a peer that the owner has not named. */
 export const defaultName = (key: string): PeerName => idOf(fromHex(key));
@@ -47,15 +63,22 @@ export function saveRecord(step: Step, key: string, value: Value, ticket: string
   step.commands.push(save(key, value === null ? null : { format, value }, ticket));
 }
 
-/** Whether the contact comes from the configuration or the scenario. Such a contact is never saved, so deleting it there revokes it. */
+/**
+ * Whether the contact comes from the configuration or the scenario. Such a contact is never saved, so deleting it there
+ * revokes it.
+ */
 export function isConfigured({ profile: { options, known } }: Step, { name }: Contact): boolean {
-  return options.contacts.some((one) => one.name === name) || known.slice(0, known.length - options.outsiders).includes(name);
+  return (
+    options.contacts.some((one) => one.name === name) || known.slice(0, known.length - options.outsiders).includes(name)
+  );
 }
 
 /** Of two contacts with one name or key, the configured one stays. */
 export function restoreContacts(step: Step, ofScenario: readonly Contact[], records: ValueMap): void {
   const found: Contact[] = [...step.profile.options.contacts.map((one) => ({ address: null, ...one })), ...ofScenario];
-  for (const key of Object.keys(records).filter((one) => one.startsWith(`${ownName}/`)).sort()) {
+  for (const key of Object.keys(records)
+    .filter((one) => one.startsWith(`${ownName}/`))
+    .sort()) {
     const record = records[key] as ValueMap | null;
     const value = record?.['format'] === format ? record['value'] : undefined;
     if (key === encryptionRecord && isEncryption(value)) step.set({ encryption: value as Encryption });

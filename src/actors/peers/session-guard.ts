@@ -1,9 +1,9 @@
 /**
  * Rates, offences and bans.
  *
- * A forger must not get an honest peer banned. So a key answers only for the content of messages in a hardened session, never for
- * their timing or for frames that fail to open. An address answers for failed handshakes, unless a contact uses it; its ban stops
- * new incoming handshakes and nothing else.
+ * A forger must not get an honest peer banned. So a key answers only for the content of messages in a hardened session,
+ * never for their timing or for frames that fail to open. An address answers for failed handshakes, unless a contact
+ * uses it; its ban stops new incoming handshakes and nothing else.
  */
 import type { Micros } from '../../kernel/time.ts';
 import { addressOf } from '../../protocols/peers/sessions/contacts.ts';
@@ -14,11 +14,17 @@ import type { Step, TableName } from './session-state.ts';
 /** How long an address stays trusted after a contact has called from it: one day. */
 const trustUs = 86_400_000_000;
 
-export const isListed = (step: Step, table: TableName, name: string): boolean => expiryOf(step.profile.tables[table], name) > step.now;
+export const isListed = (step: Step, table: TableName, name: string): boolean =>
+  expiryOf(step.profile.tables[table], name) > step.now;
 
 export function list(step: Step, table: TableName, name: string, until: Micros): void {
-  const { limits, now, profile: { tables } } = step;
-  if (limits !== null) step.set({ tables: { ...tables, [table]: withExpiry(tables[table], name, until, now, limits.remembered) } });
+  const {
+    limits,
+    now,
+    profile: { tables },
+  } = step;
+  if (limits !== null)
+    step.set({ tables: { ...tables, [table]: withExpiry(tables[table], name, until, now, limits.remembered) } });
 }
 
 /** Takes a token from the bucket of an address or a key; false if it is empty. */
@@ -31,11 +37,19 @@ export function spend(step: Step, rate: 'addressRate' | 'identityRate' | 'offenc
 
 /** Whether a contact of the owner is dialled at this address, or has called from it. */
 export function isTrusted(step: Step, address: string): boolean {
-  return isListed(step, 'trusted', address)
-    || step.profile.contacts.some((one) => !one.introduced && one.address?.includes(address) === true && hostOf(one.address) === address);
+  return (
+    isListed(step, 'trusted', address) ||
+    step.profile.contacts.some(
+      (one) => !one.introduced && one.address?.includes(address) === true && hostOf(one.address) === address,
+    )
+  );
 }
 
-const hostOf = (address: string): string => address.replace(/^\w+:\/\//u, '').replace(/(?::\d+)?(?:\/.*)?$/u, '').replaceAll(/[[\]]/gu, '');
+const hostOf = (address: string): string =>
+  address
+    .replace(/^\w+:\/\//u, '')
+    .replace(/(?::\d+)?(?:\/.*)?$/u, '')
+    .replaceAll(/[[\]]/gu, '');
 
 export function trust(step: Step, link: string): void {
   if (!isTrusted(step, addressOf(link))) list(step, 'trusted', addressOf(link), step.now + trustUs);
@@ -51,19 +65,27 @@ export function punish(step: Step, what: 'address' | 'key', name: string, reason
 
 export function blameAddress(step: Step, link: string, reason: string): void {
   const address = addressOf(link);
-  if (step.limits !== null && !isLoopback(address) && !isTrusted(step, address)) punish(step, 'address', address, reason);
+  if (step.limits !== null && !isLoopback(address) && !isTrusted(step, address))
+    punish(step, 'address', address, reason);
 }
 
-/** Why the first message of a handshake is refused before any cryptography. `fresh` is its ephemeral key or its challenge. */
+/**
+ * Why the first message of a handshake is refused before any cryptography. `fresh` is its ephemeral key or its
+ * challenge.
+ */
 export function refusalOfCaller(limits: SessionLimits, step: Step, link: string, fresh: string): string | undefined {
-  const { context: { sessions }, profile: { guests } } = step;
+  const {
+    context: { sessions },
+    profile: { guests },
+  } = step;
   const address = addressOf(link);
   // Callers behind a local proxy cannot be told apart, so there each connection counts as an address.
   const origin = isLoopback(address) ? link : address;
   if (isListed(step, 'greetings', fresh)) return 'replayed';
   if (!spend(step, 'addressRate', origin)) return 'addressRate';
   const strangers = sessions.filter(({ peer }) => peer === '' || guests.includes(peer));
-  if (strangers.filter((one) => one.link === link || addressOf(one.link) === origin).length >= limits.perAddress) return 'addressFull';
+  if (strangers.filter((one) => one.link === link || addressOf(one.link) === origin).length >= limits.perAddress)
+    return 'addressFull';
   list(step, 'greetings', fresh, step.now + limits.rememberFor);
   return undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * The actor's side of a handshake; the vault does the cryptography (protocols/peers/handshake). A node speaks only the handshake that it
- * is set to, and nothing is negotiated, so there is nothing to downgrade.
+ * The actor's side of a handshake; the vault does the cryptography (protocols/peers/handshake). A node speaks only the
+ * handshake that it is set to, and nothing is negotiated, so there is nothing to downgrade.
  */
 import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
@@ -8,36 +8,78 @@ import type { Message } from '../../kernel/contract.ts';
 import { sessionHandle } from '../../kernel/vault.ts';
 import { initiate, proceed, respond } from '../../protocols/peers/handshake/acts.ts';
 import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
+import {
+  addressOf,
+  AddressSchema,
+  isPlainAddress,
+  linkTo,
+  type PeerName,
+} from '../../protocols/peers/sessions/contacts.ts';
+import {
+  closeCodes,
+  fieldsOf,
+  handshakeKinds,
+  prologue,
+  protocolVersion,
+  type HandshakeMessage,
+  type HandshakeRefused,
+} from '../../protocols/peers/sessions/messages.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
-import { addressOf, AddressSchema, isPlainAddress, linkTo } from '../../protocols/peers/sessions/contacts.ts';
-import type { PeerName } from '../../protocols/peers/sessions/contacts.ts';
-import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/peers/sessions/messages.ts';
-import type { HandshakeMessage, HandshakeRefused } from '../../protocols/peers/sessions/messages.ts';
 import { send, vault } from '../define.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';
 import {
-  abort, accepted, admit, defer, deferred, dialFailed, end, evictOne, incoming, judgeCaller, observeLoad, refuse, releaseLink, sendIn,
+  abort,
+  accepted,
+  admit,
+  defer,
+  deferred,
+  dialFailed,
+  end,
+  evictOne,
+  incoming,
+  judgeCaller,
+  observeLoad,
+  refuse,
+  releaseLink,
+  sendIn,
 } from './session-life.ts';
-import { ownTicket } from './session-state.ts';
-import type { Session, Step } from './session-state.ts';
+import { ownTicket, type Session, type Step } from './session-state.ts';
 
 /** `read` counts the messages of the handshake up to the one that the vault reads: 0 for a dial. */
-export type HandshakeTicket = { readonly link: string; readonly id: string; readonly read: number; readonly deferred?: true };
+export type HandshakeTicket = {
+  readonly link: string;
+  readonly id: string;
+  readonly read: number;
+  readonly deferred?: true;
+};
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 const isAddress = Schema.is(AddressSchema);
 
 const handshakeOf = ({ profile }: Step): keyof typeof handshakeKinds =>
-  (profile.encryption.handshake === 'compatible' ? 'compatible' : profile.options.pattern);
+  profile.encryption.handshake === 'compatible' ? 'compatible' : profile.options.pattern;
 
-const advertised = ({ profile: { options: { advertise } } }: Step): { readonly payload?: Uint8Array } =>
-  (advertise === undefined ? {} : { payload: encoder.encode(advertise) });
+const advertised = ({
+  profile: {
+    options: { advertise },
+  },
+}: Step): { readonly payload?: Uint8Array } => (advertise === undefined ? {} : { payload: encoder.encode(advertise) });
 
 function begin(step: Step, link: string, id: string, side: Session['side'], peer: PeerName, key: string): Session {
   const session: Session = {
-    link, id, side, stage: 'handshake', peer, key, address: null, replaces: step.limits === null ? null : step.current(peer)?.id ?? null,
-    dueAt: step.deadline('timeout'), pinged: false, inFullAt: 0, outFullAt: 0,
+    link,
+    id,
+    side,
+    stage: 'handshake',
+    peer,
+    key,
+    address: null,
+    replaces: step.limits === null ? null : (step.current(peer)?.id ?? null),
+    dueAt: step.deadline('timeout'),
+    pinged: false,
+    inFullAt: 0,
+    outFullAt: 0,
   };
   step.context.sessions = [...step.context.sessions, session];
   return session;
@@ -47,7 +89,8 @@ function begin(step: Step, link: string, id: string, side: Session['side'], peer
 export function dial(step: Step, peer: PeerName): void {
   const contact = contactNamed(step, peer);
   step.setOutbox(peer, { retryAt: null });
-  if (contact === undefined || contact.address === null) return dialFailed(step, peer, contact === undefined ? 'unknownPeer' : 'noAddress');
+  if (contact === undefined || contact.address === null)
+    return dialFailed(step, peer, contact === undefined ? 'unknownPeer' : 'noAddress');
   const [{ key }, link] = [contact, linkTo(contact.address, contact.metIn)];
   if (isListed(step, 'bans', key)) return dialFailed(step, peer, 'keyBanned');
   const { self, incarnation, options } = step.profile;
@@ -72,12 +115,17 @@ export function turnAway(step: Step, link: string, reason: string, id?: string):
 }
 
 function refusalOfHello(step: Step, link: string, message: HandshakeMessage): string | undefined {
-  const { options: { answers }, answered } = step.profile;
+  const {
+    options: { answers },
+    answered,
+  } = step.profile;
   if (isListed(step, 'bans', addressOf(link)) && !isTrusted(step, addressOf(link))) return 'banned';
   if (message.version !== protocolVersion) return 'otherVersion';
   if (message.kind !== handshakeKinds[handshakeOf(step)][0]) return 'otherHandshake';
   if (answers !== null && answered >= answers) return 'tooManyHandshakes';
-  return step.limits === null ? undefined : refusalOfCaller(step.limits, step, link, toHex(message.ephemeral ?? message.challenge!));
+  return step.limits === null
+    ? undefined
+    : refusalOfCaller(step.limits, step, link, toHex(message.ephemeral ?? message.challenge!));
 }
 
 export function takeHello(step: Step, link: string, message: HandshakeMessage): void {
@@ -98,7 +146,9 @@ export function takeLater(step: Step, link: string, message: HandshakeMessage): 
   const isDue = session?.stage === 'handshake' && message.kind === handshakeKinds[handshakeOf(step)][read - 1];
   if (!isDue) return turnAway(step, link, 'noHandshake');
   const call = proceed.call({ link, session: id, fields: fieldsOf(message), ...(read === 2 ? advertised(step) : {}) });
-  step.commands.push(vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call));
+  step.commands.push(
+    vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call),
+  );
 }
 
 export function takeRefusal(step: Step, link: string, message: HandshakeRefused): void {
@@ -132,14 +182,22 @@ function beginAnswer(step: Step, link: string, id: string): Session {
   return session;
 }
 
-/** Tells the properties of protocols/security what this node believes. An initiator believes in the key that it dialled. */
-function observeBeliefs(step: Step, { link, id, side, key }: Session, presented: string, { read, written, finished }: HandshakeStep): void {
+/**
+ * Tells the properties of protocols/security what this node believes. An initiator believes in the key that it dialled.
+ */
+function observeBeliefs(
+  step: Step,
+  { link, id, side, key }: Session,
+  presented: string,
+  { read, written, finished }: HandshakeStep,
+): void {
   const peer = side === 'initiator' ? key : presented;
   if (read !== null && read.source > 0) {
     step.commands.push(claimAgreement({ side, peer, presented, binding: toHex(read.binding), source: read.source }));
   }
   if (written !== null) step.commands.push(offerAgreement({ peer, binding: toHex(written.binding) }));
-  if (finished !== null) step.commands.push(claimSecret({ secret: sessionHandle(link, id), peer, destination: finished.destination }));
+  if (finished !== null)
+    step.commands.push(claimSecret({ secret: sessionHandle(link, id), peer, destination: finished.destination }));
 }
 
 export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: HandshakeStep): void {
@@ -149,8 +207,14 @@ export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: Ha
   const presented = result.peerKey === null ? '' : toHex(result.peerKey);
   if (presented === step.profile.key) return refuse(step, session, 'reflected');
   const kind = handshakeKinds[handshakeOf(step)][read]!;
-  const next = result.written && { kind, session: id, ...(read === 0 ? { version: protocolVersion } : {}), ...result.written.fields };
-  if (result.finished !== null && session.side === 'responder') return finishAnswer(step, session, presented, result, next);
+  const next = result.written && {
+    kind,
+    session: id,
+    ...(read === 0 ? { version: protocolVersion } : {}),
+    ...result.written.fields,
+  };
+  if (result.finished !== null && session.side === 'responder')
+    return finishAnswer(step, session, presented, result, next);
   observeBeliefs(step, session, presented, result);
   if (next !== null) step.commands.push(send(link, next));
   if (result.finished === null) return;
@@ -170,7 +234,8 @@ function finishAnswer(step: Step, before: Session, key: string, result: Handshak
   if (verdict !== 'admit' && verdict !== 'defer') return refuse(step, session, verdict);
   observeBeliefs(step, session, key, result);
   const isCompatible = handshakeOf(step) === 'compatible';
-  if (reply !== null) step.commands.push(send(link, isCompatible && verdict === 'defer' ? { ...reply, deferred: true } : reply));
+  if (reply !== null)
+    step.commands.push(send(link, isCompatible && verdict === 'defer' ? { ...reply, deferred: true } : reply));
   if (!isCompatible) sendIn(step, session, { kind: verdict === 'admit' ? 'SessionAccepted' : 'SessionDeferred' });
   (verdict === 'admit' ? admit : defer)(step, session);
 }

@@ -4,25 +4,45 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { forgetSession } from '../../protocols/peers/handshake/acts.ts';
 import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
-import { addressOf, callerRoute } from '../../protocols/peers/sessions/contacts.ts';
-import type { Contact, PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import { addressOf, callerRoute, type Contact, type PeerName } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import { firstOfLargestGroup, nextTokenAt } from '../../protocols/peers/sessions/rules.ts';
 import { send, vault } from '../define.ts';
 import {
-  contactNamed, contactRecord, contactWithKey, defaultName, dropContact, isConfigured, putContact, saveRecord,
+  contactNamed,
+  contactRecord,
+  contactWithKey,
+  defaultName,
+  dropContact,
+  isConfigured,
+  putContact,
+  saveRecord,
 } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, spend, trust } from './session-guard.ts';
-import { ownTicket } from './session-state.ts';
-import type { Session, Step } from './session-state.ts';
+import { ownTicket, type Session, type Step } from './session-state.ts';
 
 /** The waits before a failed dial is repeated. */
 const retryDelaysUs: readonly number[] = [250_000, 1_000_000];
 
 /** Failures that a quick retry does not mend. */
 const lasting: ReadonlySet<string> = new Set([
-  'handshakeTimeout', 'otherVersion', 'otherHandshake', 'notAllowed', 'banned', 'keyBanned', 'wrongKey', 'badKey', 'reflected',
-  'notAuthentic', 'unknownPeer', 'noAddress', 'disconnected', 'tooManyConnections', 'needsProxy', 'proxyTimeout', 'version',
+  'handshakeTimeout',
+  'otherVersion',
+  'otherHandshake',
+  'notAllowed',
+  'banned',
+  'keyBanned',
+  'wrongKey',
+  'badKey',
+  'reflected',
+  'notAuthentic',
+  'unknownPeer',
+  'noAddress',
+  'disconnected',
+  'tooManyConnections',
+  'needsProxy',
+  'proxyTimeout',
+  'version',
   'localAddress',
 ]);
 
@@ -43,7 +63,9 @@ export function observeLoad(step: Step): void {
   if (step.limits === null) return;
   const { connections, handshakes, requests } = step.limits;
   step.observe('peer-load', {
-    connections: connectionsOf(step), handshakes: incoming(step, 'handshake').length, requests: incoming(step, 'waiting').length,
+    connections: connectionsOf(step),
+    handshakes: incoming(step, 'handshake').length,
+    requests: incoming(step, 'waiting').length,
     caps: { connections, handshakes, requests },
   });
 }
@@ -93,7 +115,8 @@ export function end(step: Step, { link, id }: Session, reason: string): void {
   step.observe('session-ended', { peer, link, session: id, stage, reason });
   if (wasCurrent) lostCurrent(step, peer, reason);
   else if (side === 'initiator' && stage !== 'open' && stage !== 'closing') dialFailed(step, peer, reason);
-  if (step.profile.guests.includes(peer) && !step.context.sessions.some((one) => one.peer === peer)) dropContact(step, peer);
+  if (step.profile.guests.includes(peer) && !step.context.sessions.some((one) => one.peer === peer))
+    dropContact(step, peer);
 }
 
 /** Ends a session at once, and tells the other end why. */
@@ -125,13 +148,17 @@ export function evictOne(step: Step, candidates: readonly Session[]): void {
   for (const session of doomed) abort(step, session, closeCodes.goingAway, 'evicted');
 }
 
-/** Whether a session fits under the cap. A contact takes the place of a guest, and the owner's that of an introduced one. */
+/**
+ * Whether a session fits under the cap. A contact takes the place of a guest, and the owner's that of an introduced
+ * one.
+ */
 function makeRoom(step: Step, peer: PeerName | undefined): boolean {
   if (step.limits === null || connectionsOf(step) < step.limits.connections) return true;
   if (peer === undefined) return false;
   if (step.current(peer) !== undefined) return true;
   const isIntroduced = (name: PeerName): boolean => contactNamed(step, name)?.introduced === true;
-  const yields = (name: PeerName): boolean => step.profile.guests.includes(name) || (isIntroduced(name) && !isIntroduced(peer));
+  const yields = (name: PeerName): boolean =>
+    step.profile.guests.includes(name) || (isIntroduced(name) && !isIntroduced(peer));
   const guests = step.context.sessions.filter((one) => one.stage === 'open' && yields(one.peer));
   if (guests.length > 0) evictOne(step, guests);
   return guests.length > 0;
@@ -162,7 +189,11 @@ export function flush(step: Step, peer: PeerName): void {
   step.setOutbox(peer, messages.length + outbox.operations.length === 0 ? null : { messages });
 }
 
-export const identityResult = (peer: PeerName, key: string): ValueMap => ({ peer, key, fingerprint: fingerprintOf(fromHex(key)) });
+export const identityResult = (peer: PeerName, key: string): ValueMap => ({
+  peer,
+  key,
+  fingerprint: fingerprintOf(fromHex(key)),
+});
 
 function answerDials(step: Step, { peer, key }: Session, status: string): void {
   const outbox = step.outbox(peer);
@@ -171,18 +202,29 @@ function answerDials(step: Step, { peer, key }: Session, status: string): void {
   step.setOutbox(peer, status === 'connected' ? { operations: [], failures: 0, retryAt: null } : { operations: [] });
 }
 
-/** Leaves one session with a peer. After simultaneous dials the end with the greater key closes its own, so both keep the same. */
+/**
+ * Leaves one session with a peer. After simultaneous dials the end with the greater key closes its own, so both keep
+ * the same.
+ */
 function closeSurplus(step: Step, opened: Session): void {
-  for (const other of step.context.sessions.filter((one) => one !== opened && one.peer === opened.peer && one.stage === 'open')) {
+  for (const other of step.context.sessions.filter(
+    (one) => one !== opened && one.peer === opened.peer && one.stage === 'open',
+  )) {
     if (other.side === opened.side || other.id === opened.replaces) close(step, other, closeCodes.normal, 'replaced');
-    else if (step.profile.key > opened.key) close(step, opened.side === 'initiator' ? opened : other, closeCodes.normal, 'duplicate');
+    else if (step.profile.key > opened.key)
+      close(step, opened.side === 'initiator' ? opened : other, closeCodes.normal, 'duplicate');
   }
 }
 
 function open(step: Step, before: Session, peer: PeerName): void {
   const session: Session = { ...before, peer, stage: 'open', pinged: false, dueAt: step.deadline('pingAfter') };
   step.context.sessions = [...step.context.sessions.filter((one) => one !== before), session];
-  step.observe('session-opened', { peer, session: session.id, side: session.side, handshake: step.profile.encryption.handshake });
+  step.observe('session-opened', {
+    peer,
+    session: session.id,
+    side: session.side,
+    handshake: step.profile.encryption.handshake,
+  });
   observeLoad(step);
   answerDials(step, session, 'connected');
   if (step.limits !== null) closeSurplus(step, session);
@@ -209,7 +251,10 @@ export function deferred(step: Step, session: Session): void {
 
 /** Decides on the key that a caller has presented: `admit`, `defer`, or the reason to refuse it. */
 export function judgeCaller(step: Step, { key, link }: Session): string {
-  const { options: { strangers }, encryption } = step.profile;
+  const {
+    options: { strangers },
+    encryption,
+  } = step.profile;
   if (isListed(step, 'bans', key)) return 'keyBanned';
   // Where a caller's key is unproven or replayable, a forger could empty its bucket.
   const isProven = encryption.handshake === 'hardened' && step.profile.options.pattern !== 'IK';
@@ -220,7 +265,8 @@ export function judgeCaller(step: Step, { key, link }: Session): string {
     blameAddress(step, link, 'notAllowed');
     return 'notAllowed';
   }
-  if (isProven && contact !== undefined && !contact.introduced && !step.profile.guests.includes(contact.name)) trust(step, link);
+  if (isProven && contact !== undefined && !contact.introduced && !step.profile.guests.includes(contact.name))
+    trust(step, link);
   return makeRoom(step, contact?.name) ? 'admit' : 'tooManyConnections';
 }
 

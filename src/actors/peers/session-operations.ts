@@ -1,19 +1,39 @@
-/** What the owner of a node can do with its contacts, sessions and settings. A change takes effect once it is on the disk. */
+/**
+ * What the owner of a node can do with its contacts, sessions and settings. A change takes effect once it is on the
+ * disk.
+ */
 import * as Schema from 'effect/Schema';
-import { rangeOf } from '../../kernel/address-ranges.ts';
-import type { AddressRange } from '../../kernel/address-ranges.ts';
+import { rangeOf, type AddressRange } from '../../kernel/address-ranges.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
-import { described } from '../../protocols/quantities.ts';
 import {
-  addressOf, AddressSchema, announcedRoute, callerRoute, contactsMax, isPlainAddress, KeySchema, PeerNameSchema,
+  addressOf,
+  AddressSchema,
+  announcedRoute,
+  callerRoute,
+  contactsMax,
+  isPlainAddress,
+  KeySchema,
+  PeerNameSchema,
+  type Contact,
+  type Encryption,
+  type PeerName,
+  type Route,
 } from '../../protocols/peers/sessions/contacts.ts';
-import type { Contact, Encryption, PeerName, Route } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
+import { described } from '../../protocols/quantities.ts';
 import type { OperationDefinition } from './part.ts';
 import {
-  contactNamed, contactRecord, contactWithKey, defaultName, dropContact, encryptionRecord, EncryptionSchema, isConfigured, isContact,
+  contactNamed,
+  contactRecord,
+  contactWithKey,
+  defaultName,
+  dropContact,
+  encryptionRecord,
+  EncryptionSchema,
+  isConfigured,
+  isContact,
   saveRecord,
 } from './session-contacts.ts';
 import { isListed } from './session-guard.ts';
@@ -31,7 +51,8 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 const dialsMax = 4;
 
 function expel(step: Step, name: PeerName, reason: string): void {
-  for (const session of step.context.sessions) if (session.peer === name) abort(step, session, closeCodes.normal, reason);
+  for (const session of step.context.sessions)
+    if (session.peer === name) abort(step, session, closeCodes.normal, reason);
   dialFailed(step, name, 'unknownPeer');
   dropContact(step, name);
 }
@@ -42,9 +63,13 @@ export function dismiss(step: Step, key: string): void {
   if (contact?.introduced) expel(step, contact.name, 'disconnected');
 }
 
-/** The sessions go on, because this end may be unable to dial. The parts end what they have under way with the former name. */
+/**
+ * The sessions go on, because this end may be unable to dial. The parts end what they have under way with the former
+ * name.
+ */
 function rename(step: Step, former: PeerName, peer: PeerName): void {
-  const renamed = <One extends { readonly peer: PeerName }>(one: One): One => (one.peer === former ? { ...one, peer } : one);
+  const renamed = <One extends { readonly peer: PeerName }>(one: One): One =>
+    one.peer === former ? { ...one, peer } : one;
   step.context.sessions = step.context.sessions.map(renamed);
   step.context.outboxes = step.context.outboxes.map(renamed);
   dropContact(step, former);
@@ -99,15 +124,21 @@ function conflictOf(step: Step, { name, key }: Contact): string | undefined {
   if (all.some((one) => one.name === name && one.key !== key)) return 'nameTaken';
   const keepsName = (one: Contact): boolean => isConfigured(step, one) || !contacts.includes(one);
   if (all.some((one) => one.key === key && one.name !== name && keepsName(one))) return 'keyHasAnotherName';
-  return all.length - guests.length >= contactsMax && contactWithKey(step, key) === undefined ? 'tooManyContacts' : undefined;
+  return all.length - guests.length >= contactsMax && contactWithKey(step, key) === undefined
+    ? 'tooManyContacts'
+    : undefined;
 }
 
 function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Contact): void {
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
   const known = contactWithKey(step, contact.key);
-  const isStored = known?.name === contact.name && known.address === contact.address && known.metIn === contact.metIn
-    && !known.introduced && !step.profile.guests.includes(contact.name);
+  const isStored =
+    known?.name === contact.name &&
+    known.address === contact.address &&
+    known.metIn === contact.metIn &&
+    !known.introduced &&
+    !step.profile.guests.includes(contact.name);
   (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
 }
 
@@ -134,7 +165,8 @@ function chosenRoute(written: string | undefined, known: Contact | undefined): R
 export function introduce(step: Step, key: string, told: string | null, introducer = ''): Contact | undefined {
   const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
-  if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) return known;
+  if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address }))
+    return known;
   const route = introducedRoute(step, address, introducer);
   const contact: Contact = { name: defaultName(key), key, ...route, introduced: true };
   // Half of the places stay free for the owner's own contacts.
@@ -176,18 +208,24 @@ function removePeer(step: Step, { peer }: { readonly peer: string }, id: string)
   const key = keyMeant(step, peer) ?? '';
   const contact = contactWithKey(step, key);
   if (contact !== undefined) {
-    return isConfigured(step, contact) ? step.finish(id, { reason: 'configured' }) : saveThenApply(step, id, { type: 'remove', contact });
+    return isConfigured(step, contact)
+      ? step.finish(id, { reason: 'configured' })
+      : saveThenApply(step, id, { type: 'remove', contact });
   }
   const requests = incoming(step, 'waiting').filter((one) => one.key === key);
   for (const session of requests) abort(step, session, closeCodes.normal, 'notAllowed');
-  step.finish(id, requests.length === 0 ? { reason: 'unknownPeer' } : { result: identityResult(defaultName(key), key) });
+  step.finish(
+    id,
+    requests.length === 0 ? { reason: 'unknownPeer' } : { result: identityResult(defaultName(key), key) },
+  );
 }
 
 function disconnect(step: Step, { peer }: { readonly peer?: PeerName }, id: string): void {
   if (peer !== undefined && contactNamed(step, peer) === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const isMeant = (one: { readonly peer: PeerName }): boolean => peer === undefined || one.peer === peer;
   const sessions = step.context.sessions.filter((one) => isMeant(one) && one.stage !== 'closing');
-  for (const session of sessions) close(step, session, peer === undefined ? closeCodes.shutdown : closeCodes.normal, 'disconnected');
+  for (const session of sessions)
+    close(step, session, peer === undefined ? closeCodes.shutdown : closeCodes.normal, 'disconnected');
   for (const outbox of step.context.outboxes.filter(isMeant)) dialFailed(step, outbox.peer, 'disconnected');
   step.finish(id, { result: { closed: sessions.length } });
 }
@@ -207,7 +245,14 @@ function listPeers(step: Step, _: ValueMap, id: string): void {
     const session = step.current(name);
     // The key of the session, so that comparing fingerprints reveals a man in the middle of `compatible`.
     const handshake = session === undefined ? null : encryption.handshake;
-    return { name, ...shown((session ?? contact).key), address, status: statusOf(step, contact), handshake, introduced };
+    return {
+      name,
+      ...shown((session ?? contact).key),
+      address,
+      status: statusOf(step, contact),
+      handshake,
+      introduced,
+    };
   });
   const requests = incoming(step, 'waiting').map((one) => ({ ...shown(one.key), address: addressOf(one.link) }));
   step.finish(id, { result: { ...shown(key), peers, requests, refused } });
@@ -228,17 +273,21 @@ const optionalAddress = described(Schema.optionalKey(AddressSchema), 'Where to d
 export const sessionOperations: readonly SessionOperation[] = [
   {
     name: 'peers.list',
-    about: 'Shows this node\'s key, its contacts, the strangers that wait, and what it has refused.',
+    about: "Shows this node's key, its contacts, the strangers that wait, and what it has refused.",
     readOnly: true,
     input: Schema.Struct({}),
     result: Schema.Struct({
       ...identityFields,
-      peers: Schema.Array(Schema.Struct({
-        name: PeerNameSchema, ...identityFields, address: Schema.NullOr(Schema.String),
-        status: Schema.Literals(['connected', 'connecting', 'offline', 'banned']),
-        handshake: Schema.NullOr(EncryptionSchema.fields.handshake),
-        introduced: described(Schema.Boolean, 'Whether the peer is known only from a group chat.'),
-      })),
+      peers: Schema.Array(
+        Schema.Struct({
+          name: PeerNameSchema,
+          ...identityFields,
+          address: Schema.NullOr(Schema.String),
+          status: Schema.Literals(['connected', 'connecting', 'offline', 'banned']),
+          handshake: Schema.NullOr(EncryptionSchema.fields.handshake),
+          introduced: described(Schema.Boolean, 'Whether the peer is known only from a group chat.'),
+        }),
+      ),
       requests: Schema.Array(Schema.Struct({ ...identityFields, address: Schema.String })),
       refused: Schema.Record(Schema.String, Schema.Int),
     }),
@@ -270,8 +319,14 @@ export const sessionOperations: readonly SessionOperation[] = [
     name: 'encryption.set',
     about: 'Sets the handshake or the mode of new chats. Another handshake ends all sessions.',
     input: Schema.Struct({
-      handshake: described(Schema.optionalKey(EncryptionSchema.fields.handshake), 'Both ends need the same. `compatible` is unsafe.'),
-      mode: described(Schema.optionalKey(EncryptionSchema.fields.mode), 'How new chats are encrypted inside the sessions.'),
+      handshake: described(
+        Schema.optionalKey(EncryptionSchema.fields.handshake),
+        'Both ends need the same. `compatible` is unsafe.',
+      ),
+      mode: described(
+        Schema.optionalKey(EncryptionSchema.fields.mode),
+        'How new chats are encrypted inside the sessions.',
+      ),
     }),
     result: EncryptionSchema,
     run: setEncryption,
@@ -285,7 +340,8 @@ export const sessionOperations: readonly SessionOperation[] = [
   },
   {
     name: 'keyExchange.accept',
-    about: 'Makes a contact of a stranger that waits, or of a key that may call later. With another name, it renames a contact.',
+    about:
+      'Makes a contact of a stranger that waits, or of a key that may call later. With another name, it renames a contact.',
     input: Schema.Struct({ peer: meant, name: optionalName, address: optionalAddress }),
     result: Schema.Struct(peerFields),
     run: acceptExchange,

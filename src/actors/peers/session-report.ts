@@ -27,10 +27,15 @@ function read(): ReportReader {
       ends.set(`${stage} ${reason}`, { stage, reason, count: (ends.get(`${stage} ${reason}`)?.count ?? 0) + 1 });
     },
     tables() {
-      const rows = inIdOrder(peers.keys()).slice(0, peersShownMax).map((peer) => ({ peer, ...peers.get(peer) }));
+      const rows = inIdOrder(peers.keys())
+        .slice(0, peersShownMax)
+        .map((peer) => ({ peer, ...peers.get(peer) }));
       return {
         sessions: tableOf(['peer', 'opened', ...loads, 'bans'], rows),
-        ends: tableOf(['stage', 'reason', 'count'], [...ends.values()].sort((a, b) => b.count - a.count)),
+        ends: tableOf(
+          ['stage', 'reason', 'count'],
+          [...ends.values()].sort((a, b) => b.count - a.count),
+        ),
       };
     },
     spans: () => [],
@@ -47,6 +52,10 @@ export const sessionReport: ReportDefinition = {
       lead: `For up to ${peersShownMax} peers: sessions opened; the most connections, handshakes and requests at one time; bans imposed.`,
       data: 'sessions',
     },
-    { title: 'Ends of sessions', lead: 'In which stage sessions and handshakes ended, and why. Both ends count.', data: 'ends' },
+    {
+      title: 'Ends of sessions',
+      lead: 'In which stage sessions and handshakes ended, and why. Both ends count.',
+      data: 'ends',
+    },
   ],
 };

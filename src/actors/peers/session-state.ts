@@ -1,4 +1,7 @@
-/** The context of the role `peer`, and one step of it under way. Tables are lists, because strangers choose some of their keys. */
+/**
+ * The context of the role `peer`, and one step of it under way. Tables are lists, because strangers choose some of
+ * their keys.
+ */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ArmCommand, InputEvent, Message, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -6,8 +9,7 @@ import type { Micros } from '../../kernel/time.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
 import type { SessionOptions } from '../../protocols/peers/sessions/options.ts';
 import type { Expiring } from '../../protocols/peers/sessions/rules.ts';
-import { answer, decline, observe, reject } from '../define.ts';
-import type { IssuedCommand } from '../define.ts';
+import { answer, decline, observe, reject, type IssuedCommand } from '../define.ts';
 import type { Outcome } from './part.ts';
 
 /**
@@ -193,7 +195,10 @@ export class Step {
     this.count(reason);
   }
 
-  /** Counts a refusal for `peers.list`. Without limits a refusal changes nothing, so that the checker's states are finite. */
+  /**
+   * Counts a refusal for `peers.list`. Without limits a refusal changes nothing, so that the checker's states are
+   * finite.
+   */
   count(reason: string): void {
     const { refused } = this.profile;
     if (this.limits !== null) this.set({ refused: { ...refused, [reason]: (refused[reason] ?? 0) + 1 } });

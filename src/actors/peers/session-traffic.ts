@@ -1,8 +1,7 @@
 /** Messages in sessions: sending on demand, receiving within the rate, keep-alive and deadlines. */
 import type { Message } from '../../kernel/contract.ts';
 import type { PeerName } from '../../protocols/peers/sessions/contacts.ts';
-import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
-import type { SessionClosed } from '../../protocols/peers/sessions/messages.ts';
+import { closeCodes, type SessionClosed } from '../../protocols/peers/sessions/messages.ts';
 import { takeToken } from '../../protocols/peers/sessions/rules.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, punish } from './session-guard.ts';
@@ -38,14 +37,16 @@ export function heardIn(step: Step, link: string, id: string): Session | undefin
   return step.replace(session, { ...session, inFullAt, dueAt, pinged: false });
 }
 
-const awaitsAdmission = ({ side, stage }: Session): boolean => side === 'initiator' && (stage === 'confirming' || stage === 'waiting');
+const awaitsAdmission = ({ side, stage }: Session): boolean =>
+  side === 'initiator' && (stage === 'confirming' || stage === 'waiting');
 
 /** The sealed messages of the sessions protocol. */
 export const controlHandlers: Readonly<Record<string, (step: Step, session: Session, message: never) => void>> = {
   SessionAccepted: (step, session) => (awaitsAdmission(session) ? accepted(step, session) : step.reject('outOfTurn')),
   SessionDeferred: (step, session) => (awaitsAdmission(session) ? deferred(step, session) : step.reject('outOfTurn')),
   SessionPing(step, session, { number }: { readonly number: number }) {
-    if (number > 0 && session.peer !== '') step.observe('probe-received', { peer: session.peer, session: session.id, number });
+    if (number > 0 && session.peer !== '')
+      step.observe('probe-received', { peer: session.peer, session: session.id, number });
     if (session.stage !== 'closing') sendIn(step, session, { kind: 'SessionPong', number });
   },
   SessionPong(step, { peer }, { number }: { readonly number: number }) {
@@ -62,8 +63,10 @@ export const controlHandlers: Readonly<Record<string, (step: Step, session: Sess
 export function blame(step: Step, peer: PeerName, reason: string): void {
   step.reject(reason, { peer });
   const key = contactNamed(step, peer)?.key;
-  if (key === undefined || step.profile.encryption.handshake !== 'hardened' || !punish(step, 'key', key, reason)) return;
-  for (const session of step.context.sessions) if (session.peer === peer) abort(step, session, closeCodes.protocol, 'keyBanned');
+  if (key === undefined || step.profile.encryption.handshake !== 'hardened' || !punish(step, 'key', key, reason))
+    return;
+  for (const session of step.context.sessions)
+    if (session.peer === peer) abort(step, session, closeCodes.protocol, 'keyBanned');
 }
 
 export function linkLost(step: Step, link: string, reason: string): void {
@@ -85,8 +88,10 @@ function expire(step: Step, session: Session): void {
 /** Does what is due, and arms the timer for the rest. */
 export function wakeSessions(step: Step): void {
   const { context, now } = step;
-  const later = [...context.sessions.map(({ dueAt }) => dueAt), ...context.outboxes.map(({ retryAt }) => retryAt ?? 0)]
-    .filter((at) => at > now);
+  const later = [
+    ...context.sessions.map(({ dueAt }) => dueAt),
+    ...context.outboxes.map(({ retryAt }) => retryAt ?? 0),
+  ].filter((at) => at > now);
   if (later.length > 0) step.wakeAt(Math.min(...later));
   for (const { link, id, dueAt } of context.sessions) if (dueAt <= now) expire(step, step.session(link, id)!);
   for (const { peer, retryAt } of context.outboxes) {
@@ -101,5 +106,6 @@ export function probe(step: Step): void {
   const targets = contacts.filter(({ name }) => !guests.includes(name));
   step.set({ probes: probes + 1 });
   step.wakeAt(step.now + options.probeEvery!, 'probe');
-  if (targets.length > 0) sendOrQueue(step, targets[probes % targets.length]!.name, { kind: 'SessionPing', number: probes + 1 });
+  if (targets.length > 0)
+    sendOrQueue(step, targets[probes % targets.length]!.name, { kind: 'SessionPing', number: probes + 1 });
 }

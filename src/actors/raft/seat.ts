@@ -15,14 +15,21 @@ import { perhapsSooner, periodMs } from '../delays.ts';
 /** Messages that may restart the election timer. */
 const messagesThatRestart = ['PreVoteAnswered', 'VoteRequested', 'EntriesAppended', 'CheckpointSent'] as const;
 const otherMessages = [
-  'PreVoteRequested', 'VoteAnswered', 'EntriesAnswered', 'EntriesStored', 'StandingRequested', 'StandingTold',
+  'PreVoteRequested',
+  'VoteAnswered',
+  'EntriesAnswered',
+  'EntriesStored',
+  'StandingRequested',
+  'StandingTold',
 ] as const;
 
 const onMessages = {
-  ...Object.fromEntries(messagesThatRestart.map((kind) => [kind, [
-    { guard: 'restartsElectionWait', target: '.waiting', actions: 'hearCommittee' },
-    { actions: 'hearCommittee' },
-  ]])),
+  ...Object.fromEntries(
+    messagesThatRestart.map((kind) => [
+      kind,
+      [{ guard: 'restartsElectionWait', target: '.waiting', actions: 'hearCommittee' }, { actions: 'hearCommittee' }],
+    ]),
+  ),
   ...Object.fromEntries(otherMessages.map((kind) => [kind, { actions: 'hearCommittee' }])),
 };
 
@@ -41,7 +48,10 @@ export const seatRegion = {
   on: onMessages,
   states: {
     restoring: { on: { restored: { target: 'waiting', actions: 'restoreSeat' } } },
-    /** A transient state that re-enters the state for the current `standing`, restarting its timers. Only a candidate becomes leader. */
+    /**
+     * A transient state that re-enters the state for the current `standing`, restarting its timers. Only a candidate
+     * becomes leader.
+     */
     waiting: { always: [toReturning, toFollower, toAsking, toCandidate] },
     returning: {
       entry: 'askWhereAllStand',
@@ -72,9 +82,15 @@ export const diskRegion = {
 
 type Step<Context> = { readonly context: Context; readonly event: unknown };
 
-/** Guards of the regions that depend only on a member's state; `stands` makes isReturning, isFollower, isAsking and isCandidate. */
+/**
+ * Guards of the regions that depend only on a member's state; `stands` makes isReturning, isFollower, isAsking and
+ * isCandidate.
+ */
 export function seatGuards<Context>(memberOf: (context: Context) => RaftState) {
-  const stands = (standing: RaftState['standing']) => ({ context }: Step<Context>): boolean => memberOf(context).standing === standing;
+  const stands =
+    (standing: RaftState['standing']) =>
+    ({ context }: Step<Context>): boolean =>
+      memberOf(context).standing === standing;
   return {
     stands,
     leadsNow: stands('leader'),
@@ -101,13 +117,22 @@ export function seatDelays<Context>(optionsOf: (context: Context) => RaftOptions
     // Figure 2 and §5.2: drawn again each time, so that members rarely campaign simultaneously.
     electionWait: ({ context, event }: Step<Context>) => {
       const { dice } = stampOf(event);
-      return perhapsSooner((optionsOf(context).electionTimeout / 1_000) * (1 + uniform(dice, 'election')), dice, 'election early');
+      return perhapsSooner(
+        (optionsOf(context).electionTimeout / 1_000) * (1 + uniform(dice, 'election')),
+        dice,
+        'election early',
+      );
     },
-    // Votes arrive within one round trip, or the vote was split. A member that voted waits longer, so that few campaign next time.
+    // Votes arrive within one round trip, or the vote was split. A member that voted waits longer, so that few campaign
+    // next time.
     candidacy: ({ context, event }: Step<Context>) =>
       (optionsOf(context).electionTimeout / 1_000) * (0.25 + uniform(stampOf(event).dice, 'candidacy')),
     committeeBeat: ({ context }: Step<Context>) => periodMs(optionsOf(context).heartbeatEvery),
     askAgain: ({ context, event }: Step<Context>) =>
-      perhapsSooner(periodMs(optionsOf(context).electionTimeout, questionsPerElectionTimeout), stampOf(event).dice, 'standing asked early'),
+      perhapsSooner(
+        periodMs(optionsOf(context).electionTimeout, questionsPerElectionTimeout),
+        stampOf(event).dice,
+        'standing asked early',
+      ),
   };
 }

@@ -2,11 +2,13 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { CheckpointMessage, CheckpointShareGiven, Offer } from '../../protocols/swarm/shared-checkpoints/messages.ts';
-import { cutTask } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
-import type { Cut, CutInput } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
-import { defineAdversary, ownPrefix } from '../adversaries/define.ts';
-import type { Turn } from '../adversaries/define.ts';
+import type {
+  CheckpointMessage,
+  CheckpointShareGiven,
+  Offer,
+} from '../../protocols/swarm/shared-checkpoints/messages.ts';
+import { cutTask, type Cut, type CutInput } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
+import { defineAdversary, ownPrefix, type Turn } from '../adversaries/define.ts';
 import { compute, send } from '../define.ts';
 
 type Memory = {
@@ -21,8 +23,9 @@ type Memory = {
 const stepsAhead = 1_000;
 const forgeryKey = `${ownPrefix}forge `;
 
-const instead = (to: NodeId, message: CheckpointMessage, what: string): Turn<Memory> =>
-  ({ say: [send(to, message), { type: 'act', what }] });
+const instead = (to: NodeId, message: CheckpointMessage, what: string): Turn<Memory> => ({
+  say: [send(to, message), { type: 'act', what }],
+});
 
 function falsify({ shares }: Memory, to: NodeId, given: CheckpointShareGiven, way: number): Turn<Memory> {
   const other = shares.find(({ blob }) => blob !== given.share.blob);
@@ -34,12 +37,22 @@ function falsify({ shares }: Memory, to: NodeId, given: CheckpointShareGiven, wa
 
 export const falseShares = defineAdversary<Memory>({
   name: 'false-shares',
-  about: 'Offers a forged checkpoint, and answers requests for its share with a false one, a false manifest, or nothing.',
-  roles: ['swarm-peer'], tap: 'own', overhears: [], copies: 1, reads: {},
+  about:
+    'Offers a forged checkpoint, and answers requests for its share with a false one, a false manifest, or nothing.',
+  roles: ['swarm-peer'],
+  tap: 'own',
+  overhears: [],
+  copies: 1,
+  reads: {},
   start: ({ self, liars }) => ({ self, liars, shares: [], forged: null }),
   notice(memory, event) {
     if (event.type !== 'computed') return {};
-    return { memory: { ...memory, forged: { ...(event['result'] as Cut), step: Number(String(event['key']).slice(forgeryKey.length)) } } };
+    return {
+      memory: {
+        ...memory,
+        forged: { ...(event['result'] as Cut), step: Number(String(event['key']).slice(forgeryKey.length)) },
+      },
+    };
   },
   hear(memory, { event }) {
     if (event.type !== 'computed' || event['task'] !== cutTask.name) return undefined;
@@ -54,16 +67,25 @@ export const falseShares = defineAdversary<Memory>({
     }
     if (command.type !== 'send') return undefined;
     const message = command.message as CheckpointMessage;
-    if (message.kind === 'CheckpointShareGiven') return falsify(memory, command.to, message, choose(dice, 'falsehood', 4));
+    if (message.kind === 'CheckpointShareGiven')
+      return falsify(memory, command.to, message, choose(dice, 'falsehood', 4));
     if (message.kind === 'CheckpointsOffered') {
       // Until it has forged one, as after a restart, it offers a checkpoint that does not exist.
       const [step, id] = [forged?.step ?? stepsAhead, forged?.manifest.blob ?? '0'.repeat(64)];
       const offer: Offer = { step, id, holders: liars.length, isComplete: true };
-      return instead(command.to, { ...message, offers: [...message.offers.slice(-4), offer] }, 'offered a forged checkpoint');
+      return instead(
+        command.to,
+        { ...message, offers: [...message.offers.slice(-4), offer] },
+        'offered a forged checkpoint',
+      );
     }
     if (message.kind !== 'CheckpointShareGone' || message.id !== forged?.manifest.blob) return undefined;
     const { manifest, shares } = forged;
     const share = shares[liars.indexOf(self)]!;
-    return instead(command.to, { kind: 'CheckpointShareGiven', id: message.id, manifest, share }, 'gave a share of a forged checkpoint');
+    return instead(
+      command.to,
+      { kind: 'CheckpointShareGiven', id: message.id, manifest, share },
+      'gave a share of a forged checkpoint',
+    );
   },
 });

@@ -1,17 +1,28 @@
 /** What the chart of a role needs to embed shared checkpoints. Its context has them under `checkpoints`. */
-import { needsTicks } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
-import type { CheckpointInput } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
+import { needsTicks, type CheckpointInput } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointMessage } from '../../protocols/swarm/shared-checkpoints/messages.ts';
 import type { Checkpoints } from '../../protocols/swarm/shared-checkpoints/state.ts';
 import type { RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
 
 const messageKinds = [
-  'CheckpointShareSaved', 'CheckpointsWanted', 'CheckpointsOffered', 'CheckpointShareWanted', 'CheckpointShareGiven', 'CheckpointShareGone',
+  'CheckpointShareSaved',
+  'CheckpointsWanted',
+  'CheckpointsOffered',
+  'CheckpointShareWanted',
+  'CheckpointShareGiven',
+  'CheckpointShareGone',
 ] as const;
 
 /** A role passes these on in every state, so that it also serves its shares while it averages. */
-export const checkpointEvents = [...messageKinds, 'restored', 'saved', 'saveFailed', 'computed', 'computeFailed'] as const;
+export const checkpointEvents = [
+  ...messageKinds,
+  'restored',
+  'saved',
+  'saveFailed',
+  'computed',
+  'computeFailed',
+] as const;
 
 type CheckpointEvent = Extract<RoleEvent<CheckpointMessage>, { type: (typeof checkpointEvents)[number] }>;
 
@@ -26,7 +37,10 @@ export function checkpointInputOf(event: { readonly type: string }): CheckpointI
 
 type Embedding = { readonly context: { readonly checkpoints: Checkpoints } };
 
-/** A parallel region with its guard and delay. The role defines the action `tickCheckpoints`, which gives the input `tick`. */
+/**
+ * A parallel region with its guard and delay. The role defines the action `tickCheckpoints`, which gives the input
+ * `tick`.
+ */
 export const checkpointTicks = {
   guards: { checkpointsNeedTicks: ({ context }: Embedding): boolean => needsTicks(context.checkpoints) },
   delays: { checkpointTick: ({ context }: Embedding): number => periodMs(context.checkpoints.options.retryAfter) },

@@ -16,7 +16,9 @@ export const negatedModel = defineAdversary<Memory>({
   reads: { factor: 10 },
   start: ({ options }) => ({ factor: options.factor!, forged: null, count: 0 }),
   notice: (memory, event) =>
-    (event.type === 'computed' ? { memory: { ...memory, forged: (event['result'] as { readonly vector: BlobRef }).vector } } : {}),
+    event.type === 'computed'
+      ? { memory: { ...memory, forged: (event['result'] as { readonly vector: BlobRef }).vector } }
+      : {},
   speak(memory, command) {
     const { factor, forged, count } = memory;
     if (command.type === 'compute' && command.task === 'learning/train') {
@@ -26,6 +28,11 @@ export const negatedModel = defineAdversary<Memory>({
       return { memory: { ...memory, count: count + 1 }, say: [forge, command] };
     }
     if (command.type !== 'send' || command.message.kind !== 'ModelGossiped' || forged === null) return undefined;
-    return { say: [send(command.to, { ...command.message, whole: forged, difference: null }), { type: 'act', what: 'negated its model' }] };
+    return {
+      say: [
+        send(command.to, { ...command.message, whole: forged, difference: null }),
+        { type: 'act', what: 'negated its model' },
+      ],
+    };
   },
 });

@@ -1,16 +1,28 @@
-/** The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the two timers. */
+/**
+ * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the two timers.
+ */
 import { asItWas } from '../../kernel/recovery.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';
-import { computed, deviceFails, endWait, firstLearner, hear, restore, taskRefused } from '../../protocols/swarm/gossip-averaging/learner.ts';
-import type { Learner, LearnerStep } from '../../protocols/swarm/gossip-averaging/learner.ts';
+import {
+  computed,
+  deviceFails,
+  endWait,
+  firstLearner,
+  hear,
+  restore,
+  taskRefused,
+  type Learner,
+  type LearnerStep,
+} from '../../protocols/swarm/gossip-averaging/learner.ts';
 import { gossipMixTask } from '../../protocols/swarm/gossip-averaging/mixing.ts';
 import { gossipOptionsOf } from '../../protocols/swarm/gossip-averaging/options.ts';
-import { gossipAveragingProtocol } from '../../protocols/swarm/gossip-averaging/protocol.ts';
-import type { GossipAveragingMessage } from '../../protocols/swarm/gossip-averaging/protocol.ts';
-import { act, defineRole, roleSetup } from '../define.ts';
-import type { RoleEvent } from '../define.ts';
+import {
+  gossipAveragingProtocol,
+  type GossipAveragingMessage,
+} from '../../protocols/swarm/gossip-averaging/protocol.ts';
+import { act, defineRole, roleSetup, type RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
 
@@ -56,10 +68,19 @@ const machine = roleSetup<Learner, Event>()
           computed: { actions: advance },
           computeFailed: [{ guard: 'deviceFailed', target: 'resting', actions: reportDevice }, { actions: advance }],
         },
-        always: [{ guard: 'waits', target: 'waiting' }, { guard: 'isDone', target: 'done' }],
+        always: [
+          { guard: 'waits', target: 'waiting' },
+          { guard: 'isDone', target: 'done' },
+        ],
       },
-      waiting: { always: { guard: 'works', target: 'working' }, after: { wait: { target: 'working', actions: goOnWithout } } },
-      resting: { always: { guard: 'isDone', target: 'done' }, after: { retry: { target: 'working', actions: askAgain } } },
+      waiting: {
+        always: { guard: 'works', target: 'working' },
+        after: { wait: { target: 'working', actions: goOnWithout } },
+      },
+      resting: {
+        always: { guard: 'isDone', target: 'done' },
+        after: { retry: { target: 'working', actions: askAgain } },
+      },
       done: { type: 'final' },
     },
   });

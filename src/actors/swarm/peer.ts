@@ -1,50 +1,91 @@
 /** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { asItWas } from '../../kernel/recovery.ts';
+import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { idleAllReduce } from '../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceProtocol } from '../../protocols/swarm/all-reduce/protocol.ts';
 import { allReduceTasks } from '../../protocols/swarm/all-reduce/tasks.ts';
-import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { startMatchmaking } from '../../protocols/swarm/matchmaking/matchmaking.ts';
 import { groupSizeMax } from '../../protocols/swarm/matchmaking/messages.ts';
 import { matchmakingProtocol } from '../../protocols/swarm/matchmaking/protocol.ts';
+import { swarmOptionsOf } from '../../protocols/swarm/options.ts';
+import { swarmProtocol } from '../../protocols/swarm/protocol.ts';
 import { startCheckpoints } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointOptions } from '../../protocols/swarm/shared-checkpoints/options.ts';
 import { sharedCheckpointsProtocol } from '../../protocols/swarm/shared-checkpoints/protocol.ts';
 import { thirdOf } from '../../protocols/swarm/shared-checkpoints/rules.ts';
 import { cutTask, joinTask } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
-import { swarmOptionsOf } from '../../protocols/swarm/options.ts';
-import { swarmProtocol } from '../../protocols/swarm/protocol.ts';
 import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
 import { checkpointTicks } from './checkpoints.ts';
-import { beat, closeIfDue, dueAt, handle, handledEvents, wake } from './peer/events.ts';
-import type { PeerEvent } from './peer/events.ts';
+import { beat, closeIfDue, dueAt, handle, handledEvents, wake, type PeerEvent } from './peer/events.ts';
 import { stepShares } from './peer/states.ts';
-import { phases } from './peer/turn.ts';
-import type { Peer, Turn } from './peer/turn.ts';
+import { phases, type Peer, type Turn } from './peer/turn.ts';
 
-/** By default the shares stop a third of the peers, and in the worst case only one. A forged checkpoint must not get round `byzantine`. */
+/**
+ * By default the shares stop a third of the peers, and in the worst case only one. A forged checkpoint must not get
+ * round `byzantine`.
+ */
 function guarded(options: CheckpointOptions, byzantine: number, peers: number): CheckpointOptions {
   return byzantine < 2 ? options : { vouchers: Math.max(byzantine, thirdOf(peers)) + 1, ...options };
 }
 
 function firstContext({ self, incarnation, config }: StartInput): Peer {
   const options = swarmOptionsOf(config);
-  const { minGroup, groupWait, requestTimeout, allReduce: { rule } } = options;
+  const {
+    minGroup,
+    groupWait,
+    requestTimeout,
+    allReduce: { rule },
+  } = options;
   const peers = learnersOf(options);
   const setup = { self, incarnation, peers, minGroup, maxGroup: groupSizeMax, groupWait, requestTimeout, rule };
   return {
-    self, options, setup, phase: 'preparing', deadline: null, alarmAt: null, awaited: null, tasksBegun: 0, failures: 0,
-    shard: null, held: null, hasRecovered: false, base: null, strandedSince: null, retreats: 0, saved: null,
-    optimizerState: null, residual: null, update: null, steps: options.localSteps, speed: 0,
-    heard: [], unheard: peers.filter((other) => other !== self), finishers: {}, lingers: 0,
-    donor: null, asked: [], offered: null, catchUps: 0, trustsFrom: 0, wanted: {}, served: {},
-    matchmaking: startMatchmaking(setup), candidates: [], group: null, allReduce: idleAllReduce,
-    checkpoints: startCheckpoints(self, peers, guarded(config['shared-checkpoints'] as CheckpointOptions, options.byzantine, peers.length)),
-    evaluations: {}, evaluated: null,
+    self,
+    options,
+    setup,
+    phase: 'preparing',
+    deadline: null,
+    alarmAt: null,
+    awaited: null,
+    tasksBegun: 0,
+    failures: 0,
+    shard: null,
+    held: null,
+    hasRecovered: false,
+    base: null,
+    strandedSince: null,
+    retreats: 0,
+    saved: null,
+    optimizerState: null,
+    residual: null,
+    update: null,
+    steps: options.localSteps,
+    speed: 0,
+    heard: [],
+    unheard: peers.filter((other) => other !== self),
+    finishers: {},
+    lingers: 0,
+    donor: null,
+    asked: [],
+    offered: null,
+    catchUps: 0,
+    trustsFrom: 0,
+    wanted: {},
+    served: {},
+    matchmaking: startMatchmaking(setup),
+    candidates: [],
+    group: null,
+    allReduce: idleAllReduce,
+    checkpoints: startCheckpoints(
+      self,
+      peers,
+      guarded(config['shared-checkpoints'] as CheckpointOptions, options.byzantine, peers.length),
+    ),
+    evaluations: {},
+    evaluated: null,
   };
 }
 
@@ -65,11 +106,17 @@ const livingPhases = phases.filter((phase) => phase !== 'done');
 const phaseRegion = {
   initial: 'preparing',
   states: {
-    ...Object.fromEntries(livingPhases.map((phase) =>
-      [phase, { always: { guard: ({ context }: Given) => context.phase !== phase, target: 'changing' } }])),
+    ...Object.fromEntries(
+      livingPhases.map((phase) => [
+        phase,
+        { always: { guard: ({ context }: Given) => context.phase !== phase, target: 'changing' } },
+      ]),
+    ),
     changing: {
-      always: phases.map((phase) =>
-        ({ guard: ({ context }: Given) => context.phase === phase, target: phase === 'done' ? '#done' : phase })),
+      always: phases.map((phase) => ({
+        guard: ({ context }: Given) => context.phase === phase,
+        target: phase === 'done' ? '#done' : phase,
+      })),
     },
   },
 };
@@ -87,7 +134,9 @@ const machine = roleSetup<Peer, PeerEvent>()
       alarm: ({ context, event }) => Math.max(1, Math.ceil((context.alarmAt! - event.mono) / 1_000)),
     },
     actions: {
-      handle: step(handle), beat: step(beat), wake: step(wake),
+      handle: step(handle),
+      beat: step(beat),
+      wake: step(wake),
       tickCheckpoints: step((turn) => stepShares(turn, { type: 'tick' })),
       setAlarm: act(({ context }) => ({ context: { alarmAt: dueAt(context) } })),
     },
@@ -110,7 +159,10 @@ const machine = roleSetup<Peer, PeerEvent>()
             initial: 'off',
             states: {
               off: { always: { guard: 'needsEarlierAlarm', target: 'set', actions: 'setAlarm' } },
-              set: { always: { guard: 'needsEarlierAlarm', target: 'off' }, after: { alarm: { target: 'off', actions: 'wake' } } },
+              set: {
+                always: { guard: 'needsEarlierAlarm', target: 'off' },
+                after: { alarm: { target: 'off', actions: 'wake' } },
+              },
             },
           },
           checkpoints: checkpointTicks.region,
@@ -125,7 +177,10 @@ export const swarmPeer = defineRole({
   about: 'Trains on its shard, averages with the other peers by all-reduce, and holds a share of their checkpoints.',
   machine,
   protocols: [
-    swarmProtocol, matchmakingProtocol, allReduceProtocol, sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config))),
+    swarmProtocol,
+    matchmakingProtocol,
+    allReduceProtocol,
+    sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config))),
   ],
   knows: ['swarm-peer'],
   recovery: asItWas,

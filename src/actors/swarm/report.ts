@@ -27,7 +27,8 @@ function read(): ReportReader {
   return {
     observation({ kind, node, data }) {
       const what = troubleNames.get(kind);
-      if (what !== undefined) troubles.set(what, { what, times: (troubles.get(what)?.times ?? 0) + 1, last: String(data['words']) });
+      if (what !== undefined)
+        troubles.set(what, { what, times: (troubles.get(what)?.times ?? 0) + 1, last: String(data['words']) });
       if (kind === 'swarm-stepped') workOf(node).rounds += 1;
       if (kind === 'swarm-state-taken') workOf(node)['states taken'] += 1;
       if (kind !== 'swarm-trained') return;
@@ -35,7 +36,10 @@ function read(): ReportReader {
       workOf(node)['samples a second'] = Number(Number(data['speed']).toPrecision(3));
     },
     tables: () => ({
-      'swarm-peers': tableOf(['peer', 'rounds', 'steps', 'samples a second', 'states taken'], [...peers.keys()].sort().map(workOf)),
+      'swarm-peers': tableOf(
+        ['peer', 'rounds', 'steps', 'samples a second', 'states taken'],
+        [...peers.keys()].sort().map(workOf),
+      ),
       'swarm-troubles': tableOf(['what', 'times', 'last'], troubles.values()),
     }),
     spans: () => [],
@@ -50,7 +54,11 @@ export const swarmReport: ReportDefinition = {
   charts: [],
   read,
   listings: [
-    { title: 'Work by peer', data: 'swarm-peers', lead: 'The rounds in which each peer averaged, its local steps, and its last speed.' },
+    {
+      title: 'Work by peer',
+      data: 'swarm-peers',
+      lead: 'The rounds in which each peer averaged, its local steps, and its last speed.',
+    },
     { title: 'What held peers up', data: 'swarm-troubles', isInSummary: true, lead: 'By kind, with the last of each.' },
   ],
 };

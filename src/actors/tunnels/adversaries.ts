@@ -1,10 +1,8 @@
 /** Routes that are hostile to the tunnels that they carry. */
 import type { Message } from '../../kernel/contract.ts';
-import { choose, expand } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import { ticketBytes } from '../../protocols/tunnels/htx/tickets.ts';
-import { defineAdversary } from '../adversaries/define.ts';
-import type { AdversaryDefinition } from '../adversaries/define.ts';
+import { defineAdversary, type AdversaryDefinition } from '../adversaries/define.ts';
 import { send } from '../define.ts';
 
 const onRoute = { roles: ['gateway'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
@@ -19,16 +17,30 @@ const flipped = (bytes: Uint8Array, at: number): Uint8Array => bytes.with(at, by
 const activeProber = defineAdversary<number>({
   ...onRoute,
   name: 'active-prober',
-  about: 'Follows each ticket that it carries with a copy, a copy with other padding, one with a forged proof, and random bytes.',
+  about:
+    'Follows each ticket that it carries with a copy, a copy with other padding, one with a forged proof, and random bytes.',
   start: () => 0,
   speak(probes, command, _, { dice }) {
     if (command.type !== 'send' || command.message.kind !== 'Open') return undefined;
     const ticket = command.message['ticket'] as Uint8Array;
     if (ticket.length <= ticketBytes) return undefined;
-    const tickets = [ticket, flipped(ticket, ticket.length - 1), flipped(ticket, ticketBytes - 1), noise(dice, ticket.length)];
+    const tickets = [
+      ticket,
+      flipped(ticket, ticket.length - 1),
+      flipped(ticket, ticketBytes - 1),
+      noise(dice, ticket.length),
+    ];
     // Its own links count down from the top, where the role's never come.
-    const opens = tickets.map((one, index) => ({ kind: 'Open', link: Number.MAX_SAFE_INTEGER - probes - index, ticket: one }));
-    const say = [command, ...opens.map((open) => send(command.to, open)), { type: 'act', what: 'probed the server' } as const];
+    const opens = tickets.map((one, index) => ({
+      kind: 'Open',
+      link: Number.MAX_SAFE_INTEGER - probes - index,
+      ticket: one,
+    }));
+    const say = [
+      command,
+      ...opens.map((open) => send(command.to, open)),
+      { type: 'act', what: 'probed the server' } as const,
+    ];
     return { memory: probes + opens.length, say };
   },
 });
@@ -46,7 +58,10 @@ const captivePortal = defineAdversary<null>({
     const { kind, link } = (event['message'] ?? {}) as Partial<Message>;
     if (link === undefined || (kind !== 'Open' && kind !== 'Bytes')) return undefined;
     const answer = kind === 'Open' ? { kind: 'Opened', link } : { kind: 'Bytes', link, chunks: [loginPage] };
-    return { give: [], say: [send(event['from'] as string, answer), { type: 'act', what: 'answered in the place of the server' }] };
+    return {
+      give: [],
+      say: [send(event['from'] as string, answer), { type: 'act', what: 'answered in the place of the server' }],
+    };
   },
 });
 
@@ -62,9 +77,16 @@ const frameGarbler = defineAdversary<number>({
     if (command.type !== 'send' || command.message.kind !== 'Bytes') return undefined;
     const [first, ...others] = command.message['chunks'] as readonly Uint8Array[];
     if (first === undefined || (count + 1) % spoilsEvery > 0) return { memory: count + 1, say: [command] };
-    const spoilt = [[flipped(first, choose(dice, 'bit', first.length)), ...others], [first, first], [noise(dice, first.length), ...others]];
+    const spoilt = [
+      [flipped(first, choose(dice, 'bit', first.length)), ...others],
+      [first, first],
+      [noise(dice, first.length), ...others],
+    ];
     const chunks = spoilt[choose(dice, 'how', spoilt.length)]!;
-    return { memory: count + 1, say: [send(command.to, { ...command.message, chunks }), { type: 'act', what: 'spoilt bytes' }] };
+    return {
+      memory: count + 1,
+      say: [send(command.to, { ...command.message, chunks }), { type: 'act', what: 'spoilt bytes' }],
+    };
   },
 });
 

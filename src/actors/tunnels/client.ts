@@ -2,8 +2,7 @@
 import { scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
-import { clientAtStart, Manager, startOf } from './manager.ts';
-import type { ClientState } from './manager.ts';
+import { clientAtStart, Manager, startOf, type ClientState } from './manager.ts';
 import { tunnelProtocol } from './protocol.ts';
 import type { EndNode, Ticket } from './step.ts';
 
@@ -15,7 +14,8 @@ function stepOf(node: EndNode<ClientState>, work: (manager: Manager) => void): v
 
 export const tunnelClient: RoleDefinition = role('tunnel-client', {
   immutable: true,
-  about: 'The end of a tunnel that chooses a route, keeps a second one warm, and moves its session when the first falls silent.',
+  about:
+    'The end of a tunnel that chooses a route, keeps a second one warm, and moves its session when the first falls silent.',
   protocol: tunnelProtocol,
   knows: ['gateway', 'tunnel-server'],
   acts: tunnelActs,
@@ -34,10 +34,11 @@ export const tunnelClient: RoleDefinition = role('tunnel-client', {
   timers: {
     wake: (node) => stepOf(node, (manager) => manager.woken()),
     tick: (node) => stepOf(node, (manager) => manager.workload?.tick()),
-    account: (node) => stepOf(node, (manager) => {
-      manager.observeAccount();
-      if (node.options.battery !== undefined) node.save('joules', manager.state.joules);
-    }),
+    account: (node) =>
+      stepOf(node, (manager) => {
+        manager.observeAccount();
+        if (node.options.battery !== undefined) node.save('joules', manager.state.joules);
+      }),
   },
   on: {
     Opened: ({ link }, node) => stepOf(node, (manager) => manager.opened(node.from, link)),
@@ -46,8 +47,10 @@ export const tunnelClient: RoleDefinition = role('tunnel-client', {
     Close: ({ link }, node) => stepOf(node, (manager) => manager.closedByRoute(node.from, link, 'closedByRoute')),
     linkDown: ({ peer, reason }, node) => stepOf(node, (manager) => manager.routeDown(peer, reason)),
     sendRefused: ({ to, reason }, node) => stepOf(node, (manager) => manager.routeDown(to, reason)),
-    vaultDone: ({ ticket, results }, node) => stepOf(node, (manager) => manager.vaultDone(ticket as Ticket, results[0]!)),
-    vaultRefused: ({ ticket, reason }, node) => stepOf(node, (manager) => manager.vaultRefused(ticket as Ticket, reason)),
+    vaultDone: ({ ticket, results }, node) =>
+      stepOf(node, (manager) => manager.vaultDone(ticket as Ticket, results[0]!)),
+    vaultRefused: ({ ticket, reason }, node) =>
+      stepOf(node, (manager) => manager.vaultRefused(ticket as Ticket, reason)),
     operation: (event, node) => stepOf(node, (manager) => manager.operate(event)),
   },
 });

@@ -1,4 +1,7 @@
-/** The role `gateway`: a simulated route. It joins each link of a client to one of its own to the server, and forwards blindly. */
+/**
+ * The role `gateway`: a simulated route. It joins each link of a client to one of its own to the server, and forwards
+ * blindly.
+ */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
@@ -38,7 +41,8 @@ export const gateway: RoleDefinition = role('gateway', {
   on: {
     Open({ link, ticket }, node) {
       const [server] = node.known['tunnel-server'];
-      if (server === undefined || otherEnd(node, node.from, link) !== undefined) return node.send(node.from, 'Refused', { link });
+      if (server === undefined || otherEnd(node, node.from, link) !== undefined)
+        return node.send(node.from, 'Refused', { link });
       if (node.state.pipes.length >= pipesMax) {
         for (const end of node.state.pipes[0]!) node.send(end.peer, 'Close', { link: end.link });
         node.set({ pipes: node.state.pipes.slice(1) });

@@ -1,28 +1,29 @@
 /**
  * A step of the client. It probes its links, ranks their routes, and moves its session. Only the client decides.
  *
- * A probe crosses a route in both directions, so it finds a silence in either, even while only the server has data. A link whose
- * probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
+ * A probe crosses a route in both directions, so it finds a silence in either, even while only the server has data. A
+ * link whose probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { microsPerSecond } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dialLink, digestOfTicket, installKeys, ticketForLink } from '../../protocols/tunnels/tunnel/acts.ts';
-import { linksWanted, rank } from '../../protocols/tunnels/tunnel/choice.ts';
-import type { Candidate, Situation } from '../../protocols/tunnels/tunnel/choice.ts';
+import { linksWanted, rank, type Candidate, type Situation } from '../../protocols/tunnels/tunnel/choice.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
-import { defaultRoute } from '../../protocols/tunnels/tunnel/options.ts';
-import type { Route, TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
-import { backOffUs, patienceUs, silenceAfterUs, unmeasured, withFailure, withRoundTrip } from '../../protocols/tunnels/tunnel/quality.ts';
-import type { Quality } from '../../protocols/tunnels/tunnel/quality.ts';
+import { defaultRoute, type Route, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import {
+  backOffUs,
+  patienceUs,
+  silenceAfterUs,
+  unmeasured,
+  withFailure,
+  withRoundTrip,
+  type Quality,
+} from '../../protocols/tunnels/tunnel/quality.ts';
 import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
-import { flowName, operateFlow, refusalOf } from './operations.ts';
-import type { InputOf, OperationEvent } from './operations.ts';
-import { newSession } from './session.ts';
-import type { Session } from './session.ts';
-import { endAtStart, linkNumber, Step } from './step.ts';
-import type { EndNode, EndState, Link } from './step.ts';
+import { flowName, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
+import { newSession, type Session } from './session.ts';
+import { endAtStart, linkNumber, Step, type EndNode, type EndState, type Link } from './step.ts';
 
 /** A round trip during which the link carried more is one under load. */
 const quietBytesMax = 8_192;
@@ -72,14 +73,30 @@ export type ClientState = EndState<ClientLink> & {
 };
 
 export const clientAtStart: ClientState = {
-  ...endAtStart, routes: [], current: null, epoch: null, route: null, staysUntil: 0, provenAt: 0, moves: 0,
-  joules: 0, chargedAt: 0, battery: 1,
+  ...endAtStart,
+  routes: [],
+  current: null,
+  epoch: null,
+  route: null,
+  staysUntil: 0,
+  provenAt: 0,
+  moves: 0,
+  joules: 0,
+  chargedAt: 0,
+  battery: 1,
 };
 
 export function startOf(options: TunnelOptions, gateways: readonly NodeId[], joules: number): Partial<ClientState> {
-  const routes = options.routes.length > 0 ? options.routes : gateways.map((name): Route => ({ ...defaultRoute, name }));
+  const routes =
+    options.routes.length > 0 ? options.routes : gateways.map((name): Route => ({ ...defaultRoute, name }));
   const fresh = { quality: unmeasured, failures: 0, idleFrom: 0, provenAt: 0, bytes: 0 };
-  return { joules, routes: routes.map((route, index) => ({ route: { ...route, address: route.address ?? gateways[index]! }, ...fresh })) };
+  return {
+    joules,
+    routes: routes.map((route, index) => ({
+      route: { ...route, address: route.address ?? gateways[index]! },
+      ...fresh,
+    })),
+  };
 }
 
 type Ranked = Candidate & { readonly index: number; readonly link: ClientLink | undefined };
@@ -106,7 +123,8 @@ export class Manager extends Step<ClientLink, ClientState> {
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-dial');
     if (refusal !== undefined) return this.node.decline(id, refusal);
-    if (name === 'tunnel-dial') return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    if (name === 'tunnel-dial')
+      return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
     if (name === 'tunnel-status') return this.answer(id, this.#status());
     if (name === 'tunnel-battery') {
       this.state.battery = (input as InputOf<typeof name>).level;
@@ -136,10 +154,18 @@ export class Manager extends Step<ClientLink, ClientState> {
   observeAccount(): void {
     const { joules, routes } = this.state;
     this.#isUnsettled = true;
-    this.node.observe('tunnel-account', { battery: this.#battery, joules, cost: this.#cost, bytes: routes.map(({ bytes }) => bytes) });
+    this.node.observe('tunnel-account', {
+      battery: this.#battery,
+      joules,
+      cost: this.#cost,
+      bytes: routes.map(({ bytes }) => bytes),
+    });
   }
 
-  /** A new session follows at once. Links that are opening may have greeted in the name of the former, so they close too. */
+  /**
+   * A new session follows at once. Links that are opening may have greeted in the name of the former, so they close
+   * too.
+   */
   override endSession(key: number, reason: string): void {
     if (key !== this.state.current) return;
     super.endSession(key, reason);
@@ -151,7 +177,11 @@ export class Manager extends Step<ClientLink, ClientState> {
     const state = super.commit();
     const isEmpty = this.options.battery !== undefined && this.#battery === 0;
     const isDone = state.current !== null && state.workload.unfinished === 0;
-    if (isEmpty) this.node.observe('tunnel-battery-empty', { policy: this.#situation.policy, seconds: this.now / microsPerSecond });
+    if (isEmpty)
+      this.node.observe('tunnel-battery-empty', {
+        policy: this.#situation.policy,
+        seconds: this.now / microsPerSecond,
+      });
     if (this.workload === undefined || !(isEmpty || isDone)) return state;
     this.observeAccount();
     this.node.finish();
@@ -161,7 +191,13 @@ export class Manager extends Step<ClientLink, ClientState> {
   protected keysInstalled(): void {
     const { policy, privacyFloor, lowBattery } = this.#situation;
     const routes = this.state.routes.map(({ route }) => route);
-    this.node.observe('tunnel-client-started', { policy, routes, privacyFloor, lowBattery, dwellUs: this.options.dwell });
+    this.node.observe('tunnel-client-started', {
+      policy,
+      routes,
+      privacyFloor,
+      lowBattery,
+      dwellUs: this.options.dwell,
+    });
     this.#beginSession();
   }
 
@@ -178,7 +214,8 @@ export class Manager extends Step<ClientLink, ClientState> {
   }
 
   protected control(link: ClientLink, record: TunnelRecord): boolean {
-    const isAwaited = link.session === null ? record.type === 'welcome' : record.type === 'echo' && link.deadline !== null;
+    const isAwaited =
+      link.session === null ? record.type === 'welcome' : record.type === 'echo' && link.deadline !== null;
     if (!isAwaited) return false;
     if (record.type === 'welcome' && record.epoch !== (this.state.epoch ??= record.epoch)) {
       this.endSession(this.state.current!, 'serverLostIt');
@@ -216,11 +253,15 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   protected settle(): void {
     if (!this.#isUnsettled || this.state.current === null) return;
-    const ranked = rank(this.state.routes.map((_, index) => this.#candidate(index)), this.#situation);
+    const ranked = rank(
+      this.state.routes.map((_, index) => this.#candidate(index)),
+      this.#situation,
+    );
     const ready = ranked.filter(({ link }) => link?.phase === 'ready');
     const wanted = linksWanted(this.#situation);
     if (ready.length > 0) this.#prefer(ready[0]!.link!);
-    for (const { link } of ready.slice(wanted)) if (link!.id !== this.#current.state.link) this.close(link!.id, 'surplus');
+    for (const { link } of ready.slice(wanted))
+      if (link!.id !== this.#current.state.link) this.close(link!.id, 'surplus');
     this.#dialBest(ranked, wanted);
     for (const link of this.links) this.#probe(link);
     const secondsLeft = ((this.options.battery?.joules ?? Infinity) - this.state.joules) / this.#watts;
@@ -232,7 +273,10 @@ export class Manager extends Step<ClientLink, ClientState> {
   }
 
   get #watts(): number {
-    return this.links.reduce((sum, { route }) => sum + this.state.routes[route]!.route.watts, this.options.battery?.idleWatts ?? 0);
+    return this.links.reduce(
+      (sum, { route }) => sum + this.state.routes[route]!.route.watts,
+      this.options.battery?.idleWatts ?? 0,
+    );
   }
 
   get #battery(): number {
@@ -271,7 +315,11 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   #fellSilent(link: ClientLink): void {
     const { route, quality, failures } = this.state.routes[link.route]!;
-    this.putLink({ ...link, phase: 'silent', deadline: this.now + patienceUs(quality, this.options.giveUpAfter, failures) });
+    this.putLink({
+      ...link,
+      phase: 'silent',
+      deadline: this.now + patienceUs(quality, this.options.giveUpAfter, failures),
+    });
     this.#changeRoute(link.route, { quality: withFailure(quality) });
     this.node.observe('tunnel-link-silent', { route: route.name });
   }
@@ -283,7 +331,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     if (active === link || (active?.phase === 'ready' && this.now < this.state.staysUntil)) return;
     const from = this.state.route === null ? undefined : this.state.routes[this.state.route];
     const failure = active === undefined ? 'closed' : 'silence';
-    const why = from === undefined ? 'first' : (active?.phase === 'ready' ? 'better' : failure);
+    const why = from === undefined ? 'first' : active?.phase === 'ready' ? 'better' : failure;
     const silentUs = why === failure ? this.now - this.state.provenAt : 0;
     const to = this.state.routes[link.route]!.route.name;
     this.node.observe('tunnel-moved', { from: from?.route.name ?? null, to, why, silentUs, battery: this.#battery });
@@ -312,12 +360,25 @@ export class Manager extends Step<ClientLink, ClientState> {
       if (link !== undefined) continue;
       const id = (this.state.serial += 1);
       this.putLink({
-        id, peer: route.address, number: linkNumber(this.node.incarnation, id), session: null, sent: 0, route: index, phase: 'dialled',
-        dialledAt: this.now, probedAt: this.now, bytesThen: 0, deadline: this.now + this.options.giveUpAfter, hadGrace: false,
+        id,
+        peer: route.address,
+        number: linkNumber(this.node.incarnation, id),
+        session: null,
+        sent: 0,
+        route: index,
+        phase: 'dialled',
+        dialledAt: this.now,
+        probedAt: this.now,
+        bytesThen: 0,
+        deadline: this.now + this.options.giveUpAfter,
+        hadGrace: false,
       });
       if (this.now - idleFrom > freshForUs) this.#changeRoute(index, { quality: unmeasured });
       this.node.observe('tunnel-link-dialled', { route: route.name });
-      this.node.vault({ what: 'ticket', about: id }, ticketForLink.call({ profile: this.options.profile, wallUs: this.node.now() }));
+      this.node.vault(
+        { what: 'ticket', about: id },
+        ticketForLink.call({ profile: this.options.profile, wallUs: this.node.now() }),
+      );
     }
   }
 
@@ -342,8 +403,14 @@ export class Manager extends Step<ClientLink, ClientState> {
       return { name: route.name, state, rttUs: quality.rttUs, failures, bytes };
     });
     return {
-      policy: this.#situation.policy, active: routes.find(({ state }) => state === 'active')?.name ?? null, routes, moves: this.state.moves,
-      flows: this.#current.flowCount, unacknowledgedBytes: this.#current.state.outbox.weight, battery: this.#battery, cost: this.#cost,
+      policy: this.#situation.policy,
+      active: routes.find(({ state }) => state === 'active')?.name ?? null,
+      routes,
+      moves: this.state.moves,
+      flows: this.#current.flowCount,
+      unacknowledgedBytes: this.#current.state.outbox.weight,
+      battery: this.#battery,
+      cost: this.#cost,
     };
   }
 }

@@ -7,7 +7,9 @@ import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const movesShownMax = 200;
 
-type Client = Pick<TunnelObserved<'tunnel-client-started'>, 'policy' | 'routes'> & { account?: TunnelObserved<'tunnel-account'> };
+type Client = Pick<TunnelObserved<'tunnel-client-started'>, 'policy' | 'routes'> & {
+  account?: TunnelObserved<'tunnel-account'>;
+};
 type Move = { at_s: number; client: string; from: string; to: string; why: string; silent_ms: number };
 
 const rounded = (value: number): number => Math.round(value * 1_000) / 1_000;
@@ -17,7 +19,8 @@ function read(): ReportReader {
   const moves: Move[] = [];
   return {
     observation({ at, node, kind, data }) {
-      if (kind === 'tunnel-client-started') clients.set(node, { ...clients.get(node), ...(data as TunnelObserved<typeof kind>) });
+      if (kind === 'tunnel-client-started')
+        clients.set(node, { ...clients.get(node), ...(data as TunnelObserved<typeof kind>) });
       const client = clients.get(node);
       if (client === undefined) return;
       const at_s = rounded(at / microsPerSecond);
@@ -28,10 +31,16 @@ function read(): ReportReader {
       moves.push({ at_s, client: node, from: from ?? '', to, why, silent_ms: Math.round(silentUs / 1_000) });
     },
     tables() {
-      const rows = [...clients].sort(([a], [b]) => compareText(a, b)).map(([client, { policy, routes, account, empty_at_s }]) => ({
-        client, policy, cost: rounded(account?.cost ?? 0), joules: rounded(account?.joules ?? 0), empty_at_s: empty_at_s ?? '',
-        bytes: routes.map(({ name }, index) => `${name} ${account?.bytes[index] ?? 0}`).join(', '),
-      }));
+      const rows = [...clients]
+        .sort(([a], [b]) => compareText(a, b))
+        .map(([client, { policy, routes, account, empty_at_s }]) => ({
+          client,
+          policy,
+          cost: rounded(account?.cost ?? 0),
+          joules: rounded(account?.joules ?? 0),
+          empty_at_s: empty_at_s ?? '',
+          bytes: routes.map(({ name }, index) => `${name} ${account?.bytes[index] ?? 0}`).join(', '),
+        }));
       return {
         tunnels: tableOf(['client', 'policy', 'cost', 'joules', 'empty_at_s', 'bytes'], rows),
         moves: tableOf(['at_s', 'client', 'from', 'to', 'why', 'silent_ms'], moves),
@@ -46,7 +55,16 @@ export const tunnelReport: ReportDefinition = {
   charts: [],
   read,
   listings: [
-    { title: 'Tunnels', lead: 'What each client has used, and the bytes of each route.', data: 'tunnels', isInSummary: true },
-    { title: 'Moves of sessions', lead: `When each session came to which route; up to ${movesShownMax} moves.`, data: 'moves' },
+    {
+      title: 'Tunnels',
+      lead: 'What each client has used, and the bytes of each route.',
+      data: 'tunnels',
+      isInSummary: true,
+    },
+    {
+      title: 'Moves of sessions',
+      lead: `When each session came to which route; up to ${movesShownMax} moves.`,
+      data: 'moves',
+    },
   ],
 };

@@ -1,25 +1,31 @@
 /**
- * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client can name
- * another's. It sends on the link that the client tells it to use.
+ * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client
+ * can name another's. It sends on the link that the client tells it to use.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { admitLink, installKeys, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
-import type { Admission } from '../../protocols/tunnels/tunnel/acts.ts';
+import {
+  admitLink,
+  installKeys,
+  scenarioKeys,
+  tunnelActs,
+  type Admission,
+} from '../../protocols/tunnels/tunnel/acts.ts';
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import type { RoleDefinition } from '../define.ts';
 import { without } from '../handlers/node.ts';
 import { role } from '../handlers/role.ts';
-import type { RoleDefinition } from '../define.ts';
-import { flowName, operateFlow, refusalOf } from './operations.ts';
-import type { InputOf, OperationEvent } from './operations.ts';
+import { flowName, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
 import { newSession } from './session.ts';
-import { endAtStart, Step } from './step.ts';
-import type { EndNode, EndState, Link, Ticket } from './step.ts';
+import { endAtStart, Step, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
 
-/** Links that have no session yet, and links of one session. Beyond each limit, the link that has been silent longest is closed. */
+/**
+ * Links that have no session yet, and links of one session. Beyond each limit, the link that has been silent longest is
+ * closed.
+ */
 const strangersMax = 64;
 const linksOfSessionMax = 16;
 
@@ -57,14 +63,18 @@ class ServerStep extends Step<ServerLink, ServerState> {
     this.putLink({ id, peer, number, session: null, sent: 0, client: null, heardAt: this.now });
     // A live caller is named SOURCE#NUMBER.
     const caller = { link: id, ticket, source: peer.split('#')[0]!, rate: this.options.ticketRate, htx: this.htx };
-    this.node.vault({ what: 'admit', about: id }, admitLink.call({ ...caller, wallUs: this.node.now(), nowUs: this.now }));
+    this.node.vault(
+      { what: 'admit', about: id },
+      admitLink.call({ ...caller, wallUs: this.node.now(), nowUs: this.now }),
+    );
   }
 
   operate(event: OperationEvent): void {
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-serve');
     if (refusal !== undefined) return this.node.decline(id, refusal);
-    if (name === 'tunnel-serve') return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    if (name === 'tunnel-serve')
+      return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
     if (name === 'tunnel-status') return this.answer(id, this.#status());
     if (name !== 'tunnel-accept') return operateFlow(this, event);
     if (this.state.accepter === null) this.state.accepter = id;
@@ -80,12 +90,14 @@ class ServerStep extends Step<ServerLink, ServerState> {
       else if (this.now - heardAt >= forgetAfter) this.close(id, 'silence');
     }
     for (const [, { session, leftAt }] of this.#guests) {
-      if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session)) this.endSession(session, 'abandoned');
+      if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session))
+        this.endSession(session, 'abandoned');
     }
   }
 
   override endSession(key: number, reason: string): void {
-    for (const [client, { session }] of this.#guests) if (session === key) this.state.guests = without(this.state.guests, client);
+    for (const [client, { session }] of this.#guests)
+      if (session === key) this.state.guests = without(this.state.guests, client);
     super.endSession(key, reason);
   }
 
@@ -125,12 +137,14 @@ class ServerStep extends Step<ServerLink, ServerState> {
 
   protected linkClosed({ client, session }: ServerLink): void {
     const guest = client === null ? undefined : this.state.guests[client];
-    if (guest?.session === session) this.state.guests = { ...this.state.guests, [client!]: { ...guest, leftAt: this.now } };
+    if (guest?.session === session)
+      this.state.guests = { ...this.state.guests, [client!]: { ...guest, leftAt: this.now } };
   }
 
   protected settle(): void {
     const guests = this.#guests;
-    if (guests.length > 0 || this.links.length > 0) this.wakeBy(this.now + Math.min(this.options.giveUpAfter, this.options.forgetAfter));
+    if (guests.length > 0 || this.links.length > 0)
+      this.wakeBy(this.now + Math.min(this.options.giveUpAfter, this.options.forgetAfter));
     for (const [client, { session: key }] of guests) {
       while ((this.state.accepter !== null || this.workload !== undefined) && this.peek(key).unaccepted.length > 0) {
         const session = this.session(key)!;
@@ -159,7 +173,10 @@ class ServerStep extends Step<ServerLink, ServerState> {
       if (this.#guests.length >= this.options.sessionsMax) return this.expel(link.id, 'tooManySessions');
       const session = (this.state.serial += 1);
       this.state.sessions = { ...this.state.sessions, [session]: newSession(session, name) };
-      this.state.guests = { ...this.state.guests, [client]: { session, epoch: this.freshName(), founder: link.id, leftAt: this.now } };
+      this.state.guests = {
+        ...this.state.guests,
+        [client]: { session, epoch: this.freshName(), founder: link.id, leftAt: this.now },
+      };
     }
     const { session, epoch } = this.state.guests[client]!;
     this.putLink({ ...link, session, heardAt: this.now });

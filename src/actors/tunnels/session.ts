@@ -1,10 +1,15 @@
-/** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
-import { keepContent } from '../../protocols/tunnels/tunnel/acts.ts';
-import type { Content } from '../../protocols/tunnels/tunnel/acts.ts';
-import { acknowledge, emptyOutbox, flowWindow, weightOf, withPiece } from '../../protocols/tunnels/tunnel/delivery.ts';
-import type { Outbox } from '../../protocols/tunnels/tunnel/delivery.ts';
-import type { DataPiece, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import { privateHandle } from '../../kernel/vault.ts';
+/** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
+import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';
+import {
+  acknowledge,
+  emptyOutbox,
+  flowWindow,
+  weightOf,
+  withPiece,
+  type Outbox,
+} from '../../protocols/tunnels/tunnel/delivery.ts';
+import type { DataPiece, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import { without } from '../handlers/node.ts';
 import type { Step } from './step.ts';
 
@@ -42,10 +47,28 @@ export type SessionState = {
   unaccepted: readonly number[];
 };
 
-export const newSession = (key: number, name: string): SessionState =>
-  ({ key, name, link: null, turn: 0, outbox: emptyOutbox, expected: 0, flows: {}, lastFlow: 0, lastWriter: 0, unaccepted: [] });
+export const newSession = (key: number, name: string): SessionState => ({
+  key,
+  name,
+  link: null,
+  turn: 0,
+  outbox: emptyOutbox,
+  expected: 0,
+  flows: {},
+  lastFlow: 0,
+  lastWriter: 0,
+  unaccepted: [],
+});
 
-const newFlow: Flow = { credit: flowWindow, unread: [], owed: 0, hasEnded: false, peer: 'writing', reader: null, writer: null };
+const newFlow: Flow = {
+  credit: flowWindow,
+  unread: [],
+  owed: 0,
+  hasEnded: false,
+  peer: 'writing',
+  reader: null,
+  writer: null,
+};
 
 export class Session {
   readonly state: SessionState;
@@ -111,7 +134,8 @@ export class Session {
   take(piece: Piece, mayOpen: boolean): string | undefined {
     const isNext = piece.seq === this.state.expected;
     const flow = this.state.flows[piece.flow];
-    const breach = piece.seq > this.state.expected ? 'gapInSession' : (isNext ? this.#breachOf(piece, flow, mayOpen) : undefined);
+    const breach =
+      piece.seq > this.state.expected ? 'gapInSession' : isNext ? this.#breachOf(piece, flow, mayOpen) : undefined;
     if (!isNext || breach !== undefined || flow === undefined) this.#step.forget([piece]);
     if (!isNext || breach !== undefined) return breach;
     this.state.expected += 1;
@@ -130,7 +154,12 @@ export class Session {
       this.#step.forget(flow.unread);
       const returnsCredit = !ended && flow.owed >= flowWindow / 4;
       if (returnsCredit) this.#put({ type: 'credit', ...this.#place(number), weight: flow.owed });
-      this.#change(number, { reader: null, unread: [], owed: returnsCredit ? 0 : flow.owed, peer: ended ? 'endRead' : 'writing' });
+      this.#change(number, {
+        reader: null,
+        unread: [],
+        owed: returnsCredit ? 0 : flow.owed,
+        peer: ended ? 'endRead' : 'writing',
+      });
     }
   }
 
@@ -161,7 +190,8 @@ export class Session {
   }
 
   #apply(piece: Piece, flow: Flow): void {
-    if (piece.type === 'data') this.#change(piece.flow, { unread: [...flow.unread, piece], owed: flow.owed + weightOf(piece.bytes) });
+    if (piece.type === 'data')
+      this.#change(piece.flow, { unread: [...flow.unread, piece], owed: flow.owed + weightOf(piece.bytes) });
     if (piece.type === 'end') this.#change(piece.flow, { peer: 'ended' });
     if (piece.type === 'reset') this.#drop(piece.flow, 'flowReset');
     if (piece.type !== 'credit') return;

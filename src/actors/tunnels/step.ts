@@ -1,21 +1,26 @@
-/** One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is over. */
+/**
+ * One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is
+ * over.
+ */
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { dropLink, receiveBytes, sendRecords } from '../../protocols/tunnels/tunnel/acts.ts';
-import type { Exchange, HtxChoice } from '../../protocols/tunnels/tunnel/acts.ts';
+import {
+  dropLink,
+  receiveBytes,
+  sendRecords,
+  type Exchange,
+  type HtxChoice,
+} from '../../protocols/tunnels/tunnel/acts.ts';
 import { duePieces, outboxWeightMax } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
-import { without } from '../handlers/node.ts';
-import type { RoleNode } from '../handlers/node.ts';
-import { Session } from './session.ts';
-import type { SessionState } from './session.ts';
-import { Workload } from './workload.ts';
-import type { WorkloadState } from './workload.ts';
+import { without, type RoleNode } from '../handlers/node.ts';
+import { Session, type SessionState } from './session.ts';
+import { Workload, type WorkloadState } from './workload.ts';
 
 export type Link = {
   /** Numbers it at this end, in the order of opening. */
@@ -40,7 +45,14 @@ export type EndState<L extends Link> = {
   workload: WorkloadState;
 };
 
-export const endAtStart = { hasKeys: false, serial: 0, links: {}, sessions: {}, wakeAt: null, workload: { flows: {}, unfinished: 0 } };
+export const endAtStart = {
+  hasKeys: false,
+  serial: 0,
+  links: {},
+  sessions: {},
+  wakeAt: null,
+  workload: { flows: {}, unfinished: 0 },
+};
 
 /** Says what a vault command was for. `about` is a link or a session. */
 export type Ticket =
@@ -49,14 +61,23 @@ export type Ticket =
   | { readonly what: 'digests'; readonly session: string; readonly flow: number; readonly ended: boolean };
 
 type AnyEnd = RoleNode<{
-  messages: typeof routeMessages; observations: typeof tunnelObservations; options: TunnelOptions;
-  state: object; disk: object; known: never; timer: 'wake';
+  messages: typeof routeMessages;
+  observations: typeof tunnelObservations;
+  options: TunnelOptions;
+  state: object;
+  disk: object;
+  known: never;
+  timer: 'wake';
 }>;
 
-export type EndNode<State = unknown> = Omit<AnyEnd, 'state' | 'set' | 'save'> & { readonly state: State; set(state: State): void };
+export type EndNode<State = unknown> = Omit<AnyEnd, 'state' | 'set' | 'save'> & {
+  readonly state: State;
+  set(state: State): void;
+};
 
 /** The number of a link in messages. No restart repeats one. */
-export const linkNumber = (incarnation: number, serial: number): number => (incarnation % 0x10_0000) * 0x1_0000_0000 + serial;
+export const linkNumber = (incarnation: number, serial: number): number =>
+  (incarnation % 0x10_0000) * 0x1_0000_0000 + serial;
 
 export abstract class Step<L extends Link = Link, State extends EndState<L> = EndState<L>> {
   readonly node: EndNode;
@@ -102,12 +123,17 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
 
   protected get htx(): HtxChoice {
     const { profile, keyUpdate } = this.options;
-    return { profile, settings: { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every } };
+    return {
+      profile,
+      settings: { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every },
+    };
   }
 
   /** Differs from those of other starts. It need not be secret, because a session belongs to its client's key. */
   protected freshName(): string {
-    return [this.node.now(), this.node.random() * 0x1000_0000_0000].map((part) => Math.floor(Math.abs(part)).toString(36)).join('-');
+    return [this.node.now(), this.node.random() * 0x1000_0000_0000]
+      .map((part) => Math.floor(Math.abs(part)).toString(36))
+      .join('-');
   }
 
   endSession(key: number, reason: string): void {
@@ -193,8 +219,14 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
   received(peer: NodeId, number: number, chunks: readonly Uint8Array[]): void {
     const link = this.linkOf(peer, number);
     if (link === undefined) return;
-    this.carried(link, chunks.reduce((sum, { length }) => sum + length, 0));
-    this.node.vault({ what: 'exchange', about: link.id }, receiveBytes.call({ link: link.id, nowUs: this.now, chunks }));
+    this.carried(
+      link,
+      chunks.reduce((sum, { length }) => sum + length, 0),
+    );
+    this.node.vault(
+      { what: 'exchange', about: link.id },
+      receiveBytes.call({ link: link.id, nowUs: this.now, chunks }),
+    );
   }
 
   vaultDone(ticket: Ticket, result: Value): void {
@@ -213,14 +245,18 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     if (ticket.what === 'keys' && ticket.operation !== null) return this.node.decline(ticket.operation, reason);
     if (!('about' in ticket)) return this.refuse(reason);
     if (ticket.what === 'keep') return this.endSession(ticket.about, reason);
-    if (ticket.about in this.state.links) this.expel(ticket.about, reason, ticket.what === 'admit' ? 'Refused' : 'Close');
+    if (ticket.about in this.state.links)
+      this.expel(ticket.about, reason, ticket.what === 'admit' ? 'Refused' : 'Close');
   }
 
   #exchanged(id: number, { output, peerKey, records, failure }: Exchange): void {
     const link = this.state.links[id];
     if (link === undefined) return this.forget(records);
     for (const chunks of output) this.node.send(link.peer, 'Bytes', { link: link.number, chunks });
-    this.carried(link, output.flat().reduce((sum, { length }) => sum + length, 0));
+    this.carried(
+      link,
+      output.flat().reduce((sum, { length }) => sum + length, 0),
+    );
     if (peerKey !== null) this.handshakeDone(this.state.links[id]!, peerKey);
     const flows = new Set<number>();
     for (const record of records) {
@@ -262,7 +298,8 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       if (!(link in this.state.links)) continue;
       this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
     }
-    if (this.#erased.length > 0) this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
+    if (this.#erased.length > 0)
+      this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
     return this.state;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The owner of a simulated end. It writes numbered messages to each flow and reads what arrives, by the calls that serve a live owner.
- * The server ends a flow only after the client has, so a client that reads the end knows that both directions are complete.
+ * The owner of a simulated end. It writes numbered messages to each flow and reads what arrives, by the calls that
+ * serve a live owner. The server ends a flow only after the client has, so a client that reads the end knows that both
+ * directions are complete.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
@@ -63,7 +64,9 @@ export class Workload {
       const place = { session: job.session, flow: job.flow, writer: side };
       if (job.written < options.workload.messages) {
         const { bytes } = options.workload;
-        const content = utf8.encode(`${job.written} ${side} ${job.flow} ${job.session} `.padEnd(bytes, '.').slice(0, bytes));
+        const content = utf8.encode(
+          `${job.written} ${side} ${job.flow} ${job.session} `.padEnd(bytes, '.').slice(0, bytes),
+        );
         node.observe('tunnel-written', { ...place, content: digestOf(content) });
         this.#put({ ...job, written: job.written + 1, writing: 'waiting' });
         session.write(job.flow, { id: `write ${name}`, content, bytes });
@@ -94,7 +97,10 @@ export class Workload {
     if (what === 'write') this.#put({ ...job, writing: 'ready' });
     if (what !== 'read') return;
     const { contents, ended } = result as { readonly contents: readonly PrivateRef[]; readonly ended: boolean };
-    this.#step.node.vault({ what: 'digests', session: job.session, flow: job.flow, ended }, digestContents.call({ contents }));
+    this.#step.node.vault(
+      { what: 'digests', session: job.session, flow: job.flow, ended },
+      digestContents.call({ contents }),
+    );
     this.#put({ ...job, reading: ended ? 'ended' : 'ready' });
   }
 
@@ -106,7 +112,8 @@ export class Workload {
   digested({ session, flow, ended }: Extract<Ticket, { what: 'digests' }>, digests: readonly string[]): void {
     const { node, side, state } = this.#step;
     const writer = side === 'client' ? 'server' : 'client';
-    for (const content of ended ? [...digests, 'end'] : digests) node.observe('tunnel-read', { session, flow, writer, content });
+    for (const content of ended ? [...digests, 'end'] : digests)
+      node.observe('tunnel-read', { session, flow, writer, content });
     if (!ended || side === 'server') return;
     state.workload = { ...state.workload, unfinished: state.workload.unfinished - 1 };
     if (state.workload.unfinished === 0) node.observe('tunnel-workload-done');
@@ -116,13 +123,20 @@ export class Workload {
     const unread = Object.values(flows).map((flow) => flow.unread.reduce((sum, { bytes }) => sum + weightOf(bytes), 0));
     const unacknowledged = outbox.pieces.reduce((sum, piece) => sum + (piece.type === 'data' ? piece.bytes : 0), 0);
     const { node, options } = this.#step;
-    node.observe('tunnel-held', { unacknowledged, unacknowledgedMax: options.buffer, mostUnread: Math.max(0, ...unread) });
+    node.observe('tunnel-held', {
+      unacknowledged,
+      unacknowledgedMax: options.buffer,
+      mostUnread: Math.max(0, ...unread),
+    });
   }
 
   #put(job: Job): void {
     const { state } = this.#step;
     const name = flowName(job.key, job.flow);
     const isOver = job.writing === 'ended' && job.reading === 'ended';
-    state.workload = { ...state.workload, flows: isOver ? without(state.workload.flows, name) : { ...state.workload.flows, [name]: job } };
+    state.workload = {
+      ...state.workload,
+      flows: isOver ? without(state.workload.flows, name) : { ...state.workload.flows, [name]: job },
+    };
   }
 }

@@ -1,16 +1,14 @@
+import type { PropertyVerdict } from '../../checker/model-check.ts';
 /**
  * How a check ended, as data: what `--json` prints and check.json holds.
  *
- * Each step of a path is described by the parts of the state that it changed. Nothing here decides anything; verdicts come from
- * checker/model-check.
+ * Each step of a path is described by the parts of the state that it changed. Nothing here decides anything; verdicts
+ * come from checker/model-check.
  */
 import type { Model, ModelPath } from '../../checker/model.ts';
-import type { PropertyVerdict } from '../../checker/model-check.ts';
-import { changesBetween, describeState, pathText } from '../../checker/path.ts';
-import type { Change } from '../../checker/path.ts';
+import { changesBetween, describeState, pathText, type Change } from '../../checker/path.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
-import { messageOf } from './conduct.ts';
-import type { CheckRequest, DoneCheck } from './conduct.ts';
+import { messageOf, type CheckRequest, type DoneCheck } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';
 
 export type CheckClass = 'pass' | 'fail' | 'bounded' | 'crash' | 'interrupted' | 'invalid';
@@ -73,7 +71,10 @@ export interface CheckedFile {
  * that gives other results then, has crashed.
  */
 export function summarizeCheck(
-  loaded: LoadedModel, request: CheckRequest, done: DoneCheck, of: CheckedFile,
+  loaded: LoadedModel,
+  request: CheckRequest,
+  done: DoneCheck,
+  of: CheckedFile,
 ): CheckSummary {
   const counted = countsOf(loaded, request, done);
   try {
@@ -85,7 +86,9 @@ export function summarizeCheck(
 }
 
 function countsOf(
-  { model, values }: LoadedModel, { order, options }: CheckRequest, { check, wallSeconds }: DoneCheck,
+  { model, values }: LoadedModel,
+  { order, options }: CheckRequest,
+  { check, wallSeconds }: DoneCheck,
 ): Omit<CheckSummary, 'check' | 'properties' | 'crash'> {
   const { visited, generated, depth, terminal } = check.exploration;
   return {
@@ -107,26 +110,51 @@ function countsOf(
 }
 
 function findingsOf(
-  { model }: LoadedModel, { check, wasInterrupted }: DoneCheck, of: CheckedFile,
+  { model }: LoadedModel,
+  { check, wasInterrupted }: DoneCheck,
+  of: CheckedFile,
 ): Pick<CheckSummary, 'check' | 'properties' | 'crash'> {
   const outcome = check.outcome();
   const { crash } = check;
   const tell = (path: ModelPath<unknown, unknown> | null): ToldPath | null =>
-    (path === null ? null : tellPath(model, path, of));
+    path === null ? null : tellPath(model, path, of);
   return {
     check: crash !== null ? 'crash' : wasInterrupted && outcome !== 'fail' ? 'interrupted' : outcome,
-    properties: check.verdicts().map(({ property, kind, verdict, because, path, circleFrom }) => (
-      { name: property, kind, verdict, because, path: tell(path), circleFrom })),
+    properties: check.verdicts().map(({ property, kind, verdict, because, path, circleFrom }) => ({
+      name: property,
+      kind,
+      verdict,
+      because,
+      path: tell(path),
+      circleFrom,
+    })),
     crash: crash === null ? null : { message: messageOf(crash.error), path: tell(crash.path) },
   };
 }
 
 /** The summary of a check that could not begin. */
 export function invalidCheck(model: string, request: CheckRequest, messages: readonly string[]): CheckSummary {
-  const { order, options: { symmetry, reduction } } = request;
+  const {
+    order,
+    options: { symmetry, reduction },
+  } = request;
   return {
-    check: 'invalid', model, parameters: {}, order, symmetry, reduction, unique: 0, states: 0, depth: 0, terminal: 0,
-    pairs: 0, tableBytes: 0, wallSeconds: 0, properties: [], crash: null, messages,
+    check: 'invalid',
+    model,
+    parameters: {},
+    order,
+    symmetry,
+    reduction,
+    unique: 0,
+    states: 0,
+    depth: 0,
+    terminal: 0,
+    pairs: 0,
+    tableBytes: 0,
+    wallSeconds: 0,
+    properties: [],
+    crash: null,
+    messages,
   };
 }
 
@@ -136,8 +164,10 @@ export function tellPath(model: Model<unknown, unknown>, path: ModelPath<unknown
   return {
     numbers: pathText(path),
     first: describeState(model, path.first),
-    steps: path.steps.map(({ action, state }, index) => (
-      { action: model.actionText(action), changes: changesBetween(model, before[index], state) })),
+    steps: path.steps.map(({ action, state }, index) => ({
+      action: model.actionText(action),
+      changes: changesBetween(model, before[index], state),
+    })),
     replay: runLine(of, ['--path', pathText(path)]),
   };
 }

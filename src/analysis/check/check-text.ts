@@ -1,8 +1,8 @@
+import type { Change } from '../../checker/path.ts';
 /**
  * A check as text: a line for each property, the path to each failure, and the last line.
  */
 import { printable, truncated } from '../../kernel/plain-words.ts';
-import type { Change } from '../../checker/path.ts';
 import type { CheckSummary, PropertySummary, ToldPath } from './check-summary.ts';
 
 /** `check=pass model=two-phase-commit unique=288 states=1146 depth=10 wall=0.012` */
@@ -36,11 +36,7 @@ function stepsText(path: ToldPath): string {
 }
 
 function counterexample({ name, circleFrom }: PropertySummary, path: ToldPath): readonly string[] {
-  return [
-    `How "${name}" fails:`,
-    ...pathLines(path, circleFrom),
-    `  again: ${path.replay}`,
-  ];
+  return [`How "${name}" fails:`, ...pathLines(path, circleFrom), `  again: ${path.replay}`];
 }
 
 function crashLines({ message, path }: NonNullable<CheckSummary['crash']>): readonly string[] {
@@ -65,7 +61,8 @@ export function pathLines(path: ToldPath, circleFrom: number | null): readonly s
     const parts = changes.length === 0 ? ['nothing changes'] : changes.map(changeText);
     return stepLines(String(index + 1).padStart(width), `${action}  → `, parts);
   });
-  const cycle = circleFrom === null ? [] : [`  ${' '.repeat(width)}  the steps after step ${circleFrom} repeat forever`];
+  const cycle =
+    circleFrom === null ? [] : [`  ${' '.repeat(width)}  the steps after step ${circleFrom} repeat forever`];
   return [...stepLines('0'.padStart(width), '', first), ...steps, ...cycle];
 }
 
@@ -80,7 +77,9 @@ function stepLines(number: string, title: string, parts: readonly string[]): rea
 
 function changeText({ part, before, after }: Change): string {
   if (before === '') return `${part}: ${shortened(after)}`;
-  return after === '' ? `${part}: gone (was ${shortened(before)})` : `${part}: ${shortened(before)} → ${shortened(after)}`;
+  return after === ''
+    ? `${part}: gone (was ${shortened(before)})`
+    : `${part}: ${shortened(before)} → ${shortened(after)}`;
 }
 
 function shortened(text: string): string {

@@ -1,12 +1,12 @@
 /**
  * Runs a check in slices, and checks the clock and the abort signal between them.
  *
- * A symmetry or reduction is first tested on samples, because a wrong one makes the checker report that a violated property holds.
- * The caller supplies the clock, the signal and the progress callback.
+ * A symmetry or reduction is first tested on samples, because a wrong one makes the checker report that a violated
+ * property holds. The caller supplies the clock, the signal and the progress callback.
  */
 import type { ExplorationOptions } from '../../checker/exploration.ts';
-import type { Model } from '../../checker/model.ts';
 import { ModelCheck } from '../../checker/model-check.ts';
+import type { Model } from '../../checker/model.ts';
 import { reductionMistake } from '../../checker/reduction-check.ts';
 import { refusalsOf } from '../../checker/refusals.ts';
 import { symmetryMistake } from '../../checker/symmetry-check.ts';
@@ -53,7 +53,9 @@ const sample = { walks: 20, stepsMax: 40, seed: 1 };
 
 /** Checks a model, or says why it cannot be checked in this way. */
 export async function conductCheck(
-  model: Model<unknown, unknown>, { order, options }: CheckRequest, { signal, nowMs, onProgress }: CheckPorts,
+  model: Model<unknown, unknown>,
+  { order, options }: CheckRequest,
+  { signal, nowMs, onProgress }: CheckPorts,
 ): Promise<Conducted> {
   const hasDepthMax = options.depthMax !== Number.POSITIVE_INFINITY;
   const messages = refusalsOf(model, { order, symmetry: options.symmetry, reduction: options.reduction, hasDepthMax });
@@ -78,7 +80,9 @@ export async function conductCheck(
 
 /** Creates the check, or returns an error message if the model throws before the check begins. */
 function begin(
-  model: Model<unknown, unknown>, order: 'bfs' | 'dfs', options: ExplorationOptions,
+  model: Model<unknown, unknown>,
+  order: 'bfs' | 'dfs',
+  options: ExplorationOptions,
 ): ModelCheck<unknown, unknown> | string {
   try {
     return new ModelCheck(model, order, options);
@@ -96,7 +100,8 @@ export function messageOf(error: unknown): string {
 }
 
 /** Whether an exploration meets this exception too. */
-const isExplored = ({ cause, message }: UserMistake): boolean => cause !== undefined && !message.startsWith('`renamed`');
+const isExplored = ({ cause, message }: UserMistake): boolean =>
+  cause !== undefined && !message.startsWith('`renamed`');
 
 /** Errors that sampling finds in the requested symmetry and reduction. */
 function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: ExplorationOptions): readonly string[] {

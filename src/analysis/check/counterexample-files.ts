@@ -1,12 +1,12 @@
 /**
- * The output files of a check: its summary, and each counterexample as text and, if the model supports it, as a scenario that
- * `orrery run` replays.
+ * The output files of a check: its summary, and each counterexample as text and, if the model supports it, as a
+ * scenario that `orrery run` replays.
  */
 import { join, relative, resolve, sep } from 'node:path';
 import type { ModelCheck } from '../../checker/model-check.ts';
 import type { Model } from '../../checker/model.ts';
-import { pathLines } from './check-text.ts';
 import type { CheckedFile, CheckSummary } from './check-summary.ts';
+import { pathLines } from './check-text.ts';
 
 export interface CheckFiles {
   /** Names relative to the folder, with their contents. */
@@ -48,7 +48,13 @@ export function filesOfCheck(
 
 /** Converts a property name to a folder name. */
 function fileNameOf(property: string): string {
-  return property.toLowerCase().replaceAll(/[^a-z0-9]+/gu, '-').replaceAll(/^-+|-+$/gu, '').slice(0, 60) || 'property';
+  return (
+    property
+      .toLowerCase()
+      .replaceAll(/[^a-z0-9]+/gu, '-')
+      .replaceAll(/^-+|-+$/gu, '')
+      .slice(0, 60) || 'property'
+  );
 }
 
 /** How a file in `folder` imports the model's file. */

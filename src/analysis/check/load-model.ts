@@ -1,14 +1,14 @@
 /**
  * A model from a user's file, built with its parameters.
  *
- * The file's default export comes from `defineModel`. Errors in the file or in a parameter are returned as messages, not thrown.
+ * The file's default export comes from `defineModel`. Errors in the file or in a parameter are returned as messages,
+ * not thrown.
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { defaultsOf, type ModelDefinition, type Parameter, type ParameterValues } from '../../checker/model-file.ts';
 import type { Model } from '../../checker/model.ts';
-import { defaultsOf } from '../../checker/model-file.ts';
-import type { ModelDefinition, Parameter, ParameterValues } from '../../checker/model-file.ts';
 import { printable, shellWord } from '../../kernel/plain-words.ts';
 import { labelUserLogs } from '../../platform/user-logs.ts';
 import { findMovedModules } from '../../scenario/moved-modules.ts';
@@ -29,7 +29,8 @@ export type ModelLoaded =
 export async function loadModel(file: string, sets: readonly string[]): Promise<ModelLoaded> {
   labelUserLogs();
   const definition = await importDefinition(file);
-  if (typeof definition === 'string') return { kind: 'refused', name: '-', messages: [printable(`${file} ${definition}`)] };
+  if (typeof definition === 'string')
+    return { kind: 'refused', name: '-', messages: [printable(`${file} ${definition}`)] };
   const values = defaultsOf(definition.parameters);
   const messages = sets.flatMap((set) => setValue(definition.parameters, values, set)).map(printable);
   if (messages.length > 0) return { kind: 'refused', name: definition.name, messages };
@@ -44,7 +45,9 @@ export async function loadModel(file: string, sets: readonly string[]): Promise<
 
 /** `managers=5 faults=true`; empty without parameters. */
 export function valuesText(values: LoadedModel['values']): string {
-  return Object.entries(values).map(([name, value]) => `${name}=${String(value)}`).join(' ');
+  return Object.entries(values)
+    .map(([name, value]) => `${name}=${String(value)}`)
+    .join(' ');
 }
 
 /** The definition of a file, or what is wrong with the file, as the end of a sentence. */
@@ -53,7 +56,8 @@ async function importDefinition(file: string): Promise<ModelDefinition | string>
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return 'does not exist';
   if (!found.isFile()) return 'is not a file: name the file that exports the model';
-  if (/\.ya?ml$/iu.test(file)) return `is not a model (a source file); a scenario is run by \`orrery run ${shellWord(file)}\``;
+  if (/\.ya?ml$/iu.test(file))
+    return `is not a model (a source file); a scenario is run by \`orrery run ${shellWord(file)}\``;
   let module: { readonly default?: unknown };
   try {
     findMovedModules();
@@ -74,7 +78,9 @@ function firstLine(error: unknown): string {
 
 /** Puts one `NAME=VALUE` into the values; returns what is wrong with it. */
 function setValue(
-  parameters: ModelDefinition['parameters'], values: Record<string, number | boolean | string>, set: string,
+  parameters: ModelDefinition['parameters'],
+  values: Record<string, number | boolean | string>,
+  set: string,
 ): readonly string[] {
   const equals = set.indexOf('=');
   if (equals < 1) return [`--set ${set}: expected NAME=VALUE`];

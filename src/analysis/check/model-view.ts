@@ -3,14 +3,10 @@
  * the result of each property.
  */
 import type { Model, ModelPath, ModelStep } from '../../checker/model.ts';
-import { changesBetween, describeState, followPath, lastStateOf, pathText } from '../../checker/path.ts';
-import type { Change } from '../../checker/path.ts';
-import { judgePath } from '../../checker/path-verdicts.ts';
-import type { PathVerdict } from '../../checker/path-verdicts.ts';
-import { runLine } from './check-summary.ts';
-import type { CheckedFile } from './check-summary.ts';
-import { valuesText } from './load-model.ts';
-import type { LoadedModel } from './load-model.ts';
+import { judgePath, type PathVerdict } from '../../checker/path-verdicts.ts';
+import { changesBetween, describeState, followPath, lastStateOf, pathText, type Change } from '../../checker/path.ts';
+import { runLine, type CheckedFile } from './check-summary.ts';
+import { valuesText, type LoadedModel } from './load-model.ts';
 
 export interface ModelView {
   readonly model: string;
@@ -52,7 +48,9 @@ export function firstStatesOf({ model }: LoadedModel): readonly FirstState[] {
 
 /** The view of the state at the end of a path, or why there is no such path. */
 export function viewModel(
-  { model, values }: LoadedModel, numbers: readonly number[], of: CheckedFile,
+  { model, values }: LoadedModel,
+  numbers: readonly number[],
+  of: CheckedFile,
 ): ModelView | { readonly refused: string } {
   const path = followPath(model, numbers);
   if ('refused' in path) return path;
@@ -68,12 +66,19 @@ export function viewModel(
     numbers: text,
     way: wayOf(model, path),
     parts: [
-      ...Object.entries(describeState(model, state)).map(([part, words]) => (
-        { part, text: words, before: isThere(part) ? changes.find((change) => change.part === part)!.before : null })),
-      ...changes.filter((change) => change.after === '').map(({ part, before: was }) => ({ part, text: '', before: was })),
+      ...Object.entries(describeState(model, state)).map(([part, words]) => ({
+        part,
+        text: words,
+        before: isThere(part) ? changes.find((change) => change.part === part)!.before : null,
+      })),
+      ...changes
+        .filter((change) => change.after === '')
+        .map(({ part, before: was }) => ({ part, text: '', before: was })),
     ],
-    properties: judgePath(model, path).map((verdict, index) => (
-      { ...verdict, holdsHere: model.properties[index]!.holds(state) })),
+    properties: judgePath(model, path).map((verdict, index) => ({
+      ...verdict,
+      holdsHere: model.properties[index]!.holds(state),
+    })),
     actions: model.actions(state).map((action, index) => possibleAction(model, state, action, `${text}/${index}`)),
     replay: runLine(of, ['--path', text]),
   };
@@ -86,13 +91,18 @@ function wayOf(model: Model<unknown, unknown>, { firstIndex, steps }: ModelPath<
 }
 
 function nextOnWay(
-  model: Model<unknown, unknown>, { action, actionIndex }: ModelStep<unknown, unknown>, before: string,
+  model: Model<unknown, unknown>,
+  { action, actionIndex }: ModelStep<unknown, unknown>,
+  before: string,
 ): ModelView['way'][number] {
   return { text: model.actionText(action), numbers: `${before}/${actionIndex}` };
 }
 
 function possibleAction(
-  model: Model<unknown, unknown>, state: unknown, action: unknown, numbers: string,
+  model: Model<unknown, unknown>,
+  state: unknown,
+  action: unknown,
+  numbers: string,
 ): PossibleAction {
   const text = model.actionText(action);
   const next = model.next(state, action);

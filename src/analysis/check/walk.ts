@@ -4,12 +4,10 @@
  * A walk proves nothing; it serves to explore a model or to replay a counterexample.
  */
 import type { ModelPath } from '../../checker/model.ts';
+import { judgePath, type PathVerdict } from '../../checker/path-verdicts.ts';
 import { followPath, pathNumbers } from '../../checker/path.ts';
-import { judgePath } from '../../checker/path-verdicts.ts';
-import type { PathVerdict } from '../../checker/path-verdicts.ts';
 import { randomWalk } from '../../checker/random-walk.ts';
-import { runLine, tellPath } from './check-summary.ts';
-import type { CheckedFile, ToldPath } from './check-summary.ts';
+import { runLine, tellPath, type CheckedFile, type ToldPath } from './check-summary.ts';
 import { messageOf } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';
 
@@ -33,12 +31,18 @@ export interface WalkSummary {
 /** Walks and judges. What the model throws becomes the verdict `crash`. */
 export function walkModel({ model, values }: LoadedModel, request: WalkRequest, of: CheckedFile): WalkSummary {
   const { seed } = request;
-  const flags = request.kind === 'path'
-    ? ['--path', request.numbers]
-    : ['--seed', String(seed), '--steps', String(request.stepsMax)];
+  const flags =
+    request.kind === 'path'
+      ? ['--path', request.numbers]
+      : ['--seed', String(seed), '--steps', String(request.stepsMax)];
   const known = { model: model.name, parameters: values, seed, replay: runLine(of, flags) };
-  const without = (verdict: WalkSummary['verdict'], message: string): WalkSummary => (
-    { ...known, verdict, path: null, properties: [], messages: [message] });
+  const without = (verdict: WalkSummary['verdict'], message: string): WalkSummary => ({
+    ...known,
+    verdict,
+    path: null,
+    properties: [],
+    messages: [message],
+  });
   try {
     const path = pathOf(model, request);
     if (typeof path === 'string') return without('invalid', path);

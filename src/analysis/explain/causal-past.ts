@@ -1,16 +1,17 @@
 /**
  * The causal past of some steps: all steps that happened before them.
  *
- * Happened-before is Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed System", CACM 21(7), 1978): the
- * steps of one incarnation of a node are ordered, and a send precedes its receipt. Here, also, arming a timer precedes its firing, a
- * request precedes its response, and the end of an incarnation precedes the start of the next, which reads the same disk.
+ * Happened-before is Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed System", CACM
+ * 21(7), 1978): the steps of one incarnation of a node are ordered, and a send precedes its receipt. Here, also, arming
+ * a timer precedes its firing, a request precedes its response, and the end of an incarnation precedes the start of the
+ * next, which reads the same disk.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Step, StepLog } from './step-log.ts';
 
 /**
- * A causal past that contains a step contains all earlier steps of that node. So, like a vector clock, it is described by one step
- * per node.
+ * A causal past that contains a step contains all earlier steps of that node. So, like a vector clock, it is described
+ * by one step per node.
  */
 export interface CausalPast {
   /** The sequence number of each node's last step in the past. */
@@ -37,7 +38,10 @@ export function causalPast(log: StepLog, from: Iterable<number>): CausalPast {
   return { lastSteps, size: size + earlier };
 }
 
-/** The chain of direct causes of a step, nearest first and without the step itself, at most `depth` long; looked up as it is read. */
+/**
+ * The chain of direct causes of a step, nearest first and without the step itself, at most `depth` long; looked up as
+ * it is read.
+ */
 export function* directCauses(log: StepLog, of: Step, depth: number): Generator<Step, void, undefined> {
   let step = of;
   for (let place = 0; place < depth; place += 1) {

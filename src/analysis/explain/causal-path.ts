@@ -1,4 +1,6 @@
-/** The events of an explanation after which random draws may be reseeded: its steps and the faults among them, in order. */
+/**
+ * The events of an explanation after which random draws may be reseeded: its steps and the faults among them, in order.
+ */
 import type { Explanation } from './explain.ts';
 import type { PathEvent } from './inevitable.ts';
 import { givenWords } from './step-words.ts';

@@ -1,31 +1,32 @@
 /**
  * Selects the relevant steps of a failure's causal past.
  *
- * The past of any late event is nearly the whole run, since every heartbeat adds its sender's whole past. The slice keeps only:
- * - *facts*: the steps that the finding names; if something failed to happen, the last progress and the last actions of waiting
- *   nodes.
- * - *chain*: the direct causes back from a fact (sending a message, arming a timer, requesting a save or task, the previous
- *   incarnation), until `depth` consecutive causes share no key with the failure, or a timer re-armed itself.
- * - *state*: on a node with a kept step, an earlier step that had a lasting effect (an observation, a save or its response, a
- *   restart) and shares a key with the failure. A key is a declared key field with its value, such as `round=5`, taken from those
- *   observations of a fact that the property watches (for a crash, from any input or output of the fact). A key that more than half
- *   of all steps have is ignored, unless there is no rarer one. If the facts have no keys, a step counts as sharing one when it made
- *   an observation of a watched kind. Elections are included this way, because roles emit observations for them.
- * - *watched*: on such a node, the last step before each fact that made an observation of a watched kind, regardless of its keys.
+ * The past of any late event is nearly the whole run, since every heartbeat adds its sender's whole past. The slice
+ * keeps only:
+ * - *facts*: the steps that the finding names; if something failed to happen, the last progress and the last actions of
+ *   waiting nodes.
+ * - *chain*: the direct causes back from a fact (sending a message, arming a timer, requesting a save or task, the
+ *   previous incarnation), until `depth` consecutive causes share no key with the failure, or a timer re-armed itself.
+ * - *state*: on a node with a kept step, an earlier step that had a lasting effect (an observation, a save or its
+ *   response, a restart) and shares a key with the failure. A key is a declared key field with its value, such as
+ *   `round=5`, taken from those observations of a fact that the property watches (for a crash, from any input or output
+ *   of the fact). A key that more than half of all steps have is ignored, unless there is no rarer one. If the facts
+ *   have no keys, a step counts as sharing one when it made an observation of a watched kind. Elections are included
+ *   this way, because roles emit observations for them.
+ * - *watched*: on such a node, the last step before each fact that made an observation of a watched kind, regardless of
+ *   its keys.
  * - *life*: on such a node, every restart and what it restored from disk, because memory was lost there.
  * - *led to state*: `stateDepth` direct causes back from a state, watched or life step.
  *
- * Program order alone therefore keeps nothing. The slice also lists frames that are not in the past because they never arrived:
- * those lost or held on the way to a node while one of its kept timers was running, and those lost or held between kept nodes that
- * share a key with the failure.
+ * Program order alone therefore keeps nothing. The slice also lists frames that are not in the past because they never
+ * arrived: those lost or held on the way to a node while one of its kept timers was running, and those lost or held
+ * between kept nodes that share a key with the failure.
  */
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { CauseKind } from '../../run/direct-causes.ts';
 import { directCauses } from './causal-past.ts';
-import { keptBack } from './step-details.ts';
-import type { FrameTrouble, StepDetail, StepDetails, Strike } from './step-details.ts';
+import { keptBack, type FrameTrouble, type StepDetail, type StepDetails, type Strike } from './step-details.ts';
 import type { Step, StepLog } from './step-log.ts';
 import { addKeyPairs } from './step-words.ts';
 
@@ -135,9 +136,10 @@ class Cutting {
     for (const fact of facts) this.#keepChain(fact, depth, 'chain', true);
     for (const fact of facts) this.#keepLastWatched(fact);
     // Each round may bring in further nodes, whose state is looked through in the next one.
-    for (let known = -1; known !== this.#kept.size; ) {
+    for (let known = -1; known !== this.#kept.size;) {
       known = this.#kept.size;
-      for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b))) this.#keepState(node, last);
+      for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b)))
+        this.#keepState(node, last);
     }
     const steps = this.#steps();
     const missing = this.#missing(steps);
@@ -172,7 +174,8 @@ class Cutting {
     const node = this.#log.step(fact)?.node;
     const row = this.#byNode.get(node ?? '') ?? [];
     const last = row.findLast(({ sequence, records }) => sequence < fact && this.#recordedWatched(records));
-    if (last !== undefined && this.#keep(last.sequence, 'watched')) this.#keepChain(last.sequence, stateDepth, 'led to state');
+    if (last !== undefined && this.#keep(last.sequence, 'watched'))
+      this.#keepChain(last.sequence, stateDepth, 'led to state');
   }
 
   #recordedWatched(records: StepDetail['records']): boolean {
@@ -187,7 +190,8 @@ class Cutting {
       if (detail.sequence <= from) continue;
       if (detail.sequence >= until) break;
       const reason = this.#reasonFor(detail);
-      if (reason !== undefined && this.#keep(detail.sequence, reason)) this.#keepChain(detail.sequence, stateDepth, 'led to state');
+      if (reason !== undefined && this.#keep(detail.sequence, reason))
+        this.#keepChain(detail.sequence, stateDepth, 'led to state');
     }
   }
 
@@ -228,7 +232,8 @@ class Cutting {
         edges.push({ from: cause, to: sequence, kind: causedBy, troubles: befell });
       }
       const before = latest.get(node);
-      if (before !== undefined && !(joined && before === cause)) edges.push({ from: before, to: sequence, kind: 'order', troubles: [] });
+      if (before !== undefined && !(joined && before === cause))
+        edges.push({ from: before, to: sequence, kind: 'order', troubles: [] });
       latest.set(node, sequence);
     }
     return edges;

@@ -1,31 +1,27 @@
 /**
  * Explains why a scenario's run failed: executes it again and computes the causal slice of the failure.
  *
- * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the steps that are
- * predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the details; it ends right after
- * the failure. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
+ * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
+ * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
+ * details; it ends right after the failure. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and
+ * 50,000 disrupted frames, the newest of each.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { makeNodeId, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import type { Property } from '../../kernel/properties.ts';
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Property } from '../../kernel/properties.ts';
+import type { RunProgress } from '../../run/result.ts';
+import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
+import { nearestWord } from '../../scenario/nearest-word.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { RunProgress } from '../../run/result.ts';
-import { nearestWord } from '../../scenario/nearest-word.ts';
-import { trialEnd } from '../../run/trial.ts';
-import type { TrialOptions, TrialRunner } from '../../run/trial.ts';
+import type { Witness } from '../../simulator/recorder.ts';
 import { causalPast } from './causal-past.ts';
-import { causalSliceOf } from './causal-slice.ts';
-import type { CausalSlice } from './causal-slice.ts';
-import { focusOf, predictedFocus } from './focus.ts';
-import type { Focus } from './focus.ts';
-import { StandstillWatch } from './standstill.ts';
-import type { Standstill } from './standstill.ts';
+import { causalSliceOf, type CausalSlice } from './causal-slice.ts';
+import { focusOf, predictedFocus, type Focus } from './focus.ts';
+import { StandstillWatch, type Standstill } from './standstill.ts';
 import { StepDetails } from './step-details.ts';
 import { StepLog } from './step-log.ts';
 import { keyFieldsOf } from './step-words.ts';
@@ -75,10 +71,21 @@ export type WhyAnswer =
 export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const { scenario, registry, files, trials, signal, stored, property } = request;
   const expected = chooseFinding(stored?.findings ?? [], property);
-  const predicted = stored === undefined || typeof expected === 'string' ? null : predictedFocus(stored.folder, expected);
+  const predicted =
+    stored === undefined || typeof expected === 'string' ? null : predictedFocus(stored.folder, expected);
   const keyFields = keyFieldsOf(registry);
-  const seen = { log: new StepLog(), details: new StepDetails(predicted, keyFields), watch: new StandstillWatch(keyFields) };
-  const execution = await trials.execute(scenario, { registry, files, signal, witness: witnessOf(seen), ...progressOf(request, 'first') });
+  const seen = {
+    log: new StepLog(),
+    details: new StepDetails(predicted, keyFields),
+    watch: new StandstillWatch(keyFields),
+  };
+  const execution = await trials.execute(scenario, {
+    registry,
+    files,
+    signal,
+    witness: witnessOf(seen),
+    ...progressOf(request, 'first'),
+  });
   if (signal.aborted) return { kind: 'interrupted' };
   const { verdict, findings, shape } = trialEnd(execution);
   const { trace } = execution.hashes;
@@ -89,11 +96,21 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
     const over = new AbortController();
     seen.details = new StepDetails(focus, keyFields, () => over.abort());
     await trials.execute(scenario, {
-      registry, files, witness: seen.details, signal: AbortSignal.any([signal, over.signal]), ...progressOf(request, 'second'),
+      registry,
+      files,
+      witness: seen.details,
+      signal: AbortSignal.any([signal, over.signal]),
+      ...progressOf(request, 'second'),
     });
     if (signal.aborted) return { kind: 'interrupted' };
   }
-  const about = { verdict, finding, shape: finding === findings[0] ? shape : null, trace, forgotten: seen.log.forgotten };
+  const about = {
+    verdict,
+    finding,
+    shape: finding === findings[0] ? shape : null,
+    trace,
+    forgotten: seen.log.forgotten,
+  };
   return { kind: 'told', explanation: { ...about, ...tell(request, seen, finding, focus) } };
 }
 
@@ -144,7 +161,12 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
 type Told = Pick<Explanation, 'ancestors' | 'facts' | 'watches' | 'cut' | 'standstill'>;
 
 /** The slice of the focus or, if a required event did not happen, of the steps at which the run stalled. */
-function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }: Seen, finding: Finding, focus: Focus): Told {
+function tell(
+  { scenario, registry, depth }: WhyRequest,
+  { log, details, watch }: Seen,
+  finding: Finding,
+  focus: Focus,
+): Told {
   const keyFields = keyFieldsOf(registry);
   const watches = new Set(propertyNamed(scenario, registry, finding.property)?.watches ?? []);
   if (focus !== null) {
@@ -173,10 +195,13 @@ function standingSteps(log: StepLog, { lastProgress, waiting }: Standstill): num
 /** Nodes that a finding mentions, in order; if it mentions none, the nodes whose completion ends the run. */
 function waitersOf({ node, message, facts }: Finding, { nodes }: ResolvedScenario, { roles }: Registry): NodeId[] {
   const words = message.split(/[^a-z0-9-]+/u);
-  const named = [...new Set([node, ...facts.map((fact) => fact.node), ...words])].filter((word) => parseNodeId(word) !== undefined);
+  const named = [...new Set([node, ...facts.map((fact) => fact.node), ...words])].filter(
+    (word) => parseNodeId(word) !== undefined,
+  );
   if (named.length > 0) return named;
   return Object.entries(nodes).flatMap(([role, indices]) =>
-    roles.get(role)?.concludes === true ? indices.map((index) => makeNodeId(role, index)) : []);
+    roles.get(role)?.concludes === true ? indices.map((index) => makeNodeId(role, index)) : [],
+  );
 }
 
 function propertyNamed(scenario: ResolvedScenario, registry: Registry, name: string): Property | undefined {

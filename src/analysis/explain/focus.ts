@@ -12,8 +12,7 @@ import { FolderRefused } from '../../platform/refused.ts';
 import { EventReader } from '../../run/folder/event-reader.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { FileSource } from '../../run/folder/trace-files.ts';
-import { causalPast, directCauses } from './causal-past.ts';
-import type { CausalPast } from './causal-past.ts';
+import { causalPast, directCauses, type CausalPast } from './causal-past.ts';
 import { chainMax } from './causal-slice.ts';
 import { StepLog } from './step-log.ts';
 
@@ -39,7 +38,9 @@ export function focusOf(log: StepLog, finding: Finding): Focus {
 function factSteps(log: StepLog, { facts, event, node }: Finding): number[] {
   const named = facts.map((fact) => ({ event: fact.sequence, node: fact.node }));
   const places = named.length > 0 ? named : [{ event, node }];
-  const steps = places.map((place) => log.lastUpTo(place.event, parseNodeId(place.node) === undefined ? undefined : place.node));
+  const steps = places.map((place) =>
+    log.lastUpTo(place.event, parseNodeId(place.node) === undefined ? undefined : place.node),
+  );
   return [...new Set(steps.flatMap((step) => (step === undefined ? [] : [step.sequence])))].sort((a, b) => a - b);
 }
 
@@ -56,7 +57,14 @@ export function predictedFocus(folder: string, finding: Finding): Focus {
       if (origin === 'lost') continue;
       if (!(sequence > latest)) return null;
       latest = sequence;
-      log.add(sequence, at, node, kind, origin === 'world' || cause === null ? 'none' : origin === 'start' ? 'life' : origin, cause);
+      log.add(
+        sequence,
+        at,
+        node,
+        kind,
+        origin === 'world' || cause === null ? 'none' : origin === 'start' ? 'life' : origin,
+        cause,
+      );
     }
     return focusOf(log, finding);
   } catch (error) {

@@ -1,8 +1,8 @@
 /**
  * The causal slice of an explanation as one JSON object: what `orrery why --json` prints.
  *
- * Times are µs of virtual time, steps are named by the sequence number of their input in the trace, and texts are for display. The
- * caller adds the time at which the failure became certain, if requested.
+ * Times are µs of virtual time, steps are named by the sequence number of their input in the trace, and texts are for
+ * display. The caller adds the time at which the failure became certain, if requested.
  */
 import type { ValueMap, Value } from '../../kernel/codec.ts';
 import type { Explanation } from './explain.ts';
@@ -14,7 +14,13 @@ export function whyGraph(
   { scenario }: { readonly scenario: string },
 ): ValueMap {
   const graph = {
-    scenario, verdict, trace, finding, ancestors, forgotten, facts,
+    scenario,
+    verdict,
+    trace,
+    finding,
+    ancestors,
+    forgotten,
+    facts,
     keys: cut.keys,
     steps: cut.steps.map((one) => ({
       ...one.step,

@@ -1,10 +1,11 @@
 /**
  * Finds when a failure became certain, by estimating its probability over the course of a run.
  *
- * For a given time, the run is repeated several times with all later draws reseeded. The fraction of these runs that fail in the
- * same way estimates how likely the failure was by then. Some sample times lie just after events of the causal path; the others are
- * equally spaced. Bisection narrows two places to a single event: the first time from which every redraw fails, and the largest
- * rise. Both assume that the probability changes once between two sampled times. Nothing is executed here.
+ * For a given time, the run is repeated several times with all later draws reseeded. The fraction of these runs that
+ * fail in the same way estimates how likely the failure was by then. Some sample times lie just after events of the
+ * causal path; the others are equally spaced. Bisection narrows two places to a single event: the first time from which
+ * every redraw fails, and the largest rise. Both assume that the probability changes once between two sampled times.
+ * Nothing is executed here.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -75,7 +76,12 @@ export async function inevitability(request: InevitableRequest): Promise<Inevita
   if (!(await course.measure(chooseMoments(path, failedAt, moments)))) return undefined;
   const certain = await course.narrowCertainty();
   if (certain === 'interrupted' || !(await course.narrowJump())) return undefined;
-  return { curve: course.points(), certainFrom: certain?.at ?? null, certainAfter: certain?.after ?? null, jump: course.jump() };
+  return {
+    curve: course.points(),
+    certainFrom: certain?.at ?? null,
+    certainAfter: certain?.after ?? null,
+    jump: course.jump(),
+  };
 }
 
 class Course {
@@ -99,7 +105,11 @@ class Course {
   points(): CurvePoint[] {
     return [...this.#estimates]
       .sort(([a], [b]) => a - b)
-      .map(([at, estimate]) => ({ at, estimate, after: this.#request.path.findLast((event) => event.at < at) ?? null }));
+      .map(([at, estimate]) => ({
+        at,
+        estimate,
+        after: this.#request.path.findLast((event) => event.at < at) ?? null,
+      }));
   }
 
   /** The index of the first point from which every redraw failed. */
@@ -137,7 +147,10 @@ class Course {
     }
   }
 
-  /** The largest rise (the first on a tie); null if the probability never rises. Times at which all runs were lost are ignored. */
+  /**
+   * The largest rise (the first on a tie); null if the probability never rises. Times at which all runs were lost are
+   * ignored.
+   */
   jump(): Inevitability['jump'] {
     const points = this.points().filter(({ estimate }) => estimate.n > 0);
     let best: Inevitability['jump'] = null;
@@ -147,7 +160,11 @@ class Course {
       const rise = from === undefined ? 0 : (to.estimate.mean ?? 0) - (from.estimate.mean ?? 0);
       if (from === undefined || rise <= highest) continue;
       highest = rise;
-      best = { from, to, events: this.#request.path.filter((event) => after(event) > from.at && after(event) <= to.at) };
+      best = {
+        from,
+        to,
+        events: this.#request.path.filter((event) => after(event) > from.at && after(event) <= to.at),
+      };
     }
     return best;
   }

@@ -1,20 +1,17 @@
 /**
  * Runs a scenario again with later draws reseeded, in processes, and counts how often it fails in the same way.
  *
- * A redraw changes the salt of everything created from a moment on (`reseed` of a scenario); what is in flight keeps its draws. The
- * salts are the same ones at every moment, so that moments are compared with common random numbers. The result does not depend on
- * the number of processes or on how runs are assigned to them.
+ * A redraw changes the salt of everything created from a moment on (`reseed` of a scenario); what is in flight keeps
+ * its draws. The salts are the same ones at every moment, so that moments are compared with common random numbers. The
+ * result does not depend on the number of processes or on how runs are assigned to them.
  */
-import type { FailureShape } from '../../judge/failure-shape.ts';
-import { shapeText } from '../../judge/failure-shape.ts';
+import { shapeText, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { makeRuns } from '../processes/worker-pool.ts';
-import type { OrderedRun } from '../processes/worker-pool.ts';
-import type { RunFigures } from '../processes/process-messages.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { estimateOfShare } from '../study/statistics.ts';
-import type { Estimate } from '../study/statistics.ts';
+import type { RunFigures } from '../processes/process-messages.ts';
+import { makeRuns, type OrderedRun } from '../processes/worker-pool.ts';
+import { estimateOfShare, type Estimate } from '../study/statistics.ts';
 
 export interface RedrawOptions {
   readonly scenario: ResolvedScenario;
@@ -45,7 +42,10 @@ export function redrawn(scenario: ResolvedScenario, at: Micros, number: number):
   return { ...scenario, reseed: [...earlier, { atUs: at, salt: firstSalt + number }] };
 }
 
-/** Whether a run fails like the original: compared by shape or, if the finding is not the most severe, by class and property. */
+/**
+ * Whether a run fails like the original: compared by shape or, if the finding is not the most severe, by class and
+ * property.
+ */
 export function failsAlike(
   { shape, findings }: Pick<RunFigures, 'shape' | 'findings'>,
   wanted: Pick<RedrawOptions, 'shape' | 'finding'>,

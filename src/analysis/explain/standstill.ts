@@ -1,20 +1,18 @@
 /**
  * Finds the nodes that were waiting when progress stopped, for failures in which something did not happen.
  *
- * No single step violates a liveness property, so the causes are sought where the run stalled. For each node this tracks the last
- * input, the last observation and the armed timers. For the run it tracks the last progress: the last observation that the property
- * watches or, if there is none, the last one that introduced a new key, such as `round=5`. What a node repeats forever is not
- * progress.
+ * No single step violates a liveness property, so the causes are sought where the run stalled. For each node this
+ * tracks the last input, the last observation and the armed timers. For the run it tracks the last progress: the last
+ * observation that the property watches or, if there is none, the last one that introduced a new key, such as
+ * `round=5`. What a node repeats forever is not progress.
  */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Input } from '../../kernel/contract.ts';
-import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Witness } from '../../simulator/recorder.ts';
-import { keptBack } from './step-details.ts';
-import type { FrameTrouble } from './step-details.ts';
+import { keptBack, type FrameTrouble } from './step-details.ts';
 import { addKeyPairs, inputWords, observationWords, timerWords } from './step-words.ts';
 
 /** An input or observation of a node, as text. */
@@ -70,7 +68,10 @@ const keysMax = 100_000;
 export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed'> {
   readonly #keyFields: ReadonlySet<string>;
   readonly #nodes = new Map<NodeId, Standing>();
-  /** The last observation of each kind, with its index among all observations: which kinds matter is known only after the run. */
+  /**
+   * The last observation of each kind, with its index among all observations: which kinds matter is known only after
+   * the run.
+   */
   readonly #lastOfKind = new Map<string, { readonly observation: Observation; readonly place: number }>();
   #observations = 0;
   /** The last observation that introduced a new key or, until a key has been seen, simply the last observation. */
@@ -83,7 +84,8 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
 
   #standing(node: NodeId): Standing {
     let standing = this.#nodes.get(node);
-    if (standing === undefined) this.#nodes.set(node, (standing = { life: 'up', given: null, record: null, timers: new Map() }));
+    if (standing === undefined)
+      this.#nodes.set(node, (standing = { life: 'up', given: null, record: null, timers: new Map() }));
     return standing;
   }
 
@@ -122,17 +124,25 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   }
 
   /**
-   * The waiting nodes: the nodes that a finding names or that a run awaits, the one that made the last progress, and nodes that stay
-   * down; if that gives at most one node, also those with the role of the node that made the last progress.
+   * The waiting nodes: the nodes that a finding names or that a run awaits, the one that made the last progress, and
+   * nodes that stay down; if that gives at most one node, also those with the role of the node that made the last
+   * progress.
    */
   end(watches: ReadonlySet<string>, named: readonly NodeId[], troubles: readonly FrameTrouble[]): Standstill {
-    const [watched] = [...watches].flatMap((kind) => this.#lastOfKind.get(kind) ?? []).sort((a, b) => b.place - a.place);
+    const [watched] = [...watches]
+      .flatMap((kind) => this.#lastOfKind.get(kind) ?? [])
+      .sort((a, b) => b.place - a.place);
     const progress = watched?.observation ?? this.#newest;
     const nodes = this.#waitingNodes(named, progress?.node ?? '');
     const since = progress?.at ?? 0;
     return {
       lastProgress: progress === null ? null : { ...momentOf(progress), kind: progress.kind },
-      waiting: nodes.map((node) => this.#waiting(node, troubles.filter((one) => one.at >= since && concerns(one, node)))),
+      waiting: nodes.map((node) =>
+        this.#waiting(
+          node,
+          troubles.filter((one) => one.at >= since && concerns(one, node)),
+        ),
+      ),
     };
   }
 
@@ -140,7 +150,10 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
     const known = (node: NodeId): boolean => this.#nodes.has(node);
     const role = parseNodeId(progressed)?.role;
     const peers = [...this.#nodes.keys()].filter((node) => parseNodeId(node)?.role === role).sort(compareNodeIds);
-    const down = [...this.#nodes].filter(([, { life }]) => life === 'down').map(([node]) => node).sort(compareNodeIds);
+    const down = [...this.#nodes]
+      .filter(([, { life }]) => life === 'down')
+      .map(([node]) => node)
+      .sort(compareNodeIds);
     const concerned = [...new Set([...named, progressed, ...down])].filter(known);
     return (concerned.length > 1 ? concerned : [...new Set([...concerned, ...peers])]).slice(0, waitingMax);
   }

@@ -1,12 +1,12 @@
 /**
  * Details of selected steps of a run, and of frames that were lost, held or altered.
  *
- * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an observation, a save, the
- * response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise they appear only in the step log.
- * Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame disruptions, and the requested steps.
+ * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an
+ * observation, a save, the response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise
+ * they appear only in the step log. Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame
+ * disruptions, and the requested steps.
  */
-import type { Frame } from '../../host/frames.ts';
-import { frameIdentityText } from '../../host/frames.ts';
+import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../kernel/contract.ts';
@@ -27,7 +27,9 @@ export interface StepDetail {
   readonly records: readonly Pick<Observation, 'kind' | 'data'>[];
   /** Keys of the records that it saved. */
   readonly saves: readonly string[];
-  /** Whether the step is the response to a save or part of a restart, and so depends on the effect of an earlier step. */
+  /**
+   * Whether the step is the response to a save or part of a restart, and so depends on the effect of an earlier step.
+   */
   readonly settles: boolean;
   /** Key fields of its input, sent messages, saves and observations, such as `round=5`. */
   readonly pairs: readonly string[];
@@ -59,7 +61,15 @@ export interface Strike {
 
 /** Fates after which a frame still arrives. */
 const passingFates: ReadonlySet<string> = new Set([
-  'retransmitted', 'stalled', 'altered', 'reordered', 'duplicated', 'delay', 'loss', 'cut', 'bandwidth',
+  'retransmitted',
+  'stalled',
+  'altered',
+  'reordered',
+  'duplicated',
+  'delay',
+  'loss',
+  'cut',
+  'bandwidth',
 ]);
 
 /** Whether the frame was dropped, or is held for as long as a fault lasts. */
@@ -71,7 +81,9 @@ const detailsMax = 100_000;
 const troublesMax = 50_000;
 const strikesMax = 10_000;
 
-/** The current step. Most steps have no lasting effect, so text and keys are computed only when it turns out to be kept. */
+/**
+ * The current step. Most steps have no lasting effect, so text and keys are computed only when it turns out to be kept.
+ */
 interface OpenStep {
   readonly sequence: number;
   readonly at: Micros;
@@ -110,7 +122,9 @@ export class StepDetails implements Witness {
   get steps(): ReadonlyMap<number, StepDetail> {
     if (this.#steps !== undefined) return this.#steps;
     this.#close();
-    const others = this.#others.toSorted(bySequence).slice(Math.max(0, this.#others.length + this.#wanted.length - detailsMax));
+    const others = this.#others
+      .toSorted(bySequence)
+      .slice(Math.max(0, this.#others.length + this.#wanted.length - detailsMax));
     this.#steps = new Map([...this.#wanted, ...others].sort(bySequence).map((detail) => [detail.sequence, detail]));
     return this.#steps;
   }
@@ -164,7 +178,13 @@ export class StepDetails implements Witness {
     const identity = frameIdentityText(frame);
     const before = this.#troubles.at(-1);
     // A fault's hit on a frame is reported first, and the resulting fate immediately after.
-    if (fault === null && before !== undefined && before.fault !== null && before.identity === identity && before.at === at) {
+    if (
+      fault === null &&
+      before !== undefined &&
+      before.fault !== null &&
+      before.identity === identity &&
+      before.at === at
+    ) {
       this.#troubles[this.#troubles.length - 1] = { ...before, fate };
       return;
     }
@@ -192,7 +212,10 @@ export class StepDetails implements Witness {
 
 const bySequence = (a: StepDetail, b: StepDetail): number => a.sequence - b.sequence;
 
-function detailOf({ sequence, at, node, event, settles, commands, records = [] }: OpenStep, keyFields: ReadonlySet<string>): StepDetail {
+function detailOf(
+  { sequence, at, node, event, settles, commands, records = [] }: OpenStep,
+  keyFields: ReadonlySet<string>,
+): StepDetail {
   const pairs = new Set<string>();
   const saves: string[] = [];
   if ('message' in event) addKeyPairs(event['message'], keyFields, pairs);

@@ -1,18 +1,17 @@
 /**
  * Every step of a run with what caused it: the skeleton of the happened-before relation.
  *
- * A step is one input given to one node. Its direct cause is the step that sent the message, armed the timer, asked for the save or
- * task, or ended the previous incarnation. The previous step on the same node is stored too. Contents are not kept (see
- * step-details.ts). Memory is bounded: in a run with more than `stepsMax` steps the oldest are dropped, 65,536 at a time, and
- * `forgotten` counts them.
+ * A step is one input given to one node. Its direct cause is the step that sent the message, armed the timer, asked for
+ * the save or task, or ended the previous incarnation. The previous step on the same node is stored too. Contents are
+ * not kept (see step-details.ts). Memory is bounded: in a run with more than `stepsMax` steps the oldest are dropped,
+ * 65,536 at a time, and `forgotten` counts them.
  */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { assertInteger } from '../../kernel/assert.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DirectCauses } from '../../run/direct-causes.ts';
-import type { CauseKind } from '../../run/direct-causes.ts';
+import { DirectCauses, type CauseKind } from '../../run/direct-causes.ts';
 
 const causeKinds: readonly CauseKind[] = ['none', 'message', 'timer', 'save', 'task', 'life'];
 

@@ -1,13 +1,13 @@
 /**
  * Formats inputs, observations and frames as short text, and extracts their key fields.
  *
- * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5` in an
- * observation, a message and a save shows that they belong together. Nothing here decides what matters.
+ * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5`
+ * in an observation, a message and a save shows that they belong together. Nothing here decides what matters.
  */
 import { valueText } from '../../judge/first-difference.ts';
-import { abridged, printable } from '../../kernel/plain-words.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
+import { abridged, printable } from '../../kernel/plain-words.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
 /** Names of the fields that identify messages of these protocols. */
@@ -20,7 +20,12 @@ const searchDepth = 4;
 const searchBreadth = 64;
 
 /** Adds `field=value` for each key field in a value: those of lists and of maps within it, too. */
-export function addKeyPairs(value: Value | undefined, fields: ReadonlySet<string>, pairs: Set<string>, depth = searchDepth): void {
+export function addKeyPairs(
+  value: Value | undefined,
+  fields: ReadonlySet<string>,
+  pairs: Set<string>,
+  depth = searchDepth,
+): void {
   if (depth === 0 || typeof value !== 'object' || value === null || value instanceof Uint8Array) return;
   if (Array.isArray(value)) {
     for (const part of value.slice(0, searchBreadth)) addKeyPairs(part, fields, pairs, depth - 1);
@@ -59,7 +64,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
   if ('message' in event) {
     const message = event['message'] as ValueMap;
     let words = type;
-    for (const field in message) if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
+    for (const field in message)
+      if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
     return short(`${words} from ${String(event['from'])}${'session' in event ? ', sealed' : ''}`);
   }
   switch (type) {
@@ -86,7 +92,9 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
     case 'linkDown':
       return short(`link down to ${String(event['peer'])}: ${String(event['reason'])}`);
     case 'sendRefused':
-      return short(`sending ${String(event['kind'])} to ${String(event['to'])} was refused: ${String(event['reason'])}`);
+      return short(
+        `sending ${String(event['kind'])} to ${String(event['to'])} was refused: ${String(event['reason'])}`,
+      );
     case 'deviceRead':
       return short(`read its device: ${valueText(event['device']).replaceAll('"', '')}`);
     case 'vaultDone':
@@ -113,7 +121,11 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
 }
 
 /** The input of a kept step as text: from its details or, if it has none, from its event and sender. */
-export function givenWords({ step, detail, sender }: {
+export function givenWords({
+  step,
+  detail,
+  sender,
+}: {
   readonly step: { readonly event: string };
   readonly detail: { readonly given: string } | null;
   readonly sender: string | null;

@@ -1,21 +1,22 @@
 /**
  * What `why` explains: the scenario of a run folder, or a scenario file with its seed and overrides.
  *
- * A folder gives the trace hash that the rerun must reproduce. Errors come back as messages; nothing is executed or written here.
+ * A folder gives the trace hash that the rerun must reproduce. Errors come back as messages; nothing is executed or
+ * written here.
  */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { readDataFiles } from '../../scenario/data/data-files.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import { openRunFolder } from '../../run/folder/open.ts';
 import { runFiles } from '../../run/folder/place.ts';
-import { FolderRefused } from '../../platform/refused.ts';
+import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { propertyOfPhrase } from '../../scenario/expectations.ts';
 import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { problemText } from '../../scenario/problems.ts';
-import { sha256Node } from '../../platform/sha256.ts';
 import type { WhyRequest } from './explain.ts';
 
 export interface SubjectRequest {
@@ -63,30 +64,43 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
   try {
     const stored = openRunFolder(path, { sha256: sha256Node });
     stored.close();
-    if (stored.verdict.trace === '-') return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
+    if (stored.verdict.trace === '-')
+      return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
     if (stored.verdict.verdict === 'pass') {
       const passed = await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
-      return passed.kind === 'found' && expectsViolation(passed.subject) ? passed : { kind: 'passed', scenario: stored.verdict.scenario };
+      return passed.kind === 'found' && expectsViolation(passed.subject)
+        ? passed
+        : { kind: 'passed', scenario: stored.verdict.scenario };
     }
     const findings = stored.verdict.findings.map((finding) => ({ facts: [], ...finding }));
-    return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace, { folder: stored.path, findings });
+    return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace, {
+      folder: stored.path,
+      findings,
+    });
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
     return refused(`orrery: ${error.message}`);
   }
 }
 
-export const expectsViolation = ({ scenario }: Subject): boolean => scenario.expect.some(({ kind }) => kind === 'breaks');
+export const expectsViolation = ({ scenario }: Subject): boolean =>
+  scenario.expect.some(({ kind }) => kind === 'breaks');
 
 /** The same run, in which the violations that `breaks` expects are findings. The header of its trace differs. */
 export function withBreaksAsFailures(subject: Subject): Subject {
   const { scenario, registry } = subject;
   const expect = scenario.expect.map((line) =>
-    (line.kind === 'breaks' ? { ...line, kind: propertyOfPhrase(registry, line.phrase, 'breaks')!.kind } : line));
+    line.kind === 'breaks' ? { ...line, kind: propertyOfPhrase(registry, line.phrase, 'breaks')!.kind } : line,
+  );
   return { ...subject, scenario: { ...scenario, expect }, trace: null, stored: undefined };
 }
 
-async function load(request: SubjectRequest, file: string, trace: string | null, stored?: Subject['stored']): Promise<FoundSubject> {
+async function load(
+  request: SubjectRequest,
+  file: string,
+  trace: string | null,
+  stored?: Subject['stored'],
+): Promise<FoundSubject> {
   const { seed, overrides, systems, dataFolder } = request;
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
@@ -98,5 +112,8 @@ async function load(request: SubjectRequest, file: string, trace: string | null,
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const roleFiles = Object.values(scenario.roles).map((role) => resolve(dirname(file), role));
   const told = [...notes, ...data.notes];
-  return { kind: 'found', subject: { scenario, file, registry, files: data.files, roleFiles, trace, stored, notes: told } };
+  return {
+    kind: 'found',
+    subject: { scenario, file, registry, files: data.files, roleFiles, trace, stored, notes: told },
+  };
 }

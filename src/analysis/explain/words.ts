@@ -1,3 +1,5 @@
+import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 /**
  * Why a run failed, on one screen: at most 40 lines of at most 100 columns, in the order of time.
  *
@@ -6,14 +8,10 @@
  * chains; facts and faults stay. The whole slice is in the graph (graph.ts).
  */
 import { abridged, counted, printable } from '../../kernel/plain-words.ts';
-import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { microsPerSecond, toSecondsText, type Micros } from '../../kernel/time.ts';
 import type { SliceEdge, SliceStep, Reason } from './causal-slice.ts';
 import type { Explanation } from './explain.ts';
-import { grouped } from './standstill.ts';
-import type { Standstill, Waiting } from './standstill.ts';
+import { grouped, type Standstill, type Waiting } from './standstill.ts';
 import type { Strike } from './step-details.ts';
 import { givenWords, observationWords } from './step-words.ts';
 
@@ -65,7 +63,10 @@ export function whyLines(explanation: Explanation, { scenario, seed, faults }: W
 }
 
 function entriesOf({ cut, watches }: Explanation, faults: ReadonlyMap<string, string>): Entry[] {
-  const into = Map.groupBy(cut.edges.filter(({ troubles }) => troubles.length > 0), ({ to }) => to);
+  const into = Map.groupBy(
+    cut.edges.filter(({ troubles }) => troubles.length > 0),
+    ({ to }) => to,
+  );
   const steps = cut.steps.map((one) => stepEntry(one, into.get(one.step.sequence) ?? [], watches));
   const missing = grouped(cut.missing).map(({ from, to, kind, fate, count, lastAt }): Entry => {
     const words = `${kind} from ${from} was ${fate}${count === 1 ? '' : `, ${count} times`}`;
@@ -86,7 +87,14 @@ function strikeEntries(strikes: readonly Strike[], faults: ReadonlyMap<string, s
 function stepEntry(one: SliceStep, edges: readonly SliceEdge[], watches: ReadonlySet<string>): Entry {
   const rank = ranks[one.reason];
   const { at, sequence, node } = one.step;
-  return { at, event: String(sequence), mark: one.reason === 'fact' ? '*' : ' ', node, tell: () => toldOf(one, edges, watches), rank };
+  return {
+    at,
+    event: String(sequence),
+    mark: one.reason === 'fact' ? '*' : ' ',
+    node,
+    tell: () => toldOf(one, edges, watches),
+    rank,
+  };
 }
 
 function toldOf(one: SliceStep, edges: readonly SliceEdge[], watches: ReadonlySet<string>): Told {
@@ -105,11 +113,18 @@ function troubleText(edges: readonly SliceEdge[]): string {
   return fates.size === 0 ? '' : ` (${[...fates].join(', ')})`;
 }
 
-/** Orders the steps that one node took at one moment, such as a message and the vault's answer. Other entries keep their places. */
+/**
+ * Orders the steps that one node took at one moment, such as a message and the vault's answer. Other entries keep their
+ * places.
+ */
 function inStepOrder(entries: readonly Entry[]): Entry[] {
   const isStep = ({ event }: Entry): boolean => /^\d+$/u.test(event);
   const steps = entries.filter(isStep).sort((a, b) => Number(a.event) - Number(b.event));
-  const next = ({ at, node }: Entry): Entry => steps.splice(steps.findIndex((step) => step.at === at && step.node === node), 1)[0]!;
+  const next = ({ at, node }: Entry): Entry =>
+    steps.splice(
+      steps.findIndex((step) => step.at === at && step.node === node),
+      1,
+    )[0]!;
   return entries.map((entry) => (isStep(entry) ? next(entry) : entry));
 }
 
@@ -118,7 +133,9 @@ function inTime(entries: readonly Entry[], linesMax: number): string[] {
   const width = longest(entries.map(({ event }) => event));
   const nodeWidth = longest(entries.map(({ node }) => node));
   // Steps of a chain that are nearer to the facts are more informative.
-  const byRank = entries.toSorted((a, b) => a.rank - b.rank || (a.rank === ranks.chain ? Number(b.event) - Number(a.event) : b.at - a.at));
+  const byRank = entries.toSorted(
+    (a, b) => a.rank - b.rank || (a.rank === ranks.chain ? Number(b.event) - Number(a.event) : b.at - a.at),
+  );
   const chosen: Entry[] = [];
   let used = 0;
   for (const entry of byRank) {
@@ -145,20 +162,21 @@ function entryLines({ at, event, mark, node, tell }: Entry, width: number, nodeW
 const waitingLinesMax = 12;
 
 function standstillLines({ lastProgress, waiting }: Standstill): string[] {
-  const progress = lastProgress === null
-    ? 'no node made any observation'
-    : `last progress: ${toSecondsText(lastProgress.at)} s, ${lastProgress.node}: ${lastProgress.words}`;
+  const progress =
+    lastProgress === null
+      ? 'no node made any observation'
+      : `last progress: ${toSecondsText(lastProgress.at)} s, ${lastProgress.node}: ${lastProgress.words}`;
   return [progress, ...waiting.flatMap(waitingLines).slice(0, waitingLinesMax)];
 }
 
 function waitingLines({ node, life, lastGiven, timers, keptBack }: Waiting): string[] {
-  const last = lastGiven === null
-    ? 'received no input'
-    : `last received ${lastGiven.words} at ${toSecondsText(lastGiven.at)} s`;
+  const last =
+    lastGiven === null ? 'received no input' : `last received ${lastGiven.words} at ${toSecondsText(lastGiven.at)} s`;
   const state = life === 'up' ? '' : life === 'down' ? ' is down; it' : ' has finished; it';
   const waits = life === 'up' && timers.length > 0 ? [`  waits for its ${timers.slice(0, 2).join(' and its ')}`] : [];
-  const lost = keptBack.slice(0, 2).map(({ from, to, kind, fate, count }) =>
-    `  ${counted(count, 'frame')} ${kind} from ${from} to ${to}: ${fate}`);
+  const lost = keptBack
+    .slice(0, 2)
+    .map(({ from, to, kind, fate, count }) => `  ${counted(count, 'frame')} ${kind} from ${from} to ${to}: ${fate}`);
   return [`${node}${state} ${last}`, ...waits, ...lost];
 }
 

@@ -1,19 +1,17 @@
+import { programFileName } from '../../kernel/programs.ts';
 /**
- * Runs a hunt on this machine: looks up known runs in the ledger, executes and records the rest, and repeats some runs to check that
- * they are deterministic.
+ * Runs a hunt on this machine: looks up known runs in the ledger, executes and records the rest, and repeats some runs
+ * to check that they are deterministic.
  *
- * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not depend on the
- * order of execution or the number of processes.
+ * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
+ * depend on the order of execution or the number of processes.
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
-import { makeWork } from './make-work.ts';
-import type { WorkMaker, WorkOptions, WorkPhase } from './make-work.ts';
+import { makeWork, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
 import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
 import { isFailedRun } from './tally.ts';
-import { huntKey } from './work.ts';
-import type { HuntPlan, HuntWork, WorkSource } from './work.ts';
-import { programFileName } from '../../kernel/programs.ts';
+import { huntKey, type HuntPlan, type HuntWork, type WorkSource } from './work.ts';
 
 /** The progress of a hunt. */
 export interface HuntProgress {
@@ -97,13 +95,19 @@ class Conduct {
     const phase = { repeats, isTimeUp: () => this.#isTimeUp() };
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
     // A user's program need not be deterministic across processes, so such runs are compared only on request.
-    const again = this.#made.map((seeds, scenario) => (programFileName in this.#plan.scenarios[scenario]!.data
-      ? [] : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed()));
+    const again = this.#made.map((seeds, scenario) =>
+      programFileName in this.#plan.scenarios[scenario]!.data
+        ? []
+        : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed(),
+    );
     this.#repeats = again.flat().length;
     if (!signal.aborted && this.#repeats > 0) {
       const works = again.map((seeds, scenario) => ({ scenario, seeds })).toReversed();
       const phaseOfRepeats = { repeats: true, isTimeUp: () => false };
-      await this.#make(works.values(), (_, entry) => this.#endedAgain(entry), { jobs: Math.min(jobs, this.#repeats), ...phaseOfRepeats });
+      await this.#make(works.values(), (_, entry) => this.#endedAgain(entry), {
+        jobs: Math.min(jobs, this.#repeats),
+        ...phaseOfRepeats,
+      });
     }
     return {
       made: this.#runsMade,
@@ -170,7 +174,10 @@ class Conduct {
     this.#progress();
   }
 
-  /** The ledger marks the entry nondeterministic if the repeat has another trace. A lost repeat is treated like a lost first run. */
+  /**
+   * The ledger marks the entry nondeterministic if the repeat has another trace. A lost repeat is treated like a lost
+   * first run.
+   */
   #endedAgain(entry: LedgerEntry): void {
     const before = this.#options.ledger.find(entry);
     const standing = this.#options.ledger.record(entry);

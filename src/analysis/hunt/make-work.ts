@@ -1,19 +1,16 @@
 /**
  * Executes the runs of a hunt in processes of this machine: work in, ledger entries out.
  *
- * The planner, a local hunt or a worker of a queue, supplies work through a source and receives entries through a sink. Calls on
- * behalf of one process never overlap, but the sink may be called for several processes concurrently. A run yields only a
- * fingerprint; a failing run is repeated in full before the sink receives it.
+ * The planner, a local hunt or a worker of a queue, supplies work through a source and receives entries through a sink.
+ * Calls on behalf of one process never overlap, but the sink may be called for several processes concurrently. A run
+ * yields only a fingerprint; a failing run is repeated in full before the sink receives it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { lostFigures } from '../processes/lost.ts';
-import { makeRuns } from '../processes/worker-pool.ts';
-import type { LostRun, MadeRun, OrderedRun } from '../processes/worker-pool.ts';
-import { asNondeterministic, endWordsOf } from '../results/entry.ts';
-import type { LedgerEntry } from '../results/entry.ts';
+import { makeRuns, type LostRun, type MadeRun, type OrderedRun } from '../processes/worker-pool.ts';
+import { asNondeterministic, endWordsOf, type LedgerEntry } from '../results/entry.ts';
 import { isFailedRun } from './tally.ts';
-import { huntKey } from './work.ts';
-import type { HuntPlan, HuntWork, RunSink, WorkSource } from './work.ts';
+import { huntKey, type HuntPlan, type HuntWork, type RunSink, type WorkSource } from './work.ts';
 
 export interface WorkOptions {
   /** Number of concurrent processes. */
@@ -54,8 +51,12 @@ export async function makeWork(
   options: WorkOptions,
 ): Promise<void> {
   const { jobs, dataFolder, memoryMebibytes, timeMsMax, signal } = options;
-  const scenarios = plan.scenarios.map(({ roleFiles, text, file, overrides }) =>
-    ({ roleFiles: roleFiles.map(({ path }) => path), text, file, overrides }));
+  const scenarios = plan.scenarios.map(({ roleFiles, text, file, overrides }) => ({
+    roleFiles: roleFiles.map(({ path }) => path),
+    text,
+    file,
+    overrides,
+  }));
   const entryOf = (scenario: number, seed: number, outcome: MadeRun | LostRun): LedgerEntry => ({
     ...huntKey(plan, scenario, seed),
     attempts: 1,
@@ -87,13 +88,18 @@ function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   // The full rerun is slower and may be lost for that reason alone; the original failure still counts.
   if (full.verdict === 'lost') return first;
   if (differing.length === 0) return full;
-  return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} `
-    + `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`);
+  return asNondeterministic(
+    full,
+    `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} ` +
+      `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`,
+  );
 }
 
 type OneSeed = { readonly scenario: number; readonly seed: number };
 
-/** Seeds of a source one by one. Several processes may ask at a time; the source is asked for one piece after another. */
+/**
+ * Seeds of a source one by one. Several processes may ask at a time; the source is asked for one piece after another.
+ */
 function oneByOne(source: WorkSource, ordered: (one: OneSeed) => OrderedRun): () => Promise<OrderedRun | undefined> {
   let work: HuntWork | undefined = { scenario: 0, seeds: [] };
   let place = 0;

@@ -1,35 +1,31 @@
 /**
  * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
- * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is run here.
+ * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
+ * run here.
  */
 import { dirname, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
+import { foreignCommand } from '../../scenario/foreign-command.ts';
 import { codeId } from '../../scenario/identity.ts';
-import { loadScenario, readText } from '../../scenario/load.ts';
-import type { Loaded, LoadRequest } from '../../scenario/load.ts';
-import { wordsWithoutPaths } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
+import { loadScenario, readText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
+import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
+import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { roleFileDigest } from '../../scenario/role-files.ts';
-import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import { openScenario } from '../../scenario/resolve.ts';
-import { nodeAt, plainValue } from '../../scenario/source.ts';
-import type { SourceNode } from '../../scenario/source.ts';
+import { nodeAt, plainValue, type SourceNode } from '../../scenario/source.ts';
 import { overridesOf } from '../../scenario/switches.ts';
-import { sha256Node } from '../../platform/sha256.ts';
 import { plainChange } from '../study/settings.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
-import { foreignCommand } from '../../scenario/foreign-command.ts';
 
 export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variables'> {
   /** Text and overrides came through a queue. */
@@ -72,7 +68,8 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   const scenarios = planned.map(({ scenario }) => scenario);
   for (const [index, { digest, file }] of scenarios.entries()) {
     const same = scenarios.findIndex((other) => other.digest === digest);
-    if (same < index) messages.push(`${file} and ${scenarios[same]!.file} are the same scenario, whose seeds would run twice`);
+    if (same < index)
+      messages.push(`${file} and ${scenarios[same]!.file} are the same scenario, whose seeds would run twice`);
   }
   if (messages.length > 0) return { kind: 'refused', messages };
   return {
@@ -83,12 +80,24 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
 }
 
 /** Plans one scenario; `text` replaces the file's content if the scenario came from another machine. */
-export async function planScenario(file: string, request: Omit<HuntRequest, 'files'>, text?: string): Promise<Planned | Refused> {
+export async function planScenario(
+  file: string,
+  request: Omit<HuntRequest, 'files'>,
+  text?: string,
+): Promise<Planned | Refused> {
   const { systems, dataFolder, seeds, refuseModule, variables } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
   const read = text === undefined ? await readText(file) : { kind: 'read' as const, text };
   if (read.kind === 'refused') return read;
-  const loaded = await loadScenario({ file, text: read.text, overrides: request.overrides, changes, systems, refuseModule, variables });
+  const loaded = await loadScenario({
+    file,
+    text: read.text,
+    overrides: request.overrides,
+    changes,
+    systems,
+    refuseModule,
+    variables,
+  });
   if (loaded.kind === 'refused') return loaded;
   // The processes that make the runs, on other machines too, read no variables.
   const overrides = [...request.overrides, ...overridesOf(loaded.switched)];
@@ -134,7 +143,12 @@ function roleFilesOf({ roles }: ResolvedScenario, file: string): HuntRoleFile[] 
 }
 
 /** The scenario part of the runs' keys. Comments and spaces of the file, and its own seed, are not part of it. */
-function digestOf(root: SourceNode, registry: Registry, roleFiles: readonly HuntRoleFile[], data: HuntScenario['data']): string {
+function digestOf(
+  root: SourceNode,
+  registry: Registry,
+  roleFiles: readonly HuntRoleFile[],
+  data: HuntScenario['data'],
+): string {
   const { seed: _, ...words } = wordsWithoutPaths(plainValue(root) as ValueMap, registry);
   return toHex(sha256Node(encode(['hunt', words, roleFiles.map(({ digest }) => digest), data])));
 }
@@ -143,7 +157,8 @@ function digestOf(root: SourceNode, registry: Registry, roleFiles: readonly Hunt
 function kindsOf({ scenario, root }: LoadedScenario): readonly string[] {
   const written = scenario.faults.filter(({ drawn }) => !drawn).map(({ effect }) => faultKind(effect));
   const words = nodeAt(root, ['chaos', 'kinds']);
-  const listed = words === undefined ? chaosKindsDefault().map(({ name }) => name) : (plainValue(words) as readonly string[]);
+  const listed =
+    words === undefined ? chaosKindsDefault().map(({ name }) => name) : (plainValue(words) as readonly string[]);
   const drawn = nodeAt(root, ['chaos']) === undefined ? [] : listed;
   return [...new Set([...written, ...drawn])].sort(compareText);
 }

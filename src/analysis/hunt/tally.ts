@@ -1,13 +1,12 @@
 /**
  * Aggregates the runs of one scenario: verdict classes, failures by shape, and what was never exercised.
  *
- * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs together
- * must. Entries may be added in any order; one example is kept per failure.
+ * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs
+ * together must. Entries may be added in any order; one example is kept per failure.
  */
 import { compareText } from '../../kernel/ids.ts';
 import type { LedgerEntry } from '../results/entry.ts';
-import { estimateOfCount } from '../study/statistics.ts';
-import type { Estimate } from '../study/statistics.ts';
+import { estimateOfCount, type Estimate } from '../study/statistics.ts';
 
 export type RunVerdict = LedgerEntry['verdict'];
 
@@ -81,7 +80,10 @@ class Counter {
   }
 }
 
-/** Maximum number of traces remembered. Runs that end within a warm start are duplicates, and the first seeds cover every warm start. */
+/**
+ * Maximum number of traces remembered. Runs that end within a warm start are duplicates, and the first seeds cover
+ * every warm start.
+ */
 const tracesMax = 1_024;
 
 export class HuntTallier {

@@ -1,8 +1,8 @@
 /**
  * What a hunt is, as data: its scenarios, its seeds, and the work units derived from them.
  *
- * Types only. They form the interface between the planner of a hunt, the executors of its runs (local processes or queue workers)
- * and the recorder of its results. Everything is plain enough to be sent as JSON.
+ * Types only. They form the interface between the planner of a hunt, the executors of its runs (local processes or
+ * queue workers) and the recorder of its results. Everything is plain enough to be sent as JSON.
  */
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 
@@ -28,8 +28,8 @@ export interface HuntScenario {
   readonly overrides: readonly string[];
   readonly roleFiles: readonly HuntRoleFile[];
   /**
-   * Digest of the file's values with the overrides, its role files and its data: 64 hexadecimal digits. It is the scenario part of a
-   * run's key, the same for all seeds, and covers the parameters.
+   * Digest of the file's values with the overrides, its role files and its data: 64 hexadecimal digits. It is the
+   * scenario part of a run's key, the same for all seeds, and covers the parameters.
    */
   readonly digest: string;
   /** SHA-256 of each data file by name. */
@@ -67,6 +67,10 @@ export interface RunSink {
 }
 
 /** The key of one run of a hunt. */
-export function huntKey({ code, scenarios }: Pick<HuntPlan, 'code' | 'scenarios'>, scenario: number, seed: number): RunKey {
+export function huntKey(
+  { code, scenarios }: Pick<HuntPlan, 'code' | 'scenarios'>,
+  scenario: number,
+  seed: number,
+): RunKey {
   return { code, scenario: scenarios[scenario]!.digest, seed };
 }

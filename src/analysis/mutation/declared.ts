@@ -1,8 +1,8 @@
 /**
  * Mutants that the user has declared equivalent: no run can tell them from the unmutated role.
  *
- * A file of plain text: lines that begin with `#` say why, and the lines under them name mutants, one a line; an empty line ends a
- * reason. Declared mutants are not hunted and are not counted.
+ * A file of plain text: lines that begin with `#` say why, and the lines under them name mutants, one a line; an empty
+ * line ends a reason. Declared mutants are not hunted and are not counted.
  */
 
 export type Declared =
@@ -24,7 +24,8 @@ export function readDeclared(text: string, file: string, mutants: ReadonlySet<st
       named = false;
     } else {
       const name = line.trim();
-      if (reason.length === 0) return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
+      if (reason.length === 0)
+        return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
       if (!mutants.has(name)) return refused(`there is no mutant "${name}"`);
       if (reasons.has(name)) return refused(`the mutant "${name}" is declared twice`);
       reasons.set(name, reason.join(' '));

@@ -1,23 +1,20 @@
+import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * Hunts the mutants of one role, to see which of them the scenarios and their properties detect.
  *
- * The unmutated role runs first, on all seeds. It must fail none, and its runs show which `sometimes` hold and which kinds of
- * records the role saves. Then each mutant runs seed by seed until its first failure. A mutant that never fails is still killed if a
- * `sometimes` that often holds for the unmutated role never holds for it, since a hunt of it would end as vacuous. The remaining
- * mutants survive; each indicates a gap in the properties. The outcome does not depend on the number of processes, because a mutant
- * has only one run in progress at a time.
+ * The unmutated role runs first, on all seeds. It must fail none, and its runs show which `sometimes` hold and which
+ * kinds of records the role saves. Then each mutant runs seed by seed until its first failure. A mutant that never
+ * fails is still killed if a `sometimes` that often holds for the unmutated role never holds for it, since a hunt of it
+ * would end as vacuous. The remaining mutants survive; each indicates a gap in the properties. The outcome does not
+ * depend on the number of processes, because a mutant has only one run in progress at a time.
  */
-import { IntentTally } from '../../host/intent.ts';
-import type { RoleTally } from '../../host/intent.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { HuntPlan } from '../hunt/work.ts';
+import { IntentTally, type RoleTally } from '../../host/intent.ts';
 import { isFailedRun } from '../hunt/tally.ts';
-import { makeRuns } from '../processes/worker-pool.ts';
-import type { LostRun, MadeRun, MakingOptions, OrderedRun } from '../processes/worker-pool.ts';
+import type { HuntPlan } from '../hunt/work.ts';
 import { lostFigures } from '../processes/lost.ts';
 import type { RunFigures } from '../processes/process-messages.ts';
-import { mutantsOf } from './mutants.ts';
-import type { Mutant } from './mutants.ts';
+import { makeRuns, type LostRun, type MadeRun, type MakingOptions, type OrderedRun } from '../processes/worker-pool.ts';
+import { mutantsOf, type Mutant } from './mutants.ts';
 
 export interface MutantHuntOptions extends Omit<MakingOptions, 'setup'> {
   readonly role: RoleDefinition;
@@ -54,7 +51,10 @@ export interface HuntedMutant {
   readonly mutant: Mutant;
   /** Null for one that survived. */
   readonly killing: Killing | null;
-  /** Whether a run of the unmutated role reaches the mutation. If none does, the mutant's runs would be identical and are skipped. */
+  /**
+   * Whether a run of the unmutated role reaches the mutation. If none does, the mutant's runs would be identical and
+   * are skipped.
+   */
   readonly reached: boolean;
 }
 
@@ -114,12 +114,22 @@ export class MutantHunt {
     const all = mutantsOf(role, saves);
     const courses = choose(all).map((mutant): Course => {
       const reached = isReached(mutant, coverage);
-      return { mutant, reached, next: reached ? 0 : this.#steps.length, underWay: false, killing: null, held: new Set() };
+      return {
+        mutant,
+        reached,
+        next: reached ? 0 : this.#steps.length,
+        underWay: false,
+        killing: null,
+        held: new Set(),
+      };
     });
     await this.#make(() => this.#nextOf(courses), false);
     const hunted = signal.aborted ? courses.filter((course) => this.#isOver(course)) : courses;
     return {
-      all, coverage, runs: this.#runs, interrupted: signal.aborted,
+      all,
+      coverage,
+      runs: this.#runs,
+      interrupted: signal.aborted,
       hunted: hunted.map((course) => {
         const { mutant, reached, killing } = course;
         return { mutant, reached, killing: reached ? (killing ?? this.#lackOf(course)) : null };
@@ -133,16 +143,19 @@ export class MutantHunt {
     const steps = this.#steps.values();
     await this.#make(() => {
       const step = steps.next().value;
-      return step === undefined ? undefined : this.#ordered(step, undefined, (figures) => {
-        const { name } = this.#plan.scenarios[step.scenario]!;
-        if (isFailedRun(figures)) throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
-        tally.add(figures.intent);
-        for (const held of heldIn(figures)) {
-          const place = `${step.scenario} ${held}`;
-          this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
-        }
-        this.#tell([]);
-      });
+      return step === undefined
+        ? undefined
+        : this.#ordered(step, undefined, (figures) => {
+            const { name } = this.#plan.scenarios[step.scenario]!;
+            if (isFailedRun(figures))
+              throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
+            tally.add(figures.intent);
+            for (const held of heldIn(figures)) {
+              const place = `${step.scenario} ${held}`;
+              this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
+            }
+            this.#tell([]);
+          });
     }, true);
     return tally.tallies();
   }
@@ -172,14 +185,23 @@ export class MutantHunt {
     return { scenario: this.#plan.scenarios[scenario]!.name, seed, verdict, by: shape ?? verdict, property };
   }
 
-  /** A `sometimes` that held for the unmutated role but in no run of the mutant, if that difference is statistically significant. */
+  /**
+   * A `sometimes` that held for the unmutated role but in no run of the mutant, if that difference is statistically
+   * significant.
+   */
   #lackOf({ held }: Course): Killing | null {
     const runs = this.#plan.seeds.length;
     const lacked = [...this.#held].find(([name, shown]) => !held.has(name) && chanceOfNone(shown, runs) <= chanceMax);
     if (lacked === undefined) return null;
     const [scenario, ...words] = lacked[0].split(' ');
     const property = words.join(' ');
-    return { scenario: this.#plan.scenarios[Number(scenario)]!.name, seed: null, verdict: 'vacuous', by: `never "${property}"`, property };
+    return {
+      scenario: this.#plan.scenarios[Number(scenario)]!.name,
+      seed: null,
+      verdict: 'vacuous',
+      by: `never "${property}"`,
+      property,
+    };
   }
 
   #ordered({ scenario, seed }: Step, mutant: Mutant | undefined, ended: (figures: RunFigures) => void): OrderedRun {
@@ -195,8 +217,12 @@ export class MutantHunt {
 
   async #make(take: () => OrderedRun | undefined, watchIntent: boolean): Promise<void> {
     const { dataFolder, jobs, timeMsMax, memoryMebibytes, signal } = this.#options;
-    const scenarios = this.#plan.scenarios.map(({ roleFiles, text, file, overrides }) =>
-      ({ roleFiles: roleFiles.map(({ path }) => path), text, file, overrides }));
+    const scenarios = this.#plan.scenarios.map(({ roleFiles, text, file, overrides }) => ({
+      roleFiles: roleFiles.map(({ path }) => path),
+      text,
+      file,
+      overrides,
+    }));
     const setup = { kind: 'setup', scenarios, dataFolder: dataFolder ?? null, measures: [], watchIntent } as const;
     await makeRuns(take, { jobs, setup, timeMsMax, memoryMebibytes, signal });
   }
@@ -208,25 +234,34 @@ export class MutantHunt {
   }
 }
 
-/** Significance level: a missing `sometimes` kills a mutant if it would be missing by chance with at most this probability. */
+/**
+ * Significance level: a missing `sometimes` kills a mutant if it would be missing by chance with at most this
+ * probability.
+ */
 const chanceMax = 0.01;
 
 /**
- * The probability that an event seen in `shown` of `runs` runs occurs in none of `runs` further runs. Its rate is estimated by
- * Laplace's rule of succession.
+ * The probability that an event seen in `shown` of `runs` runs occurs in none of `runs` further runs. Its rate is
+ * estimated by Laplace's rule of succession.
  */
 function chanceOfNone(shown: number, runs: number): number {
   const rate = (shown + 1) / (runs + 2);
   return Math.pow(1 - rate, runs);
 }
 
-const figuresOf = (outcome: MadeRun | LostRun): RunFigures => ('lost' in outcome ? lostFigures(outcome) : outcome.figures);
+const figuresOf = (outcome: MadeRun | LostRun): RunFigures =>
+  'lost' in outcome ? lostFigures(outcome) : outcome.figures;
 
 function heldIn({ sometimes }: RunFigures): string[] {
-  return Object.entries(sometimes).filter(([, times]) => times > 0).map(([name]) => name);
+  return Object.entries(sometimes)
+    .filter(([, times]) => times > 0)
+    .map(([name]) => name);
 }
 
-/** Whether the unmutated role was seen to behave differently from the mutant: its guard gave the other answer, or its timer fired. */
+/**
+ * Whether the unmutated role was seen to behave differently from the mutant: its guard gave the other answer, or its
+ * timer fired.
+ */
 function isReached({ role, change }: Mutant, coverage: readonly RoleTally[]): boolean {
   const transitions = coverage.find((tally) => tally.role === role)?.transitions ?? [];
   switch (change.kind) {

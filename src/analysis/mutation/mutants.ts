@@ -1,12 +1,11 @@
 /**
- * The mutants of a role: its chart with one guard forced, one timer dropped, or one kind of save not waited for. Each has a stable
- * name, which says what was done and where.
+ * The mutants of a role: its chart with one guard forced, one timer dropped, or one kind of save not waited for. Each
+ * has a stable name, which says what was done and where.
  *
- * They follow from the chart alone, so a user's own role has them as well. A chart does not show which kinds of records a role
- * saves; a watched run does (host/intent.ts).
+ * They follow from the chart alone, so a user's own role has them as well. A chart does not show which kinds of records
+ * a role saves; a watched run does (host/intent.ts).
  */
-import { alteredRole } from '../../actors/chart/altered.ts';
-import type { ChartChange } from '../../actors/chart/altered.ts';
+import { alteredRole, type ChartChange } from '../../actors/chart/altered.ts';
 import { placesOf } from '../../actors/chart/places.ts';
 import type { RoleDefinition } from '../../actors/define.ts';
 
@@ -31,12 +30,17 @@ export function mutantsOf(role: RoleDefinition, saves: readonly string[]): reado
       changes.push({ words: `guard forced ${answer}: ${name}`, change: { kind: 'guard', transition: name, answer } });
     }
   }
-  for (const { name } of timers) changes.push({ words: `timer dropped: ${name}`, change: { kind: 'timer', timer: name } });
-  for (const records of saves) changes.push({ words: `no wait for saved: ${records}`, change: { kind: 'save', records } });
+  for (const { name } of timers)
+    changes.push({ words: `timer dropped: ${name}`, change: { kind: 'timer', timer: name } });
+  for (const records of saves)
+    changes.push({ words: `no wait for saved: ${records}`, change: { kind: 'save', records } });
   return changes.map(({ words, change }) => ({ name: `${role.name}: ${words}`, role: role.name, change }));
 }
 
 /** Roles with one of them mutated. */
-export function withMutant(roles: readonly RoleDefinition[], { role, change }: MutantChange): readonly RoleDefinition[] {
+export function withMutant(
+  roles: readonly RoleDefinition[],
+  { role, change }: MutantChange,
+): readonly RoleDefinition[] {
   return roles.map((one) => (one.name === role ? alteredRole(one, change) : one));
 }

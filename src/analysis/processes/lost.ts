@@ -1,11 +1,19 @@
 /** The figures of runs without a result: refused before they began, or lost with their process. */
 import { truncated } from '../../kernel/plain-words.ts';
-import type { LostRun } from './worker-pool.ts';
 import type { RunFigures } from './process-messages.ts';
+import type { LostRun } from './worker-pool.ts';
 
 const nothing = {
-  trace: null, traceWithoutHeader: null, events: 0, virtualUs: 0,
-  faultHits: {}, sometimes: {}, unexercised: [], faultKinds: {}, intent: {}, measures: {},
+  trace: null,
+  traceWithoutHeader: null,
+  events: 0,
+  virtualUs: 0,
+  faultHits: {},
+  sometimes: {},
+  unexercised: [],
+  faultKinds: {},
+  intent: {},
+  measures: {},
 } as const;
 
 /** A run whose scenario cannot be run; `message` says why. */

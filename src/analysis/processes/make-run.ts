@@ -1,22 +1,20 @@
 /**
  * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
  *
- * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception in a run
- * becomes a verdict, so that it never affects other runs.
+ * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
+ * in a run becomes a verdict, so that it never affects other runs.
  */
 import { IntentWatch } from '../../host/intent.ts';
-import { SectionRefused } from '../../protocols/define.ts';
+import { shapeText } from '../../judge/failure-shape.ts';
 import { present } from '../../kernel/assert.ts';
+import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { RunWatch } from '../../run/recorder.ts';
-import { vocabularyOf } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
-import { shapeText } from '../../judge/failure-shape.ts';
 import { faultKindCounts } from '../../scenario/fault-kinds.ts';
-import { figureName } from '../study/measures/define.ts';
-import type { ChosenMeasure, MeasureWatch } from '../study/measures/define.ts';
+import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { figureName, type ChosenMeasure, type MeasureWatch } from '../study/measures/define.ts';
 import { studyMeasures } from '../study/measures/registry.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures } from './process-messages.ts';
@@ -43,7 +41,10 @@ export class RunMaker {
     const from = performance.now();
     try {
       const execution = await this.#trials.execute(scenario, {
-        registry, files, quick, asksAgain: true,
+        registry,
+        files,
+        quick,
+        asksAgain: true,
         ...(watches.length === 0 ? {} : { watch: togetherOf(watches) }),
         ...(watchIntent ? { intent: this.#intent } : {}),
       });
@@ -55,10 +56,17 @@ export class RunMaker {
   }
 }
 
-function startWatch({ measure, parameters }: ChosenMeasure, registry: Registry, { nodes }: ResolvedScenario): MeasureWatch {
+function startWatch(
+  { measure, parameters }: ChosenMeasure,
+  registry: Registry,
+  { nodes }: ResolvedScenario,
+): MeasureWatch {
   // Systems end their rounds with different observations, so the roles of this run decide.
   const { progress = registry.progress } = vocabularyOf(registry, Object.keys(nodes));
-  return present(studyMeasures(registry).get(measure), `the measure "${measure}"`).start(parameters, { ...registry, progress });
+  return present(studyMeasures(registry).get(measure), `the measure "${measure}"`).start(parameters, {
+    ...registry,
+    progress,
+  });
 }
 
 function togetherOf(watches: readonly MeasureWatch[]): RunWatch {
@@ -88,7 +96,11 @@ function figuresOf(
     events: execution.events,
     virtualUs: execution.virtualUs,
     wallSeconds: execution.wallSeconds,
-    findings: findings.map(({ class: verdictClass, property, message }) => ({ class: verdictClass, property, message })),
+    findings: findings.map(({ class: verdictClass, property, message }) => ({
+      class: verdictClass,
+      property,
+      message,
+    })),
     shape: shape === null ? null : shapeText(shape),
     faultHits,
     sometimes,

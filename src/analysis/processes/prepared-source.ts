@@ -1,32 +1,28 @@
 /**
  * A scenario as a process holds it between runs: its roles imported, its text parsed, its data read.
  *
- * Only the seed-dependent work is done for each run. The parent process has resolved the text before, so that most errors are
- * excluded.
+ * Only the seed-dependent work is done for each run. The parent process has resolved the text before, so that most
+ * errors are excluded.
  */
 import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import { isModulePath } from '../../kernel/modules.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
 import { runIdOf } from '../../scenario/identity.ts';
-import { withMutant } from '../mutation/mutants.ts';
-import type { MutantChange } from '../mutation/mutants.ts';
-import { createRegistry, withRoles } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { importKnownFiles, ownRolesOf, roleFileDigest } from '../../scenario/role-files.ts';
+import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { openScenario, resolverOfSeeds } from '../../scenario/resolve.ts';
-import type { Resolution } from '../../scenario/resolve.ts';
-import { nodeAt, plainValue } from '../../scenario/source.ts';
-import type { SourceNode } from '../../scenario/source.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
+import { programKey } from '../../scenario/programs.ts';
+import { createRegistry, withRoles, type Registry } from '../../scenario/registry.ts';
+import { openScenario, resolverOfSeeds, type Resolution } from '../../scenario/resolve.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { importKnownFiles, ownRolesOf, roleFileDigest } from '../../scenario/role-files.ts';
+import { nodeAt, plainValue, type SourceNode } from '../../scenario/source.ts';
+import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
+import { withMutant, type MutantChange } from '../mutation/mutants.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures, ScenarioSource } from './process-messages.ts';
-import { programKey } from '../../scenario/programs.ts';
-import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
 
 export type ResolvedRun =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
@@ -59,7 +55,12 @@ export class PreparedSource {
     const root = rootOf(source);
     const names = (source.roleNames ?? namesOfRoles(root)).filter((name) => !isModulePath(name));
     const files = names.map((name, index) => ({ name, path: source.roleFiles[index]! }));
-    const prepared = new PreparedSource(source, root, await registryFor(root, await importKnownFiles(files)), dataFolder);
+    const prepared = new PreparedSource(
+      source,
+      root,
+      await registryFor(root, await importKnownFiles(files)),
+      dataFolder,
+    );
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
     return prepared;
   }
@@ -67,11 +68,14 @@ export class PreparedSource {
   /** The roles with one of them altered. The latest mutant is kept, since its seeds come one after another. */
   mutated(mutant: MutantChange): Registry {
     const key = JSON.stringify(mutant);
-    if (this.#mutated?.key !== key) this.#mutated = { key, registry: withRoles(this.registry, (roles) => withMutant(roles, mutant)) };
+    if (this.#mutated?.key !== key)
+      this.#mutated = { key, registry: withRoles(this.registry, (roles) => withMutant(roles, mutant)) };
     return this.#mutated.registry;
   }
 
-  /** The scenario with `seed` instead of its own. An error that only some seeds cause becomes the result of that run. */
+  /**
+   * The scenario with `seed` instead of its own. An error that only some seeds cause becomes the result of that run.
+   */
   resolve(seed: number): ResolvedRun {
     assert(this.#root !== null, 'runs of this source come resolved');
     this.#resolver ??= resolverOfSeeds(this.#root, this.registry);
@@ -102,7 +106,11 @@ export class PreparedSource {
   /** The run's id, the same that `orrery run` gives it. */
   idOf(scenario: ResolvedScenario, files: ReadonlyMap<string, Uint8Array>): string {
     const data = Object.fromEntries([...files].map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)]));
-    return runIdOf(scenario, Object.keys(scenario.roles).map((name) => this.#digests.get(name)!), data);
+    return runIdOf(
+      scenario,
+      Object.keys(scenario.roles).map((name) => this.#digests.get(name)!),
+      data,
+    );
   }
 }
 

@@ -1,7 +1,7 @@
-/** Messages between a study or hunt and its worker processes. Types only. */
-import type { LedgerEntry } from '../results/entry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { MutantChange } from '../mutation/mutants.ts';
+/** Messages between a study or hunt and its worker processes. Types only. */
+import type { LedgerEntry } from '../results/entry.ts';
 import type { ChosenMeasure } from '../study/measures/define.ts';
 
 /** What the runs of one scenario have in common. */
@@ -30,8 +30,17 @@ export interface ProcessSetup {
 /** One run to execute: of a scenario that is resolved already, or of a source and a seed. */
 export type RunOrder =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
-  /** The run yields a fingerprint, unless it is executed `inFull`: from its first event, and with the SHA-256 of its trace. */
-  | { readonly kind: 'seed'; readonly source: number; readonly seed: number; readonly mutant?: MutantChange; readonly inFull?: true };
+  /**
+   * The run yields a fingerprint, unless it is executed `inFull`: from its first event, and with the SHA-256 of its
+   * trace.
+   */
+  | {
+      readonly kind: 'seed';
+      readonly source: number;
+      readonly seed: number;
+      readonly mutant?: MutantChange;
+      readonly inFull?: true;
+    };
 
 export type ToProcess = ProcessSetup | { readonly kind: 'run'; readonly order: RunOrder };
 

@@ -1,18 +1,18 @@
+import { assert, present } from '../../kernel/assert.ts';
 /**
- * The entry point of a worker process of a study or hunt. It starts the learning backend once, then executes the runs that it
- * receives, one after another, until its parent disconnects.
+ * The entry point of a worker process of a study or hunt. It starts the learning backend once, then executes the runs
+ * that it receives, one after another, until its parent disconnects.
  *
- * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process ignores
- * them: the parent decides how to react, and would count a worker that exits by itself as a lost run. Everything that a run needs
- * arrives in messages; nothing is written here.
+ * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process
+ * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
+ * Everything that a run needs arrives in messages; nothing is written here.
  */
 import { startBackendOnNode } from '../../platform/backend.ts';
-import { assert, present } from '../../kernel/assert.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';
 import { RunMaker } from './make-run.ts';
-import type { FromProcess, ProcessSetup, RunOrder, ToProcess } from './process-messages.ts';
 import { PreparedSource } from './prepared-source.ts';
+import type { FromProcess, ProcessSetup, RunOrder, ToProcess } from './process-messages.ts';
 
 interface Ready {
   readonly setup: ProcessSetup;
@@ -25,13 +25,18 @@ let ready: Promise<Ready> | undefined;
 async function prepareProcess(setup: ProcessSetup): Promise<Ready> {
   installNodeTripwires();
   logToParent('pool');
-  const sources = await Promise.all(setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)));
+  const sources = await Promise.all(
+    setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)),
+  );
   await startBackendOnNode();
   return { setup, sources };
 }
 
 async function makeRun(order: RunOrder): Promise<FromProcess> {
-  const { setup: { measures, watchIntent = false }, sources } = await present(ready, 'the setup, which comes before the first run');
+  const {
+    setup: { measures, watchIntent = false },
+    sources,
+  } = await present(ready, 'the setup, which comes before the first run');
   if (order.kind === 'resolved') {
     const source = present(sources[0], 'the source of the roles');
     await source.importModules(order.scenario);
@@ -48,7 +53,13 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);
   // A mutant has a different chart, so its coverage says nothing about the role.
-  const options = { registry, files, measures, watchIntent: watchIntent && order.mutant === undefined, quick: order.inFull !== true };
+  const options = {
+    registry,
+    files,
+    measures,
+    watchIntent: watchIntent && order.mutant === undefined,
+    quick: order.inFull !== true,
+  };
   const figures = await maker.make(resolved.scenario, options);
   return { kind: 'ended', id, figures };
 }
@@ -60,7 +71,9 @@ process.on('message', (message: ToProcess) => {
     (words) => process.send!(words),
     (error: unknown) => {
       // A bug, or a machine that cannot train: the message reaches the parent through standard error.
-      process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () => process.exit(1));
+      process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () =>
+        process.exit(1),
+      );
     },
   );
 });

@@ -1,19 +1,19 @@
 /**
  * Executes runs in a pool of processes, each of which takes one run after another.
  *
- * It uses processes rather than threads because a run can bring down its whole process: by exhausting memory, in a native library,
- * or with a step that never ends. Such a run is reported as lost with a reason, its process is replaced, and the others continue.
- * Results do not depend on which process executes which run. Work is pulled from a source one run at a time, so the source may be
- * endless or remote.
+ * It uses processes rather than threads because a run can bring down its whole process: by exhausting memory, in a
+ * native library, or with a step that never ends. Such a run is reported as lost with a reason, its process is
+ * replaced, and the others continue. Results do not depend on which process executes which run. Work is pulled from a
+ * source one run at a time, so the source may be endless or remote.
  */
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
 import { assert } from '../../kernel/assert.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
-import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
+import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
 
 /** A completed run. */
 export interface MadeRun {
@@ -49,17 +49,24 @@ export interface MakingOptions {
   readonly signal: AbortSignal;
 }
 
-/** Executes runs until the source is exhausted or the signal aborts. Rethrows errors of the source and of `ended` callbacks. */
+/**
+ * Executes runs until the source is exhausted or the signal aborts. Rethrows errors of the source and of `ended`
+ * callbacks.
+ */
 export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<void> {
   void stopIdlePrograms(); // Planning may have started one; each worker process starts its own.
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
   const workers = Array.from({ length: options.jobs }, () => new PoolWorker({ ...options, signal }));
-  const ends = await Promise.allSettled(workers.map((worker) => worker.serve(take).catch((error: unknown) => {
-    // An error of one worker ends the others too, which then leave no process behind.
-    stop.abort();
-    throw error;
-  })));
+  const ends = await Promise.allSettled(
+    workers.map((worker) =>
+      worker.serve(take).catch((error: unknown) => {
+        // An error of one worker ends the others too, which then leave no process behind.
+        stop.abort();
+        throw error;
+      }),
+    ),
+  );
   const failed = ends.find((end) => end.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
 }
@@ -69,7 +76,10 @@ const entry = ownModule('./run-process', import.meta.url);
 /** Wall time in which a process must be ready for its first run: far more than slow machines need. */
 const startMsMax = 120_000;
 
-/** Semi-space size of the young generation. Most objects of a run are short-lived; with V8's 16 MiB a run costs 10 % more. */
+/**
+ * Semi-space size of the young generation. Most objects of a run are short-lived; with V8's 16 MiB a run costs 10 %
+ * more.
+ */
 const youngMebibytes = 32;
 
 /** Number of characters kept from the end of a process's standard error. */
@@ -162,14 +172,17 @@ class PoolWorker {
     child.on('exit', guardProcess(child.pid));
     this.#words = '';
     forwardLogs(child);
-    child.stderr!.setEncoding('utf8').on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
+    child
+      .stderr!.setEncoding('utf8')
+      .on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
     // Without a listener, an error between two runs would end this process.
     child.on('error', () => {});
     return child;
   }
 
   #deathWords(code: number | null, by: NodeJS.Signals | null): string {
-    if (this.#words.includes('heap out of memory')) return `ran out of memory: its heap has ${this.#options.memoryMebibytes} MiB`;
+    if (this.#words.includes('heap out of memory'))
+      return `ran out of memory: its heap has ${this.#options.memoryMebibytes} MiB`;
     const last = this.#words.trim().split('\n')[0] ?? '';
     const how = by === null ? `ended with code ${code}` : `was ended by ${by}`;
     return last === '' ? how : `${how}: ${last}`;

@@ -40,7 +40,8 @@ const forms = 'expected postgres://USER@HOST:PORT/DATABASE or pglite:FOLDER';
 /** Reads an address. Throws `QueueRefused`, whose message quotes no part of an invalid address. */
 export function parseQueueAddress(text: string): QueueAddress {
   if (text.startsWith('pglite:')) return pgliteAddress(text.slice('pglite:'.length));
-  if (!/^postgres(?:ql)?:\/\//u.test(text)) throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
+  if (!/^postgres(?:ql)?:\/\//u.test(text))
+    throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
   if (/^[^/]*\/\/(?:[^/?]*@)?[^/?@]*,[^/?@]*(?:[/?][^@]*)?$/u.test(text)) {
     throw new QueueRefused("the queue's address names several hosts, which is not supported: name the primary server");
   }
@@ -53,7 +54,11 @@ export function parseQueueAddress(text: string): QueueAddress {
     throw new QueueRefused(`the queue's address cannot be read: ${forms}; ${hint}`);
   }
   const inQuery = ['password', 'sslpassword'].flatMap((name) => url.searchParams.getAll(name));
-  const spellings = [url.password, decoded(url.password), ...inQuery.flatMap((secret) => [secret, encodeURIComponent(secret)])];
+  const spellings = [
+    url.password,
+    decoded(url.password),
+    ...inQuery.flatMap((secret) => [secret, encodeURIComponent(secret)]),
+  ];
   const host = decoded(url.hostname) || url.searchParams.get('host') || 'localhost';
   const port = url.port || url.searchParams.get('port') || portDefault;
   const database = decoded(url.pathname.slice(1));
@@ -71,8 +76,9 @@ function withLoginInQuery(text: string): string {
   const match = /^\w+:\/\/([^:/?@]*)(?::([^/?@]*))?@(\/[^?@]*)(?:\?(.*))?$/u.exec(text);
   if (match === null) return text;
   const [, user, password, path, query] = match;
-  const login = Object.entries({ user, password })
-    .flatMap(([name, value]) => (value ? [`${name}=${encodeURIComponent(decoded(value))}`] : []));
+  const login = Object.entries({ user, password }).flatMap(([name, value]) =>
+    value ? [`${name}=${encodeURIComponent(decoded(value))}`] : [],
+  );
   return `postgres://${path}?${[...login, ...(query ? [query] : [])].join('&')}`;
 }
 

@@ -1,14 +1,13 @@
 /**
  * Batches in pg-boss: sent, taken, kept alive, finished, given back.
  *
- * Each version of the code has a queue of its own, so that a worker is never handed work that it would run with different code.
- * pg-boss delivers at least once: a batch whose worker goes silent is handed out again. What a batch means, and whether its results
- * are there, is not decided here.
+ * Each version of the code has a queue of its own, so that a worker is never handed work that it would run with
+ * different code. pg-boss delivers at least once: a batch whose worker goes silent is handed out again. What a batch
+ * means, and whether its results are there, is not decided here.
  */
 import { PgBoss } from 'pg-boss';
+import { batchId, decodeBatch, workDigest, type Batch } from './batch.ts';
 import type { QueueDatabase } from './database.ts';
-import { batchId, decodeBatch, workDigest } from './batch.ts';
-import type { Batch } from './batch.ts';
 import { batchesSchema } from './tables.ts';
 
 /** A batch that this process holds: `attempt` distinguishes it from other deliveries of the same batch. */
@@ -37,7 +36,10 @@ export interface BatchQueueOptions {
 /** How often a batch is handed out before it is given up: each time, a worker went silent with it or gave it back. */
 export const attemptsMax = 10;
 
-/** How long a worker may be silent before its batches go to others. The minimum is the shortest heartbeat that pg-boss allows. */
+/**
+ * How long a worker may be silent before its batches go to others. The minimum is the shortest heartbeat that pg-boss
+ * allows.
+ */
 export const takeOverSeconds = { min: 10, max: 3_600 } as const;
 
 /** Interval between a worker's heartbeats: short enough for the minimum takeover time. */
@@ -46,7 +48,10 @@ export const heartbeatMs = 2_500;
 /** How often silent workers are looked for. */
 const superviseSeconds = 3;
 
-/** Longest time from taking a batch to its end: 24 h, the maximum that pg-boss allows. Silent workers are found far earlier. */
+/**
+ * Longest time from taking a batch to its end: 24 h, the maximum that pg-boss allows. Silent workers are found far
+ * earlier.
+ */
 const batchSecondsMax = 24 * 3600;
 
 /** How long a batch is remembered once it is done, and how long it may wait for a worker. */
@@ -89,7 +94,11 @@ export class BatchQueue {
     const queue = new BatchQueue(database, options);
     try {
       await queue.#boss.start();
-      await queue.#boss.createQueue(queue.#name, { retryLimit: attemptsMax - 1, retryDelay: 0, retentionSeconds: waitingSecondsMax });
+      await queue.#boss.createQueue(queue.#name, {
+        retryLimit: attemptsMax - 1,
+        retryDelay: 0,
+        retentionSeconds: waitingSecondsMax,
+      });
       return queue;
     } catch (error) {
       await queue.close();
@@ -115,7 +124,10 @@ export class BatchQueue {
 
   /** Takes the oldest waiting batch, skipping those whose work (by digest) this process has refused. */
   async take(refusedWorks: readonly string[]): Promise<TakenBatch | SpoiltBatch | undefined> {
-    const [job] = await this.#boss.fetch<unknown>(this.#name, { ignoreGroups: [...refusedWorks], includeMetadata: true });
+    const [job] = await this.#boss.fetch<unknown>(this.#name, {
+      ignoreGroups: [...refusedWorks],
+      includeMetadata: true,
+    });
     if (job === undefined) return undefined;
     const { id, retryCount: attempt } = job;
     const batch = decodeBatch(job.data);

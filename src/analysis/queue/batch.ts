@@ -1,8 +1,9 @@
 /**
  * A batch: some seeds of one scenario, with all that a worker on another machine needs to run them.
  *
- * The batch contains the scenario's text. A role file is code, and a worker has the same checkout, so roles are named by path and
- * digest. Everything that comes out of a queue passes `decodeBatch`: any program with the queue's password may have put it there.
+ * The batch contains the scenario's text. A role file is code, and a worker has the same checkout, so roles are named
+ * by path and digest. Everything that comes out of a queue passes `decodeBatch`: any program with the queue's password
+ * may have put it there.
  */
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../kernel/bytes.ts';
@@ -19,7 +20,9 @@ const Seed = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Path = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(1_000));
 const text = (lettersMax: number) => Schema.String.check(Schema.isMaxLength(lettersMax));
 
-/** What all batches of one scenario in one hunt share: a `HuntScenario` without what only its planner's machine knows. */
+/**
+ * What all batches of one scenario in one hunt share: a `HuntScenario` without what only its planner's machine knows.
+ */
 export const QueuedWork = Schema.Struct({
   /** Digest of the code, `codeId` of scenario/identity. */
   code: Digest,
@@ -32,7 +35,9 @@ export const QueuedWork = Schema.Struct({
   /** Values of the --set flags, in their order. */
   overrides: Schema.Array(text(limits.scenarioBytesMax)).check(Schema.isMaxLength(limits.scenarioKeysMax)),
   /** Role files, as the scenario names them. */
-  roleFiles: Schema.Array(Schema.Struct({ written: Path, digest: Digest })).check(Schema.isMaxLength(limits.scenarioKeysMax)),
+  roleFiles: Schema.Array(Schema.Struct({ written: Path, digest: Digest })).check(
+    Schema.isMaxLength(limits.scenarioKeysMax),
+  ),
   /** SHA-256 of each data file by name. */
   data: Schema.Record(Path, Digest),
 });
@@ -64,8 +69,8 @@ export function workDigest(work: QueuedWork): string {
 }
 
 /**
- * Names a batch by its content, in the form of a UUID, so that sending it twice changes nothing: version 8 of RFC 9562, whose bits
- * are application-defined.
+ * Names a batch by its content, in the form of a UUID, so that sending it twice changes nothing: version 8 of RFC 9562,
+ * whose bits are application-defined.
  */
 export function batchId({ work, repeats, seeds }: Batch): string {
   const hex = toHex(sha256Node(encode([workDigest(work), repeats, seeds])));

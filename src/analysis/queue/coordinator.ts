@@ -1,20 +1,18 @@
 /**
  * The coordinator: puts the work of a hunt into a queue and collects the workers' results.
  *
- * It replaces the processes of a local hunt: work comes from a source and entries go to a sink. It bounds the number of batches in
- * flight, so that a stopped hunt leaves few behind. The results do not depend on which worker executed a run or how often the run
- * was started.
+ * It replaces the processes of a local hunt: work comes from a source and entries go to a sink. It bounds the number of
+ * batches in flight, so that a stopped hunt leaves few behind. The results do not depend on which worker executed a run
+ * or how often the run was started.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { noId } from '../hunt/make-work.ts';
 import type { HuntPlan, RunSink, WorkSource } from '../hunt/work.ts';
-import type { LedgerEntry } from '../results/entry.ts';
 import { lostFigures } from '../processes/lost.ts';
-import { batchId, batchesOf } from './batch.ts';
-import type { Batch, QueuedWork } from './batch.ts';
+import type { LedgerEntry } from '../results/entry.ts';
 import type { BatchQueue, BatchState } from './batch-queue.ts';
-import { isAway } from './outage.ts';
-import type { Patience } from './outage.ts';
+import { batchId, batchesOf, type Batch, type QueuedWork } from './batch.ts';
+import { isAway, type Patience } from './outage.ts';
 import type { ResultTable } from './results.ts';
 import { queuedWork } from './served-work.ts';
 
@@ -63,7 +61,12 @@ export class Coordinator {
   #statesAtMs = 0;
   #resultAtMs = performance.now();
 
-  constructor(plan: Pick<HuntPlan, 'code' | 'scenarios'>, source: WorkSource, sink: RunSink, options: CoordinatorOptions) {
+  constructor(
+    plan: Pick<HuntPlan, 'code' | 'scenarios'>,
+    source: WorkSource,
+    sink: RunSink,
+    options: CoordinatorOptions,
+  ) {
     this.#options = options;
     this.#source = source;
     this.#sink = sink;
@@ -93,7 +96,8 @@ export class Coordinator {
   /** Passes an awaited result to the sink. Local results come here before they are in the database. */
   async fold(entry: LedgerEntry): Promise<void> {
     for (const [id, { batch, missing }] of this.#sent) {
-      if (batch.work.scenario !== entry.scenario || batch.work.code !== entry.code || !missing.delete(entry.seed)) continue;
+      if (batch.work.scenario !== entry.scenario || batch.work.code !== entry.code || !missing.delete(entry.seed))
+        continue;
       if (missing.size === 0) this.#sent.delete(id);
       this.#resultAtMs = performance.now();
       await this.#sink.ended(entry);
@@ -110,7 +114,7 @@ export class Coordinator {
     const room = seedsUnderWayMax - this.#seedsUnderWay;
     if (this.#drained || room < seedsPerBatch || isTimeUp()) return;
     const seedsOf = new Map<QueuedWork, number[]>();
-    for (let taken = 0; taken < room; ) {
+    for (let taken = 0; taken < room;) {
       const piece = await this.#source.take();
       if (piece === undefined) {
         this.#drained = true;
@@ -132,12 +136,23 @@ export class Coordinator {
     if (!repeats) await patience.through(() => results.forgetLost(work, seeds));
     const known = repeats ? new Set<number>() : await patience.through(() => results.known(work, seeds));
     // Known seeds form batches that are never sent; the next poll finds their results.
-    const batches = batchesOf(work, seeds.filter((seed) => !known.has(seed)), { repeats, seedsPerBatch });
-    for (const batch of batchesOf(work, seeds.filter((seed) => known.has(seed)), { repeats, seedsPerBatch })) this.#await(batch);
+    const batches = batchesOf(
+      work,
+      seeds.filter((seed) => !known.has(seed)),
+      { repeats, seedsPerBatch },
+    );
+    for (const batch of batchesOf(
+      work,
+      seeds.filter((seed) => known.has(seed)),
+      { repeats, seedsPerBatch },
+    ))
+      this.#await(batch);
     await this.#sendBatches(batches);
   }
 
-  /** Sends batches. A batch that ended earlier is deleted and sent again, because some of its results are needed now. */
+  /**
+   * Sends batches. A batch that ended earlier is deleted and sent again, because some of its results are needed now.
+   */
   async #sendBatches(batches: readonly Batch[]): Promise<void> {
     const { queue, patience, takeOverAfterSeconds } = this.#options;
     if (batches.length === 0) return;
@@ -153,7 +168,9 @@ export class Coordinator {
     this.#sent.set(batchId(batch), { batch, missing: new Set(batch.seeds) });
   }
 
-  /** Collects new results. Repeats already have results from their first run, so their batch state is polled instead. */
+  /**
+   * Collects new results. Repeats already have results from their first run, so their batch state is polled instead.
+   */
   async #gather(): Promise<void> {
     if (this.#options.repeats) return;
     for (const work of this.#works) {
@@ -163,7 +180,9 @@ export class Coordinator {
   }
 
   #missingOf(work: QueuedWork): number[] {
-    return [...this.#sent.values()].flatMap(({ batch, missing }) => (batch.work.scenario === work.scenario ? [...missing] : []));
+    return [...this.#sent.values()].flatMap(({ batch, missing }) =>
+      batch.work.scenario === work.scenario ? [...missing] : [],
+    );
   }
 
   async #takeResults(work: QueuedWork, seeds: readonly number[]): Promise<void> {
@@ -208,8 +227,11 @@ export class Coordinator {
   }
 
   async #giveUp({ batch, missing }: SentBatch, state: 'failed' | 'cancelled'): Promise<void> {
-    const { work: { code, scenario } } = batch;
-    const lost = state === 'failed' ? 'died with every worker that had its batch' : 'had a batch that no worker could read';
+    const {
+      work: { code, scenario },
+    } = batch;
+    const lost =
+      state === 'failed' ? 'died with every worker that had its batch' : 'had a batch that no worker could read';
     for (const seed of batch.seeds.filter((one) => missing.has(one))) {
       await this.fold({ code, scenario, seed, attempts: 1, id: noId, ...lostFigures({ lost, wallSeconds: 0 }) });
     }
@@ -229,7 +251,9 @@ export class Coordinator {
     if (performance.now() - this.#resultAtMs < silenceMs) return;
     this.#resultAtMs = performance.now();
     const silence = `none has had a result for ${silenceMs / 1_000} s`;
-    this.#options.tell(`${this.#sent.size} batches are in the queue, and ${silence}: is there a worker with this code?`);
+    this.#options.tell(
+      `${this.#sent.size} batches are in the queue, and ${silence}: is there a worker with this code?`,
+    );
   }
 
   /** Batches that no worker has begun are withdrawn; an outage leaves them, and the same hunt finds them again. */
@@ -239,4 +263,5 @@ export class Coordinator {
   }
 }
 
-const isEnded = (state: BatchState | undefined): boolean => state === 'completed' || state === 'failed' || state === 'cancelled';
+const isEnded = (state: BatchState | undefined): boolean =>
+  state === 'completed' || state === 'failed' || state === 'cancelled';

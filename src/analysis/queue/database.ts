@@ -1,17 +1,23 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 /**
- * The database under a queue: PostgreSQL on a server, or PGlite (PostgreSQL compiled to WebAssembly) in a folder, behind one
- * function that runs a statement.
+ * The database under a queue: PostgreSQL on a server, or PGlite (PostgreSQL compiled to WebAssembly) in a folder,
+ * behind one function that runs a statement.
  *
- * Opens and closes them, and explains why a database is unusable. It defines no tables: tables.ts defines those for results, and
- * pg-boss those for batches.
+ * Opens and closes them, and explains why a database is unusable. It defines no tables: tables.ts defines those for
+ * results, and pg-boss those for batches.
  */
 import type { Pool } from 'pg';
-import type { PgliteAddress, PostgresAddress, QueueAddress } from './address.ts';
-import { connectTimeoutMsOf, QueueRefused, withoutSecrets } from './address.ts';
+import {
+  connectTimeoutMsOf,
+  QueueRefused,
+  withoutSecrets,
+  type PgliteAddress,
+  type PostgresAddress,
+  type QueueAddress,
+} from './address.ts';
 import { isAway, waitMs } from './outage.ts';
 import { lockPgliteFolder } from './pglite-folder.ts';
 import { tlsPlanOf } from './tls-plan.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Answer {
   readonly rows: readonly Readonly<Record<string, unknown>>[];
@@ -61,9 +67,12 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   const { shown } = address;
   if (code === '28P01' || code === '28000') return new QueueRefused(`${shown} rejected this user's login: ${message}`);
   if (code === '3D000') return new QueueRefused(`${shown}: ${message}`);
-  if (code === '42501') return new QueueRefused(`${shown} does not allow this user to make or use the queue's tables: ${message}`);
+  if (code === '42501')
+    return new QueueRefused(`${shown} does not allow this user to make or use the queue's tables: ${message}`);
   if (/CERT|UNABLE_TO_VERIFY/u.test(code ?? '')) {
-    return new QueueRefused(`the certificate of ${shown} is not trusted: ${message}; check the host name, and the file in sslrootcert`);
+    return new QueueRefused(
+      `the certificate of ${shown} is not trusted: ${message}; check the host name, and the file in sslrootcert`,
+    );
   }
   if (isAway(error)) return new QueueRefused(`no PostgreSQL answers at ${shown}: ${message}`);
   return new QueueRefused(`${shown} cannot serve as a queue: ${message}`);
@@ -71,7 +80,9 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
 
 const wasiNoSpace = 51;
 
-/** An error's message. For a host with several addresses, Node's `AggregateError` has messages only in its inner errors. */
+/**
+ * An error's message. For a host with several addresses, Node's `AggregateError` has messages only in its inner errors.
+ */
 export function wordsOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') return error.errors.map(wordsOf).join('; ');
   if (error instanceof Error) return error.message;
@@ -86,20 +97,26 @@ async function firstAnswer(database: QueueDatabase, { connectMsMax, signal, tell
   const from = performance.now();
   for (let tries = 0; ; tries += 1) {
     try {
-      const { rows } = await database.run('SELECT version() AS version, current_setting($1) AS number', ['server_version_num']);
+      const { rows } = await database.run('SELECT version() AS version, current_setting($1) AS number', [
+        'server_version_num',
+      ]);
       refuseOldVersion(rows[0], database.address);
       return;
     } catch (error) {
       const left = connectMsMax - (performance.now() - from);
       if (!isAway(error) || signal.aborted || left <= 0) throw error;
-      if (tries === 0) tell(`${refusalOf(error, database.address).message}; it is tried for ${Math.ceil(connectMsMax / 1_000)} s.`);
+      if (tries === 0)
+        tell(`${refusalOf(error, database.address).message}; it is tried for ${Math.ceil(connectMsMax / 1_000)} s.`);
       await sleep(Math.min(waitMs(tries), left), undefined, { signal }).catch(() => {});
     }
   }
 }
 
 /** Refuses a server that is too old, or is not PostgreSQL, by its answer. */
-export function refuseOldVersion(row: Readonly<Record<string, unknown>> | undefined, { shown }: Pick<QueueAddress, 'shown'>): void {
+export function refuseOldVersion(
+  row: Readonly<Record<string, unknown>> | undefined,
+  { shown }: Pick<QueueAddress, 'shown'>,
+): void {
   const number = Number(row?.['number']);
   const named = String(row?.['version'] ?? 'nothing').slice(0, 60);
   if (!Number.isInteger(number)) throw new QueueRefused(`${shown} answers as ${named}, which is not PostgreSQL`);
@@ -113,14 +130,18 @@ async function openPostgres(address: PostgresAddress, { tell }: OpeningOptions):
   if (warning !== undefined) tell(warning);
   const timeoutMs = connectTimeoutMsOf(address, process.env['PGCONNECT_TIMEOUT']) ?? connectionMsMax;
   if (Number.isNaN(timeoutMs)) tell('connect_timeout (or PGCONNECT_TIMEOUT) is ignored: write a number of seconds.');
-  const pools = attempts.map((ssl) => new pg.Pool({
-    connectionString, ssl,
-    max: connectionsMax,
-    connectionTimeoutMillis: Number.isNaN(timeoutMs) ? connectionMsMax : timeoutMs,
-    query_timeout: statementMsMax,
-    keepAlive: true,
-    application_name: 'orrery',
-  }));
+  const pools = attempts.map(
+    (ssl) =>
+      new pg.Pool({
+        connectionString,
+        ssl,
+        max: connectionsMax,
+        connectionTimeoutMillis: Number.isNaN(timeoutMs) ? connectionMsMax : timeoutMs,
+        query_timeout: statementMsMax,
+        keepAlive: true,
+        application_name: 'orrery',
+      }),
+  );
   // A broken idle connection reports its error here; the next statement detects the outage anyway.
   for (const pool of pools) pool.on('error', () => {});
   let accepted: Pool | undefined;
@@ -138,17 +159,22 @@ async function openPostgres(address: PostgresAddress, { tell }: OpeningOptions):
   };
 }
 
-/** The first pool that can connect. Like libpq, it tries the next one after a failed handshake or a rejected login (SQLSTATE class 28). */
+/**
+ * The first pool that can connect. Like libpq, it tries the next one after a failed handshake or a rejected login
+ * (SQLSTATE class 28).
+ */
 async function firstAccepted([pool, ...others]: readonly Pool[]): Promise<Pool> {
   try {
     (await pool!.connect()).release();
     return pool!;
   } catch (error) {
-    const isOtherAnswer = error instanceof Error && 'severity' in error && !('code' in error && String(error.code).startsWith('28'));
+    const isOtherAnswer =
+      error instanceof Error && 'severity' in error && !('code' in error && String(error.code).startsWith('28'));
     if (others.length === 0 || isAway(error) || isOtherAnswer) throw error;
     return firstAccepted(others).catch((next: Error) => {
       const first = wordsOf(error);
-      if (!isAway(next) && first !== next.message && !first.includes('does not support SSL')) next.message = `${first}; ${next.message}`;
+      if (!isAway(next) && first !== next.message && !first.includes('does not support SSL'))
+        next.message = `${first}; ${next.message}`;
       throw next;
     });
   }

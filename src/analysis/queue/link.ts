@@ -6,8 +6,7 @@
 import { hostname } from 'node:os';
 import { parseQueueAddress, QueueRefused, withoutSecrets } from './address.ts';
 import { BatchQueue } from './batch-queue.ts';
-import { openDatabase, refusalOf, wordsOf } from './database.ts';
-import type { QueueDatabase } from './database.ts';
+import { openDatabase, refusalOf, wordsOf, type QueueDatabase } from './database.ts';
 import { isAway, Patience } from './outage.ts';
 import { ResultTable } from './results.ts';
 import { prepareTables } from './tables.ts';
@@ -49,7 +48,8 @@ export class QueueLink {
     const inWords = (error: unknown): string => withoutSecrets(wordsOf(error), address);
     const patience = new Patience({ signal, tell, inWords, shown: address.shown, meanwhile });
     const told = new Set<string>();
-    // Background errors of pg-boss during an outage are skipped: the foreground work hits the outage too and reports it.
+    // Background errors of pg-boss during an outage are skipped: the foreground work hits the outage too and reports
+    // it.
     const onError = (error: unknown): void => {
       const words = `The queue at ${address.shown} reported an error: ${inWords(error)}`;
       if (isAway(error) || told.has(words)) return;
@@ -68,7 +68,8 @@ export class QueueLink {
 
   /** Converts a queue error to a `QueueRefused` without secrets; other errors are returned unchanged. */
   refusal(error: unknown): unknown {
-    const isOfDatabase = error instanceof QueueRefused || isAway(error) || (error instanceof Error && 'severity' in error);
+    const isOfDatabase =
+      error instanceof QueueRefused || isAway(error) || (error instanceof Error && 'severity' in error);
     return isOfDatabase ? refusalOf(error, this.#database.address) : error;
   }
 

@@ -1,8 +1,8 @@
 /**
  * Waits and retries while a database is unavailable.
  *
- * Distinguishes transient errors (a server restart, a network failure) from permanent ones (an invalid statement, a missing
- * privilege). Every statement of the queue is safe to repeat, so one whose response was lost is simply retried.
+ * Distinguishes transient errors (a server restart, a network failure) from permanent ones (an invalid statement, a
+ * missing privilege). Every statement of the queue is safe to repeat, so one whose response was lost is simply retried.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -12,9 +12,9 @@ const networkCodes = new Set(
 );
 
 /**
- * Transient SQLSTATE codes of PostgreSQL (its documentation, appendix A): class 08 connection exceptions, 53 insufficient resources,
- * 57P01 to 57P05 shutting down, starting up or dropped, 40001 and 40P01 serialization failure and deadlock, 25006 a standby that is
- * still read-only.
+ * Transient SQLSTATE codes of PostgreSQL (its documentation, appendix A): class 08 connection exceptions, 53
+ * insufficient resources, 57P01 to 57P05 shutting down, starting up or dropped, 40001 and 40P01 serialization failure
+ * and deadlock, 25006 a standby that is still read-only.
  */
 const passingStates = /^(?:08...|53...|57P0[1-5]|40001|40P01|25006)$/u;
 
@@ -81,7 +81,9 @@ export class Patience {
     if (this.#awaySinceMs !== undefined) return;
     this.#awaySinceMs = performance.now();
     const { tell, inWords, shown, meanwhile } = this.#options;
-    tell(`The queue at ${shown} is unreachable (${inWords(error)}); ${meanwhile}, and it is tried again until it is back.`);
+    tell(
+      `The queue at ${shown} is unreachable (${inWords(error)}); ${meanwhile}, and it is tried again until it is back.`,
+    );
   }
 
   #back(): void {

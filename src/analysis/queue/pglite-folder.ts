@@ -1,14 +1,14 @@
 /**
  * The folder of a PGlite queue, which one process uses at a time, enforced by our own lock file.
  *
- * PGlite does not lock out a second process, and concurrent writes destroy the database (electric-sql/pglite issue 709), so the lock
- * is taken before it is opened. A lock whose process is gone has no effect (see live/node/storage/lock).
+ * PGlite does not lock out a second process, and concurrent writes destroy the database (electric-sql/pglite issue
+ * 709), so the lock is taken before it is opened. A lock whose process is gone has no effect (see
+ * live/node/storage/lock).
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
-import { QueueRefused } from './address.ts';
-import type { PgliteAddress } from './address.ts';
+import { QueueRefused, type PgliteAddress } from './address.ts';
 
 /** PGlite's own files, inside the folder. */
 const databaseName = 'database';
@@ -26,7 +26,9 @@ export interface LockedFolder {
 export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder {
   try {
     mkdirSync(folder, { recursive: true });
-    const strangers = readdirSync(folder).filter((name) => ![databaseName, unfinishedName, lockFileName].includes(name));
+    const strangers = readdirSync(folder).filter(
+      (name) => ![databaseName, unfinishedName, lockFileName].includes(name),
+    );
     if (strangers.length > 0 && !existsSync(join(folder, databaseName))) {
       throw new QueueRefused(`${shown} is not a queue folder (it holds ${strangers[0]}); it stays as it is`);
     }

@@ -1,14 +1,12 @@
 /**
  * Executes the work of a hunt through a queue, like local execution but with other machines helping.
  *
- * The hunting process coordinates, and also acts as a worker unless `jobs` is 0. Its own results are added to the hunt at once and
- * delivered in the background, so that an outage loses nothing.
+ * The hunting process coordinates, and also acts as a worker unless `jobs` is 0. Its own results are added to the hunt
+ * at once and delivered in the background, so that an outage loses nothing.
  */
-import { makeWork } from '../hunt/make-work.ts';
-import type { WorkMaker } from '../hunt/make-work.ts';
+import { makeWork, type WorkMaker } from '../hunt/make-work.ts';
 import { Coordinator } from './coordinator.ts';
-import type { QueueLink } from './link.ts';
-import { workerName } from './link.ts';
+import { workerName, type QueueLink } from './link.ts';
 import type { ServingOptions } from './served-work.ts';
 import { Worker } from './worker.ts';
 
@@ -22,19 +20,36 @@ export interface QueuedHuntOptions extends ServingOptions {
 }
 
 /** A `WorkMaker` that uses a queue. The database errors that it throws contain no password. */
-export function queuedWorkMaker({ link, seedsPerBatch, takeOverAfterSeconds, tell, ...serving }: QueuedHuntOptions): WorkMaker {
+export function queuedWorkMaker({
+  link,
+  seedsPerBatch,
+  takeOverAfterSeconds,
+  tell,
+  ...serving
+}: QueuedHuntOptions): WorkMaker {
   return async (plan, source, sink, options) => {
     const { queue, results, patience } = link;
     const over = new AbortController();
     const signal = AbortSignal.any([options.signal, over.signal]);
     const coordinator = new Coordinator(plan, source, sink, {
-      queue, results, patience, seedsPerBatch, takeOverAfterSeconds, tell, signal,
+      queue,
+      results,
+      patience,
+      seedsPerBatch,
+      takeOverAfterSeconds,
+      tell,
+      signal,
       folder: serving.folder,
       repeats: options.repeats,
       isTimeUp: options.isTimeUp,
     });
     const worker = new Worker({
-      queue, results, patience, serving, tell, signal,
+      queue,
+      results,
+      patience,
+      serving,
+      tell,
+      signal,
       worker: workerName(),
       makeRuns: (served, batches, delivery, ends) => makeWork(served, batches, delivery, { ...options, signal: ends }),
       keep: (entry) => coordinator.fold(entry),

@@ -1,9 +1,9 @@
 /**
  * Results of runs in a database: each key once, however often and on whichever machine its run was executed.
  *
- * A result is written in one statement, so a worker that dies writes it completely or not at all. Writing the same run again changes
- * nothing; a run with a different trace is stored separately, as an alarm. What is read back is validated against the ledger's
- * schema, as any program may have written it.
+ * A result is written in one statement, so a worker that dies writes it completely or not at all. Writing the same run
+ * again changes nothing; a run with a different trace is stored separately, as an alarm. What is read back is validated
+ * against the ledger's schema, as any program may have written it.
  */
 import * as Schema from 'effect/Schema';
 import { truncated } from '../../kernel/plain-words.ts';
@@ -18,7 +18,9 @@ export interface ResultFamily {
   readonly scenario: string;
 }
 
-/** Maximum characters of an entry. A longer one is shortened before writing (see `entryText`) and refused on reading. */
+/**
+ * Maximum characters of an entry. A longer one is shortened before writing (see `entryText`) and refused on reading.
+ */
 export const entryLettersMax = 65_536;
 
 /** Characters of a finding's message that are kept when an entry is too long. */
@@ -32,7 +34,8 @@ const entryColumn = `left(entry, ${entryLettersMax + 1}) AS entry`;
 
 const decodeEntry = Schema.decodeUnknownSync(LedgerEntry, { onExcessProperty: 'error' });
 
-const sameRun = (table: string): string => `${table}.code = $1 AND ${table}.scenario = $2 AND ${table}.seed = ANY($3::bigint[])`;
+const sameRun = (table: string): string =>
+  `${table}.code = $1 AND ${table}.scenario = $2 AND ${table}.seed = ANY($3::bigint[])`;
 
 export class ResultTable {
   readonly #database: QueueDatabase;
@@ -42,18 +45,30 @@ export class ResultTable {
   }
 
   /**
-   * Writes a result and returns whether a different trace was already stored, which raises an alarm. A lost run never replaces a
-   * completed one.
+   * Writes a result and returns whether a different trace was already stored, which raises an alarm. A lost run never
+   * replaces a completed one.
    */
   async write(entry: LedgerEntry, worker: string): Promise<{ readonly differs: boolean }> {
     const { code, scenario, seed, verdict, trace } = entry;
-    const { rows } = await this.#database.run(writeStatement, [code, scenario, seed, verdict, trace, entryText(entry), worker]);
+    const { rows } = await this.#database.run(writeStatement, [
+      code,
+      scenario,
+      seed,
+      verdict,
+      trace,
+      entryText(entry),
+      worker,
+    ]);
     return { differs: rows[0]?.['differs'] === true };
   }
 
   /** Those of the seeds that have a result. */
   async known({ code, scenario }: ResultFamily, seeds: readonly number[]): Promise<ReadonlySet<number>> {
-    const { rows } = await this.#database.run(`SELECT seed FROM ${resultsSchema}.results r WHERE ${sameRun('r')}`, [code, scenario, seeds]);
+    const { rows } = await this.#database.run(`SELECT seed FROM ${resultsSchema}.results r WHERE ${sameRun('r')}`, [
+      code,
+      scenario,
+      seeds,
+    ]);
     return new Set(rows.map((row) => Number(row['seed'])));
   }
 
@@ -80,7 +95,8 @@ export class ResultTable {
   #entryOf(row: Readonly<Record<string, unknown>>, family: ResultFamily): LedgerEntry {
     const text = String(row['entry']);
     const { shown } = this.#database.address;
-    if (text.length > entryLettersMax) throw new QueueRefused(`${shown} has a result of more than ${entryLettersMax} characters`);
+    if (text.length > entryLettersMax)
+      throw new QueueRefused(`${shown} has a result of more than ${entryLettersMax} characters`);
     let entry: LedgerEntry;
     try {
       entry = decodeEntry(JSON.parse(text));
@@ -88,16 +104,19 @@ export class ResultTable {
       const why = truncated((error as Error).message.replaceAll(/\s+/gu, ' '), 200);
       throw new QueueRefused(`${shown} has a result that cannot be read: ${why}`);
     }
-    const isItsOwn = entry.code === family.code && entry.scenario === family.scenario && entry.seed === Number(row['seed']);
+    const isItsOwn =
+      entry.code === family.code && entry.scenario === family.scenario && entry.seed === Number(row['seed']);
     if (isItsOwn) return entry;
-    throw new QueueRefused(`${shown} has a result of another run under the key of scenario ${family.scenario.slice(0, 12)}`);
+    throw new QueueRefused(
+      `${shown} has a result of another run under the key of scenario ${family.scenario.slice(0, 12)}`,
+    );
   }
 }
 
 /**
- * `standing` returns the row as it is after the statement and holds its lock, so two workers that write the same key concurrently
- * cannot miss each other. A fingerprint is compared only with a fingerprint; against a SHA-256, the verdicts are compared instead,
- * as in the ledger.
+ * `standing` returns the row as it is after the statement and holds its lock, so two workers that write the same key
+ * concurrently cannot miss each other. A fingerprint is compared only with a fingerprint; against a SHA-256, the
+ * verdicts are compared instead, as in the ledger.
  */
 const writeStatement = `
   WITH standing AS (
@@ -118,11 +137,15 @@ const writeStatement = `
 `;
 
 /**
- * The entry as JSON. If it is too long, only the first finding is kept, with a truncated message. If it is still too long, the hit
- * counts per fault are dropped: there may be thousands, and a hunt counts hits by kind.
+ * The entry as JSON. If it is too long, only the first finding is kept, with a truncated message. If it is still too
+ * long, the hit counts per fault are dropped: there may be thousands, and a hunt counts hits by kind.
  */
 function entryText(entry: LedgerEntry): string {
-  const findings = entry.findings.slice(0, 1).map((finding) => ({ ...finding, message: truncated(finding.message, messageLettersMax) }));
-  const shorter = [entry, { ...entry, findings }, { ...entry, findings, faultHits: {} }].map((one) => JSON.stringify(one));
+  const findings = entry.findings
+    .slice(0, 1)
+    .map((finding) => ({ ...finding, message: truncated(finding.message, messageLettersMax) }));
+  const shorter = [entry, { ...entry, findings }, { ...entry, findings, faultHits: {} }].map((one) =>
+    JSON.stringify(one),
+  );
   return shorter.find((text) => text.length <= entryLettersMax) ?? shorter.at(-1)!;
 }

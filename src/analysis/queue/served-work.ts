@@ -1,19 +1,20 @@
 /**
  * Turns work from a queue into a plan that this machine can execute, or says why it cannot.
  *
- * Roles are code: only files inside the working folder are imported, and only when their digests are those of the sender's files.
- * The key that results are kept under is computed again here, so a machine whose data differ finds out before it runs anything.
+ * Roles are code: only files inside the working folder are imported, and only when their digests are those of the
+ * sender's files. The key that results are kept under is computed again here, so a machine whose data differ finds out
+ * before it runs anything.
  */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { planScenario } from '../hunt/plan.ts';
-import type { HuntPlan, HuntScenario } from '../hunt/work.ts';
-import { roleFileDigest } from '../../scenario/role-files.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
+import { roleFileDigest } from '../../scenario/role-files.ts';
 import { nodeAt, plainValue } from '../../scenario/source.ts';
+import { planScenario } from '../hunt/plan.ts';
+import type { HuntPlan, HuntScenario } from '../hunt/work.ts';
 import { QueueRefused } from './address.ts';
 import type { QueuedWork } from './batch.ts';
 
@@ -37,10 +38,17 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
   const file = relative(folder, resolve(folder, scenario.file));
   const isInside = file !== '' && !isAbsolute(file) && !file.startsWith('..');
   if (!isInside && scenario.roleFiles.length > 0) {
-    throw new QueueRefused(`${scenario.file} has its own role files, so it must be inside the working folder, which every worker has`);
+    throw new QueueRefused(
+      `${scenario.file} has its own role files, so it must be inside the working folder, which every worker has`,
+    );
   }
   return {
-    code, scenario: digest, name, text, overrides, data,
+    code,
+    scenario: digest,
+    name,
+    text,
+    overrides,
+    data,
     // Without roles the path is only a name, and a local path means nothing to other machines.
     file: isInside ? file.split(sep).join('/') : `${name}.yaml`,
     roleFiles: scenario.roleFiles.map(({ written, digest: ofFile }) => ({ written, digest: ofFile })),
@@ -48,7 +56,11 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
 }
 
 /** Validates queued work and plans it on this machine. Throws only for bugs of Orrery. */
-export async function serveWork(work: QueuedWork, seed: number, { folder, systems, dataFolder }: ServingOptions): Promise<ServedWork> {
+export async function serveWork(
+  work: QueuedWork,
+  seed: number,
+  { folder, systems, dataFolder }: ServingOptions,
+): Promise<ServedWork> {
   const file = resolve(folder, work.file);
   if (!isWithin(folder, file)) return refused(`names ${work.file}, which is outside of the working folder`);
   const wrongRole = wrongWithRoles(work, file, folder);
@@ -70,10 +82,18 @@ function wrongWithRoles(work: QueuedWork, file: string, folder: string): string 
   if (opened.kind === 'refused') return `cannot be read: ${opened.problems.map(problemText)[0] ?? ''}`;
   const roles = nodeAt(opened.root, ['roles']);
   const named = roles === undefined ? [] : Object.values((plainValue(roles) ?? {}) as Record<string, unknown>);
-  return named.map((written) => wrongWithFile('role file', String(written), work, file, folder)).find((wrong) => wrong !== undefined);
+  return named
+    .map((written) => wrongWithFile('role file', String(written), work, file, folder))
+    .find((wrong) => wrong !== undefined);
 }
 
-function wrongWithFile(what: string, written: string, { roleFiles }: QueuedWork, file: string, folder: string): string | undefined {
+function wrongWithFile(
+  what: string,
+  written: string,
+  { roleFiles }: QueuedWork,
+  file: string,
+  folder: string,
+): string | undefined {
   const digest = roleFiles.find((one) => one.written === written)?.digest;
   if (digest === undefined) return `names the ${what} ${written} without its digest`;
   const here = digestWithin(folder, resolve(dirname(file), written));

@@ -1,8 +1,8 @@
 /**
  * The tables of results, beside those that pg-boss keeps for batches: their statements and version.
  *
- * They are in a schema of their own, so that a database may serve other programs as well. The columns are defined only here;
- * results.ts reads and writes the rows.
+ * They are in a schema of their own, so that a database may serve other programs as well. The columns are defined only
+ * here; results.ts reads and writes the rows.
  */
 import { QueueRefused } from './address.ts';
 import type { QueueDatabase } from './database.ts';
@@ -18,8 +18,8 @@ export const tablesVersion = 1;
 const lockNumber = 7_133_712_089;
 
 /**
- * `results` holds the accepted result of a run; `alarms` holds results with the same key but a different trace. An entry is stored
- * as JSON text, because PostgreSQL's JSON type cannot hold every string that a message may contain.
+ * `results` holds the accepted result of a run; `alarms` holds results with the same key but a different trace. An
+ * entry is stored as JSON text, because PostgreSQL's JSON type cannot hold every string that a message may contain.
  */
 const statements = `
   BEGIN;

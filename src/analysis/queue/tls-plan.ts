@@ -1,17 +1,16 @@
 /**
- * The meaning that libpq gives to `sslmode` and its relatives (PostgreSQL's documentation, "SSL Support" and "Parameter Key Words").
+ * The meaning that libpq gives to `sslmode` and its relatives (PostgreSQL's documentation, "SSL Support" and "Parameter
+ * Key Words").
  *
- * The driver has another: without a mode it never encrypts, and with one it never falls back. So these parameters are taken out of
- * the address here, and the driver gets the options for each attempt.
+ * The driver has another: without a mode it never encrypts, and with one it never falls back. So these parameters are
+ * taken out of the address here, and the driver gets the options for each attempt.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { checkServerIdentity } from 'node:tls';
-import type { ConnectionOptions, PeerCertificate } from 'node:tls';
-import { decoded, QueueRefused } from './address.ts';
-import type { PostgresAddress } from './address.ts';
+import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from 'node:tls';
+import { decoded, QueueRefused, type PostgresAddress } from './address.ts';
 
 export interface TlsPlan {
   /** The address without the parameters that were read here. */
@@ -36,22 +35,36 @@ const readHere = new Set(['ssl', 'sslmode', 'sslrootcert', 'sslcrl', 'sslcert', 
 const passedOn = new Set(['sslnegotiation', 'sslsni', 'sslcompression']);
 
 /** `ssl=true` is libpq's; the others are the driver's, and addresses for earlier releases have them. */
-const modeOfSsl = new Map([['true', 'require'], ['1', 'require'], ['no-verify', 'require'], ['0', 'disable']]);
+const modeOfSsl = new Map([
+  ['true', 'require'],
+  ['1', 'require'],
+  ['no-verify', 'require'],
+  ['0', 'disable'],
+]);
 
 /** Reads the files that the settings name. Throws `QueueRefused`. */
 export function tlsPlanOf(address: PostgresAddress, environment: Environment): TlsPlan {
   const url = new URL(address.connectionString);
-  const pairs = url.search.slice(1).split('&').map((text) => {
-    const [name = '', ...value] = text.split('=').map(decoded);
-    return { text, name, value: value.join('=') };
-  });
+  const pairs = url.search
+    .slice(1)
+    .split('&')
+    .map((text) => {
+      const [name = '', ...value] = text.split('=').map(decoded);
+      return { text, name, value: value.join('=') };
+    });
   const unknown = pairs.find(({ name }) => name.startsWith('ssl') && !readHere.has(name) && !passedOn.has(name));
-  if (unknown !== undefined) throw new QueueRefused(`the queue's address has ${unknown.name}, which is not supported: leave it out`);
+  if (unknown !== undefined)
+    throw new QueueRefused(`the queue's address has ${unknown.name}, which is not supported: leave it out`);
   const given = new Map(pairs.map(({ name, value }) => [name, value]));
-  if (given.has('ssl') && !given.has('sslmode')) given.set('sslmode', modeOfSsl.get(given.get('ssl')!) ?? given.get('ssl')!);
-  const setting: Setting = (name) => (given.get(name) ?? environment[`PG${name.replace('_', '').toUpperCase()}`]) || undefined;
+  if (given.has('ssl') && !given.has('sslmode'))
+    given.set('sslmode', modeOfSsl.get(given.get('ssl')!) ?? given.get('ssl')!);
+  const setting: Setting = (name) =>
+    (given.get(name) ?? environment[`PG${name.replace('_', '').toUpperCase()}`]) || undefined;
   const mode = modeOf(setting);
-  url.search = pairs.filter(({ name }) => !readHere.has(name)).map(({ text }) => text).join('&');
+  url.search = pairs
+    .filter(({ name }) => !readHere.has(name))
+    .map(({ text }) => text)
+    .join('&');
   const connectionString = url.href;
   const isSocket = (given.get('host') || decoded(url.hostname) || environment['PGHOST'] || '').startsWith('/');
   if (mode === 'disable' || isSocket) return { connectionString, attempts: [false] };
@@ -59,8 +72,9 @@ export function tlsPlanOf(address: PostgresAddress, environment: Environment): T
   const tls = { ...trustOf(mode, setting, folder), ...identityOf(setting, folder) };
   const isDeliberate = [given.get('ssl'), setting('sslmode')].includes('no-verify');
   if (mode === 'require' && tls.rejectUnauthorized === false && !isDeliberate) {
-    const warning = `The server ${address.shown} is not verified: sslmode=require and ssl=true accept any certificate. `
-      + 'Write sslmode=verify-full to verify it.';
+    const warning =
+      `The server ${address.shown} is not verified: sslmode=require and ssl=true accept any certificate. ` +
+      'Write sslmode=verify-full to verify it.';
     return { connectionString, attempts: [tls], warning };
   }
   return { connectionString, attempts: mode === 'allow' ? [false, tls] : mode === 'prefer' ? [tls, false] : [tls] };
@@ -72,7 +86,9 @@ function modeOf(setting: Setting): Mode {
   const mode = modes.find((known) => known === named);
   if (mode === undefined) throw new QueueRefused(`sslmode (or PGSSLMODE) must be one of ${modes.join(', ')}`);
   if (isSystem && mode !== 'verify-full') {
-    throw new QueueRefused(`sslrootcert=system needs sslmode=verify-full: with ${mode}, every publicly signed certificate would pass`);
+    throw new QueueRefused(
+      `sslrootcert=system needs sslmode=verify-full: with ${mode}, every publicly signed certificate would pass`,
+    );
   }
   if (setting('sslnegotiation') === 'direct' && modes.indexOf(mode) < modes.indexOf('require')) {
     throw new QueueRefused('sslnegotiation=direct needs sslmode=require, verify-ca or verify-full');
@@ -85,7 +101,10 @@ function modeOf(setting: Setting): Mode {
 function trustOf(mode: Mode, setting: Setting, folder: string): ConnectionOptions {
   const named = setting('sslrootcert');
   const path = named ?? join(folder, 'root.crt');
-  const identity = { rejectUnauthorized: true, checkServerIdentity: mode === 'verify-full' ? wrongHost : () => undefined };
+  const identity = {
+    rejectUnauthorized: true,
+    checkServerIdentity: mode === 'verify-full' ? wrongHost : () => undefined,
+  };
   if (named === 'system') return identity;
   if (existsSync(path)) {
     const revoked = setting('sslcrl') ?? join(folder, 'root.crl');
@@ -94,14 +113,21 @@ function trustOf(mode: Mode, setting: Setting, folder: string): ConnectionOption
   if (!mode.startsWith('verify')) return { rejectUnauthorized: false };
   // libpq wants `sslrootcert=system` for this; earlier releases did not.
   if (mode === 'verify-full' && named === undefined) return identity;
-  throw new QueueRefused(`sslmode=${mode} needs root certificates, and ${path} does not exist: name their file in sslrootcert`);
+  throw new QueueRefused(
+    `sslmode=${mode} needs root certificates, and ${path} does not exist: name their file in sslrootcert`,
+  );
 }
 
-/** Unlike Node, libpq also finds an IP address among the DNS names, and in the common name of a certificate that lists no address. */
+/**
+ * Unlike Node, libpq also finds an IP address among the DNS names, and in the common name of a certificate that lists
+ * no address.
+ */
 function wrongHost(host: string, certificate: PeerCertificate): Error | undefined {
   const names = certificate.subjectaltname?.split(', ') ?? [];
   const isCommonName = certificate.subject?.CN === host && !names.some((name) => name.startsWith('IP Address:'));
-  return isIP(host) !== 0 && (isCommonName || names.includes(`DNS:${host}`)) ? undefined : checkServerIdentity(host, certificate);
+  return isIP(host) !== 0 && (isCommonName || names.includes(`DNS:${host}`))
+    ? undefined
+    : checkServerIdentity(host, certificate);
 }
 
 /** The client's own certificate, if it has one. */
@@ -123,6 +149,8 @@ function read(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    throw new QueueRefused(`${path}, which TLS to the queue needs, cannot be read (${(error as NodeJS.ErrnoException).code})`);
+    throw new QueueRefused(
+      `${path}, which TLS to the queue needs, cannot be read (${(error as NodeJS.ErrnoException).code})`,
+    );
   }
 }

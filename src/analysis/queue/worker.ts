@@ -1,22 +1,18 @@
 /**
  * A worker: takes batches from a queue, executes their runs, and delivers each result as it comes.
  *
- * Runs that already have a result are skipped, so a batch that was taken over costs only its remaining runs. A batch that this
- * machine cannot run (different roles or data) is left for others. `makeRuns` executes the runs in local processes, as in a local
- * hunt.
+ * Runs that already have a result are skipped, so a batch that was taken over costs only its remaining runs. A batch
+ * that this machine cannot run (different roles or data) is left for others. `makeRuns` executes the runs in local
+ * processes, as in a local hunt.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HuntPlan, HuntWork, RunSink, WorkSource } from '../hunt/work.ts';
-import { heartbeatMs } from './batch-queue.ts';
-import type { BatchQueue, TakenBatch } from './batch-queue.ts';
-import { workDigest } from './batch.ts';
-import type { QueuedWork } from './batch.ts';
-import { isAway } from './outage.ts';
-import type { Patience } from './outage.ts';
-import type { ResultTable } from './results.ts';
-import { serveWork } from './served-work.ts';
-import type { ServedWork, ServingOptions } from './served-work.ts';
 import type { LedgerEntry } from '../results/entry.ts';
+import { heartbeatMs, type BatchQueue, type TakenBatch } from './batch-queue.ts';
+import { workDigest, type QueuedWork } from './batch.ts';
+import { isAway, type Patience } from './outage.ts';
+import type { ResultTable } from './results.ts';
+import { serveWork, type ServedWork, type ServingOptions } from './served-work.ts';
 
 export interface WorkerOptions extends IntakeOptions {
   readonly results: ResultTable;
@@ -84,7 +80,8 @@ export class Worker {
     const { signal } = this.#options;
     const heartbeat = setInterval(() => void this.#beat(), heartbeatMs);
     try {
-      for (let batch = await this.#awaitBatch(); batch !== undefined; batch = await this.#awaitBatch()) await this.#work(batch);
+      for (let batch = await this.#awaitBatch(); batch !== undefined; batch = await this.#awaitBatch())
+        await this.#work(batch);
       await this.#settled();
     } catch (error) {
       // An outage that was cut short by the signal is reported as undelivered results.
@@ -158,7 +155,8 @@ export class Worker {
     const { work, seeds, repeats } = taken.batch;
     const known = repeats ? new Set<number>() : await patience.through(() => results.known(work, seeds));
     const missing = seeds.filter((seed) => !known.has(seed));
-    const recalledOf = (seed: number): LedgerEntry | undefined => (repeats ? undefined : recall(work.code, work.scenario, seed));
+    const recalledOf = (seed: number): LedgerEntry | undefined =>
+      repeats ? undefined : recall(work.code, work.scenario, seed);
     const recalled = missing.map(recalledOf).filter((entry) => entry !== undefined);
     const here = new Set(recalled.map(({ seed }) => seed));
     const open: OpenBatch = {
@@ -172,7 +170,9 @@ export class Worker {
     this.#batches += 1;
     if (taken.attempt > 0) {
       const done = seeds.length - open.seeds.length;
-      tell(`Batch ${taken.id.slice(0, 8)} of ${work.name} is taken over; ${done} of its ${seeds.length} runs are there.`);
+      tell(
+        `Batch ${taken.id.slice(0, 8)} of ${work.name} is taken over; ${done} of its ${seeds.length} runs are there.`,
+      );
     }
     for (const entry of recalled) await this.#delivery.deliver(entry);
     if (missing.length === 0) this.#finish(open);
@@ -211,7 +211,9 @@ export class Worker {
       for (const id of await this.#options.queue.keepAlive(held.map(({ taken }) => taken))) {
         const lost = this.#open.get(id);
         if (lost === undefined) continue;
-        this.#options.tell(`Batch ${id.slice(0, 8)} has gone to another worker; what is left of it is left to that one.`);
+        this.#options.tell(
+          `Batch ${id.slice(0, 8)} has gone to another worker; what is left of it is left to that one.`,
+        );
         lost.seeds.length = 0;
         this.#open.delete(id);
       }
@@ -222,7 +224,10 @@ export class Worker {
     }
   }
 
-  /** Returns unfinished batches for others to take at once. If the queue is unreachable, their heartbeats expire instead. */
+  /**
+   * Returns unfinished batches for others to take at once. If the queue is unreachable, their heartbeats expire
+   * instead.
+   */
   async #giveBack(): Promise<void> {
     for (const { taken } of this.#open.values()) {
       await this.#options.queue.giveBack(taken, 'its worker ended').catch(() => {});
@@ -272,7 +277,10 @@ export class Delivery {
     return this.#waiting.length;
   }
 
-  /** Resolves when every result has arrived. Throws permanent database errors, and the last error of an outage that was cut short. */
+  /**
+   * Resolves when every result has arrived. Throws permanent database errors, and the last error of an outage that was
+   * cut short.
+   */
   async arrived(): Promise<void> {
     while (this.#waiting.length > 0) {
       this.#delivering ??= this.#deliverAll();
@@ -287,7 +295,10 @@ export class Delivery {
         const { seed, scenario } = entry;
         const underway = entry;
         const { differs } = await patience.through(() => results.write(underway, worker));
-        if (differs) tell(`Seed ${seed} of scenario ${scenario.slice(0, 12)} had a different trace before: the run is not deterministic.`);
+        if (differs)
+          tell(
+            `Seed ${seed} of scenario ${scenario.slice(0, 12)} had a different trace before: the run is not deterministic.`,
+          );
         this.#waiting.shift();
         onArrived(entry);
       }
@@ -299,8 +310,8 @@ export class Delivery {
 
 // What a worker takes out of a queue: batches that this machine can run, each with its plan.
 //
-// Jobs that hold no batch are taken out of the queue; batches of work that cannot be run here are given back, and their work is remembered,
-// so that it is not handed out to this worker again.
+// Jobs that hold no batch are taken out of the queue; batches of work that cannot be run here are given back, and their
+// work is remembered, so that it is not handed out to this worker again.
 
 export interface IntakeOptions {
   readonly queue: BatchQueue;
@@ -348,7 +359,9 @@ export class Intake {
     const { queue, patience, tell } = this.#options;
     for (const { code, batches } of await patience.through(() => queue.foreign())) {
       this.#foreignTold = true;
-      tell(`The queue has ${batches} batches for other code (${code}…) than this; they are left for workers that have it.`);
+      tell(
+        `The queue has ${batches} batches for other code (${code}…) than this; they are left for workers that have it.`,
+      );
     }
   }
 
@@ -362,7 +375,8 @@ export class Intake {
     if (known !== undefined) return known;
     const served = await serveWork(work, seed, this.#options.serving);
     this.#served.set(digest, served);
-    if (served.kind === 'refused') this.#options.tell(`${work.name} ${served.why}; its batches are left for other workers.`);
+    if (served.kind === 'refused')
+      this.#options.tell(`${work.name} ${served.why}; its batches are left for other workers.`);
     return served;
   }
 }

@@ -1,13 +1,12 @@
 /**
  * What a ledger knows of one run: its key, how it ended, and its figures.
  *
- * A run is identified by code, scenario and seed, all of them known before it begins, so that a study or a hunt can ask whether it
- * was already executed. Parameters are part of the scenario's digest. What is read back from a file is validated against the schema
- * here, since a ledger may come from elsewhere or be damaged.
+ * A run is identified by code, scenario and seed, all of them known before it begins, so that a study or a hunt can ask
+ * whether it was already executed. Parameters are part of the scenario's digest. What is read back from a file is
+ * validated against the schema here, since a ledger may come from elsewhere or be damaged.
  */
 import * as Schema from 'effect/Schema';
-import { exitCodes } from '../../judge/verdict.ts';
-import type { VerdictClass } from '../../judge/verdict.ts';
+import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 /** A SHA-256, or the fingerprint of 128 bits that a hunt keeps of a run that did not fail. */
@@ -20,8 +19,9 @@ export interface RunKey {
   /** Digest of the code, `codeId` of scenario/identity. */
   readonly code: string;
   /**
-   * Digest of the scenario with its parameters, roles and data. For a study's run, the scenario as it was resolved, `scenarioId` of
-   * scenario/identity; for a hunt's run, as it was written, `HuntScenario.digest` of analysis/hunt/work.
+   * Digest of the scenario with its parameters, roles and data. For a study's run, the scenario as it was resolved,
+   * `scenarioId` of scenario/identity; for a hunt's run, as it was written, `HuntScenario.digest` of
+   * analysis/hunt/work.
    */
   readonly scenario: string;
   readonly seed: number;
@@ -95,7 +95,15 @@ export function asNondeterministic(entry: LedgerEntry, message: string): LedgerE
 }
 
 /** Fields that are stored as JSON in a row. */
-export const jsonFields = ['findings', 'faultHits', 'sometimes', 'unexercised', 'faultKinds', 'intent', 'measures'] as const;
+export const jsonFields = [
+  'findings',
+  'faultHits',
+  'sometimes',
+  'unexercised',
+  'faultKinds',
+  'intent',
+  'measures',
+] as const;
 
 /** One row of the table, as SQLite gives it. */
 const LedgerRow = Schema.Struct({

@@ -1,18 +1,34 @@
 /**
  * The ledger: which runs were executed, how they ended, and their results.
  *
- * A study or hunt consults it before running anything, to avoid repeating work. A run that is repeated under the same key must have
- * the same trace; otherwise it is marked nondeterministic. Several processes may share a ledger. It runs nothing itself and stores
- * no run folders.
+ * A study or hunt consults it before running anything, to avoid repeating work. A run that is repeated under the same
+ * key must have the same trace; otherwise it is marked nondeterministic. Several processes may share a ledger. It runs
+ * nothing itself and stores no run folders.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry } from './entry.ts';
-import type { LedgerEntry, RunKey } from './entry.ts';
+import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry, type LedgerEntry, type RunKey } from './entry.ts';
 import { LedgerRefused, openDatabase } from './sqlite.ts';
 
 const columns = [
-  'code', 'scenario', 'seed', 'verdict', 'trace', 'traceWithoutHeader', 'id', 'events', 'virtualUs', 'wallSeconds', 'attempts',
-  'findings', 'shape', 'faultHits', 'sometimes', 'unexercised', 'faultKinds', 'intent', 'measures',
+  'code',
+  'scenario',
+  'seed',
+  'verdict',
+  'trace',
+  'traceWithoutHeader',
+  'id',
+  'events',
+  'virtualUs',
+  'wallSeconds',
+  'attempts',
+  'findings',
+  'shape',
+  'faultHits',
+  'sometimes',
+  'unexercised',
+  'faultKinds',
+  'intent',
+  'measures',
 ] as const;
 
 export class Ledger {
@@ -47,10 +63,10 @@ export class Ledger {
   }
 
   /**
-   * Records a run and returns the merged entry. Attempts are added to those of an earlier entry, whose measures are kept alongside
-   * the new ones. A lost run never replaces a completed one. A trace that differs from the earlier one marks the entry
-   * `nondeterministic` permanently: code, scenario and seed did not determine the run, and it is unknown which of the two is right.
-   * Throws `LedgerRefused`.
+   * Records a run and returns the merged entry. Attempts are added to those of an earlier entry, whose measures are
+   * kept alongside the new ones. A lost run never replaces a completed one. A trace that differs from the earlier one
+   * marks the entry `nondeterministic` permanently: code, scenario and seed did not determine the run, and it is
+   * unknown which of the two is right. Throws `LedgerRefused`.
    */
   record(entry: LedgerEntry): LedgerEntry {
     this.#orRefuse(() => this.#database.exec('BEGIN IMMEDIATE'));
@@ -87,15 +103,16 @@ export class Ledger {
 
 function mergedWith(earlier: LedgerEntry, entry: LedgerEntry): LedgerEntry {
   const attempts = earlier.attempts + entry.attempts;
-  if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost')) return { ...earlier, attempts };
+  if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost'))
+    return { ...earlier, attempts };
   const difference = differenceOf(earlier, entry);
   if (difference !== undefined) return asNondeterministic({ ...earlier, attempts }, difference);
   return { ...entry, attempts, measures: { ...earlier.measures, ...entry.measures } };
 }
 
 /**
- * How two runs of one key differ, if they do. A fingerprint is compared with fingerprints only; against a SHA-256, the verdicts are
- * compared instead.
+ * How two runs of one key differ, if they do. A fingerprint is compared with fingerprints only; against a SHA-256, the
+ * verdicts are compared instead.
  */
 function differenceOf(a: LedgerEntry, b: LedgerEntry): string | undefined {
   if (a.trace === null || b.trace === null || a.trace === b.trace) return undefined;

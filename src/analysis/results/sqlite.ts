@@ -29,16 +29,21 @@ const table = `
   ) STRICT, WITHOUT ROWID;
 `;
 
-/** What each version added to the one before: version 2 for hunts, version 3 for coverage. Older rows get empty values. */
-const additions: readonly string[] = [`
+/**
+ * What each version added to the one before: version 2 for hunts, version 3 for coverage. Older rows get empty values.
+ */
+const additions: readonly string[] = [
+  `
   ALTER TABLE runs ADD COLUMN shape TEXT;
   ALTER TABLE runs ADD COLUMN faultHits TEXT NOT NULL DEFAULT '{}';
   ALTER TABLE runs ADD COLUMN sometimes TEXT NOT NULL DEFAULT '{}';
   ALTER TABLE runs ADD COLUMN unexercised TEXT NOT NULL DEFAULT '[]';
   ALTER TABLE runs ADD COLUMN faultKinds TEXT NOT NULL DEFAULT '{}';
-`, `
+`,
+  `
   ALTER TABLE runs ADD COLUMN intent TEXT NOT NULL DEFAULT '{}';
-`];
+`,
+];
 
 /** A ledger cannot be opened or read. */
 export class LedgerRefused extends Error {
@@ -75,11 +80,15 @@ function prepareTable(database: DatabaseSync, path: string): void {
   try {
     const version = pragmaOf(database, 'user_version');
     if (tableCount(database) === 0) {
-      database.exec(`${table} ${additions.join('')} PRAGMA application_id = ${applicationId}; PRAGMA user_version = ${ledgerVersion}`);
+      database.exec(
+        `${table} ${additions.join('')} PRAGMA application_id = ${applicationId}; PRAGMA user_version = ${ledgerVersion}`,
+      );
     } else if (version >= 1 && version < ledgerVersion) {
       database.exec(`${additions.slice(version - 1).join('')} PRAGMA user_version = ${ledgerVersion}`);
     } else if (version !== ledgerVersion) {
-      throw new LedgerRefused(`${path} is a ledger of version ${version}, and this Orrery reads version ${ledgerVersion}`);
+      throw new LedgerRefused(
+        `${path} is a ledger of version ${version}, and this Orrery reads version ${ledgerVersion}`,
+      );
     }
     database.exec('COMMIT');
   } catch (error) {

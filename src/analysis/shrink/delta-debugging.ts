@@ -1,9 +1,9 @@
 /**
  * Delta debugging: reduces a failing list to a failing subset from which no item can be removed.
  *
- * The algorithm is ddmin of Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE Transactions on
- * Software Engineering 28(2), 2002, Figure 5. It knows nothing of scenarios: the caller decides what an item is and whether a subset
- * fails. The same subset may be tested repeatedly, so the caller caches the answers.
+ * The algorithm is ddmin of Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE
+ * Transactions on Software Engineering 28(2), 2002, Figure 5. It knows nothing of scenarios: the caller decides what an
+ * item is and whether a subset fails. The same subset may be tested repeatedly, so the caller caches the answers.
  */
 
 /** Whether the run with these items and no others still fails in the same way. */
@@ -13,7 +13,10 @@ export type PartFails<Item> = (kept: readonly Item[]) => Promise<boolean>;
  * A part of `items`, in their order, that fails while no part with one item less does (1-minimal).
  * `items` as a whole must fail. The empty part is tried first, since often nothing of a list matters.
  */
-export async function smallestFailingPart<Item>(items: readonly Item[], fails: PartFails<Item>): Promise<readonly Item[]> {
+export async function smallestFailingPart<Item>(
+  items: readonly Item[],
+  fails: PartFails<Item>,
+): Promise<readonly Item[]> {
   if (items.length === 0 || (await fails([]))) return [];
   let kept = items;
   let pieces = 2;

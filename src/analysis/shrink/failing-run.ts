@@ -1,24 +1,25 @@
 /**
  * The run that is to be shrunk: a run folder, the newest run, or a scenario file with its seed and overrides.
  *
- * A folder has its scenario with every draw made, and a verdict that says what failed, which is used to check whether the failure
- * reproduces. A scenario file is resolved as for `run`; whether it fails is known only once it runs. Nothing is executed here.
+ * A folder has its scenario with every draw made, and a verdict that says what failed, which is used to check whether
+ * the failure reproduces. A scenario file is resolved as for `run`; whether it fails is known only once it runs.
+ * Nothing is executed here.
  */
 import { stat } from 'node:fs/promises';
 import { isAbsolute, join, relative } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { readDataFiles } from '../../scenario/data/data-files.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { openRunFolder } from '../../run/folder/open.ts';
 import { defaultRunPath, runFiles } from '../../run/folder/place.ts';
-import { FolderRefused } from '../../platform/refused.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
+import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
+import { refusalOfVariants } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { problemText } from '../../scenario/problems.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { refusalOfVariants } from '../../scenario/programs.ts';
 
 export interface FailingRunRequest {
   /** A folder, a scenario file, or `latest`. */
@@ -56,7 +57,9 @@ export async function openFailingRun(request: FailingRunRequest): Promise<RunToS
   const path = namedRun(request.run);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) {
-    return refused(`orrery: ${request.run === 'latest' ? 'there is no run yet: runs/latest does not exist' : `${path} does not exist`}`);
+    return refused(
+      `orrery: ${request.run === 'latest' ? 'there is no run yet: runs/latest does not exist' : `${path} does not exist`}`,
+    );
   }
   if (found.isFile()) return openFile(path, request, null);
   if (request.seed !== undefined || request.overrides.length > 0) {
@@ -66,7 +69,10 @@ export async function openFailingRun(request: FailingRunRequest): Promise<RunToS
     const run = openRunFolder(path, { sha256: sha256Node });
     run.close();
     if (run.verdict.verdict === 'pass') return refused(`orrery: ${path} passed: there is no failure to shrink`);
-    return await openFile(join(run.path, runFiles.scenario), request, { path: fromHere(run.path), verdict: run.verdict });
+    return await openFile(join(run.path, runFiles.scenario), request, {
+      path: fromHere(run.path),
+      verdict: run.verdict,
+    });
   } catch (error) {
     if (error instanceof FolderRefused) return refused(`orrery: ${error.message}`);
     throw error;
@@ -87,13 +93,19 @@ async function openFile(
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
-  if (scenario.world !== 'sim') return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
+  if (scenario.world !== 'sim')
+    return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
   const data = await readDataFiles(scenario, registry, place, dataFolder);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const refusal = refusalOfVariants(data.files);
   if (refusal !== undefined) return refused(`orrery: ${refusal}`);
   return {
-    kind: 'opened', scenario, registry, files: data.files, file, notes: loaded.notes,
+    kind: 'opened',
+    scenario,
+    registry,
+    files: data.files,
+    file,
+    notes: loaded.notes,
     folder: folder?.path ?? null,
     recorded: folder?.verdict ?? null,
     shrunkFile: `${folder?.path ?? defaultRunPath('.', scenario.name, scenario.seed)}.shrunk.yaml`,

@@ -1,8 +1,8 @@
 /**
  * Writes a shrunk scenario to a file, and verifies the file by loading and running it.
  *
- * A file goes into scenarios/found only at the user's request. Its name is the violated property plus a few digits of a digest of
- * the trace, so that two failures of one property do not collide.
+ * A file goes into scenarios/found only at the user's request. Its name is the violated property plus a few digits of a
+ * digest of the trace, so that two failures of one property do not collide.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,17 +10,15 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { programFileName } from '../../kernel/programs.ts';
-import { keepEarlierContent, refuseForeignFile } from '../../platform/own-files.ts';
-import type { FileKind } from '../../platform/own-files.ts';
+import { keepEarlierContent, refuseForeignFile, type FileKind } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { loadScenario, withRolesSeenFrom } from '../../scenario/load.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { TrialRunner, trialEnd } from '../../run/trial.ts';
+import { loadScenario, withRolesSeenFrom } from '../../scenario/load.ts';
 import type { OpenedRun } from './failing-run.ts';
 import type { Shrunk } from './shrink.ts';
-import { cutShort, slugOf, storyOf, withStory } from './story.ts';
-import type { Origin } from './story.ts';
+import { cutShort, slugOf, storyOf, withStory, type Origin } from './story.ts';
 import { tell } from './tell.ts';
 
 /** The folder of failures that are kept under version control. */
@@ -43,10 +41,13 @@ export interface KeepRequest {
   readonly onKept?: (sentence: string) => void;
 }
 
-/** Writes the file and gives its path. Throws `FolderRefused` where it cannot be written, or does not fail as it should. */
+/**
+ * Writes the file and gives its path. Throws `FolderRefused` where it cannot be written, or does not fail as it should.
+ */
 export async function keepShrunk({ shrunk, run, origin, file, systems, onKept }: KeepRequest): Promise<string> {
   const wanted = file ?? join(foundFolder, `${slugOf(shrunk)}-${digestOf(shrunk)}.yaml`);
-  const path = shrunk.cut !== null && (await isFinished(wanted)) ? wanted.replace(/(\.ya?ml)?$/u, '.unfinished$1') : wanted;
+  const path =
+    shrunk.cut !== null && (await isFinished(wanted)) ? wanted.replace(/(\.ya?ml)?$/u, '.unfinished$1') : wanted;
   refuseForeignFile(path, shrunkKind);
   const scenario = withRolesSeenFrom(withStory(shrunk), run.file, dirname(path), run.files);
   const fitsSchema = file === undefined && Object.keys(scenario.roles).length === 0;
@@ -79,7 +80,10 @@ function digestOf({ execution }: Shrunk): string {
   return toHex(sha256Node(new TextEncoder().encode(execution.traceWithoutHeader))).slice(0, 8);
 }
 
-/** Runs the written file. Only the name and description may have changed, so the trace after the header must be the same. */
+/**
+ * Runs the written file. Only the name and description may have changed, so the trace after the header must be the
+ * same.
+ */
 async function refuseAnother(
   file: string,
   { shrunk, run, systems }: Pick<KeepRequest, 'shrunk' | 'run' | 'systems'>,

@@ -1,10 +1,10 @@
 /**
- * Makes random frame faults explicit: a rule that hits frames with some probability is replaced by one fault per frame that it hit,
- * and these are then minimized.
+ * Makes random frame faults explicit: a rule that hits frames with some probability is replaced by one fault per frame
+ * that it hit, and these are then minimized.
  *
- * A witness of the run records each hit with its exact delay. The rule is removed and the affected frames get explicit faults with
- * the same verdicts; since every draw is keyed by identity, nothing else changes. A frame that was hit in two ways keeps the more
- * severe verdict and the longer delay. Delta debugging then runs over the explicit faults.
+ * A witness of the run records each hit with its exact delay. The rule is removed and the affected frames get explicit
+ * faults with the same verdicts; since every draw is keyed by identity, nothing else changes. A frame that was hit in
+ * two ways keeps the more severe verdict and the longer delay. Delta debugging then runs over the explicit faults.
  */
 import type { Fault, FaultEffect, NamedFrameVerdict } from '../../faults/faults.ts';
 import type { FrameEffect } from '../../faults/kinds/frame.ts';
@@ -13,8 +13,7 @@ import { faultKindOf } from '../../faults/registry.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { smallestFailingPart } from './delta-debugging.ts';
-import { RunNotes } from './run-notes.ts';
-import type { StruckFrame } from './run-notes.ts';
+import { RunNotes, type StruckFrame } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
 
 const environmentChances = ['loss', 'duplicate', 'reorder', 'corrupt'] as const;
@@ -33,7 +32,8 @@ export async function nameStruckFrames(smallest: Smallest): Promise<void> {
 }
 
 /** An effect without its random hits on frames: null if nothing remains, undefined if it has no random part. */
-const calmOf = (effect: FaultEffect): FaultEffect | null | undefined => faultKindOf(effect).weaker?.withoutChance?.(effect);
+const calmOf = (effect: FaultEffect): FaultEffect | null | undefined =>
+  faultKindOf(effect).weaker?.withoutChance?.(effect);
 
 /** The sources of random hits on frames: the environment, as the empty string, and faults by id. */
 export function sourcesOfChance({ weather: { network }, faults }: ResolvedScenario): string[] {

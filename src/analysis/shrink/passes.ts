@@ -1,27 +1,25 @@
 /**
  * What is tried, and in what order, to make a failing scenario smaller.
  *
- * Cheap passes with a large effect come first, since every later trial runs what they leave: faults that never hit, the list of
- * faults, adversaries, and nodes. Then come smaller sizes, simpler faults, and random hits frame by frame. Each pass leaves a
- * scenario that fails; all of them are repeated until none changes anything.
+ * Cheap passes with a large effect come first, since every later trial runs what they leave: faults that never hit, the
+ * list of faults, adversaries, and nodes. Then come smaller sizes, simpler faults, and random hits frame by frame. Each
+ * pass leaves a scenario that fails; all of them are repeated until none changes anything.
  */
 import type { FailureShape } from '../../judge/failure-shape.ts';
-import type { Finding } from '../../judge/verdict.ts';
-import { inOrderOfWeight } from '../../judge/verdict.ts';
+import { inOrderOfWeight, type Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Execution } from '../../run/execute.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
-import { vocabularyOf } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
+import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../../scenario/resolved.ts';
 import { smallestFailingPart } from './delta-debugging.ts';
 import { nameStruckFrames } from './named-frames.ts';
 import { roundedUp, smallestWhole } from './plain-numbers.ts';
-import { simplifyFaults } from './simpler-faults.ts';
 import type { RunNotes } from './run-notes.ts';
+import { simplifyFaults } from './simpler-faults.ts';
 import type { Smallest } from './smallest.ts';
 import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
@@ -69,17 +67,23 @@ async function fewerAdversaries(smallest: Smallest): Promise<void> {
 
 async function fewerNodes(smallest: Smallest): Promise<void> {
   const whole = smallest.scenario;
-  await smallestFailingPart(nodesOf(whole), async (kept) =>
-    kept.length > 0 && smallest.offer(withNodes(whole, kept, smallest.registry)));
+  await smallestFailingPart(
+    nodesOf(whole),
+    async (kept) => kept.length > 0 && smallest.offer(withNodes(whole, kept, smallest.registry)),
+  );
 }
 
 /** The size options of the scenario's sections, with their values. */
-export function sizesOf({ sections }: ResolvedScenario, registry: Registry): { section: string; option: string; size: number }[] {
+export function sizesOf(
+  { sections }: ResolvedScenario,
+  registry: Registry,
+): { section: string; option: string; size: number }[] {
   return Object.entries(sections).flatMap(([section, values]) =>
     (registry.sections.get(section)?.sizes ?? []).flatMap((option) => {
       const size = values[option];
       return typeof size === 'number' && size > 1 ? [{ section, option, size }] : [];
-    }));
+    }),
+  );
 }
 
 export function withSize(scenario: ResolvedScenario, section: string, option: string, size: number): ResolvedScenario {
@@ -90,15 +94,16 @@ export function withSize(scenario: ResolvedScenario, section: string, option: st
 /** For sizes, smaller is always simpler: bisect, then decrease by one at a time. */
 async function smallerSizes(smallest: Smallest): Promise<void> {
   for (const { section, option, size } of sizesOf(smallest.scenario, smallest.registry)) {
-    const offer = (smaller: number): Promise<boolean> => smallest.offer(withSize(smallest.scenario, section, option, smaller));
+    const offer = (smaller: number): Promise<boolean> =>
+      smallest.offer(withSize(smallest.scenario, section, option, smaller));
     let now = await smallestWhole(size, offer);
     while (now > 1 && (await offer(now - 1))) now -= 1;
   }
 }
 
 /**
- * Keeps the failing expectations and one `sometimes` or `eventually`, which a scenario needs. The `sometimes` is one that holds in
- * the current run, so that the scenario passes once the bug is fixed.
+ * Keeps the failing expectations and one `sometimes` or `eventually`, which a scenario needs. The `sometimes` is one
+ * that holds in the current run, so that the scenario passes once the bug is fixed.
  */
 export async function fewerExpectations(smallest: Smallest): Promise<void> {
   const { scenario, registry, shape } = smallest;
@@ -109,7 +114,9 @@ export async function fewerExpectations(smallest: Smallest): Promise<void> {
   const needed = [...failing, ...(hasEnough ? [] : [happening])];
   const all = [...needed, ...scenario.expect.filter((line) => !failing.includes(line) && !isSameLine(line, happening))];
   if (await smallest.offer({ ...scenario, expect: needed })) return;
-  await smallestFailingPart(all.slice(needed.length), (kept) => smallest.offer({ ...scenario, expect: [...needed, ...kept] }));
+  await smallestFailingPart(all.slice(needed.length), (kept) =>
+    smallest.offer({ ...scenario, expect: [...needed, ...kept] }),
+  );
 }
 
 const isSameLine = (a: Expectation, b: Expectation): boolean => JSON.stringify(a) === JSON.stringify(b);
@@ -152,18 +159,25 @@ export async function dropIdleFaults(smallest: Smallest, { summary }: Execution)
  * has no such moment: its run gets twice the time that it takes without any fault, counted from the
  * end of its last fault.
  */
-export async function endSoonAfter(smallest: Smallest, { finding, notes }: { finding: Finding; notes: RunNotes }): Promise<void> {
+export async function endSoonAfter(
+  smallest: Smallest,
+  { finding, notes }: { finding: Finding; notes: RunNotes },
+): Promise<void> {
   const { scenario } = smallest;
   const momentUs = finding.class === 'stalled' ? await endOfHope(smallest, notes) : finding.at;
   const virtualTimeMaxUs = roundedUp(Math.max(1, 2 * momentUs));
   if (virtualTimeMaxUs >= scenario.virtualTimeMaxUs) return;
-  const faults = scenario.faults.filter(({ trigger }) =>
-    (trigger.kind === 'time' ? trigger.atUs : (trigger.sinceUs ?? 0)) <= virtualTimeMaxUs);
+  const faults = scenario.faults.filter(
+    ({ trigger }) => (trigger.kind === 'time' ? trigger.atUs : (trigger.sinceUs ?? 0)) <= virtualTimeMaxUs,
+  );
   const reseed = scenario.reseed.filter(({ atUs }) => atUs <= virtualTimeMaxUs);
   await smallest.offer({ ...scenario, virtualTimeMaxUs, faults, reseed });
 }
 
-/** The end of the last fault plus the duration of a fault-free run; the scenario's time limit if the fault-free run fails too. */
+/**
+ * The end of the last fault plus the duration of a fault-free run; the scenario's time limit if the fault-free run
+ * fails too.
+ */
 async function endOfHope({ trials, scenario }: Smallest, { firstHits }: RunNotes): Promise<Micros> {
   const calm = { ...scenario, faults: [], reseed: [] };
   const { findings, virtualUs } = await trials.execute(calm);
@@ -176,8 +190,8 @@ async function endOfHope({ trials, scenario }: Smallest, { firstHits }: RunNotes
 }
 
 /**
- * The starting point of shrinking: drawn faults become explicit, and the violated property becomes an expectation. Built-in
- * invariants have no phrase and are left out.
+ * The starting point of shrinking: drawn faults become explicit, and the violated property becomes an expectation.
+ * Built-in invariants have no phrase and are left out.
  */
 export function plainly(scenario: ResolvedScenario, shape: FailureShape, registry: Registry): ResolvedScenario {
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));

@@ -10,9 +10,9 @@
 export type NumberFails = (value: number) => Promise<boolean>;
 
 /** 1, 2, 5, 10, 20, 50… up to 5 · 10^12; as microseconds, from 1 µs to two months. */
-const plainNumbers: readonly number[] = Array.from({ length: 13 }, (_, power) => Number(`1e${power}`)).flatMap((unit) => [
-  unit, 2 * unit, 5 * unit,
-]);
+const plainNumbers: readonly number[] = Array.from({ length: 13 }, (_, power) => Number(`1e${power}`)).flatMap(
+  (unit) => [unit, 2 * unit, 5 * unit],
+);
 
 /** The smallest plain number found below `value` that fails; else a rounder one near it; else itself. */
 export async function smallerNumber(value: number, fails: NumberFails, least = 1): Promise<number> {
@@ -44,7 +44,10 @@ export async function smallestWhole(value: number, fails: NumberFails): Promise<
   return best;
 }
 
-/** The failing number with the fewest significant digits found near `value`; `first` is the rounding direction tried first. */
+/**
+ * The failing number with the fewest significant digits found near `value`; `first` is the rounding direction tried
+ * first.
+ */
 export async function rounderNumber(value: number, fails: NumberFails, first: 'up' | 'down'): Promise<number> {
   const digits = significantDigits(value);
   for (let fewer = 1; fewer < digits; fewer += 1) {

@@ -1,9 +1,9 @@
 /**
  * The last step of shrinking: tries every single removal from a scenario.
  *
- * A scenario is 1-minimal when each of these makes it pass or fail in another way: one fault less, one member of a fault, one named
- * frame, one node, one adversary, one round or other size less. A removal that makes the scenario invalid (training without workers)
- * does not count as a smaller scenario either.
+ * A scenario is 1-minimal when each of these makes it pass or fail in another way: one fault less, one member of a
+ * fault, one named frame, one node, one adversary, one round or other size less. A removal that makes the scenario
+ * invalid (training without workers) does not count as a smaller scenario either.
  */
 import type { Fault } from '../../faults/faults.ts';
 import { counted } from '../../kernel/plain-words.ts';
@@ -39,10 +39,21 @@ function* removals(scenario: ResolvedScenario, registry: Registry): Generator<Re
     }
   }
   const adversaries = adversariesOf(scenario);
-  for (const adversary of adversaries) yield withAdversaries(scenario, adversaries.filter((other) => other !== adversary));
+  for (const adversary of adversaries)
+    yield withAdversaries(
+      scenario,
+      adversaries.filter((other) => other !== adversary),
+    );
   const nodes = nodesOf(scenario);
-  if (nodes.length > 1) for (const node of nodes) yield withNodes(scenario, nodes.filter((other) => other !== node), registry);
-  for (const { section, option, size } of sizesOf(scenario, registry)) yield withSize(scenario, section, option, size - 1);
+  if (nodes.length > 1)
+    for (const node of nodes)
+      yield withNodes(
+        scenario,
+        nodes.filter((other) => other !== node),
+        registry,
+      );
+  for (const { section, option, size } of sizesOf(scenario, registry))
+    yield withSize(scenario, section, option, size - 1);
 }
 
 /** The fault without each of its members in turn, where something of it is left. */

@@ -4,8 +4,7 @@
  * A passive witness. The trace has the same events, but not the exact delays or the rule that caused each hit.
  */
 import type { Strike } from '../../faults/faults.ts';
-import { frameIdentityText } from '../../host/frames.ts';
-import type { Frame } from '../../host/frames.ts';
+import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Witness } from '../../simulator/recorder.ts';

@@ -1,28 +1,33 @@
-/**
- * From a failing run to the smallest scenario that still fails in the same way.
- *
- * First the failure is reproduced; its shape (class, property, roles, kinds of events) must be preserved. Then passes make the
- * scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown and not assumed.
- * Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
- */
-import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, mostSevereFinding } from './passes.ts';
-import { tryRemovals } from './removals.ts';
-import type { RemovalCounts } from './removals.ts';
-import { RunNotes } from './run-notes.ts';
-import { Smallest } from './smallest.ts';
-import { ShrinkingCut, Trials } from './trials.ts';
-import { nodesOf } from './without-nodes.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { freeId, plainName } from '../../faults/naming.ts';
 import { faultKindOf } from '../../faults/registry.ts';
-import { isFoundAgain, shapeText } from '../../judge/failure-shape.ts';
-import type { FailureShape, RecordedFinding } from '../../judge/failure-shape.ts';
+import { isFoundAgain, shapeText, type FailureShape, type RecordedFinding } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Execution } from '../../run/execute.ts';
 import { trialEnd } from '../../run/trial.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+/**
+ * From a failing run to the smallest scenario that still fails in the same way.
+ *
+ * First the failure is reproduced; its shape (class, property, roles, kinds of events) must be preserved. Then passes
+ * make the scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown
+ * and not assumed. Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
+ */
+import {
+  dropIdleFaults,
+  endSoonAfter,
+  fewerExpectations,
+  plainly,
+  shrinkUntilNothingHelps,
+  mostSevereFinding,
+} from './passes.ts';
+import { tryRemovals, type RemovalCounts } from './removals.ts';
+import { RunNotes } from './run-notes.ts';
+import { Smallest } from './smallest.ts';
+import { ShrinkingCut, Trials } from './trials.ts';
+import { nodesOf } from './without-nodes.ts';
 
 export interface ShrinkRequest {
   readonly scenario: ResolvedScenario;
@@ -35,8 +40,8 @@ export interface ShrinkRequest {
   readonly timeOver: AbortSignal;
   readonly onProgress: (progress: ShrinkProgress) => void;
   /**
-   * The finding of the stored run; null if no run was stored. It must be reproduced: its class, its property and, if its text is
-   * known, its pattern of nodes.
+   * The finding of the stored run; null if no run was stored. It must be reproduced: its class, its property and, if
+   * its text is known, its pattern of nodes.
    */
   readonly recorded?: RecordedFinding | null;
 }
@@ -81,7 +86,9 @@ export type NotShrunk =
   /** Two runs of the scenario differ: it depends on state that is not recorded. */
   | { readonly kind: 'unsteady' };
 
-/** A run shorter than this is executed twice before it is relied on; the result of a longer one is compared at the end. */
+/**
+ * A run shorter than this is executed twice before it is relied on; the result of a longer one is compared at the end.
+ */
 const steadySecondsMax = 10;
 
 /** The reference run by which the failure is recognized. */
@@ -97,7 +104,10 @@ export function sizeOf(scenario: ResolvedScenario): ScenarioSize {
   return { faults: scenario.faults.length, nodes: nodesOf(scenario).length };
 }
 
-/** Shrinks a scenario. Throws `SectionRefused` if it cannot be run, and `ShrinkingCut` if stopped before the failure is reproduced. */
+/**
+ * Shrinks a scenario. Throws `SectionRefused` if it cannot be run, and `ShrinkingCut` if stopped before the failure is
+ * reproduced.
+ */
 export async function shrinkScenario(request: ShrinkRequest): Promise<Shrunk | NotShrunk> {
   const { recorded = null } = request;
   const trials = new Trials(request);
@@ -170,7 +180,9 @@ class Shrinking {
     }
   }
 
-  /** Restores the original time limit, so that the run can pass once the bug is fixed, and gives faults readable names. */
+  /**
+   * Restores the original time limit, so that the run can pass once the bug is fixed, and gives faults readable names.
+   */
   async #finish(): Promise<void> {
     const smallest = this.#smallest;
     const { virtualTimeMaxUs, faults } = this.#found.scenario;
@@ -180,7 +192,9 @@ class Shrinking {
     await smallest.offerFaults(plainlyNamed(smallest.scenario.faults, drawn));
   }
 
-  /** The result with its execution. If that is no longer available, the scenario is run once more, even if time is up. */
+  /**
+   * The result with its execution. If that is no longer available, the scenario is run once more, even if time is up.
+   */
   async #result(removals: RemovalCounts | null, cut: ShrinkingCut | null): Promise<Shrunk> {
     const { scenario, shape } = this.#smallest;
     const never = new AbortController().signal;
@@ -203,7 +217,8 @@ class Shrinking {
 
 // Readable names for randomly drawn faults: what happens, and to which nodes.
 //
-// `chaos-kill-03` becomes `kill-worker-03`, `kill-leader` or `kill-workers`. Names of faults that were written by hand stay.
+// `chaos-kill-03` becomes `kill-worker-03`, `kill-leader` or `kill-workers`. Names of faults that were written by hand
+// stay.
 
 /** Gives readable names to the faults in `drawn` and to those that target a single frame. */
 export function plainlyNamed(faults: readonly Fault[], drawn: ReadonlySet<string>): Fault[] {

@@ -60,9 +60,14 @@ async function oneMessageKind(fault: Fault, smallest: Smallest, kinds: readonly 
 async function shorterSpan(fault: Fault, smallest: Smallest): Promise<void> {
   const { effect } = fault;
   if ('forUs' in effect && effect.forUs !== undefined && effect.forUs > leastSpanUs) {
-    await smallerNumber(effect.forUs, (forUs) => smallest.offerFault({ ...fault, effect: { ...effect, forUs } }), leastSpanUs);
+    await smallerNumber(
+      effect.forUs,
+      (forUs) => smallest.offerFault({ ...fault, effect: { ...effect, forUs } }),
+      leastSpanUs,
+    );
   } else if ('restartAfterUs' in effect && effect.restartAfterUs !== undefined && effect.restartAfterUs > leastSpanUs) {
-    const offer = (restartAfterUs: number): Promise<boolean> => smallest.offerFault({ ...fault, effect: { ...effect, restartAfterUs } });
+    const offer = (restartAfterUs: number): Promise<boolean> =>
+      smallest.offerFault({ ...fault, effect: { ...effect, restartAfterUs } });
     await smallerNumber(effect.restartAfterUs, offer, leastSpanUs);
   }
 }
@@ -80,7 +85,10 @@ async function rounderMoment(fault: Fault, smallest: Smallest): Promise<void> {
 /** A fault that is triggered by an observation. */
 type AwaitingFault = Fault & { readonly trigger: Extract<Fault['trigger'], { kind: 'record' }> };
 
-/** Simplifies the trigger: an earlier observation (round 1 instead of round 5), no deadline, and no delay before the fault. */
+/**
+ * Simplifies the trigger: an earlier observation (round 1 instead of round 5), no deadline, and no delay before the
+ * fault.
+ */
 async function plainerRecord(fault: AwaitingFault, smallest: Smallest): Promise<void> {
   let { trigger } = fault;
   const offer = async (changed: AwaitingFault['trigger']): Promise<boolean> => {
@@ -115,6 +123,7 @@ async function lessStrength({ id, effect }: Fault, smallest: Smallest): Promise<
     // A reduced amount stays reduced while the next is shrunk.
     const fault = smallest.fault(id)!;
     const { size, least, put } = amountsOf(fault.effect)[place]!;
-    if (size > least) await smallerNumber(size, (smaller) => smallest.offerFault({ ...fault, effect: put(smaller) }), least);
+    if (size > least)
+      await smallerNumber(size, (smaller) => smallest.offerFault({ ...fault, effect: put(smaller) }), least);
   }
 }

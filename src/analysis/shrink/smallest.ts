@@ -1,16 +1,15 @@
+import type { Fault } from '../../faults/faults.ts';
 /**
  * The smallest failing scenario so far, and the one way to replace it.
  *
- * A pass offers changed scenarios; one that fails in the same way replaces the current one. So shrinking that ends early leaves a
- * scenario here that fails.
+ * A pass offers changed scenarios; one that fails in the same way replaces the current one. So shrinking that ends
+ * early leaves a scenario here that fails.
  */
 import type { FailureShape } from '../../judge/failure-shape.ts';
-import type { Fault } from '../../faults/faults.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { scenarioBytes } from './trials.ts';
-import type { Trials } from './trials.ts';
+import { scenarioBytes, type Trials } from './trials.ts';
 
 export class Smallest {
   readonly trials: Trials;
@@ -23,8 +22,18 @@ export class Smallest {
   /** `scenario` fails with `shape`; `onSmaller` is called with each scenario that replaces it. */
   constructor(
     scenario: ResolvedScenario,
-    { trials, shape, registry, execution, onSmaller }: {
-      trials: Trials; shape: FailureShape; registry: Registry; execution: Execution; onSmaller: (scenario: ResolvedScenario) => void;
+    {
+      trials,
+      shape,
+      registry,
+      execution,
+      onSmaller,
+    }: {
+      trials: Trials;
+      shape: FailureShape;
+      registry: Registry;
+      execution: Execution;
+      onSmaller: (scenario: ResolvedScenario) => void;
     },
   ) {
     this.#scenario = scenario;

@@ -3,8 +3,8 @@
  * sure one may be that nothing of it could go.
  */
 import { counted, printable, shellWord } from '../../kernel/plain-words.ts';
-import { messageLine } from '../../kernel/timer-names.ts';
 import { toSecondsText } from '../../kernel/time.ts';
+import { messageLine } from '../../kernel/timer-names.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { removalWords } from './removals.ts';
 import type { ScenarioSize, Shrunk } from './shrink.ts';
@@ -25,7 +25,10 @@ export interface Origin {
 /** A failure in a few letters for names of files: `one-model-per-round`, or its class where no property is broken. */
 export function slugOf({ shape }: Pick<Shrunk, 'shape'>): string {
   const words = shape.property === '' ? shape.class : shape.property;
-  const slug = words.toLowerCase().replaceAll(/[^a-z0-9]+/gu, '-').replaceAll(/^-|-$/gu, '');
+  const slug = words
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/gu, '-')
+    .replaceAll(/^-|-$/gu, '');
   return slug.slice(0, slugMax).replace(/-$/u, '') || shape.class;
 }
 
@@ -33,7 +36,9 @@ export function slugOf({ shape }: Pick<Shrunk, 'shape'>): string {
 export function withStory(shrunk: Shrunk): ResolvedScenario {
   const { scenario, finding } = shrunk;
   const ending = '-shrunk';
-  const name = scenario.name.endsWith(ending) ? scenario.name : `${scenario.name.slice(0, nameMax - ending.length)}${ending}`;
+  const name = scenario.name.endsWith(ending)
+    ? scenario.name
+    : `${scenario.name.slice(0, nameMax - ending.length)}${ending}`;
   return { ...scenario, name, about: sentence(`${whatFails(shrunk)}: ${messageLine(finding.message)}`) };
 }
 
@@ -51,7 +56,9 @@ export const cutShort = 'Shrinking was cut short';
 export function storyOf(shrunk: Shrunk, origin: Origin, file: string): string[] {
   const { finding, before, after, removals, cut } = shrunk;
   const where = finding.node === '' ? '' : `, ${finding.node}`;
-  const facts = finding.facts.slice(0, 4).map(({ at, node, words }) => `${toSecondsText(at)} s ${node}: ${printable(words)}`);
+  const facts = finding.facts
+    .slice(0, 4)
+    .map(({ at, node, words }) => `${toSecondsText(at)} s ${node}: ${printable(words)}`);
   return [
     sentence(`${whatFails(shrunk)} at ${toSecondsText(finding.at)} s${where}`),
     ...facts.map((fact) => `- ${fact}`),

@@ -1,24 +1,22 @@
 /**
- * Writes a scenario as a person would: only what differs from the defaults, short selectors, one line a fault, with an explaining
- * comment above.
+ * Writes a scenario as a person would: only what differs from the defaults, short selectors, one line a fault, with an
+ * explaining comment above.
  *
- * The scenario is compared with a copy that has default values, and equal parts are omitted. The caller verifies that the text means
- * the same by loading it and comparing the runs.
+ * The scenario is compared with a copy that has default values, and equal parts are omitted. The caller verifies that
+ * the text means the same by loading it and comparing the runs.
  */
 import { Document, isMap, isSeq } from 'yaml';
-import { printable } from '../../kernel/plain-words.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { youngerKey } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { yamlText } from '../../scenario/yaml-text.ts';
-import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/resolve.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
+import { printable } from '../../kernel/plain-words.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
-import { scenarioWordsOf } from '../../scenario/write.ts';
-import type { PlainValue, PlainWords } from '../../scenario/write.ts';
+import { youngerKey, type Registry } from '../../scenario/registry.ts';
+import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/resolve.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { shortFault } from '../../scenario/short-words.ts';
+import { scenarioWordsOf, type PlainValue, type PlainWords } from '../../scenario/write.ts';
+import { yamlText } from '../../scenario/yaml-text.ts';
 import { nodesOf } from './without-nodes.ts';
 
 /** Maximum width of a comment line, and of a section that is written on one line. */
@@ -34,7 +32,10 @@ export function tell(scenario: ResolvedScenario, registry: Registry, story: read
       if (isSeq(value)) for (const item of value.items) inOneLine(item, isList && String(key) === 'expect');
     }
   }
-  const comment = story.flatMap((paragraph) => wrapped(paragraph)).map((line) => `# ${printable(line)}`).join('\n');
+  const comment = story
+    .flatMap((paragraph) => wrapped(paragraph))
+    .map((line) => `# ${printable(line)}`)
+    .join('\n');
   return `${comment}\n${yamlText(document)}`;
 }
 
@@ -67,23 +68,49 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
   const draws = youngerKey('draws', registry);
   // Introductory keys come first, and the sections precede the environment and the faults.
-  const inOrder = { name, about, seed, salt, [draws]: words[draws], world, roles, nodes: counts, ...sections, ...others } as PlainWords;
+  const inOrder = {
+    name,
+    about,
+    seed,
+    salt,
+    [draws]: words[draws],
+    world,
+    roles,
+    nodes: counts,
+    ...sections,
+    ...others,
+  } as PlainWords;
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
-      const short = key === 'network' ? shorterNetwork(value, standard[key]!, local[key]!)
-        : key === 'faults' ? (value as readonly PlainWords[]).map((fault) => shortFault(fault, nodes))
-        : key === 'wrap' ? shorterWrap(value as PlainWords, standard[key] as PlainWords)
-        : hasDefault(key, scenario) ? difference(value, standard[key])
-        : value;
+      const short =
+        key === 'network'
+          ? shorterNetwork(value, standard[key]!, local[key]!)
+          : key === 'faults'
+            ? (value as readonly PlainWords[]).map((fault) => shortFault(fault, nodes))
+            : key === 'wrap'
+              ? shorterWrap(value as PlainWords, standard[key] as PlainWords)
+              : hasDefault(key, scenario)
+                ? difference(value, standard[key])
+                : value;
       return short === undefined || isNothing(short) ? [] : [[key, short]];
     }),
   );
 }
 
 /** Built-in keys that are left out where they have their default values. */
-const keysWithDefaults: ReadonlySet<string> = new Set(['about', 'salt', 'world', 'device', 'disk', 'clock', 'start', 'limits']);
+const keysWithDefaults: ReadonlySet<string> = new Set([
+  'about',
+  'salt',
+  'world',
+  'device',
+  'disk',
+  'clock',
+  'start',
+  'limits',
+]);
 
-const hasDefault = (key: string, { sections }: ResolvedScenario): boolean => keysWithDefaults.has(key) || key in sections;
+const hasDefault = (key: string, { sections }: ResolvedScenario): boolean =>
+  keysWithDefaults.has(key) || key in sections;
 
 /** The same scenario with every value that has a default reset to it. */
 function withDefaults(scenario: ResolvedScenario, registry: Registry, network: { profile?: 'lan' }): ResolvedScenario {
@@ -99,7 +126,10 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: {
     world: 'sim',
     sections: Object.fromEntries(sections),
     weather: resolveEnvironment({ network }, () => {}),
-    wrap: scenario.wrap.map((wrap) => ({ ...wrap, options: present(registry.adversaries.get(wrap.as), wrap.as).reads })),
+    wrap: scenario.wrap.map((wrap) => ({
+      ...wrap,
+      options: present(registry.adversaries.get(wrap.as), wrap.as).reads,
+    })),
     virtualTimeMaxUs: virtualTimeDefaultUs,
     eventsMax: eventsDefault,
     stalledAfterUs: stalledAfterDefaultUs,
@@ -109,9 +139,12 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: {
 const same = (a: PlainValue | undefined, b: PlainValue | undefined): boolean => JSON.stringify(a) === JSON.stringify(b);
 const isWords = (value: PlainValue | undefined): value is PlainWords =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-const isNothing = (value: PlainValue): boolean => typeof value === 'object' && value !== null && Object.keys(value).length === 0;
+const isNothing = (value: PlainValue): boolean =>
+  typeof value === 'object' && value !== null && Object.keys(value).length === 0;
 
-/** How a value differs from its default: for a map the differing keys, otherwise the whole value, or undefined if equal. */
+/**
+ * How a value differs from its default: for a map the differing keys, otherwise the whole value, or undefined if equal.
+ */
 function difference(value: PlainValue, standard: PlainValue | undefined): PlainValue | undefined {
   if (!isWords(value) || !isWords(standard)) return same(value, standard) ? undefined : value;
   const left = Object.entries(value).filter(([key, word]) => !same(word, standard[key]));

@@ -1,27 +1,25 @@
 /**
  * Tests whether a changed scenario still fails in the same way.
  *
- * Each trial is a run in this process; answers are cached by the scenario's canonical bytes, so a pass may ask again at no cost. A
- * change that no scenario file can express (a fault without nodes, no `sometimes` left) gives no answer and counts as refused. What
- * to change is decided elsewhere.
+ * Each trial is a run in this process; answers are cached by the scenario's canonical bytes, so a pass may ask again at
+ * no cost. A change that no scenario file can express (a fault without nodes, no `sometimes` left) gives no answer and
+ * counts as refused. What to change is decided elsewhere.
  */
-import { failsTheSameWay } from '../../judge/failure-shape.ts';
-import type { FailureShape } from '../../judge/failure-shape.ts';
+import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import { equalBytes, toHex } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import type { Witness } from '../../simulator/recorder.ts';
-import { dataFileNames } from '../../scenario/data/data-files.ts';
-import type { Execution } from '../../run/execute.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
-import { toYaml } from '../../scenario/write.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { trialEnd, TrialRunner } from '../../run/trial.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
 import { programFileName } from '../../kernel/programs.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import type { Execution } from '../../run/execute.ts';
+import { trialEnd, TrialRunner } from '../../run/trial.ts';
+import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { namedProgram } from '../../scenario/programs.ts';
+import type { Registry } from '../../scenario/registry.ts';
+import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { toYaml } from '../../scenario/write.ts';
+import type { Witness } from '../../simulator/recorder.ts';
 
 /** `refused`: the scenario cannot be run or written as a file. `other`: it fails, but in a different way. */
 export type Answer = 'same' | 'other' | 'pass' | 'refused';
@@ -113,7 +111,10 @@ export class Trials {
     if (this.#options.timeOver.aborted) throw new ShrinkingCut('time');
   }
 
-  /** The outcome of a changed scenario. `sayable` skips the check that a file can express it, for changes that cannot affect that. */
+  /**
+   * The outcome of a changed scenario. `sayable` skips the check that a file can express it, for changes that cannot
+   * affect that.
+   */
   async ask(scenario: ResolvedScenario, wanted: FailureShape, sayable?: true): Promise<Answer> {
     const key = toHex(sha256Node(scenarioBytes(scenario)));
     const known = this.#answers.get(key);

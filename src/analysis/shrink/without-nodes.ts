@@ -1,16 +1,14 @@
 /**
  * A scenario without some of its nodes, or with fewer adversaries.
  *
- * Nodes are removed by id and the others keep theirs, so that every draw that is keyed by a name stays what it was. References to a
- * removed node are removed, and so are parts that were about removed nodes alone. Running the remaining scenario and writing it as a
- * file show whether it is still valid.
+ * Nodes are removed by id and the others keep theirs, so that every draw that is keyed by a name stays what it was.
+ * References to a removed node are removed, and so are parts that were about removed nodes alone. Running the remaining
+ * scenario and writing it as a file show whether it is still valid.
  */
 import type { OptionValues } from '../../actors/adversaries/options.ts';
-import { makeNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { isModulePath } from '../../kernel/modules.ts';
-import { vocabularyOf } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
+import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
 import { effectWithout } from './selections.ts';
 
@@ -25,7 +23,10 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
   const removed = new Set(nodesOf(scenario).filter((node) => !wanted.has(node)));
   const nodes = Object.fromEntries(
     Object.entries(scenario.nodes)
-      .map(([role, indices]): [string, readonly number[]] => [role, indices.filter((index) => wanted.has(makeNodeId(role, index)))])
+      .map(([role, indices]): [string, readonly number[]] => [
+        role,
+        indices.filter((index) => wanted.has(makeNodeId(role, index))),
+      ])
       .filter(([, indices]) => indices.length > 0),
   );
   const roles = new Set(Object.keys(nodes));
@@ -35,7 +36,10 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     return effect === undefined ? [] : [{ ...fault, effect }];
   });
   const pairs = adversariesOf(scenario).filter(({ node }) => wanted.has(node));
-  const wrap = withAdversaries(scenario, pairs).wrap.map((one) => ({ ...one, options: optionsWithout(one.options, removed) }));
+  const wrap = withAdversaries(scenario, pairs).wrap.map((one) => ({
+    ...one,
+    options: optionsWithout(one.options, removed),
+  }));
   return {
     ...scenario,
     nodes,
@@ -47,7 +51,10 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
   };
 }
 
-function keysKept<Item>(table: Readonly<Record<string, Item>>, kept: { has(key: string): boolean }): Record<string, Item> {
+function keysKept<Item>(
+  table: Readonly<Record<string, Item>>,
+  kept: { has(key: string): boolean },
+): Record<string, Item> {
   return Object.fromEntries(Object.entries(table).filter(([key]) => kept.has(key)));
 }
 
@@ -73,10 +80,16 @@ export function adversariesOf({ wrap }: ResolvedScenario): Adversary[] {
   return wrap.flatMap(({ nodes }, wrapping) => nodes.map((node) => ({ wrapping, node })));
 }
 
-/** The scenario in which these nodes and no others are adversaries; `wrap` entries are renumbered, as a file numbers them. */
+/**
+ * The scenario in which these nodes and no others are adversaries; `wrap` entries are renumbered, as a file numbers
+ * them.
+ */
 export function withAdversaries(scenario: ResolvedScenario, adversaries: readonly Adversary[]): ResolvedScenario {
   const left = scenario.wrap
-    .map((one, wrapping) => ({ ...one, nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node) }))
+    .map((one, wrapping) => ({
+      ...one,
+      nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node),
+    }))
     .filter(({ nodes }) => nodes.length > 0);
   const counts = new Map<string, number>();
   const wrap = left.map((one): Wrap => {

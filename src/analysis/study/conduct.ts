@@ -1,16 +1,15 @@
+import { lostFigures } from '../processes/lost.ts';
+import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 /**
  * Runs a study: looks up known runs in the ledger, then executes and records the rest.
  *
- * A run is written to the ledger as soon as it ends, so an interrupted study resumes where it left off. Cells whose settings give
- * the same scenario share a run. The outcome does not depend on the order of execution or the number of processes.
+ * A run is written to the ledger as soon as it ends, so an interrupted study resumes where it left off. Cells whose
+ * settings give the same scenario share a run. The outcome does not depend on the order of execution or the number of
+ * processes.
  */
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
-import { lostFigures } from '../processes/lost.ts';
-import { makeRuns } from '../processes/worker-pool.ts';
-import type { LostRun, MadeRun } from '../processes/worker-pool.ts';
-import { figureName } from './measures/define.ts';
-import type { ChosenMeasure } from './measures/define.ts';
+import { figureName, type ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
 
 /** The progress of a study. */
@@ -49,7 +48,13 @@ const timeUsDefault = 600_000_000;
 
 /** Whether a run has no measurable result: it crashed, or was refused, lost, nondeterministic or interrupted. */
 export function isFailure({ verdict }: Pick<LedgerEntry, 'verdict'>): boolean {
-  return verdict === 'crash' || verdict === 'invalid' || verdict === 'lost' || verdict === 'nondeterministic' || verdict === 'interrupted';
+  return (
+    verdict === 'crash' ||
+    verdict === 'invalid' ||
+    verdict === 'lost' ||
+    verdict === 'nondeterministic' ||
+    verdict === 'interrupted'
+  );
 }
 
 /** Runs a planned study to its end or interruption. */
@@ -93,7 +98,8 @@ class Conduct {
       jobs: Math.min(jobs, missing.length),
       setup: { kind: 'setup', scenarios: [source], dataFolder: dataFolder ?? null, measures },
       timeMsMax: Math.ceil((limits.timeUs ?? timeUsDefault) / 1_000),
-      memoryMebibytes: limits.memoryBytes === undefined ? memoryMebibytes : Math.max(64, Math.floor(limits.memoryBytes / 1_048_576)),
+      memoryMebibytes:
+        limits.memoryBytes === undefined ? memoryMebibytes : Math.max(64, Math.floor(limits.memoryBytes / 1_048_576)),
       signal,
     });
     return {
@@ -114,7 +120,12 @@ class Conduct {
   }
 
   #ended({ key, id }: PlannedRun, outcome: MadeRun | LostRun): void {
-    const entry: LedgerEntry = { ...key, id, attempts: 1, ...('lost' in outcome ? lostFigures(outcome) : outcome.figures) };
+    const entry: LedgerEntry = {
+      ...key,
+      id,
+      attempts: 1,
+      ...('lost' in outcome ? lostFigures(outcome) : outcome.figures),
+    };
     const standing = this.#options.ledger.record(entry);
     // A run lost now is reported as lost, even if an earlier attempt has a result.
     this.#entries.set(keyText(key), 'lost' in outcome ? entry : standing);
@@ -124,7 +135,13 @@ class Conduct {
   #progress(): void {
     const failed = [...this.#entries.values()].filter(isFailure).length;
     const wallSeconds = (performance.now() - this.#from) / 1_000;
-    this.#options.onProgress({ done: this.#entries.size, all: this.#runs.length, known: this.#known, failed, wallSeconds });
+    this.#options.onProgress({
+      done: this.#entries.size,
+      all: this.#runs.length,
+      known: this.#known,
+      failed,
+      wallSeconds,
+    });
   }
 }
 

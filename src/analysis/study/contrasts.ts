@@ -1,10 +1,11 @@
-/** Contrasts: figures that compare measures, or a cell with its baseline. Both sides of a comparison come from the same seed. */
+/**
+ * Contrasts: figures that compare measures, or a cell with its baseline. Both sides of a comparison come from the same
+ * seed.
+ */
 import type { LedgerEntry } from '../results/entry.ts';
 import { isFailure } from './conduct.ts';
-import { cellText } from './grid.ts';
-import type { Cell } from './grid.ts';
-import { figureName } from './measures/define.ts';
-import type { ChosenMeasure } from './measures/define.ts';
+import { cellText, type Cell } from './grid.ts';
+import { figureName, type ChosenMeasure } from './measures/define.ts';
 import { crossFitted, estimateOfBest, estimateOfRatio } from './paired.ts';
 import type { StudyPlan } from './plan.ts';
 import { estimateOf } from './statistics.ts';
@@ -25,8 +26,10 @@ export function columnFor(contrast: ContrastWords, measures: readonly ChosenMeas
 }
 
 /** The measures and then the contrasts. */
-export const columnsOf = ({ measures, contrasts = [] }: StudyPlan): ChosenMeasure[] =>
-  [...measures, ...contrasts.map((contrast) => columnFor(contrast, measures))];
+export const columnsOf = ({ measures, contrasts = [] }: StudyPlan): ChosenMeasure[] => [
+  ...measures,
+  ...contrasts.map((contrast) => columnFor(contrast, measures)),
+];
 
 /** What a contrast is, as a sentence. */
 export function contrastText(contrast: ContrastWords): string {
@@ -40,7 +43,8 @@ export function contrastText(contrast: ContrastWords): string {
   return `${as} is ${figure}, less ${where}${over === undefined ? '' : `, over the same difference of ${over}`}.`;
 }
 
-const difference = (a: Series, b: Series): Series => a.map((value, seed) => (value === null || b[seed] === null ? null : value - b[seed]!));
+const difference = (a: Series, b: Series): Series =>
+  a.map((value, seed) => (value === null || b[seed] === null ? null : value - b[seed]!));
 
 /** The figures of a study's runs, by cell and seed. */
 export class Figures {
@@ -56,7 +60,7 @@ export class Figures {
 
   #measured(cell: Cell, column: string): Series {
     const name = figureName(this.#plan.measures.find((measure) => measure.column === column)!);
-    return this.#entries.get(cell)!.map((entry) => (isFailure(entry) ? null : entry.measures[name] ?? null));
+    return this.#entries.get(cell)!.map((entry) => (isFailure(entry) ? null : (entry.measures[name] ?? null)));
   }
 
   #baselineOf(cell: Cell, { baseline }: ContrastWords): Cell {
@@ -66,10 +70,14 @@ export class Figures {
   /** The series of the candidates that the cell has, and then that of the divisor, if there is one. */
   #seriesOf(cell: Cell, contrast: ContrastWords): Series[] {
     const [{ minus, over, baseline, relative }, base] = [contrast, this.#baselineOf(cell, contrast)];
-    const figureOf = (column: string) => (at: Cell): Series =>
-      (minus === undefined ? this.#measured(at, column) : difference(this.#measured(at, column), this.#measured(at, minus)));
+    const figureOf =
+      (column: string) =>
+      (at: Cell): Series =>
+        minus === undefined
+          ? this.#measured(at, column)
+          : difference(this.#measured(at, column), this.#measured(at, minus));
     const changeOf = (figure: (at: Cell) => Series): Series =>
-      (baseline === undefined ? figure(cell) : difference(figure(cell), figure(base)));
+      baseline === undefined ? figure(cell) : difference(figure(cell), figure(base));
     const figures = candidatesOf(contrast).map(figureOf);
     if (relative === true) return [figures[0]!(cell), figures[0]!(base)];
     if (over !== undefined) return [changeOf(figures[0]!), changeOf((at) => this.#measured(at, over))];
@@ -85,9 +93,13 @@ export class Figures {
       return { cell, measure, estimate: estimateOf([]), missing: 0, failed: 0 };
     }
     const series = this.#seriesOf(cell, contrast);
-    const whole = series.map((one) => one.filter((_, seed): _ is number => series.every((other) => other[seed] !== null)));
+    const whole = series.map((one) =>
+      one.filter((_, seed): _ is number => series.every((other) => other[seed] !== null)),
+    );
     const estimate = isRatio(contrast) ? estimateOfRatio(whole[0]!, whole[1]!) : estimateOfBest(whole);
-    const failed = this.#entries.get(cell)!.filter((entry, seed) => isFailure(entry) || isFailure(this.#entries.get(base)![seed]!)).length;
+    const failed = this.#entries
+      .get(cell)!
+      .filter((entry, seed) => isFailure(entry) || isFailure(this.#entries.get(base)![seed]!)).length;
     return { cell, measure, estimate, missing: this.#plan.seeds.length - estimate.n - failed, failed };
   }
 

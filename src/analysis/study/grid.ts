@@ -41,15 +41,23 @@ export function cellCount(axes: readonly Axis[]): number {
 export function cellsOf(axes: readonly Axis[]): Cell[] {
   let cells: Omit<Cell, 'index'>[] = [{ labels: {}, changes: [] }];
   for (const { name, values } of axes) {
-    cells = cells.flatMap((cell) => values.map(({ label, changes, ...section }) =>
-      ({ ...cell, ...section, labels: { ...cell.labels, [name]: label }, changes: [...cell.changes, ...changes] })));
+    cells = cells.flatMap((cell) =>
+      values.map(({ label, changes, ...section }) => ({
+        ...cell,
+        ...section,
+        labels: { ...cell.labels, [name]: label },
+        changes: [...cell.changes, ...changes],
+      })),
+    );
   }
   return cells.map((cell, index) => ({ index, ...cell }));
 }
 
 /** `rule=krum byzantine=8`, for messages and paths to paste. */
 export function cellText({ labels }: Pick<Cell, 'labels'>): string {
-  return Object.entries(labels).map(([axis, label]) => `${axis}=${label}`).join(' ');
+  return Object.entries(labels)
+    .map(([axis, label]) => `${axis}=${label}`)
+    .join(' ');
 }
 
 /** Cells that differ in one axis alone, as groups in the order of the table. */

@@ -1,8 +1,8 @@
 /** Estimates from figures that are paired by seed: a ratio of two means, and the greatest of several. */
-import { estimateOf, studentQuantile, studentQuantileAt } from './statistics.ts';
-import type { Estimate } from './statistics.ts';
+import { estimateOf, studentQuantile, studentQuantileAt, type Estimate } from './statistics.ts';
 
-export const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
+export const meanOf = (values: readonly number[]): number =>
+  values.reduce((sum, value) => sum + value, 0) / values.length;
 
 /** The covariance of the means of two paired samples. */
 function covarianceOf(first: readonly number[], second: readonly number[]): number {
@@ -11,8 +11,8 @@ function covarianceOf(first: readonly number[], second: readonly number[]): numb
 }
 
 /**
- * The ratio of two means, with Fieller's interval: all r for which a t test accepts that `above − r · below` has the mean 0. There is
- * no interval if the mean of `below` may be 0, and no ratio if it is.
+ * The ratio of two means, with Fieller's interval: all r for which a t test accepts that `above − r · below` has the
+ * mean 0. There is no interval if the mean of `below` may be 0, and no ratio if it is.
  */
 export function estimateOfRatio(above: readonly number[], below: readonly number[]): Estimate {
   const [{ length: n }, a, b] = [above, meanOf(above), meanOf(below)];
@@ -30,21 +30,27 @@ export function estimateOfRatio(above: readonly number[], below: readonly number
 export function crossFitted(candidates: readonly (readonly number[])[]): number[] {
   const { length: n } = candidates[0]!;
   const [forEven, forOdd] = [1, 0].map((half) => {
-    const means = candidates.map((values) => meanOf(n === 1 ? values : values.filter((_, index) => index % 2 === half)));
+    const means = candidates.map((values) =>
+      meanOf(n === 1 ? values : values.filter((_, index) => index % 2 === half)),
+    );
     return candidates[Math.max(0, means.indexOf(Math.max(...means)))]!;
   });
   return forEven!.map((value, index) => (index % 2 === 0 ? value : forOdd![index]!));
 }
 
 /**
- * The greatest true mean of some candidates. The greatest sample mean would overstate it, so one half of the seeds chooses and the other
- * measures. Any candidate can raise the lower end by luck, so each gets an equal part of its 2.5 %. The upper end only needs the best.
+ * The greatest true mean of some candidates. The greatest sample mean would overstate it, so one half of the seeds
+ * chooses and the other measures. Any candidate can raise the lower end by luck, so each gets an equal part of its 2.5
+ * %. The upper end only needs the best.
  */
 export function estimateOfBest(candidates: readonly (readonly number[])[]): Estimate {
   const chosen = estimateOf(crossFitted(candidates));
   if (candidates.length === 1 || chosen.n < 2) return chosen;
   const endOf = (quantile: number): number =>
     Math.max(...candidates.map((values) => meanOf(values) + quantile * Math.sqrt(covarianceOf(values, values))));
-  const [low, high] = [endOf(-studentQuantileAt(chosen.n - 1, 0.025 / candidates.length)), endOf(studentQuantile(chosen.n - 1))];
+  const [low, high] = [
+    endOf(-studentQuantileAt(chosen.n - 1, 0.025 / candidates.length)),
+    endOf(studentQuantile(chosen.n - 1)),
+  ];
   return { ...chosen, mean: Math.min(high, Math.max(low, chosen.mean!)), low, high };
 }

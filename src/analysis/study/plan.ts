@@ -1,38 +1,34 @@
 /**
  * From a study file to all of its runs, each resolved and named before any of them begins.
  *
- * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a path that names nothing, or
- * an invalid combination, is reported with its location in the study file and before anything was computed. Nothing is run here.
+ * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a path that names
+ * nothing, or an invalid combination, is reported with its location in the study file and before anything was computed.
+ * Nothing is run here.
  */
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import type { RunKey } from '../results/entry.ts';
-import { cellText, cellsOf } from './grid.ts';
-import type { Axis, Cell } from './grid.ts';
-import type { ChosenMeasure } from './measures/define.ts';
-import { passedMeasure, studyMeasures } from './measures/registry.ts';
-import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
-import { columnOf } from './study-file.ts';
-import type { StudyFile } from './study-file.ts';
-import type { ChartWords, ContrastWords, MeasureChoiceWords } from './words.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
-import type { DataFiles } from '../../scenario/data/data-files.ts';
+import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
-import { loadScenario } from '../../scenario/load.ts';
-import type { Loaded, LoadRequest } from '../../scenario/load.ts';
+import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import type { Change } from '../../scenario/overrides.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { KeyPath, Problem, ReportProblem } from '../../scenario/problems.ts';
+import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
+import { programKey } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { nodeAt, placeOf } from '../../scenario/source.ts';
-import { programKey } from '../../scenario/programs.ts';
 import { warningText } from '../../scenario/warnings.ts';
+import type { RunKey } from '../results/entry.ts';
+import { cellText, cellsOf, type Axis, type Cell } from './grid.ts';
+import type { ChosenMeasure } from './measures/define.ts';
+import { passedMeasure, studyMeasures } from './measures/registry.ts';
+import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
+import { columnOf, type StudyFile } from './study-file.ts';
+import type { ChartWords, ContrastWords, MeasureChoiceWords } from './words.ts';
 
 /** One run that a study asks for. */
 export interface PlannedRun {
@@ -136,15 +132,24 @@ class Planner {
       about: words.about,
       scenarioFile: this.#scenarioFile,
       grid: this.#request.grid,
-      axes, cells: this.#cells, seeds, measures,
+      axes,
+      cells: this.#cells,
+      seeds,
+      measures,
       alsoSeeded: words.alsoSeeded ?? [],
       charts: words.charts ?? [],
       ...(words.contrasts && { contrasts: words.contrasts }),
       ...(words.sensitivity && { sensitivity: words.sensitivity }),
       runs: this.#runs,
       roleFiles: this.#roleFiles(this.#runs[0]!.scenario),
-      limits: { ...(time === undefined ? {} : { timeUs: time }), ...(memory === undefined ? {} : { memoryBytes: memory }) },
-      changes: [...this.#changes, ...(this.#switched ?? []).map((path) => plainChange(path, true, this.#study.root.at))],
+      limits: {
+        ...(time === undefined ? {} : { timeUs: time }),
+        ...(memory === undefined ? {} : { memoryBytes: memory }),
+      },
+      changes: [
+        ...this.#changes,
+        ...(this.#switched ?? []).map((path) => plainChange(path, true, this.#study.root.at)),
+      ],
     };
     return { kind: 'planned', plan, notes: [...this.#notes, ...this.#idleWarnings()] };
   }
@@ -153,8 +158,11 @@ class Planner {
   #idleWarnings(): string[] {
     const cells = [...this.#keys.values()];
     const byPath = new Map(cells.flatMap(({ idleKeys }) => idleKeys).map((problem) => [problem.path, problem]));
-    const isUsed = ({ path }: Problem): boolean => cells.some(({ root, idleKeys }) =>
-      nodeAt(root, path.split('.')) !== undefined && !idleKeys.some((idle) => idle.path === path));
+    const isUsed = ({ path }: Problem): boolean =>
+      cells.some(
+        ({ root, idleKeys }) =>
+          nodeAt(root, path.split('.')) !== undefined && !idleKeys.some((idle) => idle.path === path),
+      );
     return [...byPath.values()].filter((problem) => !isUsed(problem)).map(warningText);
   }
 
@@ -177,7 +185,9 @@ class Planner {
     const idle = new Set(idleKeys.map(warningText));
     for (const note of [...loaded.notes, ...data.notes]) if (!idle.has(note)) this.#notes.add(note);
     if (loaded.scenario.world !== 'sim') {
-      return void this.#messages.add(`${this.#request.file}: a study runs in the world "sim", not in "${loaded.scenario.world}"`);
+      return void this.#messages.add(
+        `${this.#request.file}: a study runs in the world "sim", not in "${loaded.scenario.world}"`,
+      );
     }
     if (loaded.scenario.recording !== undefined) {
       return void this.#messages.add(`${this.#request.file}: a re-created live run has no other seeds to study`);
@@ -189,7 +199,9 @@ class Planner {
       (path) => !(this.#switched!.includes(path) && loaded.switched.includes(path)),
     );
     if (uneven !== undefined) {
-      this.#messages.add(`${this.#request.file}: a variable sets ${uneven} in only some cells: unset it, and set the key in those cells`);
+      this.#messages.add(
+        `${this.#request.file}: a variable sets ${uneven} in only some cells: unset it, and set the key in those cells`,
+      );
     }
     this.#runs.push(this.#named(cell, seed, loaded.scenario, digests));
   }
@@ -204,7 +216,11 @@ class Planner {
   }
 
   /** Files of data are read once, however many runs need them. */
-  async #dataOf({ scenario, registry, place }: LoadedScenario): Promise<{ readonly data: DataFiles; readonly digests: ValueMap }> {
+  async #dataOf({
+    scenario,
+    registry,
+    place,
+  }: LoadedScenario): Promise<{ readonly data: DataFiles; readonly digests: ValueMap }> {
     const wanted = dataFileNames(scenario, registry).join('\n') + programKey(scenario, registry);
     const known = this.#data.get(wanted);
     if (known !== undefined) return known;
@@ -232,7 +248,11 @@ const messagesMax = 50;
 // From the measures that a study names to measures with their parameters decoded.
 
 /** The measures in the order of the file, and `passed` where it is not among them; what is wrong is reported. */
-export function chooseMeasures(words: readonly MeasureChoiceWords[], registry: Registry, report: ReportProblem): ChosenMeasure[] {
+export function chooseMeasures(
+  words: readonly MeasureChoiceWords[],
+  registry: Registry,
+  report: ReportProblem,
+): ChosenMeasure[] {
   const chosen: ChosenMeasure[] = [];
   const choose = (choice: MeasureChoiceWords, path: KeyPath): void => {
     const column = columnOf(choice);

@@ -1,14 +1,14 @@
 /**
  * study.resolved.yaml: everything that determined a study, as a file that can be read.
  *
- * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced by hand: `orrery run`
- * on the scenario with those as --set. It holds no results and nothing machine-specific.
+ * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced by hand:
+ * `orrery run` on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
 import type { Change } from '../../scenario/overrides.ts';
 import { plainValue } from '../../scenario/source.ts';
 import { yamlText } from '../../scenario/yaml-text.ts';
-import { seedsText } from './seeds.ts';
 import type { StudyPlan } from './plan.ts';
+import { seedsText } from './seeds.ts';
 
 const heading = '# Everything that decided one study, written by Orrery beside its results.\n';
 

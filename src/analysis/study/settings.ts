@@ -1,8 +1,8 @@
 /**
  * What a study sets in its scenario: paths with values, each with its source location.
  *
- * `set: { training.rounds: 10 }` and `set: { training: { rounds: 10 } }` mean the same: keys with dots are split, nested maps extend
- * the path, and every other value is put at its path.
+ * `set: { training.rounds: 10 }` and `set: { training: { rounds: 10 } }` mean the same: keys with dots are split,
+ * nested maps extend the path, and every other value is put at its path.
  */
 import type { Change } from '../../scenario/overrides.ts';
 import type { SourceNode, SourceScalar } from '../../scenario/source.ts';
@@ -19,8 +19,13 @@ export function plainChange(path: string, value: SourceScalar, at: SourceNode['a
   return { path: path.split('.'), value: { kind: 'scalar', at, value } };
 }
 
-/** Begins a path into the section that a value of an axis names, so that cells with different roles can share their settings. */
+/**
+ * Begins a path into the section that a value of an axis names, so that cells with different roles can share their
+ * settings.
+ */
 export const sectionWord = '$section';
 
 export const inSection = (change: Change, section: string | undefined): Change =>
-  (section !== undefined && change.path[0] === sectionWord ? { ...change, path: [section, ...change.path.slice(1)] } : change);
+  section !== undefined && change.path[0] === sectionWord
+    ? { ...change, path: [section, ...change.path.slice(1)] }
+    : change;

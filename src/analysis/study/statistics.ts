@@ -1,15 +1,16 @@
 /**
  * Statistics of one figure over several seeds: mean, interval, extremes.
  *
- * Intervals are 95 % confidence intervals. Ordinary figures use Student's t interval, which assumes that values are roughly normal
- * across seeds; proportions of runs use Wilson's score interval (E. B. Wilson, "Probable Inference, the Law of Succession, and
- * Statistical Inference", Journal of the American Statistical Association 22, 1927), which stays within 0 and 1 and has a nonzero
- * width at 0 and 1 too.
+ * Intervals are 95 % confidence intervals. Ordinary figures use Student's t interval, which assumes that values are
+ * roughly normal across seeds; proportions of runs use Wilson's score interval (E. B. Wilson, "Probable Inference, the
+ * Law of Succession, and Statistical Inference", Journal of the American Statistical Association 22, 1927), which stays
+ * within 0 and 1 and has a nonzero width at 0 and 1 too.
  *
- * An accuracy is also a proportion, of many answers that come in clusters, one per run. Its interval is Wilson's with the effective
- * sample size, the size at which a proportion has the variance observed between clusters, and with Student's quantile for the number
- * of clusters (C. Franco, R. J. A. Little, T. A. Louis, E. V. Slud, "Comparative Study of Confidence Intervals for Proportions in
- * Complex Sample Surveys", Journal of Survey Statistics and Methodology 7, 2019).
+ * An accuracy is also a proportion, of many answers that come in clusters, one per run. Its interval is Wilson's with
+ * the effective sample size, the size at which a proportion has the variance observed between clusters, and with
+ * Student's quantile for the number of clusters (C. Franco, R. J. A. Little, T. A. Louis, E. V. Slud, "Comparative
+ * Study of Confidence Intervals for Proportions in Complex Sample Surveys", Journal of Survey Statistics and
+ * Methodology 7, 2019).
  */
 import { assert } from '../../kernel/assert.ts';
 
@@ -30,15 +31,23 @@ export interface Estimate {
  * of Statistical Methods, §1.3.6.7.2, "Critical values of the Student's-t distribution").
  */
 const quantiles = [
-  12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.16, 2.145, 2.131, 2.12, 2.11, 2.101,
-  2.093, 2.086, 2.08, 2.074, 2.069, 2.064, 2.06, 2.056, 2.052, 2.048, 2.045, 2.042,
+  12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.16, 2.145, 2.131, 2.12, 2.11,
+  2.101, 2.093, 2.086, 2.08, 2.074, 2.069, 2.064, 2.06, 2.056, 2.052, 2.048, 2.045, 2.042,
 ];
 /** Further rows of the same table; each applies from its degrees of freedom upwards. */
-const laterQuantiles: readonly (readonly [degrees: number, quantile: number])[] = [[100, 1.984], [60, 2], [40, 2.021], [30, 2.042]];
+const laterQuantiles: readonly (readonly [degrees: number, quantile: number])[] = [
+  [100, 1.984],
+  [60, 2],
+  [40, 2.021],
+  [30, 2.042],
+];
 
-/** The 0.975 quantile of Student's t; between two table rows it uses the one with fewer degrees, which makes intervals wider. */
+/**
+ * The 0.975 quantile of Student's t; between two table rows it uses the one with fewer degrees, which makes intervals
+ * wider.
+ */
 export function studentQuantile(degrees: number): number {
-  assert(Number.isSafeInteger(degrees) && degrees >= 1, 'Student\'s t has at least 1 degree of freedom');
+  assert(Number.isSafeInteger(degrees) && degrees >= 1, "Student's t has at least 1 degree of freedom");
   return quantiles[degrees - 1] ?? laterQuantiles.find(([from]) => degrees >= from)![1];
 }
 
@@ -54,7 +63,10 @@ function studentWithin(degrees: number, t: number): number {
   return isOdd ? (2 / Math.PI) * (Math.atan(t / Math.sqrt(degrees)) + sine * sum) : sine * sum;
 }
 
-/** The value that Student's t exceeds with the chance `tail`. It has three decimals, like the table, so all machines agree on it. */
+/**
+ * The value that Student's t exceeds with the chance `tail`. It has three decimals, like the table, so all machines
+ * agree on it.
+ */
 export function studentQuantileAt(degrees: number, tail: number): number {
   let [low, high] = [0, 1 / tail];
   while (high - low > 1e-7) {
@@ -77,8 +89,8 @@ export interface Bounds {
 const nothing: Estimate = { n: 0, mean: null, low: null, high: null, min: null, max: null };
 
 /**
- * The estimate of ordinary figures; its interval lies within their bounds. The order of the values affects only the last bits of the
- * mean.
+ * The estimate of ordinary figures; its interval lies within their bounds. The order of the values affects only the
+ * last bits of the mean.
  */
 export function estimateOf(values: readonly number[], { min = -Infinity, max = Infinity }: Bounds = {}): Estimate {
   const n = values.length;
@@ -112,7 +124,10 @@ function wilsonEnds(share: number, size: number, quantile: number): readonly [lo
 
 /** The estimate of a share, from runs that each gave 0 or 1. */
 export function estimateOfShare(values: readonly number[]): Estimate {
-  return estimateOfCount(values.reduce((sum, value) => sum + value, 0), values.length);
+  return estimateOfCount(
+    values.reduce((sum, value) => sum + value, 0),
+    values.length,
+  );
 }
 
 /** The estimate of a proportion from `count` successes in `n` runs. */

@@ -1,26 +1,29 @@
+import { limits } from '../../kernel/limits.ts';
+import { decodeSource } from '../../scenario/decode-source.ts';
+import { otherKind } from '../../scenario/file-kinds.ts';
+import { readText } from '../../scenario/load.ts';
+import { nearestWord } from '../../scenario/nearest-word.ts';
+import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
+import { openScenario } from '../../scenario/resolve.ts';
+import { nodeAt, placeOf, type SourceNode } from '../../scenario/source.ts';
 /**
  * Reads a study file, and reports every problem with its line and column.
  *
- * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to existing axes and
- * measures, and the total number of runs.
+ * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to
+ * existing axes and measures, and the total number of runs.
  */
 import { candidatesOf, isRatio } from './contrasts.ts';
-import { cellCount } from './grid.ts';
-import type { Axis, AxisValue, Label } from './grid.ts';
+import { cellCount, type Axis, type AxisValue, type Label } from './grid.ts';
 import { seedsOf } from './seeds.ts';
 import { changesOf } from './settings.ts';
-import { studySchema } from './words.ts';
-import type { AxisWords, ChartWords, MeasureChoiceWords, SeedsWords, StudyWords } from './words.ts';
-import { limits } from '../../kernel/limits.ts';
-import { decodeSource } from '../../scenario/decode-source.ts';
-import { readText } from '../../scenario/load.ts';
-import { nearestWord } from '../../scenario/nearest-word.ts';
-import { inOrderOfPlace } from '../../scenario/problems.ts';
-import type { KeyPath, Problem, ReportProblem } from '../../scenario/problems.ts';
-import { otherKind } from '../../scenario/file-kinds.ts';
-import { openScenario } from '../../scenario/resolve.ts';
-import { nodeAt, placeOf } from '../../scenario/source.ts';
-import type { SourceNode } from '../../scenario/source.ts';
+import {
+  studySchema,
+  type AxisWords,
+  type ChartWords,
+  type MeasureChoiceWords,
+  type SeedsWords,
+  type StudyWords,
+} from './words.ts';
 
 export interface StudyRequest {
   /** The path of the study file, as the user wrote it. */
@@ -84,7 +87,10 @@ export function columnOf(words: MeasureChoiceWords): string {
 }
 
 const measuresIn = ({ measures }: StudyWords): string[] => [...measures.map(columnOf), 'passed'];
-const columnsIn = (words: StudyWords): string[] => [...measuresIn(words), ...(words.contrasts ?? []).map(({ as }) => as)];
+const columnsIn = (words: StudyWords): string[] => [
+  ...measuresIn(words),
+  ...(words.contrasts ?? []).map(({ as }) => as),
+];
 
 function checkColumn(word: string, known: readonly string[], path: KeyPath, report: ReportProblem): void {
   if (known.includes(word)) return;
@@ -96,18 +102,23 @@ function checkContrasts(words: StudyWords, axes: readonly Axis[], report: Report
   const [{ contrasts = [], sensitivity = [] }, measures, columns] = [words, measuresIn(words), columnsIn(words)];
   contrasts.forEach((contrast, index) => {
     const [{ as, minus, over, baseline, relative }, path] = [contrast, ['contrasts', index]];
-    if (columns.indexOf(as) < measures.length + index) report([...path, 'as'], `two columns are called "${as}": give one another name`);
+    if (columns.indexOf(as) < measures.length + index)
+      report([...path, 'as'], `two columns are called "${as}": give one another name`);
     for (const word of candidatesOf(contrast)) checkColumn(word, measures, [...path, 'of'], report);
-    for (const [key, word] of Object.entries({ minus, over })) if (word !== undefined) checkColumn(word, measures, [...path, key], report);
-    if (isRatio(contrast) && candidatesOf(contrast).length > 1) report([...path, 'of'], 'a ratio takes one measure: name only one');
+    for (const [key, word] of Object.entries({ minus, over }))
+      if (word !== undefined) checkColumn(word, measures, [...path, key], report);
+    if (isRatio(contrast) && candidatesOf(contrast).length > 1)
+      report([...path, 'of'], 'a ratio takes one measure: name only one');
     if (relative === true && (baseline === undefined || over !== undefined)) {
       report([...path, 'relative'], 'needs a "baseline", and no "over"');
     }
     for (const [name, label] of Object.entries(baseline ?? {})) {
       const labels = axes.find((axis) => axis.name === name)?.values.map((value) => String(value.label));
       const place = [...path, 'baseline', name];
-      if (labels === undefined) report(place, `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
-      else if (!labels.includes(String(label))) report(place, `"${label}" is not in this grid: expected ${labels.join(', ')}`);
+      if (labels === undefined)
+        report(place, `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
+      else if (!labels.includes(String(label)))
+        report(place, `"${label}" is not in this grid: expected ${labels.join(', ')}`);
     }
   });
   sensitivity.forEach((word, index) => {
@@ -132,7 +143,8 @@ function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPat
   for (const key of ['regions', 'marks'] as const) {
     chart[key]?.forEach(({ of, above, below }, index) => {
       checkColumn(of, columns, [...path, key, index, 'of'], report);
-      if ((above === undefined) === (below === undefined)) report([...path, key, index], 'expected exactly one of above and below');
+      if ((above === undefined) === (below === undefined))
+        report([...path, key, index], 'expected exactly one of above and below');
     });
   }
 }
@@ -158,9 +170,22 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
 
 /** Which keys of a chart name axes, and which a measure. */
 function wantedBy({ chart }: ChartWords): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
-  if (chart === 'study-heat') return [['x', 'axis'], ['y', 'axis'], ['colour', 'measure']];
-  if (chart === 'study-regions') return [['x', 'axis'], ['y', 'axis']];
-  return [['x', chart === 'study-trade-off' ? 'measure' : 'axis'], ['y', 'measure'], ['colour', 'axis']];
+  if (chart === 'study-heat')
+    return [
+      ['x', 'axis'],
+      ['y', 'axis'],
+      ['colour', 'measure'],
+    ];
+  if (chart === 'study-regions')
+    return [
+      ['x', 'axis'],
+      ['y', 'axis'],
+    ];
+  return [
+    ['x', chart === 'study-trade-off' ? 'measure' : 'axis'],
+    ['y', 'measure'],
+    ['colour', 'axis'],
+  ];
 }
 
 function checkSize(axes: readonly Axis[], seeds: readonly number[], report: ReportProblem): void {
@@ -170,7 +195,10 @@ function checkSize(axes: readonly Axis[], seeds: readonly number[], report: Repo
     report(['axes'], `${product} values make ${cells} cells; a study has at most ${limits.studyCellsMax}`);
   } else if (cells * seeds.length > limits.studyRunsMax) {
     const runs = cells * seeds.length;
-    report(['seeds'], `${cells} cells × ${seeds.length} seeds make ${runs} runs; a study has at most ${limits.studyRunsMax}`);
+    report(
+      ['seeds'],
+      `${cells} cells × ${seeds.length} seeds make ${runs} runs; a study has at most ${limits.studyRunsMax}`,
+    );
   }
 }
 
@@ -181,7 +209,20 @@ function checkSize(axes: readonly Axis[], seeds: readonly number[], report: Repo
 
 /** Names of columns that a table has besides its axes. */
 const takenNames: ReadonlySet<string> = new Set([
-  'measure', 'unit', 'n', 'mean', 'low', 'high', 'min', 'max', 'missing', 'failed', 'seed', 'verdict', 'trace', 'virtualSeconds',
+  'measure',
+  'unit',
+  'n',
+  'mean',
+  'low',
+  'high',
+  'min',
+  'max',
+  'missing',
+  'failed',
+  'seed',
+  'verdict',
+  'trace',
+  'virtualSeconds',
 ]);
 
 /** All axes in the order of the file; what is wrong with them is reported. */
@@ -191,13 +232,18 @@ export function axesOf(words: StudyWords, root: SourceNode, grid: 'full' | 'smal
     if (takenNames.has(name)) report(path, `"${name}" is a column of every table: give the axis another name`);
     return { name, title: axis.title ?? name, values: valuesOf(axis, path, root, report) };
   });
-  if (axes.length === 0) report(['axes'], 'has no axis: expected at least one, such as rule: { path: training.aggregate, values: [mean] }');
+  if (axes.length === 0)
+    report(['axes'], 'has no axis: expected at least one, such as rule: { path: training.aggregate, values: [mean] }');
   if (grid === 'full') return axes;
   if (words.small === undefined) report([], 'has no small grid: expected a key "small" with axes, seeds or set');
   const kept = words.small?.axes ?? {};
   for (const name of Object.keys(kept)) {
     if (words.axes[name] === undefined) {
-      report(['small', 'axes', name], `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
+      report(
+        ['small', 'axes', name],
+        `"${name}" is not an axis of this study`,
+        nearestWord(name, Object.keys(words.axes)),
+      );
     }
   }
   return axes.map((axis) => (kept[axis.name] === undefined ? axis : smaller(axis, kept[axis.name]!, report)));

@@ -1,23 +1,18 @@
 /**
  * The results of a study: an estimate for each cell and measure, and how the runs ended.
  *
- * Pure. Runs that failed have no figures and are counted beside the estimate; runs that ended without producing a value (a threshold
- * that was not reached) are counted as missing.
+ * Pure. Runs that failed have no figures and are counted beside the estimate; runs that ended without producing a value
+ * (a threshold that was not reached) are counted as missing.
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import { isFailure } from './conduct.ts';
 import { columnFor, Figures } from './contrasts.ts';
-import { cellText } from './grid.ts';
-import type { Cell } from './grid.ts';
-import { figureName } from './measures/define.ts';
-import type { ChosenMeasure } from './measures/define.ts';
+import { cellText, type Cell } from './grid.ts';
+import { figureName, type ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
-import { indicesOf } from './sensitivity.ts';
-import type { Indices } from './sensitivity.ts';
-import { estimateOf, estimateOfShare } from './statistics.ts';
-import type { Estimate } from './statistics.ts';
-import { unreadAxes } from './unread.ts';
-import type { UnreadAxis } from './unread.ts';
+import { indicesOf, type Indices } from './sensitivity.ts';
+import { estimateOf, estimateOfShare, type Estimate } from './statistics.ts';
+import { unreadAxes, type UnreadAxis } from './unread.ts';
 
 export interface CellEstimate {
   readonly cell: Cell;
@@ -86,7 +81,8 @@ function estimateCell(cell: Cell, measure: ChosenMeasure, entries: readonly Ledg
   const ended = entries.filter((entry) => !isFailure(entry));
   const values = ended.map(({ measures }) => measures[figureName(measure)] ?? null).filter((value) => value !== null);
   return {
-    cell, measure,
+    cell,
+    measure,
     estimate: measure.isShare ? estimateOfShare(values) : estimateOf(values, measure.bounds),
     missing: ended.length - values.length,
     failed: entries.length - ended.length,

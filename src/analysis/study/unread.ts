@@ -1,14 +1,13 @@
 /**
  * Finds axes that change nothing: parameters that no code reads, or that never mattered.
  *
- * Two runs of one seed behaved identically if their traces are equal except for the headers, which hold the scenario. If that is
- * true of all cells that differ only in one axis, the axis is unread; if it is true wherever another axis has a certain value, the
- * axis is unread for that value. This distinguishes a figure that is robust to a parameter from one that the parameter never
- * reached.
+ * Two runs of one seed behaved identically if their traces are equal except for the headers, which hold the scenario.
+ * If that is true of all cells that differ only in one axis, the axis is unread; if it is true wherever another axis
+ * has a certain value, the axis is unread for that value. This distinguishes a figure that is robust to a parameter
+ * from one that the parameter never reached.
  */
 import type { LedgerEntry } from '../results/entry.ts';
-import { groupsAlong } from './grid.ts';
-import type { Cell, Label } from './grid.ts';
+import { groupsAlong, type Cell, type Label } from './grid.ts';
 import type { StudyPlan } from './plan.ts';
 
 export interface UnreadAxis {

@@ -1,8 +1,9 @@
 /**
  * The schema of a study file: scenario × axes × seeds → table → charts.
  *
- * It checks only keys and their forms. Consistency (whether an axis of a chart is one of the study's, how many runs there are) is
- * checked in study-file.ts; whether a path names something in the scenario is decided when the scenario is resolved with it.
+ * It checks only keys and their forms. Consistency (whether an axis of a chart is one of the study's, how many runs
+ * there are) is checked in study-file.ts; whether a path names something in the scenario is decided when the scenario
+ * is resolved with it.
  */
 import * as Schema from 'effect/Schema';
 import { DurationUs, SizeBytes } from '../../protocols/quantities.ts';
@@ -31,7 +32,9 @@ const AxisValue = Schema.Union([
   Scalar,
   Schema.Struct({
     label: Label.annotate(about('The label in tables and charts.')),
-    section: optional(Schema.String.annotate(about('The section that $section stands for in the paths of this value\'s cells.'))),
+    section: optional(
+      Schema.String.annotate(about("The section that $section stands for in the paths of this value's cells.")),
+    ),
     set: Settings.annotate(about('What this value sets, by path.')),
   }),
 ]).annotate({ expected: 'a plain value, or { label, set }' });
@@ -43,7 +46,9 @@ const Axis = Schema.Struct({
 });
 
 const seedsForm = 'a seed, a range such as 1..5, or a list of seeds';
-const Seed = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }, { expected: seedsForm }));
+const Seed = Schema.Int.check(
+  Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }, { expected: seedsForm }),
+);
 const Seeds = Schema.Union([
   Seed,
   Schema.String.check(Schema.isPattern(/^\d{1,15}\.\.\d{1,15}$/u, { expected: seedsForm })),
@@ -61,11 +66,17 @@ const MeasureWords = Schema.Union([
 
 const Contrast = Schema.Struct({
   as: Name.annotate(about('What the table calls it.')),
-  of: Schema.Union([Name, Schema.Array(Name).check(Schema.isMinLength(1))]).annotate(about('A measure; of several, the greatest.')),
+  of: Schema.Union([Name, Schema.Array(Name).check(Schema.isMinLength(1))]).annotate(
+    about('A measure; of several, the greatest.'),
+  ),
   minus: optional(Name.annotate(about('A measure that is subtracted in each run.'))),
-  baseline: optional(Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell whose figure is subtracted.'))),
+  baseline: optional(
+    Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell whose figure is subtracted.')),
+  ),
   relative: optional(Schema.Boolean.annotate(about('Divides by the figure of the baseline instead.'))),
-  over: optional(Name.annotate(about('A measure by which it is divided; with a baseline, by the difference of that measure.'))),
+  over: optional(
+    Name.annotate(about('A measure by which it is divided; with a baseline, by the difference of that measure.')),
+  ),
 });
 
 const Claim = Schema.Struct({
@@ -76,7 +87,14 @@ const Claim = Schema.Struct({
 });
 
 /** The charts that a study can have: reports/charts/NAME.json each. */
-export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions', 'study-trade-off', 'study-magnitudes'] as const;
+export const chartNames = [
+  'study-lines',
+  'study-bars',
+  'study-heat',
+  'study-regions',
+  'study-trade-off',
+  'study-magnitudes',
+] as const;
 export type ChartName = (typeof chartNames)[number];
 
 const Chart = Schema.Struct({
@@ -85,15 +103,27 @@ const Chart = Schema.Struct({
   x: Schema.String.annotate(about('The axis of the study that runs along the chart; for study-trade-off a measure.')),
   y: Schema.String.annotate(about('A measure of the study; for study-heat and study-regions an axis.')),
   colour: optional(Schema.String.annotate(about('The axis that is told apart by colour; for study-heat the measure.'))),
-  regions: optional(Schema.Array(Claim).check(Schema.isMaxLength(4)).annotate(about('Of study-regions: the claims that colour a cell.'))),
-  otherwise: optional(Schema.String.annotate(about('Of study-regions: the label of the cells in which all claims are false.'))),
-  marks: optional(Schema.Array(Claim).check(Schema.isMaxLength(3)).annotate(about('Of study-regions: claims that add a sign to a cell.'))),
+  regions: optional(
+    Schema.Array(Claim)
+      .check(Schema.isMaxLength(4))
+      .annotate(about('Of study-regions: the claims that colour a cell.')),
+  ),
+  otherwise: optional(
+    Schema.String.annotate(about('Of study-regions: the label of the cells in which all claims are false.')),
+  ),
+  marks: optional(
+    Schema.Array(Claim)
+      .check(Schema.isMaxLength(3))
+      .annotate(about('Of study-regions: claims that add a sign to a cell.')),
+  ),
 });
 
 /** The same study on fewer values and seeds, for tests and a first look. */
 const Small = Schema.Struct({
   set: optional(Settings),
-  axes: optional(Schema.Record(Schema.String, Schema.Array(Label)).annotate(about('Labels of the values that are kept.'))),
+  axes: optional(
+    Schema.Record(Schema.String, Schema.Array(Label)).annotate(about('Labels of the values that are kept.')),
+  ),
   seeds: optional(Seeds),
 });
 
@@ -104,10 +134,14 @@ const Words = Schema.Struct({
   set: optional(Settings.annotate(about('What every run sets, by path.'))),
   axes: Schema.Record(Schema.String, Axis),
   seeds: Seeds,
-  alsoSeeded: optional(Schema.Array(Path).annotate(about('Paths that are set to the seed as well, such as training.seed.'))),
+  alsoSeeded: optional(
+    Schema.Array(Path).annotate(about('Paths that are set to the seed as well, such as training.seed.')),
+  ),
   measures: Schema.Array(MeasureWords),
   contrasts: optional(Schema.Array(Contrast)),
-  sensitivity: optional(Schema.Array(Name).annotate(about('The measures and contrasts whose variance is divided among the axes.'))),
+  sensitivity: optional(
+    Schema.Array(Name).annotate(about('The measures and contrasts whose variance is divided among the axes.')),
+  ),
   charts: optional(Schema.Array(Chart)),
   limits: optional(
     Schema.Struct({

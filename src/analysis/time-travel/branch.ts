@@ -1,17 +1,15 @@
 /**
  * A branch of a run: its scenario with one more fault for each change.
  *
- * The branch is run from the beginning. Until the first change everything happens as it did, because every draw is keyed by what it
- * is about and a fault that has not begun draws nothing; `partingOf` verifies this. So a branch is a run like any other, which can
- * be replayed, explained and shrunk.
+ * The branch is run from the beginning. Until the first change everything happens as it did, because every draw is
+ * keyed by what it is about and a fault that has not begun draws nothing; `partingOf` verifies this. So a branch is a
+ * run like any other, which can be replayed, explained and shrunk.
  */
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { freeId, plainName } from '../../faults/naming.ts';
 import { faultKindOf } from '../../faults/registry.ts';
-import { makeNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { toSecondsText } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { toSecondsText, type Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
 /** One change; frames are named by their identities. */
@@ -20,12 +18,22 @@ export type Change =
   | { readonly kind: 'frame'; readonly frame: string; readonly verdict: 'delay'; readonly delayUs: Micros }
   | { readonly kind: 'kill' | 'powerOff'; readonly node: NodeId; readonly restartAfterUs?: Micros }
   | { readonly kind: 'pause'; readonly node: NodeId; readonly forUs: Micros }
-  | { readonly kind: 'slow link'; readonly from: NodeId; readonly to: NodeId; readonly delayUs: Micros; readonly forUs?: Micros }
+  | {
+      readonly kind: 'slow link';
+      readonly from: NodeId;
+      readonly to: NodeId;
+      readonly delayUs: Micros;
+      readonly forUs?: Micros;
+    }
   | { readonly kind: 'cut'; readonly nodes: readonly NodeId[]; readonly forUs?: Micros }
   | { readonly kind: 'reseed'; readonly salt: number };
 
 /** The scenario with its changes; those that name no frame take place at `atUs`. */
-export function changedScenario(scenario: ResolvedScenario, changes: readonly Change[], atUs: Micros): ResolvedScenario {
+export function changedScenario(
+  scenario: ResolvedScenario,
+  changes: readonly Change[],
+  atUs: Micros,
+): ResolvedScenario {
   const faults = [...scenario.faults];
   const reseed = [...scenario.reseed];
   for (const change of changes) {
@@ -58,12 +66,18 @@ function effectOf(change: Exclude<Change, { kind: 'reseed' }>, scenario: Resolve
       return [`branch-pause-${change.node}`, { kind: 'pause', who: only(change.node), forUs: change.forUs }];
     case 'slow link': {
       const { from, to, delayUs, forUs } = change;
-      return [`branch-late-${from}-${to}`, { kind: 'link', from: only(from), to: only(to), link: { delayUs }, ...lasting(forUs) }];
+      return [
+        `branch-late-${from}-${to}`,
+        { kind: 'link', from: only(from), to: only(to), link: { delayUs }, ...lasting(forUs) },
+      ];
     }
     case 'cut': {
       const away = new Set(change.nodes);
       const rest = nodesOf(scenario).filter((node) => !away.has(node));
-      return ['branch-cut', { kind: 'partition', sides: [only(...change.nodes), only(...rest)], ...lasting(change.forUs) }];
+      return [
+        'branch-cut',
+        { kind: 'partition', sides: [only(...change.nodes), only(...rest)], ...lasting(change.forUs) },
+      ];
     }
   }
 }
@@ -79,10 +93,13 @@ export function changeWords(change: Change, atUs: Micros): string {
   const until = 'forUs' in change && change.forUs !== undefined ? ` for ${toSecondsText(change.forUs)} s` : '';
   switch (change.kind) {
     case 'frame':
-      return change.verdict === 'drop' ? `${change.frame} is lost` : `${change.frame} comes ${toSecondsText(change.delayUs)} s later`;
+      return change.verdict === 'drop'
+        ? `${change.frame} is lost`
+        : `${change.frame} comes ${toSecondsText(change.delayUs)} s later`;
     case 'kill':
     case 'powerOff': {
-      const back = change.restartAfterUs === undefined ? '' : `, and back after ${toSecondsText(change.restartAfterUs)} s`;
+      const back =
+        change.restartAfterUs === undefined ? '' : `, and back after ${toSecondsText(change.restartAfterUs)} s`;
       return `${change.node} is ${change.kind === 'kill' ? 'killed' : 'without power'} ${at}${back}`;
     }
     case 'pause':

@@ -1,13 +1,12 @@
 /**
- * The causal past and future of an event, by Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed System",
- * CACM 21(7), 1978), over the steps of a stored run.
+ * The causal past and future of an event, by Lamport's relation ("Time, Clocks, and the Ordering of Events in a
+ * Distributed System", CACM 21(7), 1978), over the steps of a stored run.
  *
- * One sweep over the events gives each side. Backwards, an event belongs to the past when its own node has a later event in the
- * past, or when it caused an event in the past; the forward sweep is symmetric. So nothing is kept but the answer, and events arrive
- * in order.
+ * One sweep over the events gives each side. Backwards, an event belongs to the past when its own node has a later
+ * event in the past, or when it caused an event in the past; the forward sweep is symmetric. So nothing is kept but the
+ * answer, and events arrive in order.
  */
-import { eventOrigins, eventsPerBlock, noCause } from '../../run/folder/event-format.ts';
-import type { EventBlock } from '../../run/folder/event-format.ts';
+import { eventOrigins, eventsPerBlock, noCause, type EventBlock } from '../../run/folder/event-format.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 
 export interface Side {

@@ -1,19 +1,16 @@
 /**
  * The identity of the frame that an event delivered, by which a fault can name it.
  *
- * The trace gives the sender and the message of an arrival, but not its occurrence number. So the frames of the sender's incarnation
- * are counted again from its commands, with the same counter that its host uses.
+ * The trace gives the sender and the message of an arrival, but not its occurrence number. So the frames of the
+ * sender's incarnation are counted again from its commands, with the same counter that its host uses.
  */
 import { frameIdentityText } from '../../host/frames.ts';
 import { KeyCounts } from '../../host/occurrences.ts';
 import { asReceived } from '../../host/sealing.ts';
 import { present } from '../../kernel/assert.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { declaredKey } from '../../protocols/define.ts';
-import type { MessageDefinition } from '../../protocols/define.ts';
+import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { declaredKey, type MessageDefinition } from '../../protocols/define.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { TraceRecords } from './trace-records.ts';
@@ -42,8 +39,15 @@ function definitionOf({ roles }: Pick<Registry, 'roles'>, sender: NodeId, kind: 
 }
 
 /** The identity of the frame behind an event whose origin is a message; undefined if an attacker has injected it. */
-export function frameOfEvent(events: EventReader, records: TraceRecords, registry: Registry, event: StoredEvent): string | undefined {
-  const cause = events.at(present(events.placeOf(present(event.cause, 'the cause of a message')), 'the event that sent a message'));
+export function frameOfEvent(
+  events: EventReader,
+  records: TraceRecords,
+  registry: Registry,
+  event: StoredEvent,
+): string | undefined {
+  const cause = events.at(
+    present(events.placeOf(present(event.cause, 'the cause of a message')), 'the event that sent a message'),
+  );
   const steps = lifeUpTo(events, cause);
   const incarnation = Number(records.input(steps[0]!.sequence).event['incarnation']);
   const definition = definitionOf(registry, cause.node, event.kind);
@@ -56,7 +60,8 @@ export function frameOfEvent(events: EventReader, records: TraceRecords, registr
       if (to !== event.node || message['kind'] !== event.kind) continue;
       const key = declaredKey(definition, message);
       const frame = { from: cause.node, incarnation, to, kind: event.kind, key, occurrence: counts.next(key) };
-      const changed = step === cause ? changedBytes(encode(asReceived(message, definition.private)), arrived) : Infinity;
+      const changed =
+        step === cause ? changedBytes(encode(asReceived(message, definition.private)), arrived) : Infinity;
       if (changed <= 1) (changed === 0 ? same : altered).push(frameIdentityText(frame));
     }
   }

@@ -1,11 +1,11 @@
 /**
  * Reconstructs a node's state before and after any step, by folding its inputs from the nearest cached state.
  *
- * This needs no world and no training, because task results are among the inputs, so it works for simulated and live runs. States
- * are immutable values and are cached without copying: one every `stepsBetweenKept` steps, and the last of each query.
+ * This needs no world and no training, because task results are among the inputs, so it works for simulated and live
+ * runs. States are immutable values and are cached without copying: one every `stepsBetweenKept` steps, and the last of
+ * each query.
  */
-import { actorOf, chartsOf } from '../../host/actor.ts';
-import type { Actor, ActorState, ActorStep } from '../../host/actor.ts';
+import { actorOf, chartsOf, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { firstDifferingPath } from '../../judge/first-difference.ts';
@@ -14,11 +14,11 @@ import { InvariantViolation, present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { FolderRefused } from '../../platform/refused.ts';
 import { eventOrigins, eventsPerBlock } from '../../run/folder/event-format.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
-import { FolderRefused } from '../../platform/refused.ts';
-import type { TraceRecords } from './trace-records.ts';
 import { tracedCommand } from '../../simulator/recorder.ts';
+import type { TraceRecords } from './trace-records.ts';
 
 /** One step, taken again. */
 export interface StepAgain {
@@ -49,8 +49,16 @@ export class NodeStates {
   /** The state after an event, by the event's index. */
   readonly #kept = new Map<number, ActorState>();
 
-  /** In a simulated run's trace, each step's commands follow its input; they are compared with the commands that the step issues now. */
-  constructor(events: EventReader, records: TraceRecords, cast: ReadonlyMap<NodeId, NodeSpecification>, isSimulated: boolean) {
+  /**
+   * In a simulated run's trace, each step's commands follow its input; they are compared with the commands that the
+   * step issues now.
+   */
+  constructor(
+    events: EventReader,
+    records: TraceRecords,
+    cast: ReadonlyMap<NodeId, NodeSpecification>,
+    isSimulated: boolean,
+  ) {
     this.#events = events;
     this.#records = records;
     this.#cast = cast;
@@ -58,8 +66,8 @@ export class NodeStates {
   }
 
   /**
-   * Takes the step of an event again, which must be an input. Throws `TraceRefused` for a damaged trace, and `FolderRefused` where
-   * the node's role has changed since the run.
+   * Takes the step of an event again, which must be an input. Throws `TraceRefused` for a damaged trace, and
+   * `FolderRefused` where the node's role has changed since the run.
    */
   async at(event: StoredEvent): Promise<StepAgain> {
     const { state: known, places } = this.#wayTo(event);
@@ -116,8 +124,9 @@ export class NodeStates {
     const { sequence } = this.#events.at(place);
     const step = this.#take(node, state, this.#inputAt(place));
     if (!this.#isSimulated || asksAsTraced(step.commands, this.#records.afterInput(sequence), node)) return step;
-    const words = `the code of ${node} has changed since this run, or its data are now read differently: `
-      + `at event ${sequence} it would now issue different commands`;
+    const words =
+      `the code of ${node} has changed since this run, or its data are now read differently: ` +
+      `at event ${sequence} it would now issue different commands`;
     throw new FolderRefused(`${words}, so its states are not known; run it again`, node);
   }
 
@@ -148,10 +157,13 @@ function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceR
   return true;
 }
 
-/** A command as the trace has it (simulator/recorder). Only the host knows a timer's generation, so it is copied from the trace. */
+/**
+ * A command as the trace has it (simulator/recorder). Only the host knows a timer's generation, so it is copied from
+ * the trace.
+ */
 function tracedForm(command: StepCommand, traced: Value): Value {
   if (command.type !== 'arm') return tracedCommand(command);
-  const generation = Array.isArray(traced) ? (traced as readonly Value[])[2] ?? null : null;
+  const generation = Array.isArray(traced) ? ((traced as readonly Value[])[2] ?? null) : null;
   return ['arm', command.id, generation, command.delayUs, command.event];
 }
 
@@ -179,5 +191,8 @@ export function activeStates(state: ActorState): string[] {
 
 function namesIn(value: ChartValue, within: string): string[] {
   if (typeof value === 'string') return [`${within}${value}`];
-  return Object.entries(value).flatMap(([region, inner]) => [`${within}${region}`, ...namesIn(inner, `${within}${region}.`)]);
+  return Object.entries(value).flatMap(([region, inner]) => [
+    `${within}${region}`,
+    ...namesIn(inner, `${within}${region}.`),
+  ]);
 }

@@ -1,11 +1,10 @@
 /**
  * Where two stored runs diverge: the first record that is not the same in both.
  *
- * Their scenarios may differ, and with them the headers of their traces and all hashes of the chain. So the hashes of individual
- * segments, from the segment tables, are compared, and only the first differing segment is read.
+ * Their scenarios may differ, and with them the headers of their traces and all hashes of the chain. So the hashes of
+ * individual segments, from the segment tables, are compared, and only the first differing segment is read.
  */
-import { compareSegments } from '../../judge/first-difference.ts';
-import type { Side } from '../../judge/first-difference.ts';
+import { compareSegments, type Side } from '../../judge/first-difference.ts';
 import type { StoredTrace } from '../../run/folder/open.ts';
 import type { TraceRecords } from './trace-records.ts';
 
@@ -28,8 +27,17 @@ export function partingOf(left: TracedRun, right: TracedRun): Parting | undefine
   const first = segment < 0 ? a.length : segment;
   if (first === a.length && a.length === b.length) return undefined;
   // Past its last segment, the shorter run is represented by an empty segment at its end.
-  const empty = { bytes: new Uint8Array(0), bounds: [0], firstPosition: Math.min(left.records.length, right.records.length) };
+  const empty = {
+    bytes: new Uint8Array(0),
+    bounds: [0],
+    firstPosition: Math.min(left.records.length, right.records.length),
+  };
   const segmentOf = ({ records }: TracedRun, count: number) => (first < count ? records.segment(first) : empty);
-  const found = compareSegments(left.trace.reader, segmentOf(left, a.length), right.trace.reader, segmentOf(right, b.length));
+  const found = compareSegments(
+    left.trace.reader,
+    segmentOf(left, a.length),
+    right.trace.reader,
+    segmentOf(right, b.length),
+  );
   return found?.part === 'record' ? { sequence: found.sequence, left: found.left, right: found.right } : undefined;
 }

@@ -1,8 +1,9 @@
 /**
  * Searches a stored run by node, role, kind and text, incrementally.
  *
- * Nodes and kinds are looked up in the file of events; only where a text is sought is the trace read. An input's text is its value
- * as `{kind:RoundOpened,round:5}`, in lower case and without spaces and quotes; the query is normalized in the same way.
+ * Nodes and kinds are looked up in the file of events; only where a text is sought is the trace read. An input's text
+ * is its value as `{kind:RoundOpened,round:5}`, in lower case and without spaces and quotes; the query is normalized in
+ * the same way.
  */
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -49,13 +50,16 @@ export function searchRun(events: EventReader, records: TraceRecords, wanted: Wa
       if (excerpt !== undefined) found.push({ event, excerpt });
     }
     const isLast = place === events.length - 1;
-    if (!isLast && (found.length === limit || performance.now() - began > searchMs)) return { found, until: event.sequence };
+    if (!isLast && (found.length === limit || performance.now() - began > searchMs))
+      return { found, until: event.sequence };
   }
   return { found, until: null };
 }
 
 function filterOf(events: EventReader, { role, node, kind }: Wanted): (event: StoredEvent) => boolean {
-  const nodes = new Set(events.tail.nodes.filter((id) => (node ?? id) === id && (role ?? parseNodeId(id)?.role) === parseNodeId(id)?.role));
+  const nodes = new Set(
+    events.tail.nodes.filter((id) => (node ?? id) === id && (role ?? parseNodeId(id)?.role) === parseNodeId(id)?.role),
+  );
   return (event) => nodes.has(event.node) && (kind ?? event.kind) === event.kind;
 }
 

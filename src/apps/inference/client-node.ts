@@ -1,12 +1,13 @@
-/** Generates through the operations of a live `inference-client`, over its control API. Only tokens reach the node, and no text. */
+/**
+ * Generates through the operations of a live `inference-client`, over its control API. Only tokens reach the node, and
+ * no text.
+ */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ControlClient } from '../../live/client/control-client.ts';
-import type { ResultOf } from '../../live/client/control-client.ts';
-import { NoAnswer, NodeApiError, Refused, TryLater } from '../../live/client/errors.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import { inferenceOperations } from '../../protocols/inference/operations.ts';
-import type { InputOf, ModelAnswer } from '../../protocols/inference/operations.ts';
+import { ControlClient, type ResultOf } from '../../live/client/control-client.ts';
+import { NoAnswer, NodeApiError, Refused, TryLater } from '../../live/client/errors.ts';
+import { inferenceOperations, type InputOf, type ModelAnswer } from '../../protocols/inference/operations.ts';
 import { ApiError } from './api-error.ts';
 import type { Generation } from './served-model.ts';
 
@@ -53,7 +54,7 @@ export class ClientNode {
     // Without the signal, because only the answer names the request that must then be cancelled.
     const { request } = await this.#ask('inference.begin', { prompt, tokensMax, sampling });
     try {
-      for (let from = 0; from < tokensMax; ) {
+      for (let from = 0; from < tokensMax;) {
         const { tokens, end, words } = await this.#read(request, from, signal);
         const pause = sleep(readEveryMs);
         yield* tokens.slice(0, tokensMax - from);
@@ -61,7 +62,8 @@ export class ClientNode {
         // The node shortens a request that exceeds its servers' caches. That must not look like the end of the text.
         if (end === 'length' && from < tokensMax) throw this.#tooLong();
         if (end === 'end' || end === 'length') return;
-        if (end !== null) throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
+        if (end !== null)
+          throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
         if (from < tokensMax) await pause;
       }
     } finally {
@@ -70,7 +72,10 @@ export class ClientNode {
     }
   }
 
-  /** Repeats a read that the control server ended after its ten seconds. The node itself ends a request that makes no progress. */
+  /**
+   * Repeats a read that the control server ended after its ten seconds. The node itself ends a request that makes no
+   * progress.
+   */
   async #read(request: string, from: number, signal: AbortSignal) {
     for (;;) {
       try {
@@ -81,7 +86,11 @@ export class ClientNode {
     }
   }
 
-  #ask<Name extends keyof Operations>(name: Name, input: InputOf<Name>, signal?: AbortSignal): Promise<ResultOf<Operations[Name]>> {
+  #ask<Name extends keyof Operations>(
+    name: Name,
+    input: InputOf<Name>,
+    signal?: AbortSignal,
+  ): Promise<ResultOf<Operations[Name]>> {
     return this.#client.call(name, input, { signal }).catch((error: unknown) => {
       throw error instanceof NodeApiError ? this.#failureOf(error) : error;
     });
@@ -94,7 +103,8 @@ export class ClientNode {
       return new NodeFailed(`${node} does not answer as an inference-client of this version.`, 404);
     }
     if (error instanceof TryLater) return new NodeFailed(`${node} refused: ${error.words}`, 503);
-    if (error.declined === 'busy') return new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
+    if (error.declined === 'busy')
+      return new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
     if (error.status === 413 || error.declined === 'contextTooLong') return this.#tooLong();
     return new NodeFailed(`${node} refused: ${error.words}`, error.status);
   }

@@ -65,7 +65,10 @@ export class Completion {
 
   #object(ofChat: string, content: object, reason: FinishReason | null): object {
     return {
-      id: this.#id, object: this.#kind === 'chat' ? ofChat : 'text_completion', created: this.#created, model: this.#model.name,
+      id: this.#id,
+      object: this.#kind === 'chat' ? ofChat : 'text_completion',
+      created: this.#created,
+      model: this.#model.name,
       choices: [{ index: 0, ...content, logprobs: null, finish_reason: reason }],
     };
   }

@@ -1,21 +1,27 @@
 /**
  * Serves a language model on 127.0.0.1 through OpenAI's HTTP API, with a chat page.
  *
- * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, key and the rate of
- * requests are therefore checked before a body is read.
+ * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, key and the
+ * rate of requests are therefore checked before a body is read.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
+import { ended, listening, send, type Content } from '../../explorer/loopback.ts';
 import { isAskedByLoopbackName } from '../../live/node/control/loopback.ts';
 import { bodyOf } from '../../live/node/control/operation-requests.ts';
-import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../platform/http/gated-server.ts';
-import type { Caller, GatingOptions, HttpReason, HttpRefusal } from '../../platform/http/gated-server.ts';
-import { ended, listening, send } from '../../explorer/loopback.ts';
-import type { Content } from '../../explorer/loopback.ts';
+import {
+  GatedServer,
+  bearerOf,
+  callerByToken,
+  challengeFor,
+  type Caller,
+  type GatingOptions,
+  type HttpReason,
+  type HttpRefusal,
+} from '../../platform/http/gated-server.ts';
 import { ApiError } from './api-error.ts';
 import { Completion } from './completion.ts';
-import { modelNotFound, readRequest } from './requests.ts';
-import type { CompletionKind } from './requests.ts';
+import { modelNotFound, readRequest, type CompletionKind } from './requests.ts';
 import type { ServedModel } from './served-model.ts';
 
 export interface EndpointOptions {
@@ -38,37 +44,54 @@ export interface Endpoint {
 }
 
 export const endpointLimits = {
-  completionsAtOnce: 16, bodyBytes: 1_048_576,
+  completionsAtOnce: 16,
+  bodyBytes: 1_048_576,
   /** A stream ends when this much waits for a caller that does not read. */
   unreadBytes: 1_048_576,
 } as const;
 
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
-  + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+const policy =
+  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
+  "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-const kinds: ReadonlyMap<string, CompletionKind> = new Map([['/v1/completions', 'text'], ['/v1/chat/completions', 'chat']]);
+const kinds: ReadonlyMap<string, CompletionKind> = new Map([
+  ['/v1/completions', 'text'],
+  ['/v1/chat/completions', 'chat'],
+]);
 const modelsPath = '/v1/models';
 
 const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0]!;
 const sendJson = (response: ServerResponse, status: number, value: object): void =>
   send(response, status, { type: 'application/json', bytes: JSON.stringify(value) }, policy);
 
-const errorsOfCodes = { RATE_LIMITED: 'rate_limit_exceeded', QUOTA_EXCEEDED: 'quota_exceeded', BACKPRESSURE: 'backpressure' } as const;
+const errorsOfCodes = {
+  RATE_LIMITED: 'rate_limit_exceeded',
+  QUOTA_EXCEEDED: 'quota_exceeded',
+  BACKPRESSURE: 'backpressure',
+} as const;
 
 /** The gate's refusals that have no error object, by their names in the metrics. */
 const bareReasons: Readonly<Partial<Record<HttpReason, string>>> = {
-  connections: 'too_many_connections', pipelining: 'too_many_pipelined', slow: 'request_too_slow', malformed: 'malformed_request',
+  connections: 'too_many_connections',
+  pipelining: 'too_many_pipelined',
+  slow: 'request_too_slow',
+  malformed: 'malformed_request',
   headerSize: 'header_too_large',
 };
 
 /** Throws `PortRefused`. */
 export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint> {
   const api = new Api(options);
-  const { server } = new GatedServer({
-    limits: { bodyBytes: endpointLimits.bodyBytes },
-    callerOf: (request) => api.callerOf(request), isJob: (request) => kinds.has(pathOf(request)),
-    answer: (request, response) => void api.answer(request, response), refuse: (response, refusal) => api.turnAway(response, refusal),
-  }, { ...options.gating, count: (reason) => api.count(bareReasons[reason]) });
+  const { server } = new GatedServer(
+    {
+      limits: { bodyBytes: endpointLimits.bodyBytes },
+      callerOf: (request) => api.callerOf(request),
+      isJob: (request) => kinds.has(pathOf(request)),
+      answer: (request, response) => void api.answer(request, response),
+      refuse: (response, refusal) => api.turnAway(response, refusal),
+    },
+    { ...options.gating, count: (reason) => api.count(bareReasons[reason]) },
+  );
   const port = await listening(server, options.port);
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return { address: `http://127.0.0.1:${port}`, close: () => ended(server) };
@@ -97,7 +120,9 @@ class Api {
 
   callerOf(request: IncomingMessage): Caller {
     const [{ key }, path] = [this.#options, pathOf(request)];
-    return key !== undefined && (path.startsWith('/v1/') || path === '/metrics') ? callerByToken(bearerOf(request), key) : 'guest';
+    return key !== undefined && (path.startsWith('/v1/') || path === '/metrics')
+      ? callerByToken(bearerOf(request), key)
+      : 'guest';
   }
 
   count(reason: string | undefined): void {
@@ -112,7 +137,8 @@ class Api {
 
   #refuse(error: unknown, request: IncomingMessage, response: ServerResponse): void {
     if (!(error instanceof ApiError)) this.#options.failed(error);
-    const refusal = error instanceof ApiError ? error : new ApiError('internal_error', 'The server failed. Its log says why.');
+    const refusal =
+      error instanceof ApiError ? error : new ApiError('internal_error', 'The server failed. Its log says why.');
     this.count(refusal.code);
     if (response.headersSent) return void response.end(`data: ${JSON.stringify(refusal)}\n\n`);
     if (refusal.status === 429 || refusal.status === 503) response.setHeader('Retry-After', 1);
@@ -122,10 +148,15 @@ class Api {
   }
 
   async #route(request: IncomingMessage, response: ServerResponse, left: AbortSignal): Promise<void> {
-    const { method, headers: { host, origin } } = request;
+    const {
+      method,
+      headers: { host, origin },
+    } = request;
     const path = pathOf(request);
-    if (!isAskedByLoopbackName(request)) throw new ApiError('foreign_host', 'This server answers at 127.0.0.1 and localhost alone.');
-    if (origin !== undefined && origin !== `http://${host}`) throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
+    if (!isAskedByLoopbackName(request))
+      throw new ApiError('foreign_host', 'This server answers at 127.0.0.1 and localhost alone.');
+    if (origin !== undefined && origin !== `http://${host}`)
+      throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
     this.#checkKey(request);
     const kind = kinds.get(path);
     if (kind === undefined && method === 'GET') return this.#read(path, response);
@@ -135,7 +166,10 @@ class Api {
     const body = await jsonOf(request);
     const { completionsAtOnce } = endpointLimits;
     if (this.#running >= completionsAtOnce) {
-      throw new ApiError('rate_limit_exceeded', `${completionsAtOnce} completions are under way, which is the limit. Try again soon.`);
+      throw new ApiError(
+        'rate_limit_exceeded',
+        `${completionsAtOnce} completions are under way, which is the limit. Try again soon.`,
+      );
     }
     this.#running += 1;
     try {
@@ -148,7 +182,10 @@ class Api {
   #checkKey(request: IncomingMessage): void {
     const caller = this.callerOf(request);
     if (caller === 'owner' || caller === 'guest') return;
-    throw new ApiError('invalid_api_key', "The key is missing or wrong. Send that of the server's --key-file: Authorization: Bearer KEY");
+    throw new ApiError(
+      'invalid_api_key',
+      "The key is missing or wrong. Send that of the server's --key-file: Authorization: Bearer KEY",
+    );
   }
 
   async #read(path: string, response: ServerResponse): Promise<void> {
@@ -162,7 +199,8 @@ class Api {
       if (asked !== name) throw modelNotFound(asked, model);
       return sendJson(response, 200, card);
     }
-    if (path === '/metrics') return send(response, 200, { type: 'text/plain; version=0.0.4', bytes: this.#metrics() }, policy);
+    if (path === '/metrics')
+      return send(response, 200, { type: 'text/plain; version=0.0.4', bytes: this.#metrics() }, policy);
     const file = path.startsWith('/v1/') ? undefined : (await pageFiles()).get(path === '/' ? '/index.html' : path);
     if (file === undefined) throw unknownUrl();
     send(response, 200, file, policy);
@@ -171,10 +209,13 @@ class Api {
   /** In the text format of Prometheus. */
   #metrics(): string {
     return [
-      '# TYPE orrery_endpoint_completions gauge', `orrery_endpoint_completions ${this.#running}`,
-      '# TYPE orrery_endpoint_tokens_total counter', `orrery_endpoint_tokens_total ${this.#tokens}`,
+      '# TYPE orrery_endpoint_completions gauge',
+      `orrery_endpoint_completions ${this.#running}`,
+      '# TYPE orrery_endpoint_tokens_total counter',
+      `orrery_endpoint_tokens_total ${this.#tokens}`,
       '# TYPE orrery_endpoint_refused_total counter',
-      ...[...this.#refused].map(([code, count]) => `orrery_endpoint_refused_total{reason="${code}"} ${count}`), '',
+      ...[...this.#refused].map(([code, count]) => `orrery_endpoint_refused_total{reason="${code}"} ${count}`),
+      '',
     ].join('\n');
   }
 
@@ -200,7 +241,8 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
     throw new ApiError('unsupported_media_type', 'Send the body with Content-Type: application/json.');
   }
   const body = await bodyOf(request, endpointLimits.bodyBytes);
-  if (body === undefined) throw new ApiError('request_too_large', `The body is larger than ${endpointLimits.bodyBytes} bytes.`);
+  if (body === undefined)
+    throw new ApiError('request_too_large', `The body is larger than ${endpointLimits.bodyBytes} bytes.`);
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {
@@ -210,7 +252,11 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
 
 /** Sends chunks as server-sent events. */
 async function stream(chunks: AsyncIterable<object>, response: ServerResponse): Promise<void> {
-  const headers = { 'Content-Type': 'text/event-stream; charset=utf-8', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+  const headers = {
+    'Content-Type': 'text/event-stream; charset=utf-8',
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+  };
   for await (const chunk of chunks) {
     if (!response.headersSent) response.writeHead(200, headers);
     if (response.writableLength > endpointLimits.unreadBytes) return void response.destroy();

@@ -15,7 +15,9 @@ export function generateHere(transformer: Transformer, endTokens: readonly numbe
         signal.throwIfAborted();
       }
     } catch (error) {
-      throw error instanceof ModelRefused ? new ApiError('model_unavailable', `The model failed: ${error.message}.`) : error;
+      throw error instanceof ModelRefused
+        ? new ApiError('model_unavailable', `The model failed: ${error.message}.`)
+        : error;
     }
   };
 }

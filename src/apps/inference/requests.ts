@@ -20,7 +20,9 @@ export interface CompletionRequest extends Generation {
 type Fields = Readonly<Record<string, unknown>>;
 
 const [stopsMax, stopLengthMax, messagesMax] = [4, 256, 1_024];
-/** Longer text is refused before the tokenizer spends time on it. A token of ordinary text has about four characters. */
+/**
+ * Longer text is refused before the tokenizer spends time on it. A token of ordinary text has about four characters.
+ */
 const charactersPerTokenMax = 32;
 /** OpenAI's default for /v1/completions. */
 const textTokensUsual = 16;
@@ -36,21 +38,61 @@ interface Accepted {
 
 /** No value of these fields changes an answer without tools. */
 const ignored = [
-  'user', 'metadata', 'safety_identifier', 'service_tier', 'parallel_tool_calls', 'prediction',
-  'prompt_cache_key', 'prompt_cache_options', 'prompt_cache_retention', 'cache_prompt',
+  'user',
+  'metadata',
+  'safety_identifier',
+  'service_tier',
+  'parallel_tool_calls',
+  'prediction',
+  'prompt_cache_key',
+  'prompt_cache_options',
+  'prompt_cache_retention',
+  'cache_prompt',
 ];
 const common = [
-  'model', 'max_tokens', 'temperature', 'top_p', 'top_k', 'seed', 'stop', 'stream', 'stream_options', ...ignored,
+  'model',
+  'max_tokens',
+  'temperature',
+  'top_p',
+  'top_k',
+  'seed',
+  'stop',
+  'stream',
+  'stream_options',
+  ...ignored,
 ];
 const neutralOfRequest = {
-  n: [1], best_of: [1], echo: [false], suffix: [''], logprobs: [false], top_logprobs: [0], logit_bias: [{}],
-  presence_penalty: [0], frequency_penalty: [0], response_format: [{ type: 'text' }], store: [false],
-  tools: [[]], tool_choice: ['none', 'auto'], functions: [[]], function_call: ['none', 'auto'],
-  modalities: [['text'], []], reasoning_effort: ['none'], verbosity: ['medium'],
+  n: [1],
+  best_of: [1],
+  echo: [false],
+  suffix: [''],
+  logprobs: [false],
+  top_logprobs: [0],
+  logit_bias: [{}],
+  presence_penalty: [0],
+  frequency_penalty: [0],
+  response_format: [{ type: 'text' }],
+  store: [false],
+  tools: [[]],
+  tool_choice: ['none', 'auto'],
+  functions: [[]],
+  function_call: ['none', 'auto'],
+  modalities: [['text'], []],
+  reasoning_effort: ['none'],
+  verbosity: ['medium'],
   // Clients of vLLM and llama.cpp add these.
-  repetition_penalty: [1], repeat_penalty: [1], length_penalty: [1], min_p: [0], typical_p: [1], min_tokens: [0],
-  ignore_eos: [false], use_beam_search: [false], skip_special_tokens: [true], stop_token_ids: [[]],
-  add_generation_prompt: [true], chat_template_kwargs: [{}],
+  repetition_penalty: [1],
+  repeat_penalty: [1],
+  length_penalty: [1],
+  min_p: [0],
+  typical_p: [1],
+  min_tokens: [0],
+  ignore_eos: [false],
+  use_beam_search: [false],
+  skip_special_tokens: [true],
+  stop_token_ids: [[]],
+  add_generation_prompt: [true],
+  chat_template_kwargs: [{}],
 };
 const accepted = {
   text: { names: [...common, 'prompt'], neutral: neutralOfRequest },
@@ -63,11 +105,14 @@ const accepted = {
   },
 } satisfies Record<string, Accepted>;
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value);
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isGiven = (value: unknown): boolean => value !== undefined && value !== null;
 const shown = (text: string): string => printable(text.slice(0, 100).toWellFormed());
-const invalid = (param: string, expected: string): ApiError => new ApiError('invalid_value', `${param} must be ${expected}.`, param);
-const missing = (param: string): ApiError => new ApiError('missing_required_parameter', `The request has no ${param}.`, param);
+const invalid = (param: string, expected: string): ApiError =>
+  new ApiError('invalid_value', `${param} must be ${expected}.`, param);
+const missing = (param: string): ApiError =>
+  new ApiError('missing_required_parameter', `The request has no ${param}.`, param);
 
 export const modelNotFound = (asked: string, { name }: ServedModel): ApiError =>
   new ApiError('model_not_found', `The model "${shown(asked)}" is not served here. Ask for "${name}".`, 'model');
@@ -89,7 +134,11 @@ export function readRequest(kind: CompletionKind, body: unknown, model: ServedMo
   const options = body['stream_options'] ?? {};
   if (!isFields(options)) throw invalid('stream_options', 'an object');
   refuseOthers(options, accepted.streamOptions, 'stream_options.');
-  const delivery = { stops: stopsIn(body), isStreamed: flagIn(body, 'stream'), streamsUsage: flagIn(options, 'include_usage') };
+  const delivery = {
+    stops: stopsIn(body),
+    isStreamed: flagIn(body, 'stream'),
+    streamsUsage: flagIn(options, 'include_usage'),
+  };
   const asked = wholeIn(body, 'max_completion_tokens', 1) ?? wholeIn(body, 'max_tokens', 1);
   const param = kind === 'chat' ? 'messages' : 'prompt';
   const prompt = promptIn(body, param, model);
@@ -97,7 +146,12 @@ export function readRequest(kind: CompletionKind, body: unknown, model: ServedMo
   const room = model.shape.contextTokens - prompt.length;
   const sizes = `${counted(prompt.length, 'token')} in ${param} and ${asked ?? 'at least 1'} to generate`;
   if (room < (asked ?? 1)) throw tooLong(model, param, sizes);
-  return { prompt, sampling, ...delivery, tokensMax: asked ?? (kind === 'chat' ? room : Math.min(room, textTokensUsual)) };
+  return {
+    prompt,
+    sampling,
+    ...delivery,
+    tokensMax: asked ?? (kind === 'chat' ? room : Math.min(room, textTokensUsual)),
+  };
 }
 
 function tooLong({ shape: { contextTokens } }: ServedModel, param: string, what: string): ApiError {
@@ -118,7 +172,11 @@ function refuseOthers(fields: Fields, { names, neutral }: Accepted, path: string
     const allowed = Object.hasOwn(neutral, name) ? neutral[name]! : [];
     if (allowed.some((other) => value === other || isDeepStrictEqual(value, other))) continue;
     const otherwise = allowed.length === 0 ? '' : `, or set it to ${JSON.stringify(allowed[0])}`;
-    throw new ApiError('unsupported_parameter', `${path}${shown(name)} is not supported: leave it out${otherwise}.`, path + shown(name));
+    throw new ApiError(
+      'unsupported_parameter',
+      `${path}${shown(name)} is not supported: leave it out${otherwise}.`,
+      path + shown(name),
+    );
   }
 }
 
@@ -145,7 +203,10 @@ function stopsIn({ stop }: Fields): string[] {
   const isStop = (one: unknown): one is string =>
     typeof one === 'string' && one.length <= stopLengthMax && one.isWellFormed();
   if (stops.length <= stopsMax && stops.every(isStop)) return stops;
-  throw invalid('stop', `a string of at most ${stopLengthMax} characters, or a list of at most ${stopsMax} such strings`);
+  throw invalid(
+    'stop',
+    `a string of at most ${stopLengthMax} characters, or a list of at most ${stopsMax} such strings`,
+  );
 }
 
 function checkLength(characters: number, param: string, model: ServedModel): void {
@@ -158,21 +219,25 @@ function promptIn(body: Fields, param: 'messages' | 'prompt', model: ServedModel
   try {
     return (param === 'messages' ? chatPromptOf : textPromptOf)(body[param], model);
   } catch (error) {
-    throw error instanceof LanguageModelRefused ? new ApiError('invalid_value', `${capitalized(error.message)}.`, param) : error;
+    throw error instanceof LanguageModelRefused
+      ? new ApiError('invalid_value', `${capitalized(error.message)}.`, param)
+      : error;
   }
 }
 
 /** Text or tokens, or a list with one of them. */
 function textPromptOf(given: unknown, model: ServedModel): readonly number[] {
   const isBatch = Array.isArray(given) && given.length > 0 && typeof given[0] !== 'number';
-  if (isBatch && given.length > 1) throw new ApiError('unsupported_parameter', 'A request has one prompt: send one for each.', 'prompt');
+  if (isBatch && given.length > 1)
+    throw new ApiError('unsupported_parameter', 'A request has one prompt: send one for each.', 'prompt');
   const prompt: unknown = isBatch ? given[0] : given;
   if (typeof prompt === 'string') {
     checkLength(prompt.length, 'prompt', model);
     return model.tokenizer.encode(prompt.toWellFormed());
   }
   const { vocabulary } = model.shape;
-  const isToken = (one: unknown): one is number => typeof one === 'number' && Number.isInteger(one) && one >= 0 && one < vocabulary;
+  const isToken = (one: unknown): one is number =>
+    typeof one === 'number' && Number.isInteger(one) && one >= 0 && one < vocabulary;
   if (Array.isArray(prompt) && prompt.every(isToken)) return prompt;
   throw invalid('prompt', `a string, or a list of tokens from 0 to ${vocabulary - 1}`);
 }
@@ -182,7 +247,11 @@ function chatPromptOf(given: unknown, model: ServedModel): readonly number[] {
     throw invalid('messages', `a list of 1 to ${messagesMax} messages`);
   }
   const messages = given.map((message: unknown, index) => messageOf(message, `messages[${index}]`));
-  checkLength(messages.reduce((sum, { content }) => sum + content.length, 0), 'messages', model);
+  checkLength(
+    messages.reduce((sum, { content }) => sum + content.length, 0),
+    'messages',
+    model,
+  );
   return model.tokenizer.encodeChat(messages, localNow());
 }
 
@@ -190,7 +259,8 @@ function messageOf(message: unknown, path: string): ChatMessage {
   if (!isFields(message)) throw invalid(path, 'an object with role and content');
   refuseOthers(message, accepted.message, `${path}.`);
   const role = message['role'] === 'developer' ? 'system' : message['role'];
-  if (role !== 'system' && role !== 'user' && role !== 'assistant') throw invalid(`${path}.role`, 'system, developer, user or assistant');
+  if (role !== 'system' && role !== 'user' && role !== 'assistant')
+    throw invalid(`${path}.role`, 'system, developer, user or assistant');
   const content = message['content'] ?? (role === 'assistant' ? '' : undefined);
   if (typeof content === 'string') return { role, content: content.toWellFormed() };
   if (!Array.isArray(content)) throw invalid(`${path}.content`, 'a string or a list of text parts');

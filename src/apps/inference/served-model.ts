@@ -11,8 +11,8 @@ export interface Generation {
 }
 
 /**
- * Yields the tokens that follow a prompt, up to `tokensMax` or an end token, which it leaves out. The work ends when the caller
- * stops reading, or with an error when `signal` aborts. Throws `ApiError`.
+ * Yields the tokens that follow a prompt, up to `tokensMax` or an end token, which it leaves out. The work ends when
+ * the caller stops reading, or with an error when `signal` aborts. Throws `ApiError`.
  */
 export type Generate = (generation: Generation, signal: AbortSignal) => AsyncIterable<number>;
 

@@ -1,24 +1,30 @@
 /** Declares the verb `ready`; ready.ts has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../../terminal/examples.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { ReadyFlags } from './ready.ts';
 
-const repeated = (flags: string, about: string): Option => new Option(flags, `${about}; may be repeated`)
-  .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none');
+const repeated = (flags: string, about: string): Option =>
+  new Option(flags, `${about}; may be repeated`)
+    .argParser((value: string, values: readonly string[]) => [...values, value])
+    .default([], 'none');
 
-const wholeFrom = (least: number) => (text: string): number => {
-  if (!/^\d{1,4}$/u.test(text) || Number(text) < least) throw new InvalidArgumentError(`expected a whole number from ${least} to 9999.`);
-  return Number(text);
-};
+const wholeFrom =
+  (least: number) =>
+  (text: string): number => {
+    if (!/^\d{1,4}$/u.test(text) || Number(text) < least)
+      throw new InvalidArgumentError(`expected a whole number from ${least} to 9999.`);
+    return Number(text);
+  };
 
 export function addReady(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('ready')
     .description('run the checklist before a launch, and say go or no-go')
     .argument('<places...>', 'the folder of a deployment, or configuration files of nodes')
-    .addOption(new Option('--faults <n>', 'how many nodes, and machines, may fail at once').argParser(wholeFrom(0)).default(1))
+    .addOption(
+      new Option('--faults <n>', 'how many nodes, and machines, may fail at once').argParser(wholeFrom(0)).default(1),
+    )
     .addOption(repeated('--control <address>', 'a further control address, such as a forwarded port'))
     .addOption(new Option('--seeds <n>', 'how many runs the simulator makes').argParser(wholeFrom(1)).default(3))
     .addOption(repeated('--set <path=value>', 'replace one value of the scenario, only in the simulator'))
@@ -32,9 +38,17 @@ export function addReady(program: Command, surroundings: Surroundings, end: (exi
     .addOption(repeated('--waive <check=reason>', 'go although this check does not pass'))
     .option('--only <checks>', 'run only these checks, such as health,clocks; the verdict is then never go')
     .option('--json', 'print the verdict and all checks as one line of JSON')
-    .addHelpText('after', examples(
-      ['see what a deployment still lacks', 'orrery ready deploy/calm'],
-      ['accept one machine', 'orrery ready deploy/calm --backup backups/today --waive "machines=a pilot on one machine"'],
-    ))
-    .action(async (places: string[], flags: ReadyFlags) => end(await (await import('./ready.ts')).ready(places, flags, surroundings)));
+    .addHelpText(
+      'after',
+      examples(
+        ['see what a deployment still lacks', 'orrery ready deploy/calm'],
+        [
+          'accept one machine',
+          'orrery ready deploy/calm --backup backups/today --waive "machines=a pilot on one machine"',
+        ],
+      ),
+    )
+    .action(async (places: string[], flags: ReadyFlags) =>
+      end(await (await import('./ready.ts')).ready(places, flags, surroundings)),
+    );
 }

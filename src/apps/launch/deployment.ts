@@ -1,4 +1,7 @@
-/** Reads what an operator has: a folder of `orrery deploy` or `orrery chain init`, or configuration files of nodes. It writes nothing. */
+/**
+ * Reads what an operator has: a folder of `orrery deploy` or `orrery chain init`, or configuration files of nodes. It
+ * writes nothing.
+ */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Option from 'effect/Option';
@@ -6,18 +9,16 @@ import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
+import { composeServices } from '../../live/service/control-addresses.ts';
+import { keyFileOf, tokenFile } from '../../live/service/key-files.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
+import type { Environment } from '../../live/service/node-layers.ts';
+import { readRoster } from '../../live/service/roster.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { networkId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
-import { composeServices } from '../../live/service/control-addresses.ts';
-import { keyFileOf, tokenFile } from '../../live/service/key-files.ts';
-import { readNodeConfiguration } from '../../live/service/node-configuration.ts';
-import type { NodeConfiguration } from '../../live/service/node-configuration.ts';
-import type { Environment } from '../../live/service/node-layers.ts';
-import { readRoster } from '../../live/service/roster.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { LoadedScenario } from '../../terminal/surroundings.ts';
 
@@ -35,14 +36,19 @@ export interface DeployedNode {
 
 type ControlPort = { readonly isOpen: boolean; readonly address: string | undefined };
 
-/** The ports of Compose that may lead to a node's control server. A range, or the long syntax, counts as open to other machines. */
-export const controlPortsOf = ({ published, configuration: { control } }: DeployedNode): ControlPort[] => published.flatMap((text) => {
-  const [, host = '', port = '', target] = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u.exec(text) ?? [];
-  if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port)) return [];
-  const isOpen = !isLoopback(host.replaceAll(/[[\]]/gu, ''));
-  const address = `http://${isOpen ? '127.0.0.1' : host}:${port}`;
-  return [{ isOpen, address: port !== '' && URL.canParse(address) ? address : undefined }];
-});
+/**
+ * The ports of Compose that may lead to a node's control server. A range, or the long syntax, counts as open to other
+ * machines.
+ */
+export const controlPortsOf = ({ published, configuration: { control } }: DeployedNode): ControlPort[] =>
+  published.flatMap((text) => {
+    const [, host = '', port = '', target] = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u.exec(text) ?? [];
+    if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port))
+      return [];
+    const isOpen = !isLoopback(host.replaceAll(/[[\]]/gu, ''));
+    const address = `http://${isOpen ? '127.0.0.1' : host}:${port}`;
+    return [{ isOpen, address: port !== '' && URL.canParse(address) ? address : undefined }];
+  });
 
 export interface Deployment {
   readonly folders: readonly string[];
@@ -58,69 +64,112 @@ export type DeploymentRead =
   | { readonly kind: 'read'; readonly deployment: Deployment }
   | { readonly kind: 'refused'; readonly problems: readonly string[] };
 
-type Candidate = Pick<DeployedNode, 'file' | 'runsIn' | 'published'> & { readonly folder: string; readonly environment: Environment };
+type Candidate = Pick<DeployedNode, 'file' | 'runsIn' | 'published'> & {
+  readonly folder: string;
+  readonly environment: Environment;
+};
 
 /** A deployment has folders of machines, and folders of nodes in them. */
 const depthMax = 3;
 
 export function filesIn(folder: string, depth: number): string[] {
-  return orRefuse('read', folder, () => readdirSync(folder, { withFileTypes: true })).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (!entry.isDirectory()) return [path];
-    return depth > 1 && entry.name !== 'node_modules' ? filesIn(path, depth - 1) : [];
-  }).sort();
+  return orRefuse('read', folder, () => readdirSync(folder, { withFileTypes: true }))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (!entry.isDirectory()) return [path];
+      return depth > 1 && entry.name !== 'node_modules' ? filesIn(path, depth - 1) : [];
+    })
+    .sort();
 }
 
 const textOf = (file: string): string => orRefuse('read', file, () => readFileSync(file, 'utf8'));
-const isNodeFile = (file: string): boolean => file.endsWith('.yaml') && /(?:^|[{,]\s*)"?roster"?\s*:/mu.test(textOf(file));
-const RosterIds = Schema.fromJsonString(Schema.Struct({ nodes: Schema.NonEmptyArray(Schema.Struct({ id: Schema.String })) }));
+const isNodeFile = (file: string): boolean =>
+  file.endsWith('.yaml') && /(?:^|[{,]\s*)"?roster"?\s*:/mu.test(textOf(file));
+const RosterIds = Schema.fromJsonString(
+  Schema.Struct({ nodes: Schema.NonEmptyArray(Schema.Struct({ id: Schema.String })) }),
+);
 
 function servicesIn(file: string): ReturnType<typeof composeServices> {
   try {
     return composeServices(file);
   } catch (error) {
-    throw new CommandRefused(`${file} is no Compose file (${(error as Error).message.split('\n')[0]}): mend it, or deploy again`);
+    throw new CommandRefused(
+      `${file} is no Compose file (${(error as Error).message.split('\n')[0]}): mend it, or deploy again`,
+    );
   }
 }
 
 function candidatesAt(place: string): Candidate[] {
-  const ofProcess = (file: string): Candidate => ({ file, folder: place, runsIn: 'process', environment: {}, published: [] });
+  const ofProcess = (file: string): Candidate => ({
+    file,
+    folder: place,
+    runsIn: 'process',
+    environment: {},
+    published: [],
+  });
   if (!orRefuse('read', place, () => statSync(place)).isDirectory()) return [ofProcess(place)];
   const shared = { file: join(place, 'node.yaml'), folder: place };
   if (existsSync(join(place, 'compose.yaml'))) {
-    return servicesIn(join(place, 'compose.yaml')).filter(({ environment }) => 'ORRERY_NODE_ID' in environment)
+    return servicesIn(join(place, 'compose.yaml'))
+      .filter(({ environment }) => 'ORRERY_NODE_ID' in environment)
       .map(({ environment, ports }) => ({ ...shared, runsIn: 'compose', environment, published: ports }));
   }
   if (!existsSync(join(place, 'kustomization.yaml'))) return filesIn(place, depthMax).filter(isNodeFile).map(ofProcess);
-  const { nodes = [] } = Option.getOrUndefined(Schema.decodeUnknownOption(RosterIds)(textOf(join(place, 'roster.json')))) ?? {};
-  return nodes.map(({ id }) => ({ ...shared, runsIn: 'kubernetes', environment: { ORRERY_NODE_ID: id }, published: [] }));
+  const { nodes = [] } =
+    Option.getOrUndefined(Schema.decodeUnknownOption(RosterIds)(textOf(join(place, 'roster.json')))) ?? {};
+  return nodes.map(({ id }) => ({
+    ...shared,
+    runsIn: 'kubernetes',
+    environment: { ORRERY_NODE_ID: id },
+    published: [],
+  }));
 }
 
-async function nodeOf({ file, folder, runsIn, environment, published }: Candidate): Promise<DeployedNode | readonly Problem[]> {
+async function nodeOf({
+  file,
+  folder,
+  runsIn,
+  environment,
+  published,
+}: Candidate): Promise<DeployedNode | readonly Problem[]> {
   const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: '' });
   if (read.kind === 'refused') return read.problems;
   const { configuration } = read;
-  const secrets = runsIn === 'process'
-    ? { keyFile: join(configuration.data, 'identity.pem'), tokenFile: configuration.tokenFile }
-    : { keyFile: join(folder, 'keys', keyFileOf(configuration.id)), tokenFile: join(folder, 'keys', tokenFile) };
+  const secrets =
+    runsIn === 'process'
+      ? { keyFile: join(configuration.data, 'identity.pem'), tokenFile: configuration.tokenFile }
+      : { keyFile: join(folder, 'keys', keyFileOf(configuration.id)), tokenFile: join(folder, 'keys', tokenFile) };
   return { file, configuration, runsIn, published, ...secrets };
 }
 
 type Network = Pick<Deployment, 'loaded' | 'peers' | 'run'>;
 
-async function networkOf(configuration: NodeConfiguration, systems: readonly SystemDefinition[]): Promise<Network | readonly Problem[]> {
+async function networkOf(
+  configuration: NodeConfiguration,
+  systems: readonly SystemDefinition[],
+): Promise<Network | readonly Problem[]> {
   const { scenario: file, set: overrides, seed, roster } = configuration;
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return loaded.problems;
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') return read.problems;
-  return { loaded, peers: read.peers, run: networkId(wordsWithoutPaths(loaded.words, loaded.registry), loaded.scenario.seed, read.peers) };
+  return {
+    loaded,
+    peers: read.peers,
+    run: networkId(wordsWithoutPaths(loaded.words, loaded.registry), loaded.scenario.seed, read.peers),
+  };
 }
 
-const refused = (problems: readonly string[]): DeploymentRead => ({ kind: 'refused', problems: [...new Set(problems)] });
+const refused = (problems: readonly string[]): DeploymentRead => ({
+  kind: 'refused',
+  problems: [...new Set(problems)],
+});
 
 /** Throws `CommandRefused` or `FolderRefused` for a place that holds no node. */
-export async function readDeployment(places: readonly string[], systems: readonly SystemDefinition[]): Promise<DeploymentRead> {
+export async function readDeployment(
+  places: readonly string[],
+  systems: readonly SystemDefinition[],
+): Promise<DeploymentRead> {
   const candidates = places.flatMap((place) => {
     const found = candidatesAt(place);
     if (found.length > 0) return found;
@@ -129,7 +178,11 @@ export async function readDeployment(places: readonly string[], systems: readonl
       : 'name a folder that `orrery deploy` wrote, or the files of nodes';
     throw new CommandRefused(`${place} holds no configuration of a node: ${advice}`);
   });
-  const [nodes, problems, networks] = [new Map<string, DeployedNode>(), [] as string[], new Map<string, Network | readonly Problem[]>()];
+  const [nodes, problems, networks] = [
+    new Map<string, DeployedNode>(),
+    [] as string[],
+    new Map<string, Network | readonly Problem[]>(),
+  ];
   let first: { readonly file: string; readonly network: Network } | undefined;
   for (const candidate of candidates) {
     const node = await nodeOf(candidate);
@@ -137,16 +190,21 @@ export async function readDeployment(places: readonly string[], systems: readonl
       problems.push(...node.map(problemText));
       continue;
     }
-    const { file, configuration, configuration: { id, scenario, set, seed, roster } } = node;
+    const {
+      file,
+      configuration,
+      configuration: { id, scenario, set, seed, roster },
+    } = node;
     const key = JSON.stringify([scenario, set, seed, roster]);
-    const network = networks.get(key) ?? await networkOf(configuration, systems);
+    const network = networks.get(key) ?? (await networkOf(configuration, systems));
     networks.set(key, network);
     if (!('run' in network)) {
       problems.push(...network.map(problemText));
       continue;
     }
     first ??= { file, network };
-    if (network.run !== first.network.run) problems.push(`${file} has another scenario, seed or roster than ${first.file}`);
+    if (network.run !== first.network.run)
+      problems.push(`${file} has another scenario, seed or roster than ${first.file}`);
     if (!network.peers.some((peer) => peer.id === id)) problems.push(`${file}: ${roster} has no ${id}`);
     if (nodes.has(id)) problems.push(`${file} and ${nodes.get(id)!.file} both configure ${id}`);
     nodes.set(id, node);

@@ -1,4 +1,6 @@
-/** The inventory of what nodes store (assets/operator/inventory.yaml), and the part of it that applies to a scenario. */
+/**
+ * The inventory of what nodes store (assets/operator/inventory.yaml), and the part of it that applies to a scenario.
+ */
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import * as Schema from 'effect/Schema';
@@ -20,24 +22,27 @@ const Scope = { roles: Schema.optionalKey(Schema.Array(Schema.String)), when: Sc
 
 const InventorySchema = Schema.Struct({
   format: Schema.Literal(1),
-  entries: Schema.Array(Schema.Struct({
-    kind: Schema.Literals(['file', 'record', 'vault', 'log']),
-    names: Schema.NonEmptyArray(Schema.String),
-    ...Scope,
-    holds: Schema.NonEmptyString,
-    personal: Schema.Literals(['yes', 'no', 'derived']),
-    purpose: Schema.NonEmptyString,
-    retention: Schema.NonEmptyString,
-    deletion: Schema.NonEmptyString,
-    /** False for an entry that tells a person nothing new, so that filled notices stay valid. */
-    inNotices: Schema.optionalKey(Schema.Boolean),
-  })),
+  entries: Schema.Array(
+    Schema.Struct({
+      kind: Schema.Literals(['file', 'record', 'vault', 'log']),
+      names: Schema.NonEmptyArray(Schema.String),
+      ...Scope,
+      holds: Schema.NonEmptyString,
+      personal: Schema.Literals(['yes', 'no', 'derived']),
+      purpose: Schema.NonEmptyString,
+      retention: Schema.NonEmptyString,
+      deletion: Schema.NonEmptyString,
+      /** False for an entry that tells a person nothing new, so that filled notices stay valid. */
+      inNotices: Schema.optionalKey(Schema.Boolean),
+    }),
+  ),
   disclosures: Schema.Array(Schema.Struct({ ...Scope, says: Schema.NonEmptyString })),
 });
 
 export type Inventory = typeof InventorySchema.Type;
 
-export const operatorFile = (name: string): string => fileURLToPath(new URL(`../../../assets/operator/${name}`, import.meta.url));
+export const operatorFile = (name: string): string =>
+  fileURLToPath(new URL(`../../../assets/operator/${name}`, import.meta.url));
 
 /** Throws `CommandRefused`, which names the line of each problem. */
 export async function readYaml<Shape extends LooseSchema>(file: string, schema: Shape): Promise<Shape['Type']> {
@@ -51,7 +56,10 @@ export async function readYaml<Shape extends LooseSchema>(file: string, schema: 
 
 export const readInventory = (): Promise<Inventory> => readYaml(operatorFile('inventory.yaml'), InventorySchema);
 
-export const rolesOf = ({ nodes }: ResolvedScenario): string[] => Object.keys(nodes).filter((role) => nodes[role]!.length > 0).sort();
+export const rolesOf = ({ nodes }: ResolvedScenario): string[] =>
+  Object.keys(nodes)
+    .filter((role) => nodes[role]!.length > 0)
+    .sort();
 
 /** The roles whose code is the user's, so that the inventory does not know their records. */
 export const unlistedRoles = (scenario: ResolvedScenario): string[] =>
@@ -60,7 +68,9 @@ export const unlistedRoles = (scenario: ResolvedScenario): string[] =>
 /** Each entry keeps only the roles that the scenario has. */
 export function inventoryOf({ format, entries, disclosures }: Inventory, scenario: ResolvedScenario): Inventory {
   const present = rolesOf(scenario);
-  const narrowed = <Item extends { readonly roles?: readonly string[]; readonly when?: string }>(item: Item): Item[] => {
+  const narrowed = <Item extends { readonly roles?: readonly string[]; readonly when?: string }>(
+    item: Item,
+  ): Item[] => {
     const [section = '', key = ''] = item.when?.split('.') ?? [];
     if (item.when !== undefined && scenario.sections[section]?.[key] === undefined) return [];
     const roles = item.roles?.filter((role) => present.includes(role));
@@ -71,10 +81,13 @@ export function inventoryOf({ format, entries, disclosures }: Inventory, scenari
 
 /** The scenario of a deployment's folder, or one by its file or name. Throws `CommandRefused`. */
 export async function scenarioAt(
-  place: string, overrides: readonly string[], systems: readonly SystemDefinition[],
+  place: string,
+  overrides: readonly string[],
+  systems: readonly SystemDefinition[],
 ): Promise<LoadedScenario> {
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) {
-    if (overrides.length > 0) throw new CommandRefused(`${place} is a deployment, whose nodes have their own settings: leave --set out`);
+    if (overrides.length > 0)
+      throw new CommandRefused(`${place} is a deployment, whose nodes have their own settings: leave --set out`);
     const read = await readDeployment([place], systems);
     if (read.kind === 'refused') throw new CommandRefused(read.problems.join('\n'));
     return read.deployment.loaded;
@@ -92,7 +105,11 @@ export interface InventoryFlags {
 const personalWords = { yes: 'personal', no: 'not personal', derived: 'personal if the training data is' };
 
 /** `orrery privacy inventory`. */
-export async function inventory(place: string | undefined, flags: InventoryFlags, surroundings: Surroundings): Promise<number> {
+export async function inventory(
+  place: string | undefined,
+  flags: InventoryFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const { terminal, engine } = surroundings;
   const loaded = place === undefined ? undefined : await scenarioAt(place, flags.set, (await engine()).systems);
   for (const note of loaded?.notes ?? []) terminal.words(note);
@@ -100,7 +117,9 @@ export async function inventory(place: string | undefined, flags: InventoryFlags
   const shown = scenario === undefined ? await readInventory() : inventoryOf(await readInventory(), scenario);
   const unlisted = scenario === undefined ? [] : unlistedRoles(scenario);
   if (flags.json === true) terminal.result(printableJson({ ...shown, unlistedRoles: unlisted }));
-  for (const { kind, names, roles, holds, personal, purpose, retention, deletion } of flags.json === true ? [] : shown.entries) {
+  for (const { kind, names, roles, holds, personal, purpose, retention, deletion } of flags.json === true
+    ? []
+    : shown.entries) {
     const head = `${kind} ${names.join(', ')} (${roles?.join(', ') ?? 'all roles'}): ${personalWords[personal]}`;
     terminal.result([head, `${holds}. ${purpose}`, `Kept: ${retention}`, `Deletion: ${deletion}`].join('\n  '));
   }

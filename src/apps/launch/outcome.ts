@@ -10,11 +10,15 @@ export interface Outcome {
 
 export const passed = (reason: string): Outcome => ({ status: 'passed', reasons: [reason], remedy: null });
 export const failed = (reasons: readonly string[], remedy: string): Outcome => ({ status: 'failed', reasons, remedy });
-export const unchecked = (reason: string, remedy: string): Outcome => ({ status: 'unchecked', reasons: [reason], remedy });
+export const unchecked = (reason: string, remedy: string): Outcome => ({
+  status: 'unchecked',
+  reasons: [reason],
+  remedy,
+});
 
 /** Fails with the problems, if there are any. */
 export const unless = (problems: readonly string[], remedy: string, otherwise: Outcome): Outcome =>
-  (problems.length > 0 ? failed([...new Set(problems)], remedy) : otherwise);
+  problems.length > 0 ? failed([...new Set(problems)], remedy) : otherwise;
 
 const namedMax = 4;
 

@@ -1,4 +1,7 @@
-/** `orrery ready`: the checklist before a launch. It says go only if every check has passed, or was waived with a reason. */
+/**
+ * `orrery ready`: the checklist before a launch. It says go only if every check has passed, or was waived with a
+ * reason.
+ */
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -6,14 +9,12 @@ import { SectionRefused } from '../../protocols/define.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
-import { readDeployment } from './deployment.ts';
-import type { Deployment } from './deployment.ts';
+import { readDeployment, type Deployment } from './deployment.ts';
 import { checkBackups, checkRecovery, checkRelease, checkSimulation, checkSoak } from './evidence-checks.ts';
 import { checkAbuseControls, checkControl, checkDisk, checkSecrets, checkSettings } from './file-checks.ts';
 import { checkClocks, checkHealth, survey } from './live-checks.ts';
 import { checkNotices } from './notices.ts';
-import { failed, passed, unchecked } from './outcome.ts';
-import type { Outcome } from './outcome.ts';
+import { failed, passed, unchecked, type Outcome } from './outcome.ts';
 import { checkMachines, checkQuorum } from './quorums.ts';
 
 export interface ReadyFlags {
@@ -72,19 +73,24 @@ function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Recor
 }
 
 function waiversOf(given: readonly string[], names: readonly string[]): ReadonlyMap<string, string> {
-  return new Map(given.map((text) => {
-    const [name = '', ...rest] = text.split('=');
-    const reason = rest.join('=').trim();
-    if (!names.includes(name)) throw new CommandRefused(`--waive ${name}: these checks can be waived: ${names.join(', ')}`);
-    if (reason === '') throw new CommandRefused(`--waive ${name} needs a reason, as in --waive "${name}=why this is safe"`);
-    return [name, reason];
-  }));
+  return new Map(
+    given.map((text) => {
+      const [name = '', ...rest] = text.split('=');
+      const reason = rest.join('=').trim();
+      if (!names.includes(name))
+        throw new CommandRefused(`--waive ${name}: these checks can be waived: ${names.join(', ')}`);
+      if (reason === '')
+        throw new CommandRefused(`--waive ${name} needs a reason, as in --waive "${name}=why this is safe"`);
+      return [name, reason];
+    }),
+  );
 }
 
 function chosenOf(only: string | undefined, names: readonly string[]): readonly string[] {
   const chosen = only?.split(',') ?? names;
   const unknown = chosen.find((name) => !names.includes(name));
-  if (unknown !== undefined) throw new CommandRefused(`--only ${unknown}: these checks can be chosen: ${names.join(', ')}`);
+  if (unknown !== undefined)
+    throw new CommandRefused(`--only ${unknown}: these checks can be chosen: ${names.join(', ')}`);
   return chosen;
 }
 
@@ -103,8 +109,10 @@ const labels = { passed: 'passed', failed: 'FAILED', unchecked: 'NOT CHECKED' };
 
 function linesOf({ name, status, reasons, remedy, waiver }: CheckResult): string[] {
   const [first, ...others] = [
-    ...reasons.slice(0, reasonsShownMax), ...(reasons.length > reasonsShownMax ? [`and ${reasons.length - reasonsShownMax} more`] : []),
-    ...(waiver === null ? [] : [`waiver: ${waiver}`]), ...(remedy === null || waiver !== null ? [] : [`to do: ${remedy}`]),
+    ...reasons.slice(0, reasonsShownMax),
+    ...(reasons.length > reasonsShownMax ? [`and ${reasons.length - reasonsShownMax} more`] : []),
+    ...(waiver === null ? [] : [`waiver: ${waiver}`]),
+    ...(remedy === null || waiver !== null ? [] : [`to do: ${remedy}`]),
   ].map(printable);
   const head = (waiver === null ? labels[status] : 'waived').padEnd(13) + name.padEnd(16);
   return [head + first, ...others.map((line) => ' '.repeat(head.length) + line)];
@@ -119,26 +127,38 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
   if (read.kind !== 'refused') for (const warning of read.deployment.loaded.notes) terminal.words(warning);
   const results: CheckResult[] = [];
   const note = (name: string, outcome: Outcome): void => {
-    results.push({ name, ...outcome, waiver: outcome.status === 'passed' ? null : waivers.get(name) ?? null });
+    results.push({ name, ...outcome, waiver: outcome.status === 'passed' ? null : (waivers.get(name) ?? null) });
     if (flags.json !== true) terminal.result(linesOf(results.at(-1)!).join('\n'));
   };
-  note('configuration', read.kind === 'refused' ? failed(read.problems, 'mend these files, or deploy again') : passed(
-    `the files of ${read.deployment.nodes.length} of ${read.deployment.peers.length} nodes name one scenario and one roster`,
-  ));
+  note(
+    'configuration',
+    read.kind === 'refused'
+      ? failed(read.problems, 'mend these files, or deploy again')
+      : passed(
+          `the files of ${read.deployment.nodes.length} of ${read.deployment.peers.length} nodes name one scenario and one roster`,
+        ),
+  );
   for (const [name, check] of Object.entries(checks).filter(([one]) => chosen.includes(one))) {
-    const outcome = read.kind === 'read' ? await outcomeOf(check, read.deployment) : unchecked('it needs the configuration', 'mend that');
+    const outcome =
+      read.kind === 'read'
+        ? await outcomeOf(check, read.deployment)
+        : unchecked('it needs the configuration', 'mend that');
     if (terminal.interrupted.aborted) return exitCodes.interrupted;
     note(name, outcome);
   }
   const blocking = results.filter(({ status, waiver }) => status !== 'passed' && waiver === null);
   const counts = {
-    passed: results.filter(({ status }) => status === 'passed').length, failed: blocking.filter(({ status }) => status === 'failed').length,
+    passed: results.filter(({ status }) => status === 'passed').length,
+    failed: blocking.filter(({ status }) => status === 'failed').length,
     unchecked: blocking.filter(({ status }) => status === 'unchecked').length,
     waived: results.filter(({ waiver }) => waiver !== null).length,
   };
   const success = flags.only === undefined ? 'go' : 'partial';
   const verdict = blocking.length === 0 ? success : 'no-go';
-  terminal.result(flags.json === true ? printableJson({ ready: verdict, ...counts, checks: results })
-    : [`ready=${verdict}`, ...Object.entries(counts).map(([key, count]) => `${key}=${count}`)].join(' '));
+  terminal.result(
+    flags.json === true
+      ? printableJson({ ready: verdict, ...counts, checks: results })
+      : [`ready=${verdict}`, ...Object.entries(counts).map(([key, count]) => `${key}=${count}`)].join(' '),
+  );
   return blocking.length === 0 ? exitCodes.pass : exitCodes.fail;
 }

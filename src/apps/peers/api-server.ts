@@ -1,21 +1,28 @@
 /**
  * Serves the operations and the page of a peer on 127.0.0.1.
  *
- * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, token, rate, concurrency
- * and size are therefore checked before a body is read. Requests without the token have their own budget, and cannot use up the owner's.
+ * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, token, rate,
+ * concurrency and size are therefore checked before a body is read. Requests without the token have their own budget,
+ * and cannot use up the owner's.
  */
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
 import { isAskedByLoopbackName } from '../../live/node/control/loopback.ts';
-import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../platform/http/gated-server.ts';
-import type { Caller, GatingOptions, HttpRefusal } from '../../platform/http/gated-server.ts';
+import {
+  GatedServer,
+  bearerOf,
+  callerByToken,
+  challengeFor,
+  type Caller,
+  type GatingOptions,
+  type HttpRefusal,
+} from '../../platform/http/gated-server.ts';
 import { decodeText } from '../../scenario/load.ts';
 import { openApiOf } from './openapi.ts';
 import { OperationRefused, refusals } from './refused.ts';
-import { bodyBytesMax, pathOf } from './routes.ts';
-import type { Call, Json } from './routes.ts';
+import { bodyBytesMax, pathOf, type Call, type Json } from './routes.ts';
 
 interface Content {
   readonly type: string;
@@ -42,8 +49,9 @@ export interface ApiServer {
 export const apiLimits = { rate: { perSecond: 200, burst: 400 }, operationsAtOnce: 32, receiveMs: 30_000 } as const;
 
 const headers = {
-  'Content-Security-Policy': "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
-    + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
   'X-Content-Type-Options': 'nosniff',
   'Referrer-Policy': 'no-referrer',
   'Cross-Origin-Resource-Policy': 'same-origin',
@@ -54,7 +62,9 @@ const headers = {
 const json = (value: unknown): Content => ({ type: 'application/json', bytes: JSON.stringify(value) });
 
 function send(response: ServerResponse, status: number, { type, bytes }: Content): void {
-  response.writeHead(status, { ...headers, 'Content-Type': type, 'Content-Length': Buffer.byteLength(bytes) }).end(bytes);
+  response
+    .writeHead(status, { ...headers, 'Content-Type': type, 'Content-Length': Buffer.byteLength(bytes) })
+    .end(bytes);
 }
 
 const kindsOfCodes = { RATE_LIMITED: 'busy', QUOTA_EXCEEDED: 'declined', BACKPRESSURE: 'unavailable' } as const;
@@ -66,11 +76,16 @@ const refuse = (response: ServerResponse, { status, code, message }: HttpRefusal
 export async function serveApi(options: ApiOptions): Promise<ApiServer> {
   const api = new Api(options);
   const { rate, receiveMs } = apiLimits;
-  const { server } = new GatedServer({
-    limits: { perAddress: rate, perIdentity: rate, waitMs: 0, receiveMs, bodyBytes: bodyBytesMax }, refuse,
-    callerOf: (request) => api.callerOf(request), isJob: (request) => api.isJob(request),
-    answer: (request, response) => void api.answer(request, response),
-  }, options.gating);
+  const { server } = new GatedServer(
+    {
+      limits: { perAddress: rate, perIdentity: rate, waitMs: 0, receiveMs, bodyBytes: bodyBytesMax },
+      refuse,
+      callerOf: (request) => api.callerOf(request),
+      isJob: (request) => api.isJob(request),
+      answer: (request, response) => void api.answer(request, response),
+    },
+    options.gating,
+  );
   await once(server.listen(options.port, '127.0.0.1'), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return {
@@ -107,32 +122,50 @@ class Api {
     } catch (error) {
       if (gone.signal.aborted) return;
       if (!(error instanceof OperationRefused)) this.#options.failed(error);
-      const { kind, message } = error instanceof OperationRefused ? error : new OperationRefused('broken', "a bug: see the node's output");
+      const { kind, message } =
+        error instanceof OperationRefused ? error : new OperationRefused('broken', "a bug: see the node's output");
       if (kind === 'busy') response.setHeader('Retry-After', 1);
       if (kind === 'unauthorized') response.setHeader('WWW-Authenticate', challengeFor(bearerOf(request)));
       if (kind === 'wrongMethod') response.setHeader('Allow', 'POST');
-      send(response, refusals[kind][0], json({ error: kind, ...(kind === 'busy' && { code: 'RATE_LIMITED' }), message }));
+      send(
+        response,
+        refusals[kind][0],
+        json({ error: kind, ...(kind === 'busy' && { code: 'RATE_LIMITED' }), message }),
+      );
     }
   }
 
   async #route(request: IncomingMessage, gone: AbortSignal): Promise<Content> {
-    const { method, url = '/', headers: { host, origin } } = request;
+    const {
+      method,
+      url = '/',
+      headers: { host, origin },
+    } = request;
     const { operations, pageFiles, call } = this.#options;
-    if (!isAskedByLoopbackName(request)) throw new OperationRefused('misdirected', 'this server answers only at 127.0.0.1 and localhost');
-    if (origin !== undefined && origin !== `http://${host}`) throw new OperationRefused('forbidden', 'other origins may not use this node');
+    if (!isAskedByLoopbackName(request))
+      throw new OperationRefused('misdirected', 'this server answers only at 127.0.0.1 and localhost');
+    if (origin !== undefined && origin !== `http://${host}`)
+      throw new OperationRefused('forbidden', 'other origins may not use this node');
     const isOwner = this.callerOf(request) === 'owner';
     const [path = '', query] = url.split('?');
     if (method === 'GET' && (path === '/' || path.startsWith('/assets/'))) {
       const file = (await pageFiles()).get(path === '/' ? '/index.html' : path);
       if (file !== undefined) return file;
     }
-    if (!isOwner) throw new OperationRefused('unauthorized', "send the token from the node's control.json: Authorization: Bearer TOKEN");
+    if (!isOwner)
+      throw new OperationRefused(
+        'unauthorized',
+        "send the token from the node's control.json: Authorization: Bearer TOKEN",
+      );
     if (method === 'GET' && path === '/openapi.json') return json(openApiOf(operations));
     const operation = this.#routes.get(path);
     if (operation === undefined) throw new OperationRefused('unknown', 'no such operation: /openapi.json lists them');
-    if (method !== 'POST' && !(method === 'GET' && operation.readOnly)) throw new OperationRefused('wrongMethod', `use POST for ${path}`);
-    if (query !== undefined) throw new OperationRefused('invalid', 'operations take no query: POST the input as a JSON object');
-    if (this.#running >= apiLimits.operationsAtOnce) throw new OperationRefused('busy', 'too many operations at once: wait for one to end');
+    if (method !== 'POST' && !(method === 'GET' && operation.readOnly))
+      throw new OperationRefused('wrongMethod', `use POST for ${path}`);
+    if (query !== undefined)
+      throw new OperationRefused('invalid', 'operations take no query: POST the input as a JSON object');
+    if (this.#running >= apiLimits.operationsAtOnce)
+      throw new OperationRefused('busy', 'too many operations at once: wait for one to end');
     this.#running += 1;
     try {
       return json(await call(operation.name, await bodyOf(request), gone));

@@ -4,7 +4,10 @@ import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 /** A wait ends after this time, so that a client notices a dead connection. */
 const waitMs = 25_000;
 
-/** Reading must not wake the reader. The vault answers right after the input that asked, which has counted if it was no operation. */
+/**
+ * Reading must not wake the reader. The vault answers right after the input that asked, which has counted if it was no
+ * operation.
+ */
 const uncounted = new Set(['operation', 'vaultDone', 'vaultRefused']);
 
 export class Changes {

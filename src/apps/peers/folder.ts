@@ -8,8 +8,8 @@ import { lstatSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { syncFolder } from '../../live/node/storage/sync-folder.ts';
-import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { readSecret } from '../../live/service/secret-file.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import type { Json } from './routes.ts';
 
 export type Listen = { readonly host: string; readonly port: number };
@@ -20,9 +20,13 @@ const version = 1;
 
 export const settingsFile = (folder: string): string => join(folder, 'settings.json');
 const controlFile = (folder: string): string => join(folder, 'control.json');
-const isPort = (port: unknown): port is number => Number.isInteger(port) && (port as number) >= 0 && (port as number) <= 65_535;
+const isPort = (port: unknown): port is number =>
+  Number.isInteger(port) && (port as number) >= 0 && (port as number) <= 65_535;
 
-export function peerFolder(given: string | undefined, environment: Readonly<Record<string, string | undefined>>): string {
+export function peerFolder(
+  given: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): string {
   const { ORRERY_PEER: named, XDG_DATA_HOME: data } = environment;
   return resolve(given || named || join(data || join(homedir(), '.local', 'share'), 'orrery', 'peer'));
 }
@@ -30,18 +34,21 @@ export function peerFolder(given: string | undefined, environment: Readonly<Reco
 /** Damaged settings are refused and never replaced by defaults, because the node would then dial without its proxy. */
 export function readSettings(folder: string): Settings | undefined {
   const isListen = ({ host, port }: Json): boolean => typeof host === 'string' && host !== '' && isPort(port);
-  const isValid = ({ proxy, listen }: Json): boolean => (proxy === null || typeof proxy === 'string') && isListen(Object(listen));
+  const isValid = ({ proxy, listen }: Json): boolean =>
+    (proxy === null || typeof proxy === 'string') && isListen(Object(listen));
   return read<Settings>(settingsFile(folder), isValid, 'remove it, and start with --proxy if you use one');
 }
 
 export function readControl(folder: string): Control | undefined {
-  const isValid = ({ port, token }: Json): boolean => isPort(port) && typeof token === 'string' && /^[\da-f]{64}$/u.test(token);
+  const isValid = ({ port, token }: Json): boolean =>
+    isPort(port) && typeof token === 'string' && /^[\da-f]{64}$/u.test(token);
   return read<Control>(controlFile(folder), isValid, 'restart the peer');
 }
 
 export const writeSettings = (folder: string, settings: Settings): void => write(settingsFile(folder), settings);
 export const writeControl = (folder: string, control: Control): void => write(controlFile(folder), control);
-export const removeControl = (folder: string): void => orRefuse('write to', folder, () => rmSync(controlFile(folder), { force: true }));
+export const removeControl = (folder: string): void =>
+  orRefuse('write to', folder, () => rmSync(controlFile(folder), { force: true }));
 
 function read<Content>(file: string, isValid: (content: Json) => boolean, advice: string): Content | undefined {
   if (orRefuse('read', file, () => lstatSync(file, { throwIfNoEntry: false })) === undefined) return undefined;
@@ -53,8 +60,10 @@ function read<Content>(file: string, isValid: (content: Json) => boolean, advice
   } catch {
     throw new FolderRefused(`${file} is not JSON in UTF-8: ${advice}`, file); // The parser's message would quote the file.
   }
-  if (Number(content['version']) > version) throw new FolderRefused(`${file} was written by a later version: upgrade Orrery`, file);
-  if (content['version'] !== version || !isValid(content)) throw new FolderRefused(`${file} is damaged: ${advice}`, file);
+  if (Number(content['version']) > version)
+    throw new FolderRefused(`${file} was written by a later version: upgrade Orrery`, file);
+  if (content['version'] !== version || !isValid(content))
+    throw new FolderRefused(`${file} is damaged: ${advice}`, file);
   return content as Content;
 }
 
@@ -63,7 +72,11 @@ function write(file: string, content: Json): void {
   const unfinished = `${file}.unfinished`;
   orRefuse('write', file, () => {
     rmSync(unfinished, { force: true });
-    writeFileSync(unfinished, `${JSON.stringify({ version, ...content }, null, 2)}\n`, { mode: 0o600, flag: 'wx', flush: true });
+    writeFileSync(unfinished, `${JSON.stringify({ version, ...content }, null, 2)}\n`, {
+      mode: 0o600,
+      flag: 'wx',
+      flush: true,
+    });
     renameSync(unfinished, file);
     syncFolder(dirname(file));
   });

@@ -8,7 +8,10 @@ export const invitationText = ({ address, key }: Invitation): string => `${addre
 
 /** Accepts the label that `peer start` prints, and the quotes, brackets and line breaks that mail programs add. */
 export function parseInvitation(text: string): Invitation {
-  const [address = '', ...rest] = text.replaceAll(/\s/gu, '').replaceAll(/^(?:invitation[=:])?['"`<“‘]*|['"`>”’.,]{1,4}$/gu, '').split('#');
+  const [address = '', ...rest] = text
+    .replaceAll(/\s/gu, '')
+    .replaceAll(/^(?:invitation[=:])?['"`<“‘]*|['"`>”’.,]{1,4}$/gu, '')
+    .split('#');
   const key = rest.join('#').toLowerCase();
   const url = URL.parse(address);
   if (url === null || url.protocol !== 'ws:' || url.username + url.password !== '') {
@@ -21,5 +24,9 @@ export function parseInvitation(text: string): Invitation {
 /** The host under which others reach a listener. For all interfaces, that is the first IPv4 address beyond loopback. */
 export function reachableHost(host: string, interfaces: typeof networkInterfaces = networkInterfaces): string {
   if (host !== '0.0.0.0' && host !== '::') return host.includes(':') ? `[${host}]` : host;
-  return Object.values(interfaces()).flat().find((one) => one?.family === 'IPv4' && !one.internal)?.address ?? '127.0.0.1';
+  return (
+    Object.values(interfaces())
+      .flat()
+      .find((one) => one?.family === 'IPv4' && !one.internal)?.address ?? '127.0.0.1'
+  );
 }

@@ -1,4 +1,6 @@
-/** Runs the role `peer` on a live node. When the journal of one life is full, the next life begins, on the same port. */
+/**
+ * Runs the role `peer` on a live node. When the journal of one life is full, the next life begins, on the same port.
+ */
 import { peers } from '../../actors/peers/system.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -7,23 +9,20 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
-import { LiveNode } from '../../live/node/host/live-node.ts';
-import type { LiveNodeOptions } from '../../live/node/host/live-node.ts';
+import { LiveNode, type LiveNodeOptions } from '../../live/node/host/live-node.ts';
 import { unconducted } from '../../live/node/host/orders.ts';
-import { isOnion } from '../../live/node/proxy/proxy.ts';
-import type { Proxy } from '../../live/node/proxy/proxy.ts';
-import { withoutJournal } from '../../live/node/storage/node-folder.ts';
-import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
+import { isOnion, type Proxy } from '../../live/node/proxy/proxy.ts';
+import { withoutJournal, type NodeFolder } from '../../live/node/storage/node-folder.ts';
 import type { TransportEvents } from '../../live/node/transport/transport.ts';
 import type { WebSocketTransport } from '../../live/node/websocket/transport.ts';
+import { JournalLimit } from '../../live/service/journal-limit.ts';
+import { wallClock } from '../../live/service/live-network.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
-import { JournalLimit } from '../../live/service/journal-limit.ts';
-import { wallClock } from '../../live/service/live-network.ts';
 import type { Listen } from './folder.ts';
 import { reachableHost } from './invitation.ts';
 import { refusalFor } from './reasons.ts';
@@ -56,14 +55,20 @@ const forwarded = (target: () => TransportEvents | undefined): TransportEvents =
 
 type Configured = Pick<LiveNodeOptions, 'specification' | 'tasks' | 'environment'>;
 
-const scenarioText = 'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\nexpect: [sometimes: session-opened]\n';
+const scenarioText =
+  'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\nexpect: [sometimes: session-opened]\n';
 
 /** The deadline of a handshake includes the dial, for which a proxy has 30 s and the peer 10 s more. */
 const behindProxy = ['sessions.limits.timeout=50s'];
 
 /** The role gets its defaults in the same way as in a simulation: from a scenario, which has this one node. */
 async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean): Promise<Configured> {
-  const loaded = await loadScenario({ file: 'peer.yaml', text: scenarioText, overrides: hasProxy ? behindProxy : [], systems: [peers] });
+  const loaded = await loadScenario({
+    file: 'peer.yaml',
+    text: scenarioText,
+    overrides: hasProxy ? behindProxy : [],
+    systems: [peers],
+  });
   assert(loaded.kind === 'loaded', () => `the scenario of a live peer is refused: ${JSON.stringify(loaded)}`);
   const { scenario, registry } = loaded;
   const sections = prepareSections(scenario, registry, { files: new Map(), gunzip: gunzipData }, blobs);
@@ -115,8 +120,8 @@ export class Lives {
   }
 
   /**
-   * Whether the role tells the peers that it dials where to call back. Through a proxy, an IP address would reveal the node. On a
-   * direct connection, an onion address would reveal where its service runs.
+   * Whether the role tells the peers that it dials where to call back. Through a proxy, an IP address would reveal the
+   * node. On a direct connection, an onion address would reveal where its service runs.
    */
   get #advertises(): boolean {
     return (this.#proxy !== undefined) === isOnion(new URL(this.address).hostname);
@@ -134,13 +139,19 @@ export class Lives {
   }
 
   /** Fields of bytes travel to and from the actor as blobs. */
-  async operate(name: string, input: ValueMap, privateFields: readonly string[], signal: AbortSignal): Promise<ValueMap> {
+  async operate(
+    name: string,
+    input: ValueMap,
+    privateFields: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ValueMap> {
     const blobs = this.#blobs;
     const stored = (value: Value): Value => (value instanceof Uint8Array ? blobs.put(value) : value);
     const asked = this.#node.then((node) => node.operate(name, mapFields(input, stored), privateFields, signal));
     this.#underWay.add(asked);
     const outcome = await asked.finally(() => this.#underWay.delete(asked));
-    if ('result' in outcome) return mapFields(outcome.result as ValueMap, (value) => (isBlobRef(value) ? blobs.get(value) : value));
+    if ('result' in outcome)
+      return mapFields(outcome.result as ValueMap, (value) => (isBlobRef(value) ? blobs.get(value) : value));
     throw refusalFor(outcome.declined);
   }
 
@@ -150,13 +161,23 @@ export class Lives {
     if (this.#pinned.push(entry.command) === 1) setImmediate(() => this.#pinned.splice(0));
   }
 
-  /** The transport starts first, because the role's configuration names its port. No event can come before the node has started. */
+  /**
+   * The transport starts first, because the role's configuration names its port. No event can come before the node has
+   * started.
+   */
   async #begin(): Promise<LiveNode> {
     const hasProxy = this.#proxy !== undefined;
-    const { specification: { role, config, ...rest }, ...configured } = await configure(this.#options.folder, this.#blobs, hasProxy);
+    const {
+      specification: { role, config, ...rest },
+      ...configured
+    } = await configure(this.#options.folder, this.#blobs, hasProxy);
     let events: TransportEvents | undefined;
     const wire = await startWire({
-      listen: this.#listen, events: forwarded(() => events), blobs: this.#blobs, protocols: role.protocols, log: this.#options.log,
+      listen: this.#listen,
+      events: forwarded(() => events),
+      blobs: this.#blobs,
+      protocols: role.protocols,
+      log: this.#options.log,
     });
     wire.setProxy(this.#proxy); // Before the actor's first step, and so before its first dial.
     this.#wire = wire;
@@ -181,11 +202,18 @@ export class Lives {
     const { folder, journalBytesMax, wrote, failed } = this.#options;
     const blobs = this.#blobs;
     return new LiveNode({
-      ...configured, blobs, folder: journalBytesMax > 0 ? folder : withoutJournal(folder),
-      pinned: this.#pinned, runner: cachedRunners(this.#pool)(blobs), sha256: sha256Node, root: seedKey(1, 0),
+      ...configured,
+      blobs,
+      folder: journalBytesMax > 0 ? folder : withoutJournal(folder),
+      pinned: this.#pinned,
+      runner: cachedRunners(this.#pool)(blobs),
+      sha256: sha256Node,
+      root: seedKey(1, 0),
       // There is no roster whose signatures could be checked. Sessions authenticate the messages.
       signer: { sign: (_, bytes) => ed25519Node.signerOf(folder.secret).sign(bytes), verify: () => false },
-      now: wallClock(), code: codeId(), standing: unconducted,
+      now: wallClock(),
+      code: codeId(),
+      standing: unconducted,
       dice: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 11n),
       watcher: {
         wrote: (entry) => {
@@ -196,7 +224,8 @@ export class Lives {
         settled: () => {},
       },
       report: (said) => {
-        if (said.kind === 'ended' && said.how === 'crashed') failed(new OperationRefused('broken', `the peer crashed: ${said.words}`));
+        if (said.kind === 'ended' && said.how === 'crashed')
+          failed(new OperationRefused('broken', `the peer crashed: ${said.words}`));
       },
       startTransport,
     });
@@ -205,7 +234,9 @@ export class Lives {
   /** Operations under way end in the old life, and later ones wait for the new one. */
   #renew(): void {
     if (this.#isClosed) return;
-    this.#node = Promise.all([this.#node, Promise.allSettled(this.#underWay)]).then(([node]) => node.stop()).then(() => this.#begin());
+    this.#node = Promise.all([this.#node, Promise.allSettled(this.#underWay)])
+      .then(([node]) => node.stop())
+      .then(() => this.#begin());
     this.#node.catch(this.#options.failed);
   }
 

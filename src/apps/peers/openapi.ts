@@ -4,11 +4,11 @@ import type { OperationDefinition } from '../../actors/peers/part.ts';
 import { refusalStatuses } from '../../kernel/admission.ts';
 import { opened } from '../../live/node/control/json-schemas.ts';
 import { refusals } from './refused.ts';
-import { pathOf } from './routes.ts';
-import type { Json } from './routes.ts';
+import { pathOf, type Json } from './routes.ts';
 
 const refusal = Schema.Struct({
-  error: Schema.Literals(Object.keys(refusals)), message: Schema.String,
+  error: Schema.Literals(Object.keys(refusals)),
+  message: Schema.String,
   code: Schema.optionalKey(Schema.Literals(Object.keys(refusalStatuses))),
 });
 
@@ -22,9 +22,14 @@ export function openApiOf(operations: readonly OperationDefinition[]): Json {
     return { 'application/json': { schema } };
   };
   const kinds = Object.entries(refusals);
-  const errors = Object.fromEntries(kinds.map(([kind, [status]]) => [status, { $ref: `#/components/responses/${kind}` }]));
+  const errors = Object.fromEntries(
+    kinds.map(([kind, [status]]) => [status, { $ref: `#/components/responses/${kind}` }]),
+  );
   const paths = operations.map(({ name, about, input, result, readOnly }) => {
-    const common = { summary: about, responses: { 200: { description: 'The result', content: contentOf(result) }, ...errors } };
+    const common = {
+      summary: about,
+      responses: { 200: { description: 'The result', content: contentOf(result) }, ...errors },
+    };
     const post = { operationId: name, ...common, requestBody: { content: contentOf(input, true) } };
     return [pathOf(name), readOnly === true && Schema.is(input)({}) ? { post, get: common } : { post }];
   });
@@ -35,7 +40,9 @@ export function openApiOf(operations: readonly OperationDefinition[]): Json {
     paths: Object.fromEntries(paths),
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
-      responses: Object.fromEntries(kinds.map(([kind, [, description]]) => [kind, { description, content: contentOf(refusal) }])),
+      responses: Object.fromEntries(
+        kinds.map(([kind, [, description]]) => [kind, { description, content: contentOf(refusal) }]),
+      ),
       schemas,
     },
   };

@@ -9,9 +9,13 @@ import { described } from '../../protocols/quantities.ts';
 
 const shortText = Schema.String.check(Schema.isMaxLength(2_048));
 const textOrNull = Schema.NullOr(Schema.String);
-const after = (about: string): OperationDefinition['input'] => Schema.Struct({ after: described(Schema.optionalKey(CountSchema), about) });
+const after = (about: string): OperationDefinition['input'] =>
+  Schema.Struct({ after: described(Schema.optionalKey(CountSchema), about) });
 const chat = (chatReceive.result.fields['chats'] as Schema.$Array<OperationDefinition['result']>).value;
-const invitation = described(Schema.optionalKey(shortText), 'The invitation of the peer, instead of its address and key.');
+const invitation = described(
+  Schema.optionalKey(shortText),
+  'The invitation of the peer, instead of its address and key.',
+);
 
 const proxyState = Schema.Struct({
   url: described(textOrNull, 'The proxy, without user name and password.'),
@@ -22,12 +26,15 @@ const proxyState = Schema.Struct({
 
 /** The role takes and gives a file as a reference to a blob, and the owner as bytes. */
 function withFiles({ fields }: OperationDefinition['input']): Schema.Struct.Fields {
-  return Object.fromEntries(Object.entries(fields).map(([name, field]) => {
-    const { ast } = field;
-    if (!AST.isObjects(ast) || !ast.propertySignatures.some((property) => property.name === 'blob')) return [name, field];
-    const about = String(ast.context?.annotations?.description ?? ast.annotations?.['description'] ?? 'A file.');
-    return [name, described(AST.isOptional(ast) ? Schema.optionalKey(Schema.Uint8Array) : Schema.Uint8Array, about)];
-  }));
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, field]) => {
+      const { ast } = field;
+      if (!AST.isObjects(ast) || !ast.propertySignatures.some((property) => property.name === 'blob'))
+        return [name, field];
+      const about = String(ast.context?.annotations?.description ?? ast.annotations?.['description'] ?? 'A file.');
+      return [name, described(AST.isOptional(ast) ? Schema.optionalKey(Schema.Uint8Array) : Schema.Uint8Array, about)];
+    }),
+  );
 }
 
 export const operations: readonly OperationDefinition[] = [
@@ -40,14 +47,27 @@ export const operations: readonly OperationDefinition[] = [
     name: 'node.status',
     about: 'Shows the invitation and the fingerprint of this node, and a version that changes with its state.',
     input: after('Waits up to 25 s for another version than this one.'),
-    result: Schema.Struct({ invitation: Schema.String, key: Schema.String, fingerprint: Schema.String, version: CountSchema }),
+    result: Schema.Struct({
+      invitation: Schema.String,
+      key: Schema.String,
+      fingerprint: Schema.String,
+      version: CountSchema,
+    }),
     readOnly: true,
   },
-  { name: 'proxy.get', about: 'Shows the proxy and its failures.', input: Schema.Struct({}), result: proxyState, readOnly: true },
+  {
+    name: 'proxy.get',
+    about: 'Shows the proxy and its failures.',
+    input: Schema.Struct({}),
+    result: proxyState,
+    readOnly: true,
+  },
   {
     name: 'proxy.set',
     about: 'Sets the proxy of all dials, also after a restart, and closes the connections that were dialled otherwise.',
-    input: Schema.Struct({ url: described(Schema.NullOr(shortText), 'socks5://[USER:PASSWORD@]HOST:PORT, or null for no proxy.') }),
+    input: Schema.Struct({
+      url: described(Schema.NullOr(shortText), 'socks5://[USER:PASSWORD@]HOST:PORT, or null for no proxy.'),
+    }),
     result: proxyState,
     privateFields: ['url'],
   },
@@ -57,9 +77,15 @@ export const operations: readonly OperationDefinition[] = [
     input: after('The last line that you have.'),
     result: Schema.Struct({
       chats: Schema.Array(Schema.Struct({ ...chat.fields, firstLine: CountSchema })),
-      lines: Schema.Array(Schema.Struct({
-        line: CountSchema, chat: Schema.String, from: textOrNull, number: CountSchema, text: Schema.String,
-      })),
+      lines: Schema.Array(
+        Schema.Struct({
+          line: CountSchema,
+          chat: Schema.String,
+          from: textOrNull,
+          number: CountSchema,
+          text: Schema.String,
+        }),
+      ),
     }),
   },
 ];

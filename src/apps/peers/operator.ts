@@ -14,8 +14,7 @@ import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
 import type { Call, Json } from './routes.ts';
 import { Transcript } from './transcript.ts';
-import { shortName } from './views.ts';
-import type { Chat, Line, NodeStatus, PeerList } from './views.ts';
+import { shortName, type Chat, type Line, type NodeStatus, type PeerList } from './views.ts';
 
 export interface OperatorParts {
   readonly lives: Lives;
@@ -24,7 +23,10 @@ export interface OperatorParts {
   readonly setProxy: (url: string | null) => Promise<void>;
 }
 
-type Received<Text> = Readonly<{ chats: readonly Chat[]; messages: readonly (Omit<Line, 'line' | 'text'> & { text: Text })[] }>;
+type Received<Text> = Readonly<{
+  chats: readonly Chat[];
+  messages: readonly (Omit<Line, 'line' | 'text'> & { text: Text })[];
+}>;
 
 const operationMs = 120_000;
 
@@ -34,7 +36,11 @@ const receivesMax = 4;
 /** They change nothing that another client sees. */
 const quiet = new Set(['chat.receive', 'chat.history']);
 
-const definitionOf = (name: string): OperationDefinition => present(operations.find((one) => one.name === name), `the operation ${name}`);
+const definitionOf = (name: string): OperationDefinition =>
+  present(
+    operations.find((one) => one.name === name),
+    `the operation ${name}`,
+  );
 
 export class Operator {
   readonly #parts: OperatorParts;
@@ -49,7 +55,8 @@ export class Operator {
     const definition = definitionOf(name);
     const result = await this.#run(name, await this.#withFullNames(decodedInput(definition, input)), signal);
     if (definition.readOnly !== true && !quiet.has(name)) this.#parts.changes.note();
-    const asJson = (value: unknown): unknown => (value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value);
+    const asJson = (value: unknown): unknown =>
+      value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value;
     return Object.fromEntries(Object.entries(result).map(([field, value]) => [field, asJson(value)])) as never;
   };
 
@@ -120,18 +127,21 @@ export class Operator {
   /** A mistyped key must not stay as a contact, where it would also hold the name. */
   async #exchangeKeys(input: ValueMap, signal: AbortSignal | undefined): Promise<object> {
     const key = input['key'] as string | undefined;
-    const isNew = key !== undefined && (await this.#ask<PeerList>('peers.list', {})).peers.every((one) => one.key !== key);
+    const isNew =
+      key !== undefined && (await this.#ask<PeerList>('peers.list', {})).peers.every((one) => one.key !== key);
     try {
       return await this.#ask('keyExchange.start', input, signal);
     } catch (error) {
-      if (isNew && error instanceof OperationRefused && error.reason === 'wrongKey') await this.#ask('peers.remove', { peer: key });
+      if (isNew && error instanceof OperationRefused && error.reason === 'wrongKey')
+        await this.#ask('peers.remove', { peer: key });
       throw error;
     }
   }
 
   #withoutInvitation({ invitation, ...input }: ValueMap): ValueMap {
     if (invitation === undefined) return input;
-    if ('key' in input || 'address' in input) throw new OperationRefused('invalid', 'give either an invitation, or an address and a key');
+    if ('key' in input || 'address' in input)
+      throw new OperationRefused('invalid', 'give either an invitation, or an address and a key');
     return { ...input, ...parseInvitation(invitation as string) };
   }
 
@@ -145,7 +155,9 @@ export class Operator {
     const { chats, messages: raw } = await this.#ask<Received<Uint8Array | null>>('chat.receive', input);
     const messages = raw.map((message) => ({ ...message, text: Buffer.from(message.text ?? []).toString() }));
     for (const message of messages) this.#transcript.add(message);
-    this.#transcript.update(input['chat'] === undefined ? chats : (await this.#ask<Received<never>>('chat.receive', { after: 0 })).chats);
+    this.#transcript.update(
+      input['chat'] === undefined ? chats : (await this.#ask<Received<never>>('chat.receive', { after: 0 })).chats,
+    );
     return { chats, messages };
   }
 
@@ -176,7 +188,10 @@ function decodedInput({ input: schema, privateFields = [] }: OperationDefinition
   const fields = Object.keys(schema.fields);
   const unknown = Object.keys(input).find((field) => !fields.includes(field));
   if (unknown !== undefined) {
-    throw new OperationRefused('invalid', `unknown field "${truncated(unknown, 40)}": this operation takes ${fields.join(', ') || 'none'}`);
+    throw new OperationRefused(
+      'invalid',
+      `unknown field "${truncated(unknown, 40)}": this operation takes ${fields.join(', ') || 'none'}`,
+    );
   }
   const decoded = decodeStrictly(Schema.toCodecJson(schema) as unknown as LooseSchema, input);
   if (decoded.kind === 'decoded') return decoded.value as ValueMap;

@@ -1,21 +1,17 @@
 /** Starts a live peer from its folder, with its HTTP API and its page. */
 import { randomBytes } from 'node:crypto';
-import { InvalidProxy, parseProxy } from '../../live/node/proxy/proxy.ts';
-import type { Proxy } from '../../live/node/proxy/proxy.ts';
+import { InvalidProxy, parseProxy, type Proxy } from '../../live/node/proxy/proxy.ts';
 import { openNodeFolder } from '../../live/node/storage/open-node-folder.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import type { HttpSettings } from '../../platform/http/limits.ts';
 import { listenWords } from '../../platform/system-words.ts';
-import { serveApi } from './api-server.ts';
-import type { ApiOptions } from './api-server.ts';
+import { serveApi, type ApiOptions } from './api-server.ts';
 import { Changes } from './changes.ts';
-import { pageAddress } from './client.ts';
-import type { PeerClient } from './client.ts';
-import { readSettings, removeControl, settingsFile, writeControl, writeSettings } from './folder.ts';
-import type { Listen } from './folder.ts';
+import { pageAddress, type PeerClient } from './client.ts';
+import { readSettings, removeControl, settingsFile, writeControl, writeSettings, type Listen } from './folder.ts';
 import { Lives } from './lives.ts';
-import { Operator } from './operator.ts';
 import { operations } from './operations.ts';
+import { Operator } from './operator.ts';
 import { OperationRefused } from './refused.ts';
 
 /** `listen` and `proxy` are stored, and hold for later starts. */
@@ -37,14 +33,19 @@ export interface ServedPeer extends PeerClient {
   readonly close: () => Promise<void>;
 }
 
-const refuseListening = ({ host, port }: Listen, flag: string) => (error: NodeJS.ErrnoException): never => {
-  const words = listenWords[error.code ?? ''];
-  if (words === undefined) throw error;
-  throw new OperationRefused('invalid', `cannot listen on port ${port} of ${host}: ${words}; choose another with ${flag}`);
-};
+const refuseListening =
+  ({ host, port }: Listen, flag: string) =>
+  (error: NodeJS.ErrnoException): never => {
+    const words = listenWords[error.code ?? ''];
+    if (words === undefined) throw error;
+    throw new OperationRefused(
+      'invalid',
+      `cannot listen on port ${port} of ${host}: ${words}; choose another with ${flag}`,
+    );
+  };
 
 const refusalOf = (error: unknown): unknown =>
-  (error instanceof NodeFolderRefused ? new OperationRefused('invalid', error.message) : error);
+  error instanceof NodeFolderRefused ? new OperationRefused('invalid', error.message) : error;
 
 function proxyOf(url: string | null, source: string): Proxy | undefined {
   try {
@@ -68,7 +69,10 @@ export async function servePeer(options: PeerOptions): Promise<ServedPeer> {
   }
 }
 
-async function open(options: PeerOptions, atClose: (closer: () => unknown) => void): Promise<Omit<ServedPeer, 'close'>> {
+async function open(
+  options: PeerOptions,
+  atClose: (closer: () => unknown) => void,
+): Promise<Omit<ServedPeer, 'close'>> {
   const { folder: path, controlPort = 0, journalBytesMax, announce, pageFiles, log } = options;
   const folder = openNodeFolder(path);
   atClose(() => folder.close());
@@ -82,13 +86,21 @@ async function open(options: PeerOptions, atClose: (closer: () => unknown) => vo
   failure.catch(() => {}); // The caller may begin to wait only later.
   const failed = (error: unknown): void => reject(refusalOf(error));
   const lives = new Lives({
-    folder, listen: wanted, announce, proxy, journalBytesMax, log, failed, wrote: (entry) => changes.wrote(entry),
+    folder,
+    listen: wanted,
+    announce,
+    proxy,
+    journalBytesMax,
+    log,
+    failed,
+    wrote: (entry) => changes.wrote(entry),
   });
   atClose(() => lives.close());
   const listen = await lives.listening().catch(refuseListening(wanted, '--listen'));
   writeSettings(path, { proxy: url, listen });
   const { call } = new Operator({
-    lives, changes,
+    lives,
+    changes,
     setProxy: (next) => {
       const parsed = proxyOf(next, 'url');
       writeSettings(path, { proxy: next, listen });
@@ -98,7 +110,12 @@ async function open(options: PeerOptions, atClose: (closer: () => unknown) => vo
   await Promise.race([failure, call('node.status')]);
   const token = randomBytes(32).toString('hex');
   const { port, close } = await serveApi({
-    port: controlPort, token, operations, call, pageFiles, gating: { settings: options.httpLimits, log },
+    port: controlPort,
+    token,
+    operations,
+    call,
+    pageFiles,
+    gating: { settings: options.httpLimits, log },
     failed: (error) => log(`internal error: ${(error as Error).stack}`),
   }).catch(refuseListening({ host: '127.0.0.1', port: controlPort }, '--control-port'));
   atClose(close);

@@ -1,6 +1,6 @@
 /**
- * The latest messages of each chat, in memory only. The role hands out a message once, and keeps no sent ones; the transcript lets
- * several pages and terminals show the same conversation.
+ * The latest messages of each chat, in memory only. The role hands out a message once, and keeps no sent ones; the
+ * transcript lets several pages and terminals show the same conversation.
  */
 import type { Chat, History, Line } from './views.ts';
 
@@ -16,10 +16,15 @@ export class Transcript {
     // `chat.receive` with `after` shows a message again.
     if (lines.some((line) => line.from === from && line.number === number)) return;
     this.#count += 1;
-    this.#lines.set(chat, [...lines, { line: this.#count, chat, from, number, text }].slice(-transcriptLimits.linesPerChat));
+    this.#lines.set(
+      chat,
+      [...lines, { line: this.#count, chat, from, number, text }].slice(-transcriptLimits.linesPerChat),
+    );
   }
 
-  /** Takes the role's list of all chats. One that the other end closed stays readable until the owner closes it, too. */
+  /**
+   * Takes the role's list of all chats. One that the other end closed stays readable until the owner closes it, too.
+   */
   update(chats: readonly Chat[]): void {
     for (const chat of chats) this.#chats.set(chat.chat, chat);
     const ended = [...this.#chats.values()].filter(({ chat }) => !chats.some((one) => one.chat === chat));
@@ -38,7 +43,10 @@ export class Transcript {
     const firstLine = (chat: string): number => this.#lines.get(chat)?.[0]?.line ?? this.#count + 1;
     return {
       chats: [...this.#chats.values()].map((chat) => ({ ...chat, firstLine: firstLine(chat.chat) })),
-      lines: [...this.#lines.values()].flat().filter(({ line }) => line > known).sort((a, b) => a.line - b.line),
+      lines: [...this.#lines.values()]
+        .flat()
+        .filter(({ line }) => line > known)
+        .sort((a, b) => a.line - b.line),
     };
   }
 }

@@ -1,4 +1,7 @@
-/** The results that the page and the terminal show, and the words that both use. It imports only types, so a browser can load it. */
+/**
+ * The results that the page and the terminal show, and the words that both use. It imports only types, so a browser can
+ * load it.
+ */
 import type { Encryption } from '../../protocols/peers/sessions/contacts.ts';
 
 export type { Encryption };
@@ -10,7 +13,12 @@ export type PeerList = Readonly<{
   key: string;
   fingerprint: string;
   peers: readonly Readonly<{
-    name: string; key: string; fingerprint: string; status: string; handshake: string | null; introduced: boolean;
+    name: string;
+    key: string;
+    fingerprint: string;
+    status: string;
+    handshake: string | null;
+    introduced: boolean;
   }>[];
   requests: readonly Readonly<{ key: string; fingerprint: string }>[];
   refused: Readonly<Record<string, number>>;
@@ -24,7 +32,10 @@ export type Chat = Readonly<{
   members: readonly Readonly<{ peer: string; fingerprint: string; state: string; acknowledged: number }>[];
 }>;
 
-/** `line` counts the messages of all chats, and `number` those of one sender in one chat. `from` is null for the node's own. */
+/**
+ * `line` counts the messages of all chats, and `number` those of one sender in one chat. `from` is null for the node's
+ * own.
+ */
 export type Line = Readonly<{ line: number; chat: string; from: string | null; number: number; text: string }>;
 export type History = Readonly<{ chats: readonly (Chat & Readonly<{ firstLine: number }>)[]; lines: readonly Line[] }>;
 
@@ -56,7 +67,9 @@ export const handshakeWords: Readonly<Record<Encryption['handshake'], string>> =
   compatible: 'The compatible handshake does not stop a man in the middle.',
 };
 
-/** A peer without a name goes by its fingerprint. 64 bits of it are too many for another peer to imitate by trying keys. */
+/**
+ * A peer without a name goes by its fingerprint. 64 bits of it are too many for another peer to imitate by trying keys.
+ */
 export function shortName(peer: string): string {
   return /^[\da-f]{32,}$/u.test(peer) ? peer.slice(0, 16) : peer;
 }

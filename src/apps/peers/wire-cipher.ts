@@ -1,22 +1,28 @@
 /**
- * The session cipher `compatible` on live nodes: it translates messages to and from the JSON of the go-p2p network, around the
- * encryption that all worlds share. A message that has no type there travels whole, under the type `orrery`.
+ * The session cipher `compatible` on live nodes: it translates messages to and from the JSON of the go-p2p network,
+ * around the encryption that all worlds share. A message that has no type there travels whole, under the type `orrery`.
  */
-import { ActRefused } from '../../crypto/acts.ts';
-import type { SessionCipher } from '../../crypto/acts.ts';
+import { ActRefused, type SessionCipher } from '../../crypto/acts.ts';
 import { decodeMessage } from '../../host/frames.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { limits } from '../../kernel/limits.ts';
-import { compatibleCipher } from '../../protocols/peers/handshake/compatible.ts';
-import type { CompatibleSession } from '../../protocols/peers/handshake/compatible.ts';
+import { compatibleCipher, type CompatibleSession } from '../../protocols/peers/handshake/compatible.ts';
 import { idOf } from '../../protocols/peers/handshake/identity.ts';
 import { errorCodes, lineOf, logLinesMax, minersMax, ownMiner } from '../../protocols/peers/requests/messages.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
-import { base64, bytesOf, countOf, objectOf, parseObject, reasonOf, textOf, zeroTime } from './wire-json.ts';
-import type { JsonObject } from './wire-json.ts';
+import {
+  base64,
+  bytesOf,
+  countOf,
+  objectOf,
+  parseObject,
+  reasonOf,
+  textOf,
+  zeroTime,
+  type JsonObject,
+} from './wire-json.ts';
 
 /** A request of this node: its UUID on the wire, and the role's id for it. */
 type Asked = { readonly uuid: string; readonly id: string; readonly kind: string };
@@ -50,10 +56,13 @@ const codeOf = (value: unknown, codes: Readonly<Record<string, number>>): number
   Object.values(codes).find((code) => code === value);
 const readNumber = ({ sentAt }: JsonObject): ValueMap => ({ number: countOf(sentAt) });
 const readMiner = (name: unknown): ValueMap => (textOf(name) === '' ? {} : { miner: lineOf(textOf(name)) });
-const writeMiner = ({ miner }: Message, session: JsonSession): JsonObject =>
-  ({ minerName: miner ?? session.miner ?? ownMiner });
+const writeMiner = ({ miner }: Message, session: JsonSession): JsonObject => ({
+  minerName: miner ?? session.miner ?? ownMiner,
+});
 const namesOf = (miners: unknown): string[] =>
-  listOf(miners).slice(0, minersMax).map((miner) => lineOf(textOf(objectOf(miner)['name'])));
+  listOf(miners)
+    .slice(0, minersMax)
+    .map((miner) => lineOf(textOf(objectOf(miner)['name'])));
 
 /** Later versions of go-p2p number their errors from 0. */
 const laterErrors = ['unknown', 'notFound', 'failed', 'failed', 'failed', 'invalid', 'unauthorized'] as const;
@@ -64,15 +73,28 @@ const translations: readonly Translation[] = [
   { kind: 'SessionPing', type: 'ping', write: ({ number }) => ({ sentAt: number }), read: readNumber },
   { kind: 'SessionPong', type: 'pong', write: ({ number }) => ({ sentAt: number, receivedAt: 0 }), read: readNumber },
   {
-    kind: 'SessionClosed', type: 'disconnect',
+    kind: 'SessionClosed',
+    type: 'disconnect',
     write: ({ code, reason }) => ({ code, reason }),
-    read: ({ code, reason }) => ({ code: codeOf(code, closeCodes) ?? closeCodes.normal, reason: reasonOf(reason, 'closed') }),
+    read: ({ code, reason }) => ({
+      code: codeOf(code, closeCodes) ?? closeCodes.normal,
+      reason: reasonOf(reason, 'closed'),
+    }),
   },
   { kind: 'GetStats', type: 'get_stats', is: 'request', write: () => ({}), read: () => ({}) },
   {
-    kind: 'Stats', type: 'stats', is: 'reply',
+    kind: 'Stats',
+    type: 'stats',
+    is: 'reply',
     write({ uptimeSeconds: uptime, state, rounds, samples, loss }, { ownKey }) {
-      const miner = { name: ownMiner, type: ownMiner, running: state === 'started', hashrate: 0, shares: rounds, uptime };
+      const miner = {
+        name: ownMiner,
+        type: ownMiner,
+        running: state === 'started',
+        hashrate: 0,
+        shares: rounds,
+        uptime,
+      };
       const nodeId = idOf(ownKey);
       const miners = state === 'stopped' ? [] : [miner];
       return { nodeId, nodeName: nodeId, miners, uptime, state, rounds, samples, loss };
@@ -80,35 +102,53 @@ const translations: readonly Translation[] = [
     read: ({ miners, uptime, state, rounds, samples, loss }) => ({
       ...(state === undefined && { miners: namesOf(miners) }),
       state: textOf(state) || (listOf(miners).length > 0 ? 'started' : 'stopped'),
-      uptimeSeconds: countOf(uptime), rounds: countOf(rounds), samples: countOf(samples),
-      loss: Number.isFinite(loss) ? loss as number : null,
+      uptimeSeconds: countOf(uptime),
+      rounds: countOf(rounds),
+      samples: countOf(samples),
+      loss: Number.isFinite(loss) ? (loss as number) : null,
     }),
   },
   {
-    kind: 'GetLogs', type: 'get_logs', is: 'request',
+    kind: 'GetLogs',
+    type: 'get_logs',
+    is: 'request',
     write: (message, session) => ({ ...writeMiner(message, session), lines: message['lines'] }),
-    read: ({ minerName, lines }) =>
-      ({ ...readMiner(minerName), lines: Math.min(countOf(lines) || logLinesMax, logLinesMax) }),
+    read: ({ minerName, lines }) => ({
+      ...readMiner(minerName),
+      lines: Math.min(countOf(lines) || logLinesMax, logLinesMax),
+    }),
   },
   {
-    kind: 'Logs', type: 'logs', is: 'reply',
+    kind: 'Logs',
+    type: 'logs',
+    is: 'reply',
     write: ({ lines }) => ({ minerName: ownMiner, lines, hasMore: false }),
-    read: ({ lines }) => ({ lines: listOf(lines).slice(-logLinesMax).map((line) => lineOf(textOf(line))) }),
+    read: ({ lines }) => ({
+      lines: listOf(lines)
+        .slice(-logLinesMax)
+        .map((line) => lineOf(textOf(line))),
+    }),
   },
   {
-    kind: 'StartWork', type: 'start_miner', is: 'request',
+    kind: 'StartWork',
+    type: 'start_miner',
+    is: 'request',
     // A worker needs a configuration or a profile, and prefers the configuration.
     write: ({ miner: minerType = ownMiner, profile, config }) =>
-      (profile === undefined ? { minerType, config: parseObject(textOf(config)) } : { minerType, profileId: profile }),
+      profile === undefined ? { minerType, config: parseObject(textOf(config)) } : { minerType, profileId: profile },
     read: ({ minerType }) => readMiner(minerType),
   },
   {
-    kind: 'StopWork', type: 'stop_miner', is: 'request',
+    kind: 'StopWork',
+    type: 'stop_miner',
+    is: 'request',
     write: writeMiner,
     read: ({ minerName }) => readMiner(minerName),
   },
   {
-    kind: 'WorkAck', type: 'miner_ack', is: 'reply',
+    kind: 'WorkAck',
+    type: 'miner_ack',
+    is: 'reply',
     write: ({ state }) => ({ success: true, minerName: ownMiner, state }),
     read({ success, error, state }, asked): ValueMap {
       if (success !== true) return { kind: 'RequestError', code: errorCodes.failed, reason: lineOf(textOf(error)) };
@@ -116,25 +156,34 @@ const translations: readonly Translation[] = [
     },
   },
   {
-    kind: 'RequestError', type: 'error', is: 'reply',
+    kind: 'RequestError',
+    type: 'error',
+    is: 'reply',
     write: ({ code, reason }) => ({ code, message: reason }),
     read: ({ code, message }) => ({ code: errorCodeOf(code), reason: lineOf(textOf(message)) }),
   },
 ];
 
-const remember = <Item>(items: readonly Item[] | undefined, item: Item): Item[] => [...(items ?? []).slice(1 - rememberedMax), item];
+const remember = <Item>(items: readonly Item[] | undefined, item: Item): Item[] => [
+  ...(items ?? []).slice(1 - rememberedMax),
+  item,
+];
 
 /** Version 4 (RFC 9562 §5.4). */
 const uuidOf = (random: Uint8Array): string => toHex(random).replace(/^(.{8})(.{4}).(.{3}).(.{3})/u, '$1-$2-4$3-8$4-');
 
 function replyToOf({ heard }: JsonSession, message: Message): unknown {
-  return message.kind === 'SessionPong' ? heard?.findLast(([, sentAt]) => sentAt === message['number'])?.[0] : message['replyTo'];
+  return message.kind === 'SessionPong'
+    ? heard?.findLast(([, sentAt]) => sentAt === message['number'])?.[0]
+    : message['replyTo'];
 }
 
 /** A start or stop that fails is acknowledged without success, and is no `error`. */
 function contentOf(state: JsonSession, { type, write }: Translation, message: Message): JsonObject {
-  const isFailedSwitch = type === 'error' && message['code'] === errorCodes.failed
-    && state.heard?.some(([id, , isSwitch]) => isSwitch && id === message['replyTo']);
+  const isFailedSwitch =
+    type === 'error' &&
+    message['code'] === errorCodes.failed &&
+    state.heard?.some(([id, , isSwitch]) => isSwitch && id === message['replyTo']);
   if (isFailedSwitch) return { type: 'miner_ack', payload: { success: false, error: message['reason'] } };
   return { type, payload: write(message, state) };
 }
@@ -160,16 +209,22 @@ function plaintextOf(state: JsonSession, { id, type, payload, replyTo }: JsonObj
 export const jsonCipher: SessionCipher<JsonSession> = {
   name: compatibleCipher.name,
   seal(state, plaintext, vault) {
-    const [uuid, from, message] = [uuidOf(vault.random(16)), idOf(state.ownKey), decodeMessage(plaintext) ?? { kind: '' }];
+    const [uuid, from, message] = [
+      uuidOf(vault.random(16)),
+      idOf(state.ownKey),
+      decodeMessage(plaintext) ?? { kind: '' },
+    ];
     const translation = translations.find(({ kind }) => kind === message.kind);
-    const content = translation === undefined
-      ? { type: ownType, payload: base64(plaintext) }
-      : { ...contentOf(state, translation, message), replyTo: replyToOf(state, message) };
+    const content =
+      translation === undefined
+        ? { type: ownType, payload: base64(plaintext) }
+        : { ...contentOf(state, translation, message), replyTo: replyToOf(state, message) };
     const body = JSON.stringify({ id: uuid, from, to: idOf(state.peerKey), ts: zeroTime, ...content });
     const json = new TextEncoder().encode(JSON.stringify({ body }));
     if (json.length > jsonBytesMax) throw new ActRefused('tooLarge');
     const request = { uuid, id: textOf(message['id']), kind: message.kind };
-    const next: JsonSession = translation?.is === 'request' ? { ...state, asked: remember(state.asked, request) } : state;
+    const next: JsonSession =
+      translation?.is === 'request' ? { ...state, asked: remember(state.asked, request) } : state;
     return compatibleCipher.seal(next, json, vault);
   },
   open(state, sealed, vault) {

@@ -8,10 +8,17 @@ import { PeerFormat } from './wire-format.ts';
 export type WireOptions = Omit<WebSocketOptions, 'format' | 'isLast'>;
 
 export function startWire(options: WireOptions): Promise<WebSocketTransport> {
-  return WebSocketTransport.start({ ...options, format: (own) => new PeerFormat(own), isLast: ({ kind }) => kind === 'LinkClosed' });
+  return WebSocketTransport.start({
+    ...options,
+    format: (own) => new PeerFormat(own),
+    isLast: ({ kind }) => kind === 'LinkClosed',
+  });
 }
 
 /** The same role, whose `compatible` sessions encrypt the JSON of the go-p2p network instead of canonical bytes. */
 export function wireRole(role: RoleDefinition): RoleDefinition {
-  return { ...role, ciphers: (role.ciphers ?? []).map((cipher) => (cipher.name === jsonCipher.name ? jsonCipher : cipher)) };
+  return {
+    ...role,
+    ciphers: (role.ciphers ?? []).map((cipher) => (cipher.name === jsonCipher.name ? jsonCipher : cipher)),
+  };
 }

@@ -1,8 +1,7 @@
 /** The client of a tunnel: it listens on a loopback port, and gives each connection a flow. */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { tunnelClient } from '../../actors/tunnels/client.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { policyText } from '../../protocols/tunnels/htx/ticket-text.ts';
@@ -10,16 +9,13 @@ import { ticketPadding } from '../../protocols/tunnels/htx/tickets.ts';
 import type { TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { batteryLevel } from './battery.ts';
-import { CarrierFailure, parseAddress, ticketPlaces } from './carriers/carrier.ts';
-import type { CarrierName, TicketPlace } from './carriers/carrier.ts';
+import { CarrierFailure, parseAddress, ticketPlaces, type CarrierName, type TicketPlace } from './carriers/carrier.ts';
 import { dial } from './carriers/dial.ts';
-import { endpointOf, endpointText } from './configuration.ts';
-import type { ClientConfiguration } from './configuration.ts';
+import { endpointOf, endpointText, type ClientConfiguration } from './configuration.ts';
 import { shaperOf } from './disguise/shaping.ts';
 import { Connections } from './forward.ts';
 import { readChain, readKey } from './key-files.ts';
-import { describeRoute, startEnd } from './live-end.ts';
-import type { Log, RouteDescription, RunningEnd } from './live-end.ts';
+import { describeRoute, startEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
 import type { Dial } from './transport.ts';
 
@@ -44,7 +40,8 @@ function drawPlace({ profile, ticketPlaces: weights }: ClientConfiguration, carr
 }
 
 const closeWords = {
-  admitted: 'The server took the ticket but gave no session. Check server.key, and that the server lists this client and has room',
+  admitted:
+    'The server took the ticket but gave no session. Check server.key, and that the server lists this client and has room',
   ready: 'Its link has ended',
 };
 
@@ -75,7 +72,10 @@ class Dialer {
     } catch (error) {
       if (!(error instanceof CarrierFailure)) throw error;
       if (error.reason === 'aborted') return undefined;
-      const advice = error.reason === 'refused' ? ' Compare server.ticketKey, the profile and the clock with those of the server.' : '';
+      const advice =
+        error.reason === 'refused'
+          ? ' Compare server.ticketKey, the profile and the clock with those of the server.'
+          : '';
       this.#stages.set(name, 'failed');
       this.#note(name, error.reason, error.message + advice);
       return error.reason === 'refused' ? 'refused' : undefined;
@@ -92,12 +92,16 @@ class Dialer {
       const stage = this.#stages.get(route);
       this.#stages.delete(route);
       if (stage === 'failed' || reason === 'surplus' || reason === 'sessionEnded') return;
-      const words = reason === 'noAnswer' || stage === undefined ? 'It gave no answer within giveUpAfter' : closeWords[stage];
+      const words =
+        reason === 'noAnswer' || stage === undefined ? 'It gave no answer within giveUpAfter' : closeWords[stage];
       this.#note(route, `${stage} ${reason}`, `${words} (${reason}).`);
     } else if (kind === 'tunnel-moved') {
       const { from, to, why } = data as TunnelObserved<typeof kind>;
-      this.#log((from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`);
-    } else if (kind === 'tunnel-session-ended') this.#log(`The session has ended (${String(data['reason'])}); its connections are reset.`);
+      this.#log(
+        (from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`,
+      );
+    } else if (kind === 'tunnel-session-ended')
+      this.#log(`The session has ended (${String(data['reason'])}); its connections are reset.`);
   }
 
   #note(route: string, reason: string, message: string): void {
@@ -108,11 +112,18 @@ class Dialer {
 
 /** Throws `TunnelRefused`, and then leaves nothing open. It does not wait for the server. */
 export async function connectTunnel(configuration: ClientConfiguration, log: Log): Promise<RunningEnd<ClientView>> {
-  const { folder, server: { key: serverKey, ticketKey, certificateFile }, routes } = configuration;
+  const {
+    folder,
+    server: { key: serverKey, ticketKey, certificateFile },
+    routes,
+  } = configuration;
   const secret = readKey(folder, configuration.keyFile);
   const dialer = new Dialer(configuration, certificateFile && (await readChain(folder, certificateFile)).pem, log);
   const end = await startEnd({
-    role: tunnelClient, configuration, dial: dialer.dial, observed: (kind, data) => dialer.observed(kind, data),
+    role: tunnelClient,
+    configuration,
+    dial: dialer.dial,
+    observed: (kind, data) => dialer.observed(kind, data),
     routes: routes.map(({ shaping: _shaping, looksLike: _looksLike, ...route }) => route),
   });
   const { operate, failure } = end;
@@ -129,7 +140,9 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
   try {
     await operate('tunnel-dial', { secret, serverKey, ticketKey });
     await tellBattery();
-    await once(listener.listen(endpointOf(configuration.listen)!), 'listening').catch(refuseListening(configuration.placeOf(['listen'])));
+    await once(listener.listen(endpointOf(configuration.listen)!), 'listening').catch(
+      refuseListening(configuration.placeOf(['listen'])),
+    );
   } catch (error) {
     await close();
     throw error;
@@ -140,9 +153,20 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
   const tickets = profile === '1.2' ? 'header BN-Ticket' : policyText({ places, padding: ticketPadding[profile] });
   const status = async (): Promise<ClientView> => {
     const told = await operate<ClientStatus>('tunnel-status');
-    const views = told.routes.map((route, place) =>
-      ({ ...route, ...describeRoute(routes[place]!), problem: dialer.problems.get(route.name)?.message ?? null }));
-    return { end: 'client', listen: endpointText({ host, port }), profile, tickets, ...told, routes: views, refused: end.refused() };
+    const views = told.routes.map((route, place) => ({
+      ...route,
+      ...describeRoute(routes[place]!),
+      problem: dialer.problems.get(route.name)?.message ?? null,
+    }));
+    return {
+      end: 'client',
+      listen: endpointText({ host, port }),
+      profile,
+      tickets,
+      ...told,
+      routes: views,
+      refused: end.refused(),
+    };
   };
   return { status, failure, close };
 }

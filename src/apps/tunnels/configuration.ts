@@ -9,11 +9,16 @@ import { DurationUs, withDefault } from '../../protocols/quantities.ts';
 import { Route, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { decodeSource } from '../../scenario/decode-source.ts';
 import { readText } from '../../scenario/load.ts';
-import { inOrderOfPlace } from '../../scenario/problems.ts';
-import type { KeyPath, Problem, ReportProblem } from '../../scenario/problems.ts';
-import { nodeAt, parseSource, placeOf, plainValue } from '../../scenario/source.ts';
-import type { SourceNode } from '../../scenario/source.ts';
-import { CarrierFailure, checkDialOptions, defaultCarrierLimits, formatAddress, looks, parseAddress } from './carriers/carrier.ts';
+import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
+import { nodeAt, parseSource, placeOf, plainValue, type SourceNode } from '../../scenario/source.ts';
+import {
+  CarrierFailure,
+  checkDialOptions,
+  defaultCarrierLimits,
+  formatAddress,
+  looks,
+  parseAddress,
+} from './carriers/carrier.ts';
 import { shapings } from './disguise/shaping.ts';
 import { TunnelRefused, fileRefused } from './refused.ts';
 
@@ -30,23 +35,34 @@ export interface Endpoint {
 /** Reads `HOST:PORT`, `[IPV6]:PORT`, or a port of 127.0.0.1. */
 export function endpointOf(text: string | number): Endpoint | undefined {
   const [, inBrackets, name, port] = /^(?:(?:\[([\da-f:.]+)\]|(\w[\w.-]*)):)?(\d{1,5})$/iu.exec(String(text)) ?? [];
-  if (port === undefined || Number(port) > 65_535 || (inBrackets !== undefined && !isIPv6(inBrackets))) return undefined;
+  if (port === undefined || Number(port) > 65_535 || (inBrackets !== undefined && !isIPv6(inBrackets)))
+    return undefined;
   return { host: (inBrackets ?? name ?? '127.0.0.1').toLowerCase(), port: Number(port) };
 }
 
 export const endpointText = ({ host, port }: Endpoint): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
-const matching = (pattern: RegExp, expected: string) => Schema.String.annotate({ expected }).check(Schema.isPattern(pattern, { expected }));
+const matching = (pattern: RegExp, expected: string) =>
+  Schema.String.annotate({ expected }).check(Schema.isPattern(pattern, { expected }));
 const Name = matching(namePattern, 'a name of at most 64 letters, digits, dots and dashes');
 const PublicKey = matching(/^[\da-f]{64}$/u, 'a public key of 64 hexadecimal digits in lower case');
 const Text = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(4_096));
 const EndpointWords = Schema.Union([Text, Schema.Int]);
 const Weight = withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 100 })), 0);
-const Span = DurationUs.check(Schema.isBetween({ minimum: 100_000, maximum: 3_600_000_000 }, { expected: 'a duration from 100ms to 1h' }));
+const Span = DurationUs.check(
+  Schema.isBetween({ minimum: 100_000, maximum: 3_600_000_000 }, { expected: 'a duration from 100ms to 1h' }),
+);
 const Shaping = withDefault(Schema.Literals(shapings), 'none');
 
 // A file has the options of the actor, except those that only a simulation needs.
-const { routes: _routes, policyOf: _policyOf, owner: _owner, workload: _workload, battery: _battery, ...actorOptions } = tunnelOptions;
+const {
+  routes: _routes,
+  policyOf: _policyOf,
+  owner: _owner,
+  workload: _workload,
+  battery: _battery,
+  ...actorOptions
+} = tunnelOptions;
 export const actorKeys = Object.keys(actorOptions);
 
 const common = {
@@ -69,8 +85,15 @@ const ClientFile = Schema.Struct({
   listen: EndpointWords,
   server: Schema.Struct({ key: PublicKey, ticketKey: PublicKey, certificateFile: Schema.optionalKey(Text) }),
   routes: listOf(ClientRoute, 16),
-  /** Each dial draws the place of its ticket by these weights, among those that its carrier has. The profile 1.2 has a header instead. */
-  ticketPlaces: withDefault(Schema.Struct({ cookie: Weight, query: Weight, body: Weight }), { cookie: 0.5, query: 0.3, body: 0.2 }),
+  /**
+   * Each dial draws the place of its ticket by these weights, among those that its carrier has. The profile 1.2 has a
+   * header instead.
+   */
+  ticketPlaces: withDefault(Schema.Struct({ cookie: Weight, query: Weight, body: Weight }), {
+    cookie: 0.5,
+    query: 0.3,
+    body: 0.2,
+  }),
 });
 
 const ServerFile = Schema.Struct({
@@ -84,17 +107,25 @@ const ServerFile = Schema.Struct({
   routes: listOf(Schema.Struct({ name: Name, address: Text, shaping: Shaping }), 16),
   clients: listOf(Schema.Struct({ name: Name, key: PublicKey }), clientsMax),
   /** Of each route. */
-  limits: withDefault(Schema.Struct({
-    links: withDefault(between(1, 65_536), defaultCarrierLimits.sessionsMax),
-    linksOfNetwork: withDefault(between(1, 65_536), defaultCarrierLimits.sessionsOfNetworkMax),
-    connections: withDefault(between(1, 65_536), defaultCarrierLimits.connectionsMax),
-    connectionsOfNetwork: withDefault(between(1, 65_536), defaultCarrierLimits.connectionsOfNetworkMax),
-    openWithin: withDefault(Span, '10s'),
-  }), {}),
+  limits: withDefault(
+    Schema.Struct({
+      links: withDefault(between(1, 65_536), defaultCarrierLimits.sessionsMax),
+      linksOfNetwork: withDefault(between(1, 65_536), defaultCarrierLimits.sessionsOfNetworkMax),
+      connections: withDefault(between(1, 65_536), defaultCarrierLimits.connectionsMax),
+      connectionsOfNetwork: withDefault(between(1, 65_536), defaultCarrierLimits.connectionsOfNetworkMax),
+      openWithin: withDefault(Span, '10s'),
+    }),
+    {},
+  ),
 });
 
 /** A route that mimics pauses for seconds, which the usual defaults would take for a failure. */
-const mimicDefaults = { probeEvery: 2_000_000, probeSpareEvery: 10_000_000, silenceFloor: 10_000_000, giveUpAfter: 30_000_000 };
+const mimicDefaults = {
+  probeEvery: 2_000_000,
+  probeSpareEvery: 10_000_000,
+  silenceFloor: 10_000_000,
+  giveUpAfter: 30_000_000,
+};
 
 export const mimics = ({ routes }: { readonly routes: readonly { readonly shaping: string }[] }): boolean =>
   routes.some(({ shaping }) => shaping === 'mimic');
@@ -129,7 +160,10 @@ export function fileAt(path: string): string {
 export const stateFolderOf = (file: string): string => `${resolve(file).replace(/\.ya?ml$/u, '')}.state`;
 
 /** Throws `TunnelRefused`. */
-export async function loadEnd<End extends TunnelConfiguration['end']>(path: string, end: End): Promise<TunnelConfiguration & { end: End }> {
+export async function loadEnd<End extends TunnelConfiguration['end']>(
+  path: string,
+  end: End,
+): Promise<TunnelConfiguration & { end: End }> {
   const read = await readTunnelConfiguration(path);
   if (read.kind === 'refused') throw new TunnelRefused(...read.problems);
   const { configuration } = read;
@@ -152,20 +186,27 @@ export function parseTunnelConfiguration(text: string, file: string): TunnelConf
   if (decoded.kind === 'refused') return decoded;
   const located: Located = { file, folder: dirname(resolve(file)), placeOf: (path) => placeOf(decoded.root, path) };
   const words = decoded.value as typeof ClientFile.Type | typeof ServerFile.Type;
-  const unwritten = mimics(words) ? Object.entries(mimicDefaults).filter(([key]) => nodeAt(decoded.root, [key]) === undefined) : [];
+  const unwritten = mimics(words)
+    ? Object.entries(mimicDefaults).filter(([key]) => nodeAt(decoded.root, [key]) === undefined)
+    : [];
   const configuration = { ...words, ...Object.fromEntries(unwritten), ...located };
   const problems: Problem[] = [];
   const report: ReportProblem = (path, message) => void problems.push({ message, ...located.placeOf(path) });
   checkRoutes(configuration, report);
   if (configuration.end === 'client') checkClient(configuration, report);
   else checkServer(configuration, report);
-  return problems.length > 0 ? { kind: 'refused', problems: inOrderOfPlace(problems) } : { kind: 'read', configuration };
+  return problems.length > 0
+    ? { kind: 'refused', problems: inOrderOfPlace(problems) }
+    : { kind: 'read', configuration };
 }
 
 function schemaOf(root: SourceNode): typeof ClientFile | typeof ServerFile | Problem {
   const [version, end] = ['version', 'end'].map((key) => nodeAt(root, [key])).map((node) => node && plainValue(node));
   if (Number(version) > configurationVersion) {
-    return { ...placeOf(root, ['version']), message: `this Orrery reads version ${configurationVersion} only: upgrade it` };
+    return {
+      ...placeOf(root, ['version']),
+      message: `this Orrery reads version ${configurationVersion} only: upgrade it`,
+    };
   }
   const word = String(end).trim().toLowerCase();
   if (word === 'client' || word === 'server') return word === 'client' ? ClientFile : ServerFile;
@@ -173,50 +214,83 @@ function schemaOf(root: SourceNode): typeof ClientFile | typeof ServerFile | Pro
   return { ...placeOf(root, end === undefined ? [] : ['end']), message };
 }
 
-function reportDuplicates(list: string, key: string, values: readonly (string | undefined)[], report: ReportProblem): void {
+function reportDuplicates(
+  list: string,
+  key: string,
+  values: readonly (string | undefined)[],
+  report: ReportProblem,
+): void {
   for (const [place, value] of values.entries()) {
-    if (value !== undefined && values.indexOf(value) < place) report([list, place, key], `an earlier entry has this ${key}: change one`);
+    if (value !== undefined && values.indexOf(value) < place)
+      report([list, place, key], `an earlier entry has this ${key}: change one`);
   }
 }
 
 function checkRoutes({ routes, end }: TunnelConfiguration, report: ReportProblem): void {
-  if (routes.length === 0) report(['routes'], 'needs at least one route, such as { name: web, address: "h2://127.0.0.1:8443/feed" }');
+  if (routes.length === 0)
+    report(['routes'], 'needs at least one route, such as { name: web, address: "h2://127.0.0.1:8443/feed" }');
   const addresses = routes.map((route, place) => {
     try {
       const address = parseAddress(route.address);
       if ('looksLike' in route) checkDialOptions(address, route);
-      if (address.port === 0 && end === 'client') report(['routes', place, 'address'], 'port 0 cannot be dialled: name another');
+      if (address.port === 0 && end === 'client')
+        report(['routes', place, 'address'], 'port 0 cannot be dialled: name another');
       return address.port === 0 ? undefined : formatAddress(address);
     } catch (error) {
       if (!(error instanceof CarrierFailure)) throw error;
       return void report(['routes', place, 'address'], error.message.replace(/\.$/u, ''));
     }
   });
-  reportDuplicates('routes', 'name', routes.map(({ name }) => name), report);
+  reportDuplicates(
+    'routes',
+    'name',
+    routes.map(({ name }) => name),
+    report,
+  );
   reportDuplicates('routes', 'address', addresses, report);
 }
 
 const endpointWords = 'expected HOST:PORT, such as 127.0.0.1:8000 or "[::1]:8000"';
 
-function checkClient({ listen, ticketPlaces, policy, privacyFloor, routes }: ClientConfiguration, report: ReportProblem): void {
+function checkClient(
+  { listen, ticketPlaces, policy, privacyFloor, routes }: ClientConfiguration,
+  report: ReportProblem,
+): void {
   const endpoint = endpointOf(listen);
   if (endpoint === undefined) report(['listen'], endpointWords);
-  else if (!isLoopback(endpoint.host)) report(['listen'], `other machines could use the tunnel: write 127.0.0.1:${endpoint.port}`);
+  else if (!isLoopback(endpoint.host))
+    report(['listen'], `other machines could use the tunnel: write 127.0.0.1:${endpoint.port}`);
   const hasWebSocket = routes.some(({ address }) => /^websocket:/iu.test(address));
   if (ticketPlaces.cookie + ticketPlaces.query + (hasWebSocket ? 0 : ticketPlaces.body) === 0) {
-    report(['ticketPlaces'], `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight`);
+    report(
+      ['ticketPlaces'],
+      `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight`,
+    );
   }
   // impit keeps the order of HTTP/2's pseudo-headers once for a process, so a second browser would have the wrong one.
   const browser = routes.find(({ looksLike }) => looksLike !== 'node')?.looksLike;
   const other = routes.findIndex(({ looksLike }) => looksLike !== 'node' && looksLike !== browser);
   if (other >= 0) report(['routes', other, 'looksLike'], `a client can look like only one browser: write ${browser}`);
   if (policy === 'privacy-first' && routes.every(({ privacy }) => privacy < privacyFloor)) {
-    report(['policy'], `privacy-first would open no route, because none has a privacy of ${privacyFloor} or more: lower privacyFloor`);
+    report(
+      ['policy'],
+      `privacy-first would open no route, because none has a privacy of ${privacyFloor} or more: lower privacyFloor`,
+    );
   }
 }
 
 function checkServer({ target, clients }: ServerConfiguration, report: ReportProblem): void {
   if ((endpointOf(target)?.port ?? 0) === 0) report(['target'], endpointWords);
-  reportDuplicates('clients', 'name', clients.map(({ name }) => name), report);
-  reportDuplicates('clients', 'key', clients.map(({ key }) => key), report);
+  reportDuplicates(
+    'clients',
+    'name',
+    clients.map(({ name }) => name),
+    report,
+  );
+  reportDuplicates(
+    'clients',
+    'key',
+    clients.map(({ key }) => key),
+    report,
+  );
 }

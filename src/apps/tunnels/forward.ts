@@ -3,8 +3,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { writeBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
-import type { FlowRead, tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
+import { writeBytesMax, type FlowRead, type tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
 
 /** The actor has declined an operation. The message is its reason. */
 export class Declined extends Error {
@@ -12,7 +11,10 @@ export class Declined extends Error {
 }
 
 /** Rejects with `Declined`. */
-export type Operate = <Result extends Value = null>(name: keyof typeof tunnelInputs, input?: ValueMap) => Promise<Result>;
+export type Operate = <Result extends Value = null>(
+  name: keyof typeof tunnelInputs,
+  input?: ValueMap,
+) => Promise<Result>;
 
 /** A connection may have a read, a write and a reset under way. The rest is for accepting, status and battery. */
 const connectionsMax = Math.floor((limits.operationsPerNodeMax - 64) / 3);
@@ -39,7 +41,10 @@ export class Connections {
       this.#refused(message);
       abort(socket);
     };
-    this.#keep(socket, this.#operate<{ flow: string }>('tunnel-open').then(({ flow }) => forward(socket, flow, this.#operate), refuse));
+    this.#keep(
+      socket,
+      this.#operate<{ flow: string }>('tunnel-open').then(({ flow }) => forward(socket, flow, this.#operate), refuse),
+    );
   }
 
   /** Of a server: makes a connection for a flow. */
@@ -56,7 +61,10 @@ export class Connections {
 
   #keep(socket: Socket, done: Promise<void>): void {
     socket.on('error', () => {}); // `forward` sees the close that follows.
-    this.#open.set(socket, done.finally(() => this.#open.delete(socket)));
+    this.#open.set(
+      socket,
+      done.finally(() => this.#open.delete(socket)),
+    );
   }
 
   /** Resets every connection at both ends. */
@@ -65,7 +73,7 @@ export class Connections {
     for (const socket of this.#open.keys()) abort(socket);
     await Promise.all(this.#open.values());
     const until = performance.now() + farewellMs;
-    while (performance.now() < until && await unacknowledgedBytes().catch(() => 0) > 0) await sleep(10);
+    while (performance.now() < until && (await unacknowledgedBytes().catch(() => 0)) > 0) await sleep(10);
   }
 }
 
@@ -79,10 +87,14 @@ function abort(socket: Socket): void {
   else socket.resetAndDestroy();
 }
 
-/** Resolves when both directions have ended, or when a failure on one side has reset the other. The socket must allow half-close. */
+/**
+ * Resolves when both directions have ended, or when a failure on one side has reset the other. The socket must allow
+ * half-close.
+ */
 async function forward(socket: Socket, flow: string, operate: Operate): Promise<void> {
   const broken = new Promise<never>((_, reject) => {
-    const check = (): void => void (socket.readableEnded && socket.writableFinished || reject(new Declined('flowReset')));
+    const check = (): void =>
+      void ((socket.readableEnded && socket.writableFinished) || reject(new Declined('flowReset')));
     if (socket.destroyed) check();
     else socket.once('close', check);
   });

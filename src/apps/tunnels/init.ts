@@ -14,11 +14,17 @@ import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
-import { formatAddress, parseAddress } from './carriers/carrier.ts';
-import type { CarrierName } from './carriers/carrier.ts';
+import { formatAddress, parseAddress, type CarrierName } from './carriers/carrier.ts';
 import { makeCertificate } from './carriers/certificate.ts';
-import { clientsMax, configurationFile, configurationVersion, endpointText, loadEnd, mimics } from './configuration.ts';
-import type { Endpoint } from './configuration.ts';
+import {
+  clientsMax,
+  configurationFile,
+  configurationVersion,
+  endpointText,
+  loadEnd,
+  mimics,
+  type Endpoint,
+} from './configuration.ts';
 import type { Shaping } from './disguise/shaping.ts';
 import { readChain, readKey } from './key-files.ts';
 import { fileRefused } from './refused.ts';
@@ -52,7 +58,8 @@ function writeDraft(folder: string, files: Readonly<Record<string, string>>): vo
     rmSync(draft, { recursive: true, force: true });
     mkdirSync(draft, { mode: 0o700 });
     keepFolderOutOfGit(draft);
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(draft, name), text, { mode: 0o600, flag: 'wx', flush: true });
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(draft, name), text, { mode: 0o600, flag: 'wx', flush: true });
   });
 }
 
@@ -110,19 +117,27 @@ export interface ClientOptions {
 }
 
 /** Makes the folder of a new client, and lists its key in the server's file, whose comments stay. */
-export async function addClient(serverPath: string, folder: string, { name, listen, host }: ClientOptions): Promise<void> {
+export async function addClient(
+  serverPath: string,
+  folder: string,
+  { name, listen, host }: ClientOptions,
+): Promise<void> {
   const server = await loadEnd(serverPath, 'server');
   const { file, clients } = server;
   const namesake = clients.find((client) => client.name === name);
   if (namesake !== undefined && isDraftOf(namesake.key, folder)) return publish(folder);
   if (namesake !== undefined) throw fileRefused(file, `has a client "${name}" already: choose another name`);
-  if (clients.length === clientsMax) throw fileRefused(file, `has ${clientsMax} clients, which is the limit: remove one`);
+  if (clients.length === clientsMax)
+    throw fileRefused(file, `has ${clientsMax} clients, which is the limit: remove one`);
   refuseExisting(folder, 'choose another name, or another folder with --out');
   const { pem, first } = await readChain(server.folder, server.certificateFile);
   const reachedAt = host ?? /^(?:DNS|IP Address):([\w.:-]+)(?:,|$)/u.exec(first.subjectAltName ?? '')?.[1];
-  if (reachedAt === undefined) throw fileRefused(file, 'its certificate names no single host: give the host of the server with --host');
-  const routes = server.routes.map((route) =>
-    ({ ...route, address: new URL(formatAddress({ ...parseAddress(route.address), host: reachedAt })).href }));
+  if (reachedAt === undefined)
+    throw fileRefused(file, 'its certificate names no single host: give the host of the server with --host');
+  const routes = server.routes.map((route) => ({
+    ...route,
+    address: new URL(formatAddress({ ...parseAddress(route.address), host: reachedAt })).href,
+  }));
   const secret = randomBytes(32);
   const text = `version: ${configurationVersion}
 end: client
@@ -156,7 +171,8 @@ function isDraftOf(key: string, folder: string): boolean {
 function listClient(file: string, name: string, key: string): void {
   const document = parseDocument(readFileSync(file, 'utf8'));
   const clients = document.errors.length === 0 ? document.get('clients') : undefined;
-  if (!isSeq(clients)) throw fileRefused(file, 'cannot be changed safely: save it as plain YAML in UTF-8, with a list under "clients"');
+  if (!isSeq(clients))
+    throw fileRefused(file, 'cannot be changed safely: save it as plain YAML in UTF-8, with a list under "clients"');
   clients.flow = false;
   clients.add(document.createNode({ name, key }, { flow: true }));
   replaceFile(file, document.toString({ lineWidth: 0 }), { mode: 0o600, flush: true });

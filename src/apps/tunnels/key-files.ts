@@ -2,8 +2,8 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { resolve } from 'node:path';
 import { fromHex } from '../../kernel/bytes.ts';
-import { readText } from '../../scenario/load.ts';
 import { readSecret } from '../../live/service/secret-file.ts';
+import { readText } from '../../scenario/load.ts';
 import type { Certificate } from './carriers/carrier.ts';
 import type { ServerConfiguration } from './configuration.ts';
 import { TunnelRefused, fileRefused } from './refused.ts';
@@ -34,7 +34,11 @@ export async function readChain(folder: string, name: string): Promise<{ pem: st
   }
 }
 
-export async function readCertificate({ folder, certificateFile, certificateKeyFile }: ServerConfiguration): Promise<Certificate> {
+export async function readCertificate({
+  folder,
+  certificateFile,
+  certificateKeyFile,
+}: ServerConfiguration): Promise<Certificate> {
   const { pem, first } = await readChain(folder, certificateFile);
   const file = resolve(folder, certificateKeyFile);
   const key = secretText(file);

@@ -1,4 +1,7 @@
-/** Runs the actor of a tunnel's end on a live node. The node keeps no journal and no records, so traffic leaves nothing on disk. */
+/**
+ * Runs the actor of a tunnel's end on a live node. The node keeps no journal and no records, so traffic leaves nothing
+ * on disk.
+ */
 import { randomInt } from 'node:crypto';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
@@ -9,17 +12,14 @@ import { limits } from '../../kernel/limits.ts';
 import { LiveNode } from '../../live/node/host/live-node.ts';
 import { unconducted } from '../../live/node/host/orders.ts';
 import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
+import { wallClock } from '../../live/service/live-network.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
-import { wallClock } from '../../live/service/live-network.ts';
-import { actorKeys, stateFolderOf } from './configuration.ts';
-import type { TunnelConfiguration } from './configuration.ts';
+import { actorKeys, stateFolderOf, type TunnelConfiguration } from './configuration.ts';
 import { carrierLabel } from './disguise/labels.ts';
 import type { Shaping } from './disguise/shaping.ts';
-import { Declined } from './forward.ts';
-import type { Operate } from './forward.ts';
-import { CarrierTransport } from './transport.ts';
-import type { CarrierTransportOptions } from './transport.ts';
+import { Declined, type Operate } from './forward.ts';
+import { CarrierTransport, type CarrierTransportOptions } from './transport.ts';
 
 export interface LiveEndOptions extends Pick<CarrierTransportOptions, 'dial'> {
   readonly role: RoleDefinition;
@@ -68,7 +68,9 @@ const unused = (part: string) => (): never => {
 
 function folderInMemory(path: string): NodeFolder {
   const folder = {
-    path, secret: new Uint8Array(32), lives: 0,
+    path,
+    secret: new Uint8Array(32),
+    lives: 0,
     records: { restore: () => ({ records: {}, damaged: [] }), save: unused('records') },
     beginLife: () => {
       folder.lives += 1;
@@ -80,7 +82,9 @@ function folderInMemory(path: string): NodeFolder {
 }
 
 export async function startEnd({ role, configuration, routes, observed, dial }: LiveEndOptions): Promise<LiveEnd> {
-  const options = Object.fromEntries(Object.entries(configuration).filter(([key]) => actorKeys.includes(key))) as ValueMap;
+  const options = Object.fromEntries(
+    Object.entries(configuration).filter(([key]) => actorKeys.includes(key)),
+  ) as ValueMap;
   const config = { tunnels: { ...options, routes, policyOf: {}, owner: 'operations' } };
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {}); // The caller may begin to wait only later.
@@ -89,10 +93,19 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
   const node = new LiveNode({
     specification: { id: `${role.name}-00`, role, config, draws: 2 },
     folder: folderInMemory(stateFolderOf(configuration.file)),
-    blobs: new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection), pinned: [], sha256: sha256Node,
-    tasks: new Map(), runner: { begin: unused('tasks') }, signer: { sign: unused('signing key'), verify: () => false },
-    root: seedKey(1, 0), now: wallClock(), dice: () => randomInt(0x7fff_ffff_ffff), code: '', isDeployed: true,
-    environment: resolveEnvironment({}, () => {}), standing: unconducted,
+    blobs: new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection),
+    pinned: [],
+    sha256: sha256Node,
+    tasks: new Map(),
+    runner: { begin: unused('tasks') },
+    signer: { sign: unused('signing key'), verify: () => false },
+    root: seedKey(1, 0),
+    now: wallClock(),
+    dice: () => randomInt(0x7fff_ffff_ffff),
+    code: '',
+    isDeployed: true,
+    environment: resolveEnvironment({}, () => {}),
+    standing: unconducted,
     startTransport: (events) => {
       const queueBytesMax = 2 * configuration.buffer + queueSlackBytes;
       transport.resolve(new CarrierTransport({ protocol: role.protocols[0]!.name, events, queueBytesMax, dial }));
@@ -100,12 +113,14 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
     },
     report: (said) => {
       if (said.kind === 'observed') observed?.(said.record, said.data);
-      else if (said.kind === 'ended' && said.how === 'crashed') reject((crash = new Error(`the tunnel crashed: ${said.words}`)));
+      else if (said.kind === 'ended' && said.how === 'crashed')
+        reject((crash = new Error(`the tunnel crashed: ${said.words}`)));
     },
   });
   await node.start();
   return {
-    failure, transport: await transport.promise,
+    failure,
+    transport: await transport.promise,
     operate: async <Result extends Value>(name: string, input: ValueMap = {}) => {
       const outcome = await node.operate(name, input, privateFields);
       if ('result' in outcome) return outcome.result as Result;

@@ -3,17 +3,14 @@ import { connect } from 'node:net';
 import { resolve } from 'node:path';
 import { tunnelServer } from '../../actors/tunnels/server.ts';
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
-import { parseAddress } from './carriers/carrier.ts';
-import type { Certificate, Listener } from './carriers/carrier.ts';
+import { parseAddress, type Certificate, type Listener } from './carriers/carrier.ts';
 import { DecoyFailure } from './carriers/decoy.ts';
 import { listen } from './carriers/listen.ts';
-import { endpointOf, endpointText } from './configuration.ts';
-import type { Endpoint, ServerConfiguration } from './configuration.ts';
+import { endpointOf, endpointText, type Endpoint, type ServerConfiguration } from './configuration.ts';
 import { shaperOf } from './disguise/shaping.ts';
 import { Connections, Declined } from './forward.ts';
 import { readCertificate, readKey } from './key-files.ts';
-import { describeRoute, startEnd } from './live-end.ts';
-import type { LiveEnd, Log, RouteDescription, RunningEnd } from './live-end.ts';
+import { describeRoute, startEnd, type LiveEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
 
 type Counts = Record<string, number>;
@@ -31,7 +28,12 @@ type OpenRoute = ServerView['routes'][number] & Pick<Listener, 'close'>;
 
 const targetTimeoutMs = 10_000;
 
-async function openRoute(configuration: ServerConfiguration, place: number, certificate: Certificate, end: LiveEnd): Promise<OpenRoute> {
+async function openRoute(
+  configuration: ServerConfiguration,
+  place: number,
+  certificate: Certificate,
+  end: LiveEnd,
+): Promise<OpenRoute> {
   const { folder, decoyFolder, limits } = configuration;
   const route = configuration.routes[place]!;
   const { carrier } = parseAddress(route.address);
@@ -43,16 +45,27 @@ async function openRoute(configuration: ServerConfiguration, place: number, cert
     refused: (reason) => void (refused[reason] = (refused[reason] ?? 0) + 1),
     shaper: (ticket) => shaperOf(route.shaping, carrier, 'server', ticket),
     limits: {
-      sessionsMax: limits.links, sessionsOfNetworkMax: limits.linksOfNetwork, openMs: limits.openWithin / 1_000,
-      connectionsMax: limits.connections, connectionsOfNetworkMax: limits.connectionsOfNetwork,
+      sessionsMax: limits.links,
+      sessionsOfNetworkMax: limits.linksOfNetwork,
+      openMs: limits.openWithin / 1_000,
+      connectionsMax: limits.connections,
+      connectionsOfNetworkMax: limits.connectionsOfNetwork,
     },
   }).catch((error: Error) =>
-    refuseListening(configuration.placeOf(error instanceof DecoyFailure ? ['decoyFolder'] : ['routes', place, 'address']))(error));
+    refuseListening(
+      configuration.placeOf(error instanceof DecoyFailure ? ['decoyFolder'] : ['routes', place, 'address']),
+    )(error),
+  );
   return { ...describeRoute({ ...route, address }), refused, close };
 }
 
 /** Ends when the node stops. A target that stays down is logged once. */
-async function acceptFlows(endpoint: Endpoint, { operate, transport }: LiveEnd, connections: Connections, log: Log): Promise<never> {
+async function acceptFlows(
+  endpoint: Endpoint,
+  { operate, transport }: LiveEnd,
+  connections: Connections,
+  log: Log,
+): Promise<never> {
   let wasReached = true;
   for (;;) {
     const { flow } = await operate<{ flow: string }>('tunnel-accept');
@@ -60,7 +73,8 @@ async function acceptFlows(endpoint: Endpoint, { operate, transport }: LiveEnd, 
       const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true, timeout: targetTimeoutMs });
       const failed = ({ code }: NodeJS.ErrnoException): void => {
         transport.turnAway('targetUnreachable');
-        if (wasReached) log(`The target ${endpointText(endpoint)} cannot be reached (${code}). Connections are reset until it can.`);
+        if (wasReached)
+          log(`The target ${endpointText(endpoint)} cannot be reached (${code}). Connections are reset until it can.`);
         wasReached = false;
       };
       socket.once('timeout', () => socket.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })));
@@ -83,13 +97,16 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
   const routes: OpenRoute[] = [];
   const told = (): Promise<ServerStatus> => end.operate<ServerStatus>('tunnel-status');
   const close = async (): Promise<void> => {
-    await connections.close(async () => (await told()).sessions.reduce((sum, session) => sum + session.unacknowledgedBytes, 0));
+    await connections.close(async () =>
+      (await told()).sessions.reduce((sum, session) => sum + session.unacknowledgedBytes, 0),
+    );
     await end.stop();
     await Promise.all(routes.map((route) => route.close()));
   };
   try {
     await end.operate('tunnel-serve', { secret, ticketSecret, clients: clients.map(({ key }) => key) });
-    for (const place of configuration.routes.keys()) routes.push(await openRoute(configuration, place, certificate, end));
+    for (const place of configuration.routes.keys())
+      routes.push(await openRoute(configuration, place, certificate, end));
   } catch (error) {
     await close();
     throw error;
@@ -102,8 +119,14 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
   const status = async (): Promise<ServerView> => {
     const { links, sessions } = await told();
     return {
-      end: 'server', target: endpointText(target), links, refused: end.refused(),
-      sessions: sessions.map((session) => ({ ...session, client: clients.find(({ key }) => key === session.client)!.name })),
+      end: 'server',
+      target: endpointText(target),
+      links,
+      refused: end.refused(),
+      sessions: sessions.map((session) => ({
+        ...session,
+        client: clients.find(({ key }) => key === session.client)!.name,
+      })),
       routes: routes.map(({ close: _close, ...route }) => route),
     };
   };

@@ -1,7 +1,9 @@
 /**
- * A transport whose links are carriers. It turns the route messages of an end into dials, admissions and bytes, and decides nothing.
+ * A transport whose links are carriers. It turns the route messages of an end into dials, admissions and bytes, and
+ * decides nothing.
  *
- * A client names a route by its address. On a server each caller gets the name `NETWORK#NUMBER`, which is never used again.
+ * A client names a route by its address. On a server each caller gets the name `NETWORK#NUMBER`, which is never used
+ * again.
  */
 import type { Duplex } from 'node:stream';
 import type { Frame } from '../../host/frames.ts';
@@ -9,15 +11,22 @@ import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { BlobsMissing } from '../../live/node/transport/blob-exchange.ts';
-import { hushable } from '../../live/node/transport/transport.ts';
-import type { HushedEvents, Transport, TransportEvents } from '../../live/node/transport/transport.ts';
+import {
+  hushable,
+  type HushedEvents,
+  type Transport,
+  type TransportEvents,
+} from '../../live/node/transport/transport.ts';
 import { sourcePrefix } from '../../protocols/tunnels/htx/admission.ts';
 import { bytesOf, chunksOf } from '../../protocols/tunnels/tunnel/messages.ts';
-import { CarrierFailure } from './carriers/carrier.ts';
-import type { Admission } from './carriers/carrier.ts';
+import { CarrierFailure, type Admission } from './carriers/carrier.ts';
 
 /** Resolves to undefined if the dial has failed for another reason than its ticket. */
-export type Dial = (address: string, ticket: Uint8Array, signal: AbortSignal) => Promise<Duplex | 'refused' | undefined>;
+export type Dial = (
+  address: string,
+  ticket: Uint8Array,
+  signal: AbortSignal,
+) => Promise<Duplex | 'refused' | undefined>;
 
 export interface CarrierTransportOptions {
   readonly protocol: string;
@@ -67,7 +76,8 @@ export class CarrierTransport implements Transport {
 
   send({ to, message }: Pick<Frame, 'to' | 'message'>): void {
     if (this.#isOver) return;
-    if (message.kind === 'Open') return void this.#dial(this.#add(to, message['link'] as number), message['ticket'] as Uint8Array);
+    if (message.kind === 'Open')
+      return void this.#dial(this.#add(to, message['link'] as number), message['ticket'] as Uint8Array);
     const link = this.#links.get(to);
     if (link === undefined || link.number !== message['link']) return; // The actor is about to hear that the link has ended.
     if (message.kind === 'Bytes') this.#write(link, bytesOf(message['chunks'] as Uint8Array[]));
@@ -110,7 +120,8 @@ export class CarrierTransport implements Transport {
     for (const bytes of link.early.splice(0)) this.#write(link, bytes);
     try {
       for await (const bytes of pipe as AsyncIterable<Uint8Array>) {
-        for (const chunks of chunksOf(new Uint8Array(bytes))) if (!signal.aborted) await this.#deliver(link, { kind: 'Bytes', chunks });
+        for (const chunks of chunksOf(new Uint8Array(bytes)))
+          if (!signal.aborted) await this.#deliver(link, { kind: 'Bytes', chunks });
       }
     } catch {
       // The actor treats a broken pipe like one that has ended.
@@ -146,11 +157,16 @@ export class CarrierTransport implements Transport {
     judged?.(false);
     if (pipe === undefined || pipe.destroyed) return;
     const linger = setTimeout(() => cut(pipe), lingerMs);
-    this.#closing.set(pipe, new Promise((closed) => pipe.once('close', () => {
-      clearTimeout(linger);
-      this.#closing.delete(pipe);
-      closed();
-    })));
+    this.#closing.set(
+      pipe,
+      new Promise((closed) =>
+        pipe.once('close', () => {
+          clearTimeout(linger);
+          this.#closing.delete(pipe);
+          closed();
+        }),
+      ),
+    );
     pipe.end();
   }
 

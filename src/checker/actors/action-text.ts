@@ -1,6 +1,6 @@
 /**
- * Describes actions and states of a checked system: one line per action and per part of a state. The text is never parsed; to
- * replay a path, export it as a scenario (scenario.ts).
+ * Describes actions and states of a checked system: one line per action and per part of a state. The text is never
+ * parsed; to replay a path, export it as a scenario (scenario.ts).
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -14,7 +14,8 @@ import { framesTo } from './system-view.ts';
 export function textOfMove(system: ActorSystem, action: CheckedAction): string {
   const ids = system.system.nodes.map(({ id }) => id);
   if ('side' in action && action.side === 0) return 'the network heals';
-  if ('side' in action) return `the network is cut: ${ids.filter((_, place) => ((action.side >> place) & 1) === 1).join(', ')} | the rest`;
+  if ('side' in action)
+    return `the network is cut: ${ids.filter((_, place) => ((action.side >> place) & 1) === 1).join(', ')} | the rest`;
   return `${textOfNodeMove(system, action, ids[action.node]!)}${textOfChoices(action.choices)}`;
 }
 
@@ -69,7 +70,9 @@ export function describeState(system: ActorSystem, state: CheckedState): Readonl
   }
   for (const [index, { name }] of system.promises.properties.entries()) {
     const number = state[system.layout.propertyAt(index)]!;
-    parts[name] = system.promises.isSettled(index, number) ? 'settled' : textOfValue(system.promises.openOf(index, number));
+    parts[name] = system.promises.isSettled(index, number)
+      ? 'settled'
+      : textOfValue(system.promises.openOf(index, number));
   }
   for (const [name] of system.layout.budgets) parts[name] = `${system.layout.budgetOf(state, name)} left`;
   return parts;

@@ -1,3 +1,8 @@
+import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
+import { usesVault } from '../../crypto/vault.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
+import { checkKind, type Property } from '../../kernel/properties.ts';
+import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 /**
  * A system of real roles as a Model of the checker.
  *
@@ -7,25 +12,17 @@
  * change of the partition.
  */
 import type { Model, ModelProperty } from '../model.ts';
-import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
-import { usesVault } from '../../crypto/vault.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
-import { checkKind } from '../../kernel/properties.ts';
-import type { Property } from '../../kernel/properties.ts';
-import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 import { describeState, textOfMove } from './action-text.ts';
+import { NodeMoves, inboxAfter, type NodeMove } from './moves.ts';
 import { FrameTable, Inboxes } from './network.ts';
-import { NodeMoves, inboxAfter } from './moves.ts';
-import type { NodeMove } from './moves.ts';
 import type { NodeStep } from './node-steps.ts';
 import { Promises } from './promises.ts';
 import { CheckRefused } from './refused.ts';
-import { scenarioOfPath } from './scenario.ts';
-import { StateLayout } from './state-layout.ts';
-import type { CheckedState } from './state-layout.ts';
 import { symmetryOf } from './renamed-states.ts';
-import type { CheckedSystem, SystemView } from './system.ts';
+import { scenarioOfPath } from './scenario.ts';
+import { StateLayout, type CheckedState } from './state-layout.ts';
 import { SystemViews } from './system-view.ts';
+import type { CheckedSystem, SystemView } from './system.ts';
 
 /** A change of the partition; `side` has bit n set for each node n of one side, and is 0 where the network is whole. */
 export interface CutMove {
@@ -74,7 +71,9 @@ export class ActorSystem {
   /** Every combination of the nodes' first steps, over all random outcomes. */
   #everyBirths(): readonly (readonly NodeStep[])[] {
     return this.nodes.reduce<readonly (readonly NodeStep[])[]>(
-      (ways, node) => ways.flatMap((way) => node.births().map((birth) => [...way, birth])), [[]]);
+      (ways, node) => ways.flatMap((way) => node.births().map((birth) => [...way, birth])),
+      [[]],
+    );
   }
 
   actions(state: CheckedState): readonly CheckedAction[] {
@@ -198,7 +197,8 @@ function refuseUnfit({ nodes, network, budgets = {}, interchangeable = [] }: Che
   if (interchangeable.length > 0 && nodes.some(usesVault)) {
     throw new CheckRefused('the keys in a vault cannot be renamed with their nodes: leave out `interchangeable`');
   }
-  if (nodes.length > nodesMax) throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);
+  if (nodes.length > nodesMax)
+    throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);
   for (const name of ['losses', 'duplications'] as const) {
     if (network === 'unordered' || (budgets[name] ?? 0) === 0) continue;
     throw new CheckRefused(`the budget of ${name} is for an unordered network, and this one is ${network}`);
@@ -225,7 +225,10 @@ function ofStates<Answer>(views: SystemViews, ask: (view: SystemView) => Answer)
   };
 }
 
-export function propertiesOf(system: ActorSystem, views: SystemViews = new SystemViews(system)): ModelProperty<CheckedState>[] {
+export function propertiesOf(
+  system: ActorSystem,
+  views: SystemViews = new SystemViews(system),
+): ModelProperty<CheckedState>[] {
   const { promises, layout } = system;
   const folds = promises.properties.map((property, index): ModelProperty<CheckedState> => {
     const isSettled = (state: CheckedState) => promises.isSettled(index, state[layout.propertyAt(index)]!);
@@ -243,10 +246,14 @@ export function propertiesOf(system: ActorSystem, views: SystemViews = new Syste
     holds: ofStates(views, (view) => predicate.holds(view)),
     because: ofStates(views, (view) => predicate.because?.(view) ?? 'it does not hold in this state'),
   }));
-  return [...folds, ...predicates, {
-    name: 'no step ends in an error',
-    kind: 'always',
-    holds: (state) => system.failureIn(state) === '',
-    because: (state) => system.failureIn(state),
-  }];
+  return [
+    ...folds,
+    ...predicates,
+    {
+      name: 'no step ends in an error',
+      kind: 'always',
+      holds: (state) => system.failureIn(state) === '',
+      because: (state) => system.failureIn(state),
+    },
+  ];
 }

@@ -5,17 +5,16 @@
  * does by a clock would then be tried for one reading alone: its stamp throws when it is read.
  */
 import type { RoleDefinition } from '../../actors/define.ts';
+import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
+import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
+import { InvariantViolation } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { InvariantViolation } from '../../kernel/assert.ts';
-import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
-import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
 import { copyOf, withOwnBytes, withOwnData } from '../../kernel/plain-values.ts';
 import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
-import { everyOutcome } from './choices.ts';
-import type { Choice, UniformValues } from './choices.ts';
+import { everyOutcome, type Choice, type UniformValues } from './choices.ts';
 import { CheckRefused, refusalBehind } from './refused.ts';
 
 /** The result of one input to an actor. */
@@ -84,7 +83,10 @@ export class ActorSteps {
   #stamped<Event extends object>(event: Event, dice: Dice): Event & Stamp {
     if (this.#role.ticks === true) return { ...event, at: 0, mono: 0, dice };
     const role = this.#role.name;
-    return Object.defineProperties({ ...event, dice }, { at: unreadable(role, 'at'), mono: unreadable(role, 'mono') }) as Event & Stamp;
+    return Object.defineProperties(
+      { ...event, dice },
+      { at: unreadable(role, 'at'), mono: unreadable(role, 'mono') },
+    ) as Event & Stamp;
   }
 }
 
@@ -93,7 +95,9 @@ function unreadable(role: string, clock: 'at' | 'mono'): PropertyDescriptor {
   return {
     enumerable: true,
     get(): never {
-      throw new CheckRefused(`the role ${role} reads \`${clock}\`, and a checker has no clocks: declare ticks: true, and it reads 0`);
+      throw new CheckRefused(
+        `the role ${role} reads \`${clock}\`, and a checker has no clocks: declare ticks: true, and it reads 0`,
+      );
     },
   };
 }

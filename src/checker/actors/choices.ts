@@ -7,8 +7,7 @@
  * are. Draws of one input are keyed by their purpose alone, so that asking again for the same purpose
  * gives the same, as in a run.
  */
-import { diceFrom } from '../../kernel/draws.ts';
-import type { Dice, DrawSource } from '../../kernel/draws.ts';
+import { diceFrom, type Dice, type DrawSource } from '../../kernel/draws.ts';
 import { CheckRefused } from './refused.ts';
 
 /** One draw of a step and what it gave. */
@@ -53,7 +52,9 @@ class ScriptedDraws implements DrawSource {
     const known = this.#known.get(purpose);
     if (known !== undefined) {
       if (known.as === as) return known.chosen;
-      throw new CheckRefused(`${known.as} and ${as} of one input are correlated in a run: give each a purpose of its own`);
+      throw new CheckRefused(
+        `${known.as} and ${as} of one input are correlated in a run: give each a purpose of its own`,
+      );
     }
     const { script, taken } = this.#progress;
     const chosen = n === 1 ? 0 : (script[taken.length] ?? 0);
@@ -74,7 +75,9 @@ class ScriptedDraws implements DrawSource {
   }
 
   expand(purpose: string): never {
-    throw new CheckRefused(`expand(dice, '${purpose}') gives a whole stream of words, which cannot be enumerated: use choose`);
+    throw new CheckRefused(
+      `expand(dice, '${purpose}') gives a whole stream of words, which cannot be enumerated: use choose`,
+    );
   }
 }
 
@@ -87,7 +90,10 @@ export interface Drawn<Result> {
 }
 
 /** All results of `run`, one per sequence of outcomes; each input gets its own dice. */
-export function everyOutcome<Result>(uniforms: UniformValues, run: (newDice: () => Dice) => Result): readonly Drawn<Result>[] {
+export function everyOutcome<Result>(
+  uniforms: UniformValues,
+  run: (newDice: () => Dice) => Result,
+): readonly Drawn<Result>[] {
   const outcomes: Drawn<Result>[] = [];
   let script: readonly number[] | undefined = [];
   while (script !== undefined) {

@@ -10,10 +10,8 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import { copyOf } from '../../kernel/plain-values.ts';
 import { anArray, callUser } from '../../kernel/user-calls.ts';
 import type { Inboxes } from './network.ts';
-import { unborn, withSaved } from './node-states.ts';
-import type { NodeState, NodeStates } from './node-states.ts';
-import { NodeSteps, idle, isIdle } from './node-steps.ts';
-import type { NodeStep, SharedParts } from './node-steps.ts';
+import { unborn, withSaved, type NodeState, type NodeStates } from './node-states.ts';
+import { NodeSteps, idle, isIdle, type NodeStep, type SharedParts } from './node-steps.ts';
 import { vaultAfterCrash } from './node-vault.ts';
 import { PairMemory } from './pair-memory.ts';
 import { fitted } from './parts.ts';
@@ -74,8 +72,15 @@ export class NodeMoves {
     const { system, frames } = this.#shared;
     const { network, budgets = {} } = system;
     const before = this.states.stateOf(number);
-    const move = (kind: MoveKind, step: NodeStep, cost?: BudgetName): NodeMove =>
-      ({ ...step, kind, node: this.#place, frame, from: frames.frameOf(frame).from, about: '', cost });
+    const move = (kind: MoveKind, step: NodeStep, cost?: BudgetName): NodeMove => ({
+      ...step,
+      kind,
+      node: this.#place,
+      frame,
+      from: frames.frameOf(frame).from,
+      about: '',
+      cost,
+    });
     const steps = before.snapshot < 0 ? [] : this.steps.give(before, frames.eventOf(frame));
     const changes = steps.filter((step) => network === 'ordered' || !isIdle(step, number));
     const moves = changes.map((step) => move('deliver', step));
@@ -88,8 +93,15 @@ export class NodeMoves {
 
   #ownWorkedOut(number: number): NodeMove[] {
     const before = this.states.stateOf(number);
-    const move = (kind: MoveKind, about: string, step: NodeStep, cost?: BudgetName): NodeMove =>
-      ({ ...step, kind, node: this.#place, frame: -1, from: -1, about, cost });
+    const move = (kind: MoveKind, about: string, step: NodeStep, cost?: BudgetName): NodeMove => ({
+      ...step,
+      kind,
+      node: this.#place,
+      frame: -1,
+      from: -1,
+      about,
+      cost,
+    });
     if (before.failure !== '') return [];
     if (before.snapshot < 0) return this.steps.begin(before).map((step) => move('restart', '', step));
     const { firings } = this.#shared.system.budgets ?? {};
@@ -98,7 +110,8 @@ export class NodeMoves {
       ...fired.map(({ id, step }) => move('fire', id, step, firings === undefined ? undefined : 'firings')),
       ...this.acknowledgements(before).map((step) => move('saved', before.saves[0]!.key, step)),
       ...before.tasks.flatMap((task, index) =>
-        this.#answers(before, index).map((step) => move('computed', `${task.task} ${task.key}`, step))),
+        this.#answers(before, index).map((step) => move('computed', `${task.task} ${task.key}`, step)),
+      ),
       ...this.#crashes(before).map((step, kept) => move('crash', String(kept), step, 'crashes')),
     ];
   }
@@ -124,11 +137,13 @@ export class NodeMoves {
     const declared = this.#shared.system.computes?.[task];
     const what = `\`computes\` of the task ${task}`;
     const answers = declared && callUser(what, () => declared(copyOf(input), this.#node.id), anArray);
-    if (answers === undefined) throw new CheckRefused(`the task ${task} has no declared answers: computes: { '${task}': … }`);
+    if (answers === undefined)
+      throw new CheckRefused(`the task ${task} has no declared answers: computes: { '${task}': … }`);
     const after = { ...before, tasks: before.tasks.toSpliced(index, 1) };
-    const eventOf = (answer: TaskAnswer): InputEvent => 'result' in answer
-      ? { type: 'computed', task, key, result: answer.result }
-      : { type: 'computeFailed', task, key, reason: answer.failed };
+    const eventOf = (answer: TaskAnswer): InputEvent =>
+      'result' in answer
+        ? { type: 'computed', task, key, result: answer.result }
+        : { type: 'computeFailed', task, key, reason: answer.failed };
     return answers.flatMap((answer) => this.steps.give(after, eventOf(answer)));
   }
 

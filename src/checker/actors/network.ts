@@ -1,3 +1,4 @@
+import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * Frames in flight, as one inbox per node: what has been sent to it and not arrived.
  *
@@ -5,9 +6,7 @@
  * A frame has no identity here beyond sender, incarnation, receiver and message: two equal ones are one
  * frame twice. The names that scenarios give to single frames are made from a path (scenario.ts).
  */
-import { messageEvent } from '../../host/frames.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
-import { Vocabulary } from '../../host/frames.ts';
+import { messageEvent, Vocabulary } from '../../host/frames.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../kernel/contract.ts';
@@ -32,7 +31,8 @@ interface KnownFrame extends CheckedFrame {
   readonly channel: number;
 }
 
-const isSealedFor = ({ ciphers }: RoleDefinition, { kind }: Message): boolean => ciphers !== undefined && kind === sealedKind;
+const isSealedFor = ({ ciphers }: RoleDefinition, { kind }: Message): boolean =>
+  ciphers !== undefined && kind === sealedKind;
 
 export class FrameTable {
   readonly #nodes: readonly CheckedNode[];
@@ -67,7 +67,9 @@ export class FrameTable {
       const { sealed } = this.#vocabularies.get(role)!.spoken(message).definition;
       assert(sealed !== true, () => `${id} sent a ${message.kind} in the clear: name a session in \`send\``);
     }
-    return this.#keepsRefused || this.accepts(place, message) ? this.numberOf({ from, incarnation, to: place, message }) : undefined;
+    return this.#keepsRefused || this.accepts(place, message)
+      ? this.numberOf({ from, incarnation, to: place, message })
+      : undefined;
   }
 
   /** Whether a node's host passes a message on. */
@@ -155,7 +157,10 @@ export class Inboxes {
   /** Frames that may arrive next, each once. */
   deliverable(inbox: number): readonly number[] {
     const frames = this.framesOf(inbox);
-    const same = this.#kind === 'ordered' ? (a: number, b: number) => this.#frames.channelOf(a) === this.#frames.channelOf(b) : Object.is;
+    const same =
+      this.#kind === 'ordered'
+        ? (a: number, b: number) => this.#frames.channelOf(a) === this.#frames.channelOf(b)
+        : Object.is;
     return frames.filter((frame, index) => index === 0 || !same(frame, frames[index - 1]!));
   }
 

@@ -1,3 +1,4 @@
+import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * One node between two inputs: its chart, armed timers, disk, and what it waits for.
  *
@@ -7,7 +8,6 @@
  */
 import { persistSnapshot, reviveSnapshot } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -38,9 +38,20 @@ export type NodeState = {
 };
 
 /** A node before its first incarnation. */
-export const unborn: NodeState = { incarnation: -1, snapshot: -1, timers: [], records: {}, saves: [], tasks: [], failure: '' };
+export const unborn: NodeState = {
+  incarnation: -1,
+  snapshot: -1,
+  timers: [],
+  records: {},
+  saves: [],
+  tasks: [],
+  failure: '',
+};
 
-/** Whether a node has no timer, stored record or pending work: two such states with one snapshot differ only in incarnation. */
+/**
+ * Whether a node has no timer, stored record or pending work: two such states with one snapshot differ only in
+ * incarnation.
+ */
 export function hasOnlyItsChart({ timers, records, saves, tasks }: NodeState): boolean {
   return timers.length + saves.length + tasks.length === 0 && Object.keys(records).length === 0;
 }

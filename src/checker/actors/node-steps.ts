@@ -8,14 +8,11 @@ import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { ActorSteps } from './actor-steps.ts';
-import type { StepOutcome } from './actor-steps.ts';
+import { ActorSteps, type StepOutcome } from './actor-steps.ts';
 import type { Choice } from './choices.ts';
 import type { FrameTable } from './network.ts';
-import { NodeStates, afterCommands, hasOnlyItsChart, unborn } from './node-states.ts';
-import type { NodeState } from './node-states.ts';
-import { NodeVault, emptyVault } from './node-vault.ts';
-import type { VaultState } from './node-vault.ts';
+import { NodeStates, afterCommands, hasOnlyItsChart, unborn, type NodeState } from './node-states.ts';
+import { NodeVault, emptyVault, type VaultState } from './node-vault.ts';
 import { PairMemory } from './pair-memory.ts';
 import { PartTable, fitted } from './parts.ts';
 import type { Promises } from './promises.ts';
@@ -77,8 +74,11 @@ export class NodeSteps {
   /** Opens the next incarnation of a node that is down. */
   begin(before: NodeState): readonly NodeStep[] {
     const incarnation = before.incarnation + 1;
-    const outcomes = this.#actor.begin(incarnation, before.records)
-      .flatMap((outcome): readonly NodeOutcome[] => this.#vault?.settle(before.vault ?? emptyVault, outcome) ?? [outcome]);
+    const outcomes = this.#actor
+      .begin(incarnation, before.records)
+      .flatMap(
+        (outcome): readonly NodeOutcome[] => this.#vault?.settle(before.vault ?? emptyVault, outcome) ?? [outcome],
+      );
     return this.stepsOf({ ...before, incarnation }, outcomes);
   }
 
@@ -90,7 +90,9 @@ export class NodeSteps {
     const [opened, state] = vault.opened(before.vault!, event);
     // The host rejects a frame that it cannot open.
     const ofHost = opened.type === 'openFailed' ? [reject(opened['reason'] as string)] : [];
-    return this.#actor.give(snapshot, opened).flatMap((step) => vault.settle(state, { ...step, commands: [...ofHost, ...step.commands] }));
+    return this.#actor
+      .give(snapshot, opened)
+      .flatMap((step) => vault.settle(state, { ...step, commands: [...ofHost, ...step.commands] }));
   }
 
   stepsOf(before: NodeState, outcomes: readonly NodeOutcome[]): readonly NodeStep[] {
@@ -111,13 +113,18 @@ export class NodeSteps {
   }
 
   #numbered(outcomes: readonly NodeOutcome[]): readonly NumberedOutcome[] {
-    return outcomes.map(({ snapshot, ...rest }) =>
-      ({ ...rest, snapshot: snapshot === undefined ? -1 : this.states.numberOfSnapshot(snapshot) }));
+    return outcomes.map(({ snapshot, ...rest }) => ({
+      ...rest,
+      snapshot: snapshot === undefined ? -1 : this.states.numberOfSnapshot(snapshot),
+    }));
   }
 
   #stepOf(before: NodeState, { snapshot, commands, failure, choices, stoodFor, vault }: NumberedOutcome): NodeStep {
     if (snapshot < 0) {
-      return { ...idle(this.states.numberOf({ ...unborn, incarnation: before.incarnation, failure: failure! })), choices };
+      return {
+        ...idle(this.states.numberOf({ ...unborn, incarnation: before.incarnation, failure: failure! })),
+        choices,
+      };
     }
     const { frames } = this.#shared;
     const sends: { to: number; frame: number }[] = [];
@@ -128,10 +135,19 @@ export class NodeSteps {
       const frame = frames.sent(this.#place, before.incarnation, command.to, command.message);
       if (frame !== undefined) sends.push({ to: frames.placeOf(command.to), frame });
     }
-    const nodeAfter = this.states.numberOf(afterCommands(vault === undefined ? before : { ...before, vault }, snapshot, commands));
+    const nodeAfter = this.states.numberOf(
+      afterCommands(vault === undefined ? before : { ...before, vault }, snapshot, commands),
+    );
     const armed = commands.flatMap((command) =>
-      command.type === 'arm' ? [{ id: command.id, delayUs: command.delayUs, isDrawn: stoodFor }] : []);
-    return { nodeAfter, sends: fitted(sends), observations: fitted(observations), choices: fitted(choices), armed: fitted(armed) };
+      command.type === 'arm' ? [{ id: command.id, delayUs: command.delayUs, isDrawn: stoodFor }] : [],
+    );
+    return {
+      nodeAfter,
+      sends: fitted(sends),
+      observations: fitted(observations),
+      choices: fitted(choices),
+      armed: fitted(armed),
+    };
   }
 
   /** The number of the node's observation, if a property watches it. */
@@ -144,7 +160,13 @@ export class NodeSteps {
 const none: readonly never[] = [];
 
 /** A step without output. */
-export const idle = (nodeAfter: number): NodeStep => ({ nodeAfter, sends: none, observations: none, choices: none, armed: none });
+export const idle = (nodeAfter: number): NodeStep => ({
+  nodeAfter,
+  sends: none,
+  observations: none,
+  choices: none,
+  armed: none,
+});
 
 /** Whether a step leaves everything as it was. */
 export function isIdle({ nodeAfter, sends, observations }: NodeStep, before: number): boolean {

@@ -6,8 +6,7 @@ import { ActRefused } from '../../crypto/acts.ts';
 import { scenarioSignatures } from '../../crypto/scenario-keys.ts';
 import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { NotSymbolic } from '../../crypto/symbolic/terms.ts';
-import { Vault } from '../../crypto/vault.ts';
-import type { VaultEntry } from '../../crypto/vault.ts';
+import { Vault, type VaultEntry } from '../../crypto/vault.ts';
 import { Vocabulary, openedEvent } from '../../host/frames.ts';
 import { forgetReceived, openMessage, sealMessage } from '../../host/sealing.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
@@ -18,8 +17,7 @@ import { encode } from '../../kernel/codec.ts';
 import type { InputEvent, SendCommand } from '../../kernel/contract.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { privateHandle, sealedKind } from '../../kernel/vault.ts';
-import type { SealedMessage } from '../../kernel/vault.ts';
+import { privateHandle, sealedKind, type SealedMessage } from '../../kernel/vault.ts';
 import type { ActorSteps, StepOutcome } from './actor-steps.ts';
 import { CheckRefused } from './refused.ts';
 import type { CheckedNode } from './system.ts';
@@ -36,8 +34,10 @@ export type VaultState = {
 
 export const emptyVault: VaultState = { entries: [], drawn: 0, marked: [] };
 
-export const vaultAfterCrash = (state: VaultState): VaultState =>
-  ({ ...state, entries: state.entries.filter(({ keep }) => keep === 'disk') });
+export const vaultAfterCrash = (state: VaultState): VaultState => ({
+  ...state,
+  entries: state.entries.filter(({ keep }) => keep === 'disk'),
+});
 
 /** An input together with all answers of the vault that follow it. Its sends are sealed. */
 export type SettledOutcome = StepOutcome & { readonly vault: VaultState };
@@ -74,32 +74,52 @@ export class NodeVault {
     const kinds = this.#vocabulary;
     return this.#transact(
       state,
-      (vault) => openedEvent(from, openMessage(vault, from, sealed, (message) => kinds.refusalOf(message.kind, message), kinds)),
+      (vault) =>
+        openedEvent(
+          from,
+          openMessage(vault, from, sealed, (message) => kinds.refusalOf(message.kind, message), kinds),
+        ),
       (reason) => ({ type: 'openFailed', peer: from, session: sealed.session, reason }),
     );
   }
 
   /** Carries out the vault commands of a step, and gives the actor their answers until none is left. */
-  settle(state: VaultState, outcome: StepOutcome, waiting: readonly InputEvent[] = [], depth = 0): readonly SettledOutcome[] {
+  settle(
+    state: VaultState,
+    outcome: StepOutcome,
+    waiting: readonly InputEvent[] = [],
+    depth = 0,
+  ): readonly SettledOutcome[] {
     const answers = [...waiting];
     const commands: StepCommand[] = [];
     let vault = state;
     try {
       assert(depth <= limits.vaultAnswersInARowMax, 'each of its answers causes another command');
       for (const command of outcome.commands) vault = this.#carry(vault, command, commands, answers);
-      if (vault.entries.some(({ handle }) => handle.startsWith(privateHandle('')))) [, vault] = this.#transact(vault, forgetReceived);
+      if (vault.entries.some(({ handle }) => handle.startsWith(privateHandle(''))))
+        [, vault] = this.#transact(vault, forgetReceived);
     } catch (error) {
       if (error instanceof CheckRefused) throw error;
-      return [{ ...outcome, vault, snapshot: undefined, failure: `the vault of ${this.#node.id} failed: ${wordsOfThrown(error)}` }];
+      return [
+        {
+          ...outcome,
+          vault,
+          snapshot: undefined,
+          failure: `the vault of ${this.#node.id} failed: ${wordsOfThrown(error)}`,
+        },
+      ];
     }
     const [answer, ...later] = answers;
     if (answer === undefined || outcome.snapshot?.status !== 'active') return [{ ...outcome, commands, vault }];
-    return this.#actor.give(outcome.snapshot, answer).flatMap((next) => this.settle(vault, next, later, depth + 1)).map((last) => ({
-      ...last,
-      commands: [...commands, ...last.commands],
-      choices: [...outcome.choices, ...last.choices],
-      stoodFor: outcome.stoodFor || last.stoodFor,
-    }));
+    return this.#actor
+      .give(outcome.snapshot, answer)
+      .flatMap((next) => this.settle(vault, next, later, depth + 1))
+      .map((last) => ({
+        ...last,
+        commands: [...commands, ...last.commands],
+        choices: [...outcome.choices, ...last.choices],
+        stoodFor: outcome.stoodFor || last.stoodFor,
+      }));
   }
 
   #carry(state: VaultState, command: StepCommand, commands: StepCommand[], answers: InputEvent[]): VaultState {
@@ -116,7 +136,11 @@ export class NodeVault {
     const { definition } = this.#vocabulary.spoken(message);
     const [sealed, after] = this.#transact<SendCommand | string>(
       state,
-      (vault) => ({ type: 'send', to, message: sealMessage(vault, to, { session, message, bytes: encode(message) }, definition.private) }),
+      (vault) => ({
+        type: 'send',
+        to,
+        message: sealMessage(vault, to, { session, message, bytes: encode(message) }, definition.private),
+      }),
       (reason) => reason,
     );
     if (typeof sealed === 'string') answers.push({ type: 'sendRefused', to, kind: message.kind, reason: sealed });
@@ -124,7 +148,11 @@ export class NodeVault {
     return after;
   }
 
-  #transact<Result>(state: VaultState, work: (vault: Vault) => Result, refused?: (reason: string) => Result): [Result, VaultState] {
+  #transact<Result>(
+    state: VaultState,
+    work: (vault: Vault) => Result,
+    refused?: (reason: string) => Result,
+  ): [Result, VaultState] {
     this.#vault.load(state.entries);
     [this.#drawn, this.#marked] = [state.drawn, state.marked];
     let result: Result;
@@ -140,6 +168,8 @@ export class NodeVault {
 
   #mark(secret: MarkedSecret): void {
     if (this.#marked.some(({ name, bytes }) => name === secret.name && equalBytes(bytes, secret.bytes))) return;
-    this.#marked = [...this.#marked, secret].sort((a, b) => compareText(a.name, b.name) || compareBytes(a.bytes, b.bytes));
+    this.#marked = [...this.#marked, secret].sort(
+      (a, b) => compareText(a.name, b.name) || compareBytes(a.bytes, b.bytes),
+    );
   }
 }

@@ -1,3 +1,5 @@
+import { encode, type Value } from '../../kernel/codec.ts';
+import { frozen, namingField } from '../../kernel/plain-values.ts';
 /**
  * Parts of states and their numbers: each distinct part is kept once and known by a small number.
  *
@@ -10,9 +12,6 @@
  */
 import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
-import { frozen, namingField } from '../../kernel/plain-values.ts';
 import { PairMemory } from './pair-memory.ts';
 
 /** The words of the thing that is looked up. */

@@ -9,8 +9,7 @@
 import type { Micros } from '../../kernel/time.ts';
 import type { ActorSystem } from './actor-model.ts';
 import type { NodeState } from './node-states.ts';
-import { before, earliestTimes, exactly, stepGapUs } from './path-times.ts';
-import type { TimeConstraint } from './path-times.ts';
+import { before, earliestTimes, exactly, stepGapUs, type TimeConstraint } from './path-times.ts';
 import { CheckRefused } from './refused.ts';
 import type { PathStep } from './scenario.ts';
 
@@ -32,7 +31,9 @@ export function timesOfPath(system: ActorSystem, steps: readonly PathStep[], len
   });
   const times = earliestTimes(length, constraints);
   if (times === undefined) {
-    throw new CheckRefused('timers and disks of real time cannot keep the order of the path, however its frames are delayed');
+    throw new CheckRefused(
+      'timers and disks of real time cannot keep the order of the path, however its frames are delayed',
+    );
   }
   return { times, saveUs };
 }
@@ -47,7 +48,8 @@ function timerConstraints(steps: readonly OwnStep[], last: number): TimeConstrai
   for (const { index, move, step, after } of steps) {
     if (move?.kind === 'fire') {
       const { at, delayUs, isDrawn } = armed.get(move.about)!;
-      if (isDrawn) throw new CheckRefused(`the timer ${move.about} of the path may have a delay that a run draws for itself`);
+      if (isDrawn)
+        throw new CheckRefused(`the timer ${move.about} of the path may have a delay that a run draws for itself`);
       constraints.push(...exactly(at, index, delayUs));
       armed.delete(move.about);
     }
@@ -58,7 +60,8 @@ function timerConstraints(steps: readonly OwnStep[], last: number): TimeConstrai
       constraints.push(before(at, index, delayUs));
       armed.delete(id);
     }
-    for (const { id, delayUs, isDrawn } of step.armed) if (isArmed.has(id)) armed.set(id, { at: index, delayUs, isDrawn });
+    for (const { id, delayUs, isDrawn } of step.armed)
+      if (isArmed.has(id)) armed.set(id, { at: index, delayUs, isDrawn });
   }
   for (const { at, delayUs } of armed.values()) constraints.push(before(at, last, delayUs));
   return constraints;

@@ -21,7 +21,10 @@ export const stepGapUs: Micros = 50_000;
 
 /** `later` comes exactly `byUs` after `earlier`. */
 export function exactly(earlier: number, later: number, byUs: Micros): TimeConstraint[] {
-  return [{ earlier, later, byUs }, { earlier: later, later: earlier, byUs: -byUs }];
+  return [
+    { earlier, later, byUs },
+    { earlier: later, later: earlier, byUs: -byUs },
+  ];
 }
 
 /** `later` comes before `byUs` after `earlier` have gone by, with the gap of a step to spare. */

@@ -1,3 +1,4 @@
+import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 /**
  * Properties over observations as parts of a state: what each has seen, and whether it is settled.
  *
@@ -5,11 +6,16 @@
  * then remembers nothing more, which keeps apart only states that differ for what may still come.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 import { looksLike } from '../../kernel/misspelt.ts';
 import { copyOf } from '../../kernel/plain-values.ts';
-import { outcomeOf, PropertyFailed, startOf } from '../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import {
+  outcomeOf,
+  PropertyFailed,
+  startOf,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
 import { PairMemory } from './pair-memory.ts';
 import { PartTable } from './parts.ts';
@@ -37,7 +43,8 @@ export class Promises {
     const declared = new Set(parts.flatMap(({ records }) => Object.keys(records ?? {})));
     for (const { name, watches } of properties) {
       const untold = watches.find((kind) => neverTold.has(kind));
-      if (untold !== undefined) throw new CheckRefused(`"${name}" watches ${untold}, which the model checker does not observe`);
+      if (untold !== undefined)
+        throw new CheckRefused(`"${name}" watches ${untold}, which the model checker does not observe`);
       for (const kind of watches) this.#checkWatched(name, kind, declared);
     }
     this.properties = properties;
@@ -82,7 +89,9 @@ export class Promises {
     const awaited = [...this.#watched].find((one) => looksLike(kind, one));
     if (awaited !== undefined) {
       const { role } = this.#nodes[node]!;
-      throw new CheckRefused(`the role ${role.name} records "${kind}", which it does not declare, and "${awaited}" is waited for`);
+      throw new CheckRefused(
+        `the role ${role.name} records "${kind}", which it does not declare, and "${awaited}" is waited for`,
+      );
     }
     this.#passedOver.add(kind);
   }
@@ -99,13 +108,23 @@ export class Promises {
     const { node, kind, data } = this.observationOf(number);
     if ('settled' in before || !property.watches.includes(kind)) return state;
     const { id, role } = this.#nodes[node]!;
-    const observation: Observation = { sequence: 0, at: 0, node: id, role: role.name, honest: true, kind, data: copyOf(data) };
+    const observation: Observation = {
+      sequence: 0,
+      at: 0,
+      node: id,
+      role: role.name,
+      honest: true,
+      kind,
+      data: copyOf(data),
+    };
     // A property changes its state in place, and this one belongs to all states that share it.
     const open = structuredClone(before.open) as Value;
     const outcome = this.#ask(property, open, observation);
     const settled = outcome.applies && outcome.holds !== (property.kind === 'always');
     if (!settled) return states.numberOf({ open });
-    return states.numberOf({ settled: property.kind === 'always' ? (outcome.because ?? 'it does not hold') : 'fulfilled' });
+    return states.numberOf({
+      settled: property.kind === 'always' ? (outcome.because ?? 'it does not hold') : 'fulfilled',
+    });
   }
 
   #ask(property: Property, state: Value, observation: Observation): Outcome {

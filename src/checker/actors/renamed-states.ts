@@ -1,3 +1,6 @@
+import { assert } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
 /**
  * States of a system with interchangeable nodes renamed, for the checker's symmetry.
  *
@@ -5,9 +8,6 @@
  * renamed state is looked up part by part, so that trying all renamings of a state costs a few lookups.
  */
 import type { Renaming, Symmetry } from '../model.ts';
-import { assert } from '../../kernel/assert.ts';
-import type { Value } from '../../kernel/codec.ts';
-import type { Message } from '../../kernel/contract.ts';
 import type { ActorSystem } from './actor-model.ts';
 import type { NodeState } from './node-states.ts';
 import { PartTable } from './parts.ts';
@@ -20,7 +20,10 @@ export function symmetryOf(system: ActorSystem): Symmetry<CheckedState> | undefi
   if (interchangeable.length === 0) return undefined;
   const groups = interchangeable.map((ids) => ids.map((id) => system.frames.placeOf(id)));
   for (const group of groups) {
-    assert(new Set(group.map((place) => nodes[place]!.role)).size === 1, 'interchangeable nodes must have the same role');
+    assert(
+      new Set(group.map((place) => nodes[place]!.role)).size === 1,
+      'interchangeable nodes must have the same role',
+    );
   }
   const states = new RenamedStates(system);
   return {
@@ -97,7 +100,9 @@ class RenamedStates {
     let known = this.#known[index];
     if (known === undefined) {
       const ids = this.#system.system.nodes.map(({ id }) => id);
-      const moved = ids.flatMap((id, place) => (newNumberOf[place] === place ? [] : [[id, ids[newNumberOf[place]!]!] as const]));
+      const moved = ids.flatMap((id, place) =>
+        newNumberOf[place] === place ? [] : [[id, ids[newNumberOf[place]!]!] as const],
+      );
       known = {
         values: new ValueRenaming(new Map(moved), this.#system.system.setsOfNodes ?? []),
         newNumberOf: [...newNumberOf],
@@ -120,11 +125,13 @@ class RenamedStates {
 
   #inbox({ values, newNumberOf }: Known, number: number): number {
     const { frames, inboxes } = this.#system;
-    return inboxes.numberOf(inboxes.framesOf(number).map((frame) => {
-      const { from, incarnation, to, message } = frames.frameOf(frame);
-      const told = values.of(message) as Message;
-      return frames.numberOf({ from: newNumberOf[from]!, incarnation, to: newNumberOf[to]!, message: told });
-    }));
+    return inboxes.numberOf(
+      inboxes.framesOf(number).map((frame) => {
+        const { from, incarnation, to, message } = frames.frameOf(frame);
+        const told = values.of(message) as Message;
+        return frames.numberOf({ from: newNumberOf[from]!, incarnation, to: newNumberOf[to]!, message: told });
+      }),
+    );
   }
 
   #property({ values }: Known, index: number, number: number): number {

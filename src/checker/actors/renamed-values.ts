@@ -6,8 +6,7 @@
  * is not declared costs savings; one that is declared wrongly makes states one that are not.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 
 export class ValueRenaming {
   readonly #newNames: ReadonlyMap<NodeId, NodeId>;
@@ -33,10 +32,12 @@ export class ValueRenaming {
   }
 
   #map(map: ValueMap): ValueMap {
-    return Object.fromEntries(Object.entries(map).map(([key, value]) => {
-      const renamed = this.of(value);
-      const isSet = this.#setsOfNodes.has(key) && Array.isArray(renamed);
-      return [this.#text(key), isSet ? inIdOrder(renamed as NodeId[]) : renamed];
-    }));
+    return Object.fromEntries(
+      Object.entries(map).map(([key, value]) => {
+        const renamed = this.of(value);
+        const isSet = this.#setsOfNodes.has(key) && Array.isArray(renamed);
+        return [this.#text(key), isSet ? inIdOrder(renamed as NodeId[]) : renamed];
+      }),
+    );
   }
 }

@@ -1,3 +1,9 @@
+import { frameIdentityText, Vocabulary } from '../../host/frames.ts';
+import { OccurrenceCounter } from '../../host/occurrences.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { dimensions, writeQuantity } from '../../kernel/units.ts';
 /**
  * A path of the checker as a scenario that `orrery run` replays, or why there is none.
  *
@@ -7,20 +13,13 @@
  * unanswered saves a crash keeps, and orders that timers and disks of real time do not allow.
  */
 import type { ModelPath, ScenarioText } from '../model.ts';
-import { frameIdentityText } from '../../host/frames.ts';
-import { OccurrenceCounter } from '../../host/occurrences.ts';
-import { Vocabulary } from '../../host/frames.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { ActorSystem, CheckedAction } from './actor-model.ts';
 import type { NodeMove } from './moves.ts';
 import type { NodeStep } from './node-steps.ts';
 import { timesOfPath } from './path-clocks.ts';
 import { CheckRefused } from './refused.ts';
-import type { ScenarioFrame } from './system.ts';
 import type { CheckedState } from './state-layout.ts';
+import type { ScenarioFrame } from './system.ts';
 
 /** One step of a path at a node, with its index among all steps; initial starts have −1. */
 export interface PathStep {
@@ -47,8 +46,16 @@ interface NamedFrame {
 /** A path of a system's model. */
 export type SystemPath = ModelPath<CheckedState, CheckedAction>;
 
-/** The scenario of a path at whose end `property` does not hold; `modelImport` is the path from there to the model's file. */
-export function scenarioOfPath(system: ActorSystem, path: SystemPath, property: string, modelImport: string): ScenarioText {
+/**
+ * The scenario of a path at whose end `property` does not hold; `modelImport` is the path from there to the model's
+ * file.
+ */
+export function scenarioOfPath(
+  system: ActorSystem,
+  path: SystemPath,
+  property: string,
+  modelImport: string,
+): ScenarioText {
   try {
     return { files: new Map([['scenario.yaml', textOfScenario(system, path, property, modelImport)]]) };
   } catch (error) {
@@ -59,13 +66,16 @@ export function scenarioOfPath(system: ActorSystem, path: SystemPath, property: 
 
 function textOfScenario(system: ActorSystem, path: SystemPath, property: string, modelImport: string): string {
   const frame = system.system.scenario;
-  if (frame === undefined) throw new CheckRefused('the model does not say how to write its nodes as a scenario (CheckedSystem.scenario)');
+  if (frame === undefined)
+    throw new CheckRefused('the model does not say how to write its nodes as a scenario (CheckedSystem.scenario)');
   const promise = system.promises.properties.find(({ name }) => name === property);
   if (promise !== undefined && promise.kind !== 'always') {
     throw new CheckRefused(`"${property}" is not an always property: no single run violates it`);
   }
   if ((system.system.predicates ?? []).some(({ name }) => name === property)) {
-    throw new CheckRefused(`"${property}" looks at whole states, which no run shows: make it a property over observations`);
+    throw new CheckRefused(
+      `"${property}" looks at whole states, which no run shows: make it a property over observations`,
+    );
   }
   const steps = stepsOf(system, path);
   const { times, saveUs } = timesOfPath(system, steps, path.steps.length);
@@ -96,7 +106,9 @@ function stepsOf(system: ActorSystem, { first, firstIndex, steps }: SystemPath):
   const moves = steps.flatMap(({ action, state: after }, index): PathStep[] => {
     const from = state;
     state = after;
-    return 'side' in action ? [] : [{ index, node: action.node, before: from[action.node]!, step: action, move: action }];
+    return 'side' in action
+      ? []
+      : [{ index, node: action.node, before: from[action.node]!, step: action, move: action }];
   });
   const all = [...births, ...moves];
   for (const { step, move } of all) refuseUnrepeatable(system, step, move);
@@ -106,7 +118,9 @@ function stepsOf(system: ActorSystem, { first, firstIndex, steps }: SystemPath):
 export function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, move: NodeMove | undefined): void {
   const [choice] = choices;
   if (choice !== undefined) {
-    throw new CheckRefused(`the path depends on the random draw for "${choice.purpose}", and a run draws its own value`);
+    throw new CheckRefused(
+      `the path depends on the random draw for "${choice.purpose}", and a run draws its own value`,
+    );
   }
   if (move?.kind === 'computed') {
     throw new CheckRefused(`the path has the declared answer of a task (${move.about}), and a run computes its own`);
@@ -121,8 +135,10 @@ function namedFrames(system: ActorSystem, steps: readonly PathStep[]): NamedFram
   const counter = new OccurrenceCounter();
   const named: NamedFrame[] = [];
   for (const { index, move, step } of steps) {
-    const arrived = move === undefined || move.frame < 0 ? undefined
-      : named.find(({ frame, arrivesAt }) => frame === move.frame && arrivesAt === undefined);
+    const arrived =
+      move === undefined || move.frame < 0
+        ? undefined
+        : named.find(({ frame, arrivesAt }) => frame === move.frame && arrivesAt === undefined);
     // A frame that is lost never arrives.
     if (arrived !== undefined) arrived.arrivesAt = move!.kind === 'lose' ? Number.POSITIVE_INFINITY : index;
     for (const { frame } of step.sends) {
@@ -157,7 +173,9 @@ function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times:
     const { saves } = system.nodes[node]!.states.stateOf(before);
     const { id } = system.system.nodes[node]!;
     if (saves.length > 0) {
-      throw new CheckRefused(`${id} crashes with ${saves.length} unanswered saves, and a run draws which of them its disk keeps`);
+      throw new CheckRefused(
+        `${id} crashes with ${saves.length} unanswered saves, and a run draws which of them its disk keeps`,
+      );
     }
     const restart = steps.find((step) => step.index > index && step.node === node && step.move?.kind === 'restart');
     const again = restart === undefined ? {} : { restart: quantity(times[restart.index]! - times[index]!) };
@@ -165,22 +183,32 @@ function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times:
   });
 }
 
-export function rolesOf({ system }: ActorSystem, { builtIn = [] }: Pick<ScenarioFrame, 'builtIn'>, modelImport: string): ValueMap {
+export function rolesOf(
+  { system }: ActorSystem,
+  { builtIn = [] }: Pick<ScenarioFrame, 'builtIn'>,
+  modelImport: string,
+): ValueMap {
   const names = new Set(system.nodes.map(({ role }) => role.name));
   return Object.fromEntries([...names].filter((name) => !builtIn.includes(name)).map((name) => [name, modelImport]));
 }
 
 /** A section named `draws` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
 export function drawsKeyOf({ system }: ActorSystem): string {
-  const isTaken = system.nodes.some(({ role }) => [role, ...role.protocols].some(({ section }) => section?.key === 'draws'));
+  const isTaken = system.nodes.some(({ role }) =>
+    [role, ...role.protocols].some(({ section }) => section?.key === 'draws'),
+  );
   return isTaken ? 'built-in-draws' : 'draws';
 }
 
 export function countsOf({ system }: ActorSystem): ValueMap {
   const indices: Record<string, number[]> = {};
   for (const { id, role } of system.nodes) (indices[role.name] ??= []).push(parseNodeId(id)!.index);
-  return Object.fromEntries(Object.entries(indices).map(([role, list]) =>
-    [role, list.every((index, place) => index === place) ? list.length : list]));
+  return Object.fromEntries(
+    Object.entries(indices).map(([role, list]) => [
+      role,
+      list.every((index, place) => index === place) ? list.length : list,
+    ]),
+  );
 }
 
 const quantity = (us: Micros): string => writeQuantity(us, dimensions.duration);
@@ -200,7 +228,10 @@ function itemText(item: Value): string {
   return typeof item === 'object' && item !== null && Object.keys(item).length === 1 ? text.slice(2, -2) : text;
 }
 
-/** Text that YAML 1.2 reads as a text in any place without quotes: it begins with a letter or a path, and no word of it ends a value. */
+/**
+ * Text that YAML 1.2 reads as a text in any place without quotes: it begins with a letter or a path, and no word of it
+ * ends a value.
+ */
 const plainText = /^(?:\.{0,2}\/)?[A-Za-z][\w./-]*(?: [\w./-]+)*$/u;
 /** Numbers with their units, which begin with a digit. */
 const plainQuantity = /^\d+(?:\.\d+)?[a-z]+$/u;
@@ -213,5 +244,7 @@ export function inline(value: Value): string {
   }
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
-  return `{ ${Object.entries(value).map(([key, item]) => `${inline(key)}: ${inline(item)}`).join(', ')} }`;
+  return `{ ${Object.entries(value)
+    .map(([key, item]) => `${inline(key)}: ${inline(item)}`)
+    .join(', ')} }`;
 }

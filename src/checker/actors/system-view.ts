@@ -24,7 +24,10 @@ export class SystemViews {
       chart: (node) => {
         const { snapshot } = stateOf(node);
         if (snapshot < 0) return undefined;
-        return this.#system.nodes[frames.placeOf(node)]!.states.persisted(snapshot) as { value: Value; context: ValueMap };
+        return this.#system.nodes[frames.placeOf(node)]!.states.persisted(snapshot) as {
+          value: Value;
+          context: ValueMap;
+        };
       },
       records: (node) => stateOf(node).records,
       frames: () => system.nodes.flatMap((_, place) => framesTo(this.#system, state, place)),
@@ -37,7 +40,11 @@ export class SystemViews {
 }
 
 /** The frames that wait for one node. */
-export function framesTo({ frames, inboxes, layout, system }: ActorSystem, state: CheckedState, place: number): FrameInFlight[] {
+export function framesTo(
+  { frames, inboxes, layout, system }: ActorSystem,
+  state: CheckedState,
+  place: number,
+): FrameInFlight[] {
   return inboxes.framesOf(state[layout.inboxAt(place)]!).map((number) => {
     const { from, to, message } = frames.frameOf(number);
     return { from: system.nodes[from]!.id, to: system.nodes[to]!.id, message };

@@ -9,8 +9,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { makeNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { editDistance } from '../../kernel/misspelt.ts';
 import type { Property, PropertyKind } from '../../kernel/properties.ts';
 import { warnOnce } from '../../kernel/user-calls.ts';
@@ -39,7 +38,9 @@ export interface Budgets {
   readonly losses?: number;
   /** A frame is delivered and stays in the network. */
   readonly duplications?: number;
-  /** A node of `crashing` stops, with any prefix of its unanswered saves on its disk. It may start again at any time. */
+  /**
+   * A node of `crashing` stops, with any prefix of its unanswered saves on its disk. It may start again at any time.
+   */
   readonly crashes?: number;
   /** The network falls into two sides, until it heals. */
   readonly partitions?: number;
@@ -103,7 +104,9 @@ export interface CheckedSystem {
   readonly within?: (view: SystemView) => boolean;
   /** What a task may answer, by its name: a finite list that stands for everything it might. */
   readonly computes?: Readonly<Record<string, (input: Value, node: NodeId) => readonly TaskAnswer[]>>;
-  /** Values that stand for all of `uniform`, by purpose. Where one stretches a delay, the shortest is the one to name. */
+  /**
+   * Values that stand for all of `uniform`, by purpose. Where one stretches a delay, the shortest is the one to name.
+   */
   readonly uniforms?: UniformValues;
   /** Nodes of one role that are interchangeable. */
   readonly interchangeable?: readonly (readonly NodeId[])[];
@@ -127,14 +130,18 @@ export interface Population {
  * The nodes of some roles, configured as a run configures them: `counts`, `known`, and the sections of
  * their protocols and roles. Sections are decoded ones, in the form in which actors see them.
  */
-export function nodesOf(populations: readonly Population[], sections: Readonly<Record<string, ValueMap>> = {}): CheckedNode[] {
+export function nodesOf(
+  populations: readonly Population[],
+  sections: Readonly<Record<string, ValueMap>> = {},
+): CheckedNode[] {
   const counts = Object.fromEntries(populations.map(({ role, count }) => [role.name, count]));
   const ids = (role: string) => Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
   return populations.flatMap(({ role }) => {
     const known = Object.fromEntries(role.knows.map((name) => [name, ids(name)]));
     for (const name of role.knows.filter((other) => !(other in counts))) {
       const meant = Object.keys(counts).find((other) => editDistance(name, other) <= 2);
-      if (meant !== undefined) warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${meant}"?`);
+      if (meant !== undefined)
+        warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${meant}"?`);
     }
     const keys = [...role.protocols, role].flatMap(({ section }) => (section === undefined ? [] : [section.key]));
     for (const key of keys) assert(key in sections, `the nodes of ${role.name} need the section "${key}"`);
@@ -143,9 +150,19 @@ export function nodesOf(populations: readonly Population[], sections: Readonly<R
   });
 }
 
-/** For `nodesOf`: sections in the words of a scenario, decoded and with their defaults. A section's `prepare` is not run. */
-export function decodedSections(populations: readonly Population[], words: Readonly<Record<string, ValueMap>>): Record<string, ValueMap> {
+/**
+ * For `nodesOf`: sections in the words of a scenario, decoded and with their defaults. A section's `prepare` is not
+ * run.
+ */
+export function decodedSections(
+  populations: readonly Population[],
+  words: Readonly<Record<string, ValueMap>>,
+): Record<string, ValueMap> {
   const sections = populations.flatMap(({ role }) => [...role.protocols, role].flatMap(({ section }) => section ?? []));
-  return Object.fromEntries(sections.map(({ key, schema }) =>
-    [key, Schema.decodeUnknownSync(schema)(words[key] ?? {}, { onExcessProperty: 'error' }) as ValueMap]));
+  return Object.fromEntries(
+    sections.map(({ key, schema }) => [
+      key,
+      Schema.decodeUnknownSync(schema)(words[key] ?? {}, { onExcessProperty: 'error' }) as ValueMap,
+    ]),
+  );
 }

@@ -7,8 +7,7 @@ import { CheckRefused } from '../actors/refused.ts';
 import { countsOf, drawsKeyOf, inline, refuseUnrepeatable, rolesOf, textOf } from '../actors/scenario.ts';
 import type { CheckedState } from '../actors/state-layout.ts';
 import type { ModelPath, ScenarioText } from '../model.ts';
-import { keyOf } from './hearsay.ts';
-import type { Hearsay } from './hearsay.ts';
+import { keyOf, type Hearsay } from './hearsay.ts';
 import type { IntrudedStates, IntruderAction } from './states.ts';
 import { textOfAction } from './story.ts';
 import type { IntrudedSystem } from './system.ts';
@@ -55,12 +54,14 @@ class Script {
       this.#write({ leak: ids[action.node]! });
       return;
     }
-    if (action.kind !== 'inject') throw new CheckRefused(`an intruder cannot arrange that ${textOfAction(this.#states, action)}`);
+    if (action.kind !== 'inject')
+      throw new CheckRefused(`an intruder cannot arrange that ${textOfAction(this.#states, action)}`);
     const { delivery } = action;
     const original = hearsay.frames.find(({ key }) => key === delivery.key);
     const { kind, ...fields } = delivery.message;
     const route = { from: ids[delivery.from]!, to: ids[delivery.node]! };
-    if (original === undefined) this.#write({ send: kind, ...route, with: Object.fromEntries(this.#fields(fields, '', hearsay)) });
+    if (original === undefined)
+      this.#write({ send: kind, ...route, with: Object.fromEntries(this.#fields(fields, '', hearsay)) });
     else this.#write({ pass: this.#frameNames.get(original.number)!, ...route });
     this.#hear(delivery);
   }
@@ -69,7 +70,11 @@ class Script {
     const { actors, ids } = this.#states;
     refuseUnrepeatable(actors, step, undefined);
     for (const { frame } of step.sends) {
-      const { from, to, message: { kind } } = actors.frames.frameOf(frame);
+      const {
+        from,
+        to,
+        message: { kind },
+      } = actors.frames.frameOf(frame);
       const name = `${kind.toLowerCase()}-${this.#count(kind.toLowerCase())}`;
       this.#frameNames.set(frame, name);
       this.#write({ hear: kind, from: ids[from]!, to: ids[to]!, as: name });
@@ -78,7 +83,8 @@ class Script {
 
   #learn(state: CheckedState, before: CheckedState | undefined): void {
     const { knowledge } = this.#states.hearsay(state);
-    for (const { term } of this.#states.learned(state, before)) this.#write({ learn: this.#text(knowledge.recipeFor(term)!) });
+    for (const { term } of this.#states.learned(state, before))
+      this.#write({ learn: this.#text(knowledge.recipeFor(term)!) });
   }
 
   /** A plain value is copied from a frame where possible: it may depend on keys, which differ in a run. */
@@ -86,18 +92,22 @@ class Script {
     const { terms } = this.#states;
     const heard = hearsay.frames.flatMap((frame) => frame.fields);
     return Object.entries(fields).flatMap(([name, value]): [string, Value][] => {
-      const recipe = value instanceof Uint8Array
-        ? hearsay.knowledge.recipeFor(terms.read(value))
-        : heard.find((field) => field.name === name && field.key === keyOf(value))?.recipe;
+      const recipe =
+        value instanceof Uint8Array
+          ? hearsay.knowledge.recipeFor(terms.read(value))
+          : heard.find((field) => field.name === name && field.key === keyOf(value))?.recipe;
       if (recipe !== undefined) return [[prefix + name, this.#text(recipe)]];
-      const isMap = typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length > 0;
+      const isMap =
+        typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length > 0;
       return isMap ? this.#fields(value as ValueMap, `${prefix}${name}.`, hearsay) : [[prefix + name, { value }]];
     });
   }
 
   #text(recipe: Recipe): string {
-    if (typeof recipe === 'string') return recipe.replace(/^@(\d+)/u, (_, frame: string) => this.#frameNames.get(Number(frame))!);
-    const text = this.#texts.get(recipe) ?? `${recipe.call}(${recipe.inputs.map((input) => this.#text(input)).join(', ')})`;
+    if (typeof recipe === 'string')
+      return recipe.replace(/^@(\d+)/u, (_, frame: string) => this.#frameNames.get(Number(frame))!);
+    const text =
+      this.#texts.get(recipe) ?? `${recipe.call}(${recipe.inputs.map((input) => this.#text(input)).join(', ')})`;
     this.#texts.set(recipe, text);
     if (text.length > inlineLettersMax && !this.#recipeNames.has(text)) {
       const name = `${recipe.call}-${this.#count(recipe.call)}`;
@@ -111,18 +121,25 @@ class Script {
 /** A scenario needs a `sometimes`, and knows only those of its roles. */
 function sometimesOf({ actors, staticKeys }: IntrudedStates): string {
   const owners = actors.system.nodes.flatMap(({ role }) => [role, ...role.protocols]);
-  if (owners.some(({ phrases = [] }) => phrases.some(({ name }) => name === intruderFinishes.name))) return intruderFinishes.name;
+  if (owners.some(({ phrases = [] }) => phrases.some(({ name }) => name === intruderFinishes.name)))
+    return intruderFinishes.name;
   if (staticKeys.some((key) => key !== undefined)) return 'key-owned';
   throw new CheckRefused('a scenario needs a `sometimes`: add intruderFinishes to the properties of a role');
 }
 
 export function scenarioOfAttack(
-  states: IntrudedStates, { scenario }: IntrudedSystem, path: Attack, property: string, modelImport: string,
+  states: IntrudedStates,
+  { scenario }: IntrudedSystem,
+  path: Attack,
+  property: string,
+  modelImport: string,
 ): ScenarioText {
   const { actors } = states;
-  if (scenario === undefined) return { refused: 'the model does not say how to write its nodes as a scenario (IntrudedSystem.scenario)' };
+  if (scenario === undefined)
+    return { refused: 'the model does not say how to write its nodes as a scenario (IntrudedSystem.scenario)' };
   const kind = actors.promises.properties.find(({ name }) => name === property)?.kind;
-  if (kind !== undefined && kind !== 'always') return { refused: `"${property}" is not an always property: no single run violates it` };
+  if (kind !== undefined && kind !== 'always')
+    return { refused: `"${property}" is not an always property: no single run violates it` };
   try {
     const steps = new Script(states, path).lines.map((line) => `      ${line}\n`).join('');
     const roles = rolesOf(actors, scenario, modelImport);

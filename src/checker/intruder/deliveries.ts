@@ -1,24 +1,20 @@
 /**
  * Every message with which the intruder can move a node, found by running the node on unfinished messages.
  *
- * A field gets its values only when the role reads it (as in Korat: Boyapati, Khurshid and Marinov, 2002), so one refusal rules out
- * all values of the unread fields. A hole is filled only when an act opens or verifies it, which tells the key. The step that counts
- * is always taken again with the finished message. What a run asks for does not depend on the intruder's knowledge, so the runs of
- * one node state form a tree that all states of the system share.
+ * A field gets its values only when the role reads it (as in Korat: Boyapati, Khurshid and Marinov, 2002), so one
+ * refusal rules out all values of the unread fields. A hole is filled only when an act opens or verifies it, which
+ * tells the key. The step that counts is always taken again with the finished message. What a run asks for does not
+ * depend on the intruder's knowledge, so the runs of one node state form a tree that all states of the system share.
  */
 import type { Demand } from '../../crypto/symbolic/primitives.ts';
-import { piecesOf } from '../../crypto/symbolic/terms.ts';
-import type { Term } from '../../crypto/symbolic/terms.ts';
+import { piecesOf, type Term } from '../../crypto/symbolic/terms.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { ActorSystem } from '../actors/actor-model.ts';
 import type { NodeMoves } from '../actors/moves.ts';
-import { isIdle } from '../actors/node-steps.ts';
-import type { NodeOutcome, NodeStep } from '../actors/node-steps.ts';
+import { isIdle, type NodeOutcome, type NodeStep } from '../actors/node-steps.ts';
 import { CheckRefused } from '../actors/refused.ts';
-import { fillingOf, keyOf } from './hearsay.ts';
-import type { Filling, Hearsay } from './hearsay.ts';
-import { messageOf, shapesOf } from './shapes.ts';
-import type { Shape } from './shapes.ts';
+import { fillingOf, keyOf, type Filling, type Hearsay } from './hearsay.ts';
+import { messageOf, shapesOf, type Shape } from './shapes.ts';
 
 /** A message that the intruder delivers under the name of the node `from`, and what the receiver does. */
 export interface Delivery extends NodeStep {
@@ -50,7 +46,8 @@ interface Draft {
 const fruitless: Run = { deliveries: [] };
 const savesInARowMax = 256;
 
-const holeOf = (filling: Filling | undefined): Term | undefined => filling?.term && piecesOf(filling.term).find(({ is }) => is === 'hole');
+const holeOf = (filling: Filling | undefined): Term | undefined =>
+  filling?.term && piecesOf(filling.term).find(({ is }) => is === 'hole');
 
 function holeWithin(terms: readonly Term[]): Term | undefined {
   const all = new Set(terms);
@@ -63,16 +60,23 @@ function holeWithin(terms: readonly Term[]): Term | undefined {
 
 /** A step, continued until its saves are answered: the intruder controls the network and not the disk. */
 export function withSavesAnswered(node: NodeMoves, step: NodeStep, depth = 0): readonly NodeStep[] {
-  if (depth > savesInARowMax) throw new CheckRefused(`a node saves ${savesInARowMax} times in a row: does each answer cause another save?`);
+  if (depth > savesInARowMax)
+    throw new CheckRefused(`a node saves ${savesInARowMax} times in a row: does each answer cause another save?`);
   const answered = node.acknowledgements(node.states.stateOf(step.nodeAfter));
   if (answered.length === 0) return [step];
-  return answered.flatMap((next) => withSavesAnswered(node, {
-    nodeAfter: next.nodeAfter,
-    sends: [...step.sends, ...next.sends],
-    observations: [...step.observations, ...next.observations],
-    choices: [...step.choices, ...next.choices],
-    armed: [...step.armed, ...next.armed],
-  }, depth + 1));
+  return answered.flatMap((next) =>
+    withSavesAnswered(
+      node,
+      {
+        nodeAfter: next.nodeAfter,
+        sends: [...step.sends, ...next.sends],
+        observations: [...step.observations, ...next.observations],
+        choices: [...step.choices, ...next.choices],
+        armed: [...step.armed, ...next.armed],
+      },
+      depth + 1,
+    ),
+  );
 }
 
 export class Deliveries {
@@ -121,7 +125,11 @@ export class Deliveries {
     }
   }
 
-  #answers({ slot: index, demand, computed = [] }: Question, { shape, filled }: Draft, hearsay: Hearsay): readonly Filling[] {
+  #answers(
+    { slot: index, demand, computed = [] }: Question,
+    { shape, filled }: Draft,
+    hearsay: Hearsay,
+  ): readonly Filling[] {
     const slot = shape.slots[index]!;
     const hole = holeOf(filled[index]);
     if (hole === undefined) return hearsay.fillings(slot);
@@ -129,8 +137,9 @@ export class Deliveries {
     const fitting = demand === undefined ? hearsay.guesses(slot, computed) : hearsay.meeting(demand, slot);
     const pieces = piecesOf(filled[index]!.term!);
     // Junk finds a role that ignores a failed test.
-    return [...new Set([...fitting, terms.leaf('own', 'junk', hole.bytes.length)])]
-      .map((term) => fillingOf(pieces.length === 1 ? term : terms.concat([...pieces.slice(0, -1), term])));
+    return [...new Set([...fitting, terms.leaf('own', 'junk', hole.bytes.length)])].map((term) =>
+      fillingOf(pieces.length === 1 ? term : terms.concat([...pieces.slice(0, -1), term])),
+    );
   }
 
   #run(draft: Draft, hearsay: Hearsay): Run {
@@ -153,7 +162,10 @@ export class Deliveries {
         question ??= inner === undefined ? { slot, demand } : { slot };
       },
     };
-    const outcomes = this.#attempt(draft, messageOf(shape, (slot) => ({ get: () => get(slot) })));
+    const outcomes = this.#attempt(
+      draft,
+      messageOf(shape, (slot) => ({ get: () => get(slot) })),
+    );
     primitives.watcher = undefined;
     if (question !== undefined) return { ...question, next: new Map() };
     // A role may have compared a hole by itself.
@@ -166,9 +178,18 @@ export class Deliveries {
     const { state, from, shape, filled } = draft;
     const message = messageOf(shape, (slot) => ({ value: filled[slot]!.value }));
     if (!this.#actors.frames.accepts(this.#place, message)) return fruitless;
-    const deliveries = this.#attempt(draft, message).flatMap((outcome) => this.#changes(state, outcome)
-      .flatMap((step) => withSavesAnswered(this.#node, step))
-      .map((step): Delivery => ({ ...step, node: this.#place, from, message, key: keyOf(message), isRefusal: this.#isRefusal(outcome) })));
+    const deliveries = this.#attempt(draft, message).flatMap((outcome) =>
+      this.#changes(state, outcome)
+        .flatMap((step) => withSavesAnswered(this.#node, step))
+        .map((step): Delivery => ({
+          ...step,
+          node: this.#place,
+          from,
+          message,
+          key: keyOf(message),
+          isRefusal: this.#isRefusal(outcome),
+        })),
+    );
     return deliveries.length === 0 ? fruitless : { deliveries };
   }
 
@@ -183,7 +204,14 @@ export class Deliveries {
   }
 
   #isRefusal({ commands, failure }: NodeOutcome): boolean {
-    return failure === undefined && commands.some(({ type }) => type === 'reject') && !commands.some((command) =>
-      command.type === 'send' || (command.type === 'record' && this.#node.steps.told(command.kind, command.data).length > 0));
+    return (
+      failure === undefined &&
+      commands.some(({ type }) => type === 'reject') &&
+      !commands.some(
+        (command) =>
+          command.type === 'send' ||
+          (command.type === 'record' && this.#node.steps.told(command.kind, command.data).length > 0),
+      )
+    );
   }
 }

@@ -1,21 +1,19 @@
-/** What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put into a field. */
+/**
+ * What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put
+ * into a field.
+ */
 import { keyBytes, tagBytes } from '../../crypto/primitives.ts';
 import { recipeOf } from '../../crypto/recipes.ts';
-import { Knowledge } from '../../crypto/symbolic/knowledge.ts';
-import type { Given } from '../../crypto/symbolic/knowledge.ts';
-import { isSealedWith } from '../../crypto/symbolic/primitives.ts';
-import type { Demand } from '../../crypto/symbolic/primitives.ts';
-import { piecesOf } from '../../crypto/symbolic/terms.ts';
-import type { Term, Terms } from '../../crypto/symbolic/terms.ts';
+import { Knowledge, type Given } from '../../crypto/symbolic/knowledge.ts';
+import { isSealedWith, type Demand } from '../../crypto/symbolic/primitives.ts';
+import { piecesOf, type Term, type Terms } from '../../crypto/symbolic/terms.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import type { Atom } from '../../protocols/security.ts';
 import type { CheckedFrame } from '../actors/network.ts';
 import { CheckRefused } from '../actors/refused.ts';
-import { product } from './shapes.ts';
-import type { Slot } from './shapes.ts';
+import { product, type Slot } from './shapes.ts';
 import type { Intruder } from './system.ts';
 
 /** A value for a slot. Equal values have equal keys. */
@@ -44,13 +42,15 @@ export const keyOf = (value: Value): string => toHex(encode(value));
 export const fillingOf = (term: Term): Filling => ({ key: term.number, value: term.bytes, term });
 
 const fillingOfValue = (terms: Terms, value: Value): Filling =>
-  (value instanceof Uint8Array ? fillingOf(terms.read(value)) : { key: keyOf(value), value });
+  value instanceof Uint8Array ? fillingOf(terms.read(value)) : { key: keyOf(value), value };
 
 export function heardFrame(terms: Terms, number: number, { from, incarnation, to, message }: CheckedFrame): HeardFrame {
   const fieldsIn = (owner: Value, path: string): HeardField[] => {
     if (typeof owner !== 'object' || owner === null || owner instanceof Uint8Array) return [];
-    return Object.entries(owner).flatMap(([name, value]: [string, Value]) =>
-      [{ ...fillingOfValue(terms, value), name, recipe: `${path}.${name}` }, ...fieldsIn(value, `${path}.${name}`)]);
+    return Object.entries(owner).flatMap(([name, value]: [string, Value]) => [
+      { ...fillingOfValue(terms, value), name, recipe: `${path}.${name}` },
+      ...fieldsIn(value, `${path}.${name}`),
+    ]);
   };
   const fields = fieldsIn(message, `@${number}`);
   const given = fields.flatMap(({ term, value, recipe }): Given[] => {
@@ -88,11 +88,15 @@ export class Hearsay {
   /** Real ciphers then reveal plaintexts and allow forgeries, which terms cannot express. */
   #refuseReusedNonce(): void {
     const secure = this.#held('seal').filter(({ parts }) => !this.knowledge.has(parts[1]!));
-    const twice = secure.find((term) => secure.some((other) => other !== term && isSealedWith(other, term.parts.slice(0, 3))));
+    const twice = secure.find((term) =>
+      secure.some((other) => other !== term && isSealedWith(other, term.parts.slice(0, 3))),
+    );
     if (twice === undefined) return;
     const frame = this.frames.find(({ given }) => given.some(([term]) => piecesOf(term).includes(twice)));
     const where = frame === undefined ? '' : `, one of them in a ${frame.message.kind}`;
-    throw new CheckRefused(`two ciphertexts have the same key and nonce${where}. That breaks the cipher: use each nonce once`);
+    throw new CheckRefused(
+      `two ciphertexts have the same key and nonce${where}. That breaks the cipher: use each nonce once`,
+    );
   }
 
   /** What a slot may hold. Ciphertexts, MACs and signatures are holes at first. */
@@ -113,18 +117,30 @@ export class Hearsay {
     const { sealedWith } = demand;
     const heard = knowledge.held.filter((term) => isSealedWith(term, sealedWith));
     if (!sealedWith.every((part) => knowledge.has(part))) return heard;
-    const plaintexts = meaning?.is === 'sealed'
-      ? meaning.contents.flatMap((atoms) => product(atoms.map((atom) => this.#atoms(atom)))).map((atoms) => this.#terms.concat(atoms))
-      : this.#held('seal').map(({ parts }) => parts[4]!).filter((plaintext) => knowledge.has(plaintext));
-    return [...heard, ...plaintexts.map((plain) => this.#terms.apply('seal', plain.bytes.length + tagBytes, ...sealedWith, plain))];
+    const plaintexts =
+      meaning?.is === 'sealed'
+        ? meaning.contents
+            .flatMap((atoms) => product(atoms.map((atom) => this.#atoms(atom))))
+            .map((atoms) => this.#terms.concat(atoms))
+        : this.#held('seal')
+            .map(({ parts }) => parts[4]!)
+            .filter((plaintext) => knowledge.has(plaintext));
+    return [
+      ...heard,
+      ...plaintexts.map((plain) => this.#terms.apply('seal', plain.bytes.length + tagBytes, ...sealedWith, plain)),
+    ];
   }
 
-  /** For a hole that no act tests: what it has heard there or of that kind, and the digests among `computed` that it can make. */
+  /**
+   * For a hole that no act tests: what it has heard there or of that kind, and the digests among `computed` that it can
+   * make.
+   */
   guesses(slot: Slot, computed: readonly Term[]): readonly Term[] {
     const { meaning } = slot;
     const heard = this.#heardTerms(slot).map((term) => (meaning === undefined ? piecesOf(term).at(-1)! : term));
     const kinds = meaning === undefined ? heard.map(({ is }) => is) : [holeKinds[meaning.is]!];
-    const digests = kinds.includes('mac') || kinds.includes('hash') ? computed.filter((digest) => this.knowledge.has(digest)) : [];
+    const digests =
+      kinds.includes('mac') || kinds.includes('hash') ? computed.filter((digest) => this.knowledge.has(digest)) : [];
     return [...this.knowledge.held.filter(({ is }) => kinds.includes(is)), ...heard, ...digests];
   }
 
@@ -146,42 +162,63 @@ export class Hearsay {
 
   #cryptographic(slot: Slot): readonly Term[] {
     const meaning = slot.meaning!;
-    if (meaning.is === 'sealed') return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
-    if (meaning.is === 'mac' || meaning.is === 'signature') return [this.#hole(slot, meaning.is === 'mac' ? keyBytes : 2 * keyBytes)];
+    if (meaning.is === 'sealed')
+      return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
+    if (meaning.is === 'mac' || meaning.is === 'signature')
+      return [this.#hole(slot, meaning.is === 'mac' ? keyBytes : 2 * keyBytes)];
     return [...this.#atoms(meaning.is), ...this.#heardTerms(slot)];
   }
 
   #atoms(atom: Atom): readonly Term[] {
     const name = atom === 'nonce' ? 'nonce' : 'key';
-    const own = Array.from({ length: this.#intruder.ownValues }, (_, index) => this.#terms.leaf('own', `${name}${index + 1}`, keyBytes));
-    if (atom !== 'nonce') return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
+    const own = Array.from({ length: this.#intruder.ownValues }, (_, index) =>
+      this.#terms.leaf('own', `${name}${index + 1}`, keyBytes),
+    );
+    if (atom !== 'nonce')
+      return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
     const known = (['random', 'hash', 'deriveKey'] as const).flatMap((is) => this.#held(is));
-    return [...own, ...known.filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term))];
+    return [
+      ...own,
+      ...known.filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term)),
+    ];
   }
 
   #plain(slot: Slot): readonly Filling[] {
     const name = slot.path.at(-1)!;
     const heard = this.#heardIn(slot).map((field) => this.#withHole(slot, field));
-    const invented = [...slot.listed, ...(this.#intruder.values[name] ?? madeUp)].map((value) => fillingOfValue(this.#terms, value));
+    const invented = [...slot.listed, ...(this.#intruder.values[name] ?? madeUp)].map((value) =>
+      fillingOfValue(this.#terms, value),
+    );
     return [...heard, ...invented, ...this.#inferred(slot).map(fillingOf)].filter(({ value }) => slot.accepts(value));
   }
 
-  /** For bytes whose schema does not say what they are: values like those that it has heard there, or else of every kind. */
+  /**
+   * For bytes whose schema does not say what they are: values like those that it has heard there, or else of every
+   * kind.
+   */
   #inferred(slot: Slot): readonly Term[] {
     if (slot.isOfSession === true) return [];
     const heard = this.#heardTerms(slot);
-    if (heard.length === 0) return (['publicKey', 'verifyingKey', 'nonce'] as const).flatMap((atom) => this.#atoms(atom));
+    if (heard.length === 0)
+      return (['publicKey', 'verifyingKey', 'nonce'] as const).flatMap((atom) => this.#atoms(atom));
     const alike = (term: Term): readonly Term[] => {
-      const { is, bytes: { length } } = term;
+      const {
+        is,
+        bytes: { length },
+      } = term;
       if (is === 'publicKey' || is === 'verifyingKey') return this.#atoms(is);
       if (is !== 'random') return [term];
       return length === keyBytes ? this.#atoms('nonce') : [term, this.#terms.leaf('own', 'nonce1', length)];
     };
-    return heard.flatMap((term) => product(piecesOf(term).map(alike)))
+    return heard
+      .flatMap((term) => product(piecesOf(term).map(alike)))
       .map((pieces) => this.#withHole(slot, fillingOf(this.#terms.concat(pieces))).term!);
   }
 
-  /** Bytes that end in a ciphertext, as the body of a sealed frame does, or in a digest or signature, keep what stands before it. */
+  /**
+   * Bytes that end in a ciphertext, as the body of a sealed frame does, or in a digest or signature, keep what stands
+   * before it.
+   */
   #withHole(slot: Slot, field: Filling): Filling {
     const pieces = field.term === undefined ? [] : piecesOf(field.term);
     const last = pieces.at(-1);

@@ -1,14 +1,15 @@
-/** A system of real roles whose network is an intruder after Dolev and Yao, as a Model of the checker. See docs/guides/intruder.md. */
+/**
+ * A system of real roles whose network is an intruder after Dolev and Yao, as a Model of the checker. See
+ * docs/guides/intruder.md.
+ */
 import { propertiesOf } from '../actors/actor-model.ts';
 import { CheckRefused } from '../actors/refused.ts';
 import type { CheckedState } from '../actors/state-layout.ts';
 import type { Model } from '../model.ts';
 import { scenarioOfAttack } from './attack-scenario.ts';
-import { IntrudedStates } from './states.ts';
-import type { IntruderAction } from './states.ts';
+import { IntrudedStates, type IntruderAction } from './states.ts';
 import { describeAttack, textOfAction } from './story.ts';
-import { assumptionsOf, withDefaults } from './system.ts';
-import type { IntrudedSystem } from './system.ts';
+import { assumptionsOf, withDefaults, type IntrudedSystem } from './system.ts';
 
 export type IntruderModel = Omit<Model<CheckedState, IntruderAction>, 'name' | 'about'>;
 
@@ -48,13 +49,19 @@ function refuseUnfit({ nodes, intruder }: IntrudedSystem): void {
     throw new CheckRefused(`intruder.${name} must be a whole number from 0 to 1000, and is ${powers[name]}`);
   }
   const unknown = powers.insiders.find((id) => !ids.includes(id));
-  if (unknown !== undefined) throw new CheckRefused(`the insider ${unknown} is not one of the nodes: ${ids.join(', ')}`);
+  if (unknown !== undefined)
+    throw new CheckRefused(`the insider ${unknown} is not one of the nodes: ${ids.join(', ')}`);
 }
 
 /** Without keys no peer counts as honest, and `secret` and `agreement` would hold for any protocol. */
 function refuseKeyless(states: IntrudedStates): void {
   const { actors, staticKeys } = states;
   const needing = actors.promises.properties.find(({ watches }) => watches.includes('key-owned'));
-  if (needing === undefined || staticKeys.some((key) => key !== undefined) || actors.failureIn(states.first()[0]!) !== '') return;
+  if (
+    needing === undefined ||
+    staticKeys.some((key) => key !== undefined) ||
+    actors.failureIn(states.first()[0]!) !== ''
+  )
+    return;
   throw new CheckRefused(`"${needing.name}" needs the keys of honest nodes: observe ownKey(key) when a node starts`);
 }

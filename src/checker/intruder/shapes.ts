@@ -1,4 +1,7 @@
-/** The messages that a role accepts in the clear, as lists of fields to fill. This is all that the intruder knows of a protocol. */
+/**
+ * The messages that a role accepts in the clear, as lists of fields to fill. This is all that the intruder knows of a
+ * protocol.
+ */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../../actors/define.ts';
@@ -6,8 +9,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { sealedKind } from '../../kernel/vault.ts';
 import { defineMessage } from '../../protocols/define.ts';
-import { meaningOf } from '../../protocols/security.ts';
-import type { FieldMeaning } from '../../protocols/security.ts';
+import { meaningOf, type FieldMeaning } from '../../protocols/security.ts';
 import { CheckRefused } from '../actors/refused.ts';
 
 /** A field that has no fields itself. */
@@ -37,28 +39,39 @@ export const product = <Item>(lists: readonly (readonly Item[])[]): Item[][] =>
 export function shapesOf({ protocols, ciphers }: RoleDefinition): readonly Shape[] {
   const clear = protocols.flatMap(({ messages }) => messages).filter(({ sealed }) => sealed !== true);
   return [...clear, ...(ciphers === undefined ? [] : [sealedFrame])].flatMap(({ kind, schema, signed }) => {
-    if (signed) throw new CheckRefused(`the host signs frames of ${kind}, which the intruder does not model: sign in an act`);
+    if (signed)
+      throw new CheckRefused(`the host signs frames of ${kind}, which the intruder does not model: sign in an act`);
     const fields = SchemaAST.toType(schema.ast).propertySignatures.filter(({ name }) => name !== 'kind');
     const isOfSession = schema === sealedFrame.schema;
-    return waysOfFields(fields, [], kind).map((slots) => ({ kind, slots: slots.map((slot) => ({ ...slot, isOfSession })) }));
+    return waysOfFields(fields, [], kind).map((slots) => ({
+      kind,
+      slots: slots.map((slot) => ({ ...slot, isOfSession })),
+    }));
   });
 }
 
 function waysOfFields(fields: readonly SchemaAST.PropertySignature[], path: readonly string[], kind: string): Slot[][] {
-  const ways = fields.map(({ name, type }) =>
-    [...(SchemaAST.isOptional(type) ? [[]] : []), ...waysOf(type, [...path, String(name)], kind)]);
+  const ways = fields.map(({ name, type }) => [
+    ...(SchemaAST.isOptional(type) ? [[]] : []),
+    ...waysOf(type, [...path, String(name)], kind),
+  ]);
   if (ways.reduce((count, { length }) => count * length, 1) > shapesMax) {
-    throw new CheckRefused(`optional fields and unions give ${kind} more than ${shapesMax} shapes: split it into several kinds`);
+    throw new CheckRefused(
+      `optional fields and unions give ${kind} more than ${shapesMax} shapes: split it into several kinds`,
+    );
   }
   return product(ways).map((slots) => slots.flat());
 }
 
 function waysOf(ast: SchemaAST.AST, path: readonly string[], kind: string): Slot[][] {
-  if (ast._tag === 'Objects' && ast.propertySignatures.length > 0) return waysOfFields(ast.propertySignatures, path, kind);
+  if (ast._tag === 'Objects' && ast.propertySignatures.length > 0)
+    return waysOfFields(ast.propertySignatures, path, kind);
   if (ast._tag === 'Union' && hasMeaning(ast)) return ast.types.flatMap((member) => waysOf(member, path, kind));
   const meaning = meaningOf(ast);
   if (meaning === undefined && hasMeaning(ast)) {
-    throw new CheckRefused(`the intruder cannot compose the collection ${kind}.${path.join('.')}: give each of its values a field`);
+    throw new CheckRefused(
+      `the intruder cannot compose the collection ${kind}.${path.join('.')}: give each of its values a field`,
+    );
   }
   return [[{ path, meaning, listed: listedIn(ast), accepts: Schema.is(Schema.make<Schema.Codec<unknown>>(ast)) }]];
 }
@@ -66,7 +79,8 @@ function waysOf(ast: SchemaAST.AST, path: readonly string[], kind: string): Slot
 function hasMeaning(ast: SchemaAST.AST): boolean {
   if (ast._tag === 'Union') return ast.types.some(hasMeaning);
   if (ast._tag === 'Arrays') return [...ast.elements, ...ast.rest].some(hasMeaning);
-  if (ast._tag === 'Objects') return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => hasMeaning(type));
+  if (ast._tag === 'Objects')
+    return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => hasMeaning(type));
   return meaningOf(ast) !== undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The states and actions of a system under attack. A state is that of actors/actor-model with empty inboxes, and four more words:
- * the set of heard frames, the nodes whose keys have leaked, and the messages and refusals that are left.
+ * The states and actions of a system under attack. A state is that of actors/actor-model with empty inboxes, and four
+ * more words: the set of heard frames, the nodes whose keys have leaked, and the messages and refusals that are left.
  */
 import { recipeOf } from '../../crypto/recipes.ts';
 import type { Given } from '../../crypto/symbolic/knowledge.ts';
@@ -13,13 +13,10 @@ import { PairMemory } from '../actors/pair-memory.ts';
 import { CheckRefused } from '../actors/refused.ts';
 import type { CheckedState } from '../actors/state-layout.ts';
 import type { CheckedSystem } from '../actors/system.ts';
-import { Deliveries, withSavesAnswered } from './deliveries.ts';
-import type { Delivery } from './deliveries.ts';
-import { Hearsay, heardFrame } from './hearsay.ts';
-import type { HeardFrame } from './hearsay.ts';
+import { Deliveries, withSavesAnswered, type Delivery } from './deliveries.ts';
+import { Hearsay, heardFrame, type HeardFrame } from './hearsay.ts';
 import { product } from './shapes.ts';
-import { withDefaults } from './system.ts';
-import type { IntrudedSystem, Intruder } from './system.ts';
+import { withDefaults, type IntrudedSystem, type Intruder } from './system.ts';
 
 export type IntruderAction =
   | { readonly kind: 'inject'; readonly delivery: Delivery; readonly heard: readonly HeardFrame[] }
@@ -53,7 +50,11 @@ export class IntrudedStates {
   readonly #secrets = new PairMemory<readonly Secret[]>();
 
   constructor({ intruder, scenario: _scenario, ...declared }: IntrudedSystem) {
-    const system: CheckedSystem = { ...declared, network: 'unordered-duplicating', budgets: { firings: 0, ...declared.budgets } };
+    const system: CheckedSystem = {
+      ...declared,
+      network: 'unordered-duplicating',
+      budgets: { firings: 0, ...declared.budgets },
+    };
     const actors = new ActorSystem(system, new FrameTable(system, true));
     actors.promises.watch('key-owned', 'agreement-claimed');
     const { width } = actors.layout;
@@ -70,14 +71,20 @@ export class IntrudedStates {
   }
 
   #staticKey({ observations }: NodeStep, place: number): Term | undefined {
-    const [owned, ...more] = observations.map((one) => this.actors.promises.observationOf(one)).filter(({ kind }) => kind === 'key-owned');
+    const [owned, ...more] = observations
+      .map((one) => this.actors.promises.observationOf(one))
+      .filter(({ kind }) => kind === 'key-owned');
     if (owned === undefined) return undefined;
     if (more.some(({ data }) => data['key'] !== owned.data['key'])) {
-      throw new CheckRefused(`${this.ids[place]} owns several keys, and only one could leak: observe one, and derive the others from it`);
+      throw new CheckRefused(
+        `${this.ids[place]} owns several keys, and only one could leak: observe one, and derive the others from it`,
+      );
     }
     const key = this.terms.readHex(owned.data['key'] as string);
     if (key?.is === 'publicKey' || key?.is === 'verifyingKey') return key;
-    throw new CheckRefused(`${this.ids[place]} observes "key-owned" without a key: give ownKey an act's public key, in hexadecimal`);
+    throw new CheckRefused(
+      `${this.ids[place]} observes "key-owned" without a key: give ownKey an act's public key, in hexadecimal`,
+    );
   }
 
   first(): readonly CheckedState[] {
@@ -89,7 +96,10 @@ export class IntrudedStates {
       state[this.#at.messages] = this.intruder.messages;
       state[this.#at.refusals] = this.intruder.refusals;
       // Keys come first, because a node may make a claim about another one as it starts.
-      this.actors.observe(state, births.flatMap(({ observations }) => observations.filter(isKey)));
+      this.actors.observe(
+        state,
+        births.flatMap(({ observations }) => observations.filter(isKey)),
+      );
       for (const id of this.intruder.insiders) this.#leak(state, frames.placeOf(id));
       for (const [place, birth] of births.entries()) {
         this.#carry(state, place, { ...birth, observations: birth.observations.filter((number) => !isKey(number)) });
@@ -121,7 +131,8 @@ export class IntrudedStates {
 
   #ownMoves(state: CheckedState, place: number): NodeMove[] {
     const node = this.actors.nodes[place]!;
-    return node.own(state[place]!)
+    return node
+      .own(state[place]!)
       .filter(({ cost }) => cost === undefined || this.actors.layout.budgetOf(state, cost) > 0)
       .flatMap((move) => withSavesAnswered(node, move).map((step) => ({ ...move, ...step })));
   }
@@ -151,14 +162,21 @@ export class IntrudedStates {
 
   /** No attack could violate such a claim. */
   #refuseEmptyClaim(place: number, nodeState: number, observation: number): void {
-    const { kind, data: { peer, secret } } = this.actors.promises.observationOf(observation);
+    const {
+      kind,
+      data: { peer, secret },
+    } = this.actors.promises.observationOf(observation);
     if (kind !== 'secret-claimed' && kind !== 'agreement-claimed') return;
     const id = this.ids[place]!;
     if (!/^(?:[0-9a-f]{64})?$/u.test(String(peer))) {
-      throw new CheckRefused(`${id} observes "${kind}" with the peer "${String(peer)}", which is not a key: give its key in hexadecimal`);
+      throw new CheckRefused(
+        `${id} observes "${kind}" with the peer "${String(peer)}", which is not a key: give its key in hexadecimal`,
+      );
     }
     if (kind !== 'secret-claimed' || this.#secretsOf(place, nodeState).some(({ name }) => name === secret)) return;
-    throw new CheckRefused(`${id} claims the secret "${String(secret)}", which none of its acts has marked: give markSecret that name`);
+    throw new CheckRefused(
+      `${id} claims the secret "${String(secret)}", which none of its acts has marked: give markSecret that name`,
+    );
   }
 
   #leak(state: CheckedState, place: number): void {
@@ -168,22 +186,33 @@ export class IntrudedStates {
 
   #tellLearned(state: CheckedState, before: CheckedState | undefined): void {
     for (const { node, name } of this.learned(state, before)) {
-      this.actors.observe(state, this.actors.nodes[node]!.steps.told('world-intruder-learned', { node: this.ids[node]!, secret: name }));
+      this.actors.observe(
+        state,
+        this.actors.nodes[node]!.steps.told('world-intruder-learned', { node: this.ids[node]!, secret: name }),
+      );
     }
   }
 
   /** The marked secrets that the intruder can compute in `state` and could not `before`, each name once. */
   learned(state: CheckedState, before?: CheckedState): readonly Secret[] {
-    const known = this.#honest.flatMap((place) => this.#secretsOf(place, state[place]!))
+    const known = this.#honest
+      .flatMap((place) => this.#secretsOf(place, state[place]!))
       .filter(({ term }) => this.hearsay(state).knowledge.has(term));
     const all = [...(before === undefined || known.length === 0 ? [] : this.learned(before)), ...known];
     const offset = all.length - known.length;
-    return known.filter(({ node, name }, at) => all.findIndex((other) => other.node === node && other.name === name) === offset + at);
+    return known.filter(
+      ({ node, name }, at) => all.findIndex((other) => other.node === node && other.name === name) === offset + at,
+    );
   }
 
   #secretsOf(node: number, number: number): readonly Secret[] {
-    return this.#secrets.of(node, number, () => (this.actors.nodes[node]!.states.stateOf(number).vault?.marked ?? [])
-      .map(({ name, bytes }) => ({ node, name, term: this.terms.read(bytes) })));
+    return this.#secrets.of(node, number, () =>
+      (this.actors.nodes[node]!.states.stateOf(number).vault?.marked ?? []).map(({ name, bytes }) => ({
+        node,
+        name,
+        term: this.terms.read(bytes),
+      })),
+    );
   }
 
   hasLeaked(state: CheckedState, place: number): boolean {
@@ -199,11 +228,14 @@ export class IntrudedStates {
     const id = heard * (1 << this.ids.length) + state[this.#at.leaked]!;
     const known = this.#hearsays.get(id);
     if (known !== undefined) return known;
-    const frames = this.actors.inboxes.framesOf(heard)
+    const frames = this.actors.inboxes
+      .framesOf(heard)
       .map((number) => (this.#frames[number] ??= heardFrame(this.terms, number, this.actors.frames.frameOf(number))));
     const keys = this.staticKeys.flatMap((key, place): Given[] => {
       if (key === undefined) return [];
-      const secret: Given[] = this.hasLeaked(state, place) ? [[key.parts[0]!, recipeOf('secretKeyOf', this.ids[place]!)]] : [];
+      const secret: Given[] = this.hasLeaked(state, place)
+        ? [[key.parts[0]!, recipeOf('secretKeyOf', this.ids[place]!)]]
+        : [];
       return [[key, recipeOf('publicKeyOf', this.ids[place]!)], ...secret];
     });
     if (this.#hearsays.size === hearsaysMax) this.#hearsays.clear();

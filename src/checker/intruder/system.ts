@@ -21,7 +21,10 @@ export interface Intruder {
   readonly values?: Readonly<Record<string, readonly Value[]>>;
 }
 
-export interface IntrudedSystem extends Pick<CheckedSystem, 'nodes' | 'properties' | 'crashing' | 'computes' | 'uniforms'> {
+export interface IntrudedSystem extends Pick<
+  CheckedSystem,
+  'nodes' | 'properties' | 'crashing' | 'computes' | 'uniforms'
+> {
   readonly intruder: Intruder;
   /** Both are 0 by default. */
   readonly budgets?: Pick<Budgets, 'crashes' | 'firings'>;

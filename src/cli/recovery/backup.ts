@@ -2,17 +2,15 @@
 import { fromHex } from '../../kernel/bytes.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { backedUp } from '../../kernel/recovery.ts';
-import { describeBackup, writeBackup } from '../../live/node/storage/backup.ts';
-import type { NodeToBackUp } from '../../live/node/storage/backup.ts';
+import { describeBackup, writeBackup, type NodeToBackUp } from '../../live/node/storage/backup.ts';
 import { variablesOf } from '../../live/node/storage/encryption.ts';
 import { copyNode, hasRecords } from '../../live/node/storage/node-copy.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import type { BackupFlags } from '../recovery-commands.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { configuredNodes, refusingFiles, withoutRule } from './configured-nodes.ts';
-import type { ConfiguredNode } from './configured-nodes.ts';
+import type { BackupFlags } from '../recovery-commands.ts';
+import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
 
 function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
   if (rule === undefined) return withoutRule(role);
@@ -27,14 +25,21 @@ function* copiesOf(nodes: readonly ConfiguredNode[]): Generator<NodeToBackUp> {
   }
 }
 
-export async function backup(places: readonly string[], flags: BackupFlags, { terminal }: Surroundings): Promise<number> {
+export async function backup(
+  places: readonly string[],
+  flags: BackupFlags,
+  { terminal }: Surroundings,
+): Promise<number> {
   const { out, verify, json = false } = flags;
-  if (verify !== undefined && places.length > 0) throw new CommandRefused('--verify reads only the backup: leave out the other places');
+  if (verify !== undefined && places.length > 0)
+    throw new CommandRefused('--verify reads only the backup: leave out the other places');
   if (verify !== undefined) return showBackup(verify, json, terminal);
-  if (out === undefined) throw new CommandRefused('give --out with a new folder for the backup, or --verify with an existing one');
+  if (out === undefined)
+    throw new CommandRefused('give --out with a new folder for the backup, or --verify with an existing one');
   const nodes = (await configuredNodes(places, flags.node, terminal.environment)).filter((node) => {
     const why = whyLeftOut(node);
-    if (why !== undefined && flags.node !== undefined) throw new CommandRefused(`${node.node} cannot be backed up: ${why}`);
+    if (why !== undefined && flags.node !== undefined)
+      throw new CommandRefused(`${node.node} cannot be backed up: ${why}`);
     if (why !== undefined) terminal.words(`${node.node} is left out: ${why}`);
     return why === undefined;
   });
@@ -50,12 +55,18 @@ function showBackup(folder: string, json: boolean, terminal: Terminal): number {
   const { nodes, ageMs, isPrivate } = described;
   for (const { node, scenario, takenAtMs } of nodes) {
     const takenAt = new Date(takenAtMs).toISOString();
-    terminal.result(json ? printableJson({ node, scenario, takenAt }) : `${node.padEnd(14)}  ${printable(scenario)}  ${takenAt}`);
+    terminal.result(
+      json ? printableJson({ node, scenario, takenAt }) : `${node.padEnd(14)}  ${printable(scenario)}  ${takenAt}`,
+    );
   }
-  terminal.words(`${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`);
-  terminal.words(nodes.every(({ isEncrypted }) => isEncrypted)
-    ? 'It is encrypted, and cannot be restored without its passphrase.'
-    : `It is not encrypted: ${variablesOf('BACKUP').join(' or ')} encrypts a new one.`);
+  terminal.words(
+    `${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`,
+  );
+  terminal.words(
+    nodes.every(({ isEncrypted }) => isEncrypted)
+      ? 'It is encrypted, and cannot be restored without its passphrase.'
+      : `It is not encrypted: ${variablesOf('BACKUP').join(' or ')} encrypts a new one.`,
+  );
   if (!isPrivate) terminal.words(`Other users have access to it: run chmod 700 ${folder}`);
   return exitCodes.pass;
 }

@@ -3,19 +3,16 @@ import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { present } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { compareText, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareText, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
-import { loadScenario } from '../../scenario/load.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { configurationsIn } from '../../live/service/control-addresses.ts';
-import { readNodeConfiguration } from '../../live/service/node-configuration.ts';
-import type { NodeConfiguration } from '../../live/service/node-configuration.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
 import { readRoster } from '../../live/service/roster.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
+import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 
 export interface ConfiguredNode {
@@ -35,8 +32,17 @@ const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Err
 
 type ListedNode = Omit<ConfiguredNode, 'data'>;
 
-async function networkOf({ scenario: file, set, seed, roster }: NodeConfiguration, variables: Environment): Promise<ListedNode[]> {
-  const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
+async function networkOf(
+  { scenario: file, set, seed, roster }: NodeConfiguration,
+  variables: Environment,
+): Promise<ListedNode[]> {
+  const loaded = await loadScenario({
+    file,
+    overrides: set,
+    systems,
+    variables,
+    ...(seed === undefined ? {} : { seed }),
+  });
   if (loaded.kind === 'refused') throw refusalOf(loaded);
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
@@ -54,12 +60,16 @@ function filesOf(place: string): readonly string[] {
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) return [place];
   const files = configurationsIn(place);
   if (files.length > 0) return files;
-  throw new CommandRefused(`${place} has no configuration of a node; for a node in a container, run the command there with its node.yaml`);
+  throw new CommandRefused(
+    `${place} has no configuration of a node; for a node in a container, run the command there with its node.yaml`,
+  );
 }
 
 /** In id order. With `only`, exactly those nodes. Throws `CommandRefused`. */
 export async function configuredNodes(
-  places: readonly string[], only: readonly string[] | undefined, environment: Environment,
+  places: readonly string[],
+  only: readonly string[] | undefined,
+  environment: Environment,
 ): Promise<readonly ConfiguredNode[]> {
   const networks = new Map<string, readonly ListedNode[]>();
   const found = new Map<NodeId, ConfiguredNode>();
@@ -68,7 +78,8 @@ export async function configuredNodes(
     if (read.kind === 'refused') throw refusalOf(read);
     const { id, data, scenario, set, roster } = read.configuration;
     if (only?.includes(id) === false) continue;
-    if (found.has(id)) throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
+    if (found.has(id))
+      throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
     const key = JSON.stringify([scenario, set, roster]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
     const node = networks.get(key)!.find((one) => one.node === id);
@@ -77,13 +88,15 @@ export async function configuredNodes(
   }
   const missing = only?.find((id) => !found.has(id));
   if (missing !== undefined) {
-    const advice = 'correct --node; if its folder is lost, repeat `orrery deploy` with the same flags and `keys`, which writes it again';
+    const advice =
+      'correct --node; if its folder is lost, repeat `orrery deploy` with the same flags and `keys`, which writes it again';
     throw new CommandRefused(`no configuration there is that of ${missing}: ${advice}`);
   }
   return [...found.values()].sort((a, b) => compareText(a.node, b.node));
 }
 
-export const withoutRule = (role: string): string => `its role ${role} has no rule of recovery, and an old copy could sign or spend twice`;
+export const withoutRule = (role: string): string =>
+  `its role ${role} has no rule of recovery, and an old copy could sign or spend twice`;
 
 /** Problems with the files of a node or a backup are the user's to mend. */
 export async function refusingFiles<Result>(work: () => Result | Promise<Result>): Promise<Result> {

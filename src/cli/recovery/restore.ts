@@ -1,26 +1,34 @@
-/** `orrery restore`: checks the backup and every folder, and only then fills the folders by the rules of the nodes' roles. */
+/**
+ * `orrery restore`: checks the backup and every folder, and only then fills the folders by the rules of the nodes'
+ * roles.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex } from '../../kernel/bytes.ts';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { restoredFrom } from '../../kernel/recovery.ts';
-import { describeBackup, manifestName, readBackedUp } from '../../live/node/storage/backup.ts';
-import type { BackedUpNode } from '../../live/node/storage/backup.ts';
+import { describeBackup, manifestName, readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
 import { passphraseFor, variablesOf } from '../../live/node/storage/encryption.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
-import { beginRestore, endRestore, fillFolder, hasRecords, lockEmptyFolder } from '../../live/node/storage/node-copy.ts';
+import {
+  beginRestore,
+  endRestore,
+  fillFolder,
+  hasRecords,
+  lockEmptyFolder,
+} from '../../live/node/storage/node-copy.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import type { RestoreFlags } from '../recovery-commands.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
-import { configuredNodes, refusingFiles, withoutRule } from './configured-nodes.ts';
-import type { ConfiguredNode } from './configured-nodes.ts';
+import type { RestoreFlags } from '../recovery-commands.ts';
+import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
 
 type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
 
 function whyRefused({ role, rule, scenario, publicKey, backedUp }: Chosen, nowMs: number): string | undefined {
   if (backedUp.publicKey !== publicKey) return 'the backup is of another network: its key is not the one in the roster';
-  if (backedUp.scenario !== scenario) return `the backup is of the scenario ${printable(backedUp.scenario)}, not of ${scenario}`;
+  if (backedUp.scenario !== scenario)
+    return `the backup is of the scenario ${printable(backedUp.scenario)}, not of ${scenario}`;
   if (backedUp.takenAtMs > nowMs) return 'the clock of this machine is earlier than the backup: set it';
   return rule === undefined ? withoutRule(role) : undefined;
 }
@@ -40,12 +48,17 @@ function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void
   }
 }
 
-/** Refuses if one of the `configured` nodes would survive a rewind that needs them all. Gives warnings about those that it cannot see. */
+/**
+ * Refuses if one of the `configured` nodes would survive a rewind that needs them all. Gives warnings about those that
+ * it cannot see.
+ */
 function checkRewind(configured: readonly ConfiguredNode[], chosen: readonly Chosen[]): string[] {
   return [...Map.groupBy(chosen, (one) => one.role)].flatMap(([role, nodes]) => {
     const { rule, nodesOfRole } = nodes[0]!;
     if (rule!.rewindsOnlyAll !== true || nodes.length === nodesOfRole) return [];
-    const survivor = configured.find((one) => one.role === role && hasRecords(one.data) && !nodes.some(({ node }) => node === one.node));
+    const survivor = configured.find(
+      (one) => one.role === role && hasRecords(one.data) && !nodes.some(({ node }) => node === one.node),
+    );
     const danger = `a rewound ${role} can sign twice if another keeps its records`;
     const share = `${nodes.length} of ${nodesOfRole} nodes of the role ${role}`;
     if (survivor === undefined) return [`These are ${share}. Start none until all are rewound: ${danger}.`];
@@ -55,12 +68,18 @@ function checkRewind(configured: readonly ConfiguredNode[], chosen: readonly Cho
 }
 
 /**
- * Peers tell incarnations apart by their numbers, and the backup lacks those that came after it. A node starts less than once a second,
- * so it skips one number for each second since. A later restore of the same backup skips more.
+ * Peers tell incarnations apart by their numbers, and the backup lacks those that came after it. A node starts less
+ * than once a second, so it skips one number for each second since. A later restore of the same backup skips more.
  */
-const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number => lives + 1 + Math.ceil((nowMs - takenAtMs) / 1_000);
+const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number =>
+  lives + 1 + Math.ceil((nowMs - takenAtMs) / 1_000);
 
-export async function restore(folder: string, places: readonly string[], flags: RestoreFlags, { terminal }: Surroundings): Promise<number> {
+export async function restore(
+  folder: string,
+  places: readonly string[],
+  flags: RestoreFlags,
+  { terminal }: Surroundings,
+): Promise<number> {
   const described = describeBackup(folder);
   if (described.kind === 'refused' && !existsSync(join(folder, manifestName))) {
     const order = 'Name the backup first, and then the nodes: orrery restore BACKUP DEPLOYMENT';
@@ -106,7 +125,9 @@ export async function restore(folder: string, places: readonly string[], flags: 
     for (const unlock of unlocks) unlock();
   }
   if (described.nodes.some(({ isEncrypted }) => isEncrypted) && passphrase === undefined) {
-    warnings.push(`Restored vaults are not encrypted until their nodes start with ${variablesOf('VAULT').join(' or ')}.`);
+    warnings.push(
+      `Restored vaults are not encrypted until their nodes start with ${variablesOf('VAULT').join(' or ')}.`,
+    );
   }
   for (const warning of warnings) terminal.words(warning);
   return exitCodes.pass;

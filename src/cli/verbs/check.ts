@@ -1,3 +1,8 @@
+import { invalidCheck, summarizeCheck, type CheckSummary } from '../../analysis/check/check-summary.ts';
+import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
+import { conductCheck, type CheckProgress, type CheckRequest } from '../../analysis/check/conduct.ts';
+import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
+import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 /**
  * `orrery check MODEL`: load a model, explore its states, and report the result of each property.
  *
@@ -8,16 +13,8 @@
  */
 import { wholeExploration } from '../../checker/exploration.ts';
 import { grouped, printableJson } from '../../kernel/plain-words.ts';
-import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
-import type { ResultsKind } from '../../report/study/files.ts';
-import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
-import { invalidCheck, summarizeCheck } from '../../analysis/check/check-summary.ts';
-import type { CheckSummary } from '../../analysis/check/check-summary.ts';
-import { conductCheck } from '../../analysis/check/conduct.ts';
-import type { CheckProgress, CheckRequest } from '../../analysis/check/conduct.ts';
-import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
-import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 import { jsonKind } from '../../report/file-kinds.ts';
+import { refuseForeignFolder, writeFolder, type ResultsKind } from '../../report/study/files.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import { orShippedExample } from '../../terminal/scenario-names.ts';
 import type { CheckFlags, Surroundings } from '../../terminal/surroundings.ts';

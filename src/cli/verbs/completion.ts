@@ -19,7 +19,8 @@ interface Place {
 export function completionScript(program: Command, shell: 'bash' | 'zsh' | 'fish'): string {
   const places = placesOf(program, []);
   if (shell === 'fish') return fishScript(program.name(), places);
-  const start = shell === 'zsh' ? 'autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n' : '';
+  const start =
+    shell === 'zsh' ? 'autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n' : '';
   return start + bashScript(program.name(), places);
 }
 
@@ -34,17 +35,29 @@ function placesOf(command: Command, path: readonly string[]): Place[] {
   ];
 }
 
-/** A place as the scripts name it: `/data/show`. They find it by appending each word of the line that leads to another place. */
+/**
+ * A place as the scripts name it: `/data/show`. They find it by appending each word of the line that leads to another
+ * place.
+ */
 const keyOf = (path: readonly string[]): string => path.map((word) => `/${word}`).join('');
 
-const keysOf = (places: readonly Place[]): string => places.map(({ path }) => keyOf(path)).join(' ').trim();
+const keysOf = (places: readonly Place[]): string =>
+  places
+    .map(({ path }) => keyOf(path))
+    .join(' ')
+    .trim();
 
-/** Offers flags only for a word that begins with a dash. Where it offers nothing, `-o default` makes the shell offer files. */
+/**
+ * Offers flags only for a word that begins with a dash. Where it offers nothing, `-o default` makes the shell offer
+ * files.
+ */
 function bashScript(name: string, places: readonly Place[]): string {
   const offers = places.map(({ path, commands, options, values }) => {
     const known = [...commands.map((command) => command.name()), ...values];
     const withValue = options.filter(({ required, argChoices }) => required && argChoices === undefined);
-    const choices = options.flatMap(({ long, argChoices }) => (argChoices ? `${long}) known='${argChoices.join(' ')}' ;;` : []));
+    const choices = options.flatMap(({ long, argChoices }) =>
+      argChoices ? `${long}) known='${argChoices.join(' ')}' ;;` : [],
+    );
     const free = known.length > 0 && withValue.length > 0 ? [`${withValue.map(({ long }) => long).join('|')}) ;;`] : [];
     const flags = options.flatMap(({ long }) => long ?? []).join(' ');
     const cases = [...choices, ...free, `*) known='${known.join(' ')}' ;;`].join(' ');
@@ -72,7 +85,9 @@ function fishScript(name: string, places: readonly Place[]): string {
     return [
       ...commands.map((command) => `${begin} -f -a ${command.name()} -d ${quoted(command.description())}`),
       ...values.map((value) => `${begin} -f -a ${value}`),
-      ...options.filter(({ long }) => long !== undefined).map((option) => `${begin} -l ${option.long!.slice(2)}${fishValue(option)}`),
+      ...options
+        .filter(({ long }) => long !== undefined)
+        .map((option) => `${begin} -l ${option.long!.slice(2)}${fishValue(option)}`),
     ];
   });
   return `function __${name}_at

@@ -6,23 +6,19 @@
  * seed and number of workers. The command reads, splits and divides, and does not train.
  */
 import { toHex } from '../../kernel/bytes.ts';
-import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
-import { limits } from '../../kernel/limits.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import { DatasetRefused, encodeDataset } from '../../ml/data/dataset.ts';
-import type { DatasetSplit, Scale } from '../../ml/data/dataset.ts';
+import { limits } from '../../kernel/limits.ts';
+import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
+import { DatasetRefused, encodeDataset, type DatasetSplit, type Scale } from '../../ml/data/dataset.ts';
 import { inNaturalOrder } from '../../ml/data/own-samples.ts';
-import { alphaBounds, samplesOfShares } from '../../ml/data/partitions.ts';
-import type { Partition } from '../../ml/data/partitions.ts';
+import { alphaBounds, samplesOfShares, type Partition } from '../../ml/data/partitions.ts';
 import type { FeatureReading, TableReading } from '../../ml/data/table/reading.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import { ownOptionsOf, requireFittingWords, tableAdvice } from '../../protocols/data-words.ts';
-import type { ReadingWords } from '../../protocols/data-words.ts';
-import { readNamedFiles } from '../../scenario/data/data-files.ts';
-import type { DataPlaces } from '../../scenario/data/data-files.ts';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { ownOptionsOf, requireFittingWords, tableAdvice, type ReadingWords } from '../../protocols/data-words.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { readNamedFiles, type DataPlaces } from '../../scenario/data/data-files.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { DataShowFlags, Surroundings } from '../../terminal/surroundings.ts';
@@ -45,22 +41,43 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const asked = flags.workers === undefined ? undefined : wholeNumber('--workers', flags.workers, 1, limits.nodesMax);
   const { words, folder } = dataWordsOf(given, flags);
   const name = words.dataset;
-  const shown = await load(words, seed, { named: folder, folders: dataFoldersOf(terminal.environment), beside: folder });
-  const { split: { train, test, scales }, classNames, reading, clients, notes } = shown;
+  const shown = await load(words, seed, {
+    named: folder,
+    folders: dataFoldersOf(terminal.environment),
+    beside: folder,
+  });
+  const {
+    split: { train, test, scales },
+    classNames,
+    reading,
+    clients,
+    notes,
+  } = shown;
   const { channels, height, width, classes } = train;
   const count = asked ?? Math.min(clients?.length ?? 10, limits.nodesMax);
   const shares = sharesOf(shown, partitionOf(flags, count), seed, count);
   const [ofTraining, ofTesting] = [countsOf(train.labels, classes), countsOf(test.labels, classes)];
   const targets = train.targets && classNames;
   const named = Array.from({ length: targets === undefined ? classes : 0 }, (_, label) => ({
-    name: classNames?.[label] ?? String(label), training: ofTraining[label]!, testing: ofTesting[label]!,
+    name: classNames?.[label] ?? String(label),
+    training: ofTraining[label]!,
+    testing: ofTesting[label]!,
   }));
   const vocabulary = 'values' in train ? train.vocabulary : undefined;
   if (flags.json === true) {
-    terminal.result(printableJson({
-      dataset: name, shape: [channels, height, width], classes: named, reading: reading ?? null, shares, targets, vocabulary, notes,
-      scales: scales && { features: listsOf(scales.features), targets: listsOf(scales.targets) },
-    }));
+    terminal.result(
+      printableJson({
+        dataset: name,
+        shape: [channels, height, width],
+        classes: named,
+        reading: reading ?? null,
+        shares,
+        targets,
+        vocabulary,
+        notes,
+        scales: scales && { features: listsOf(scales.features), targets: listsOf(scales.targets) },
+      }),
+    );
     return exitCodes.pass;
   }
   const samples = `${train.labels.length} samples for training and ${test.labels.length} for testing`;
@@ -74,8 +91,12 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     ...(targets === undefined ? [`Classes (training + testing): ${counts}`] : []),
   ];
   for (const line of lines) terminal.words(printable(line));
-  const heads = targets?.map((one) => `mean of ${one}`) ?? named.map((one) => (classNames === undefined ? `class ${one.name}` : one.name));
-  terminal.result(['worker', 'samples', ...heads.map(printable), ...(clients === undefined ? [] : ['clients'])].join('\t'));
+  const heads =
+    targets?.map((one) => `mean of ${one}`) ??
+    named.map((one) => (classNames === undefined ? `class ${one.name}` : one.name));
+  terminal.result(
+    ['worker', 'samples', ...heads.map(printable), ...(clients === undefined ? [] : ['clients'])].join('\t'),
+  );
   for (const share of shares) {
     const held = share.clients === undefined ? [] : [printable(share.clients.join(', '))];
     terminal.result([share.worker, share.samples, ...(share.means ?? share.classes), ...held].join('\t'));
@@ -95,19 +116,32 @@ interface Share {
   readonly clients: readonly string[] | undefined;
 }
 
-function sharesOf({ split: { train, scales }, clients }: Shown, partition: Partition, seed: number, count: number): readonly Share[] {
+function sharesOf(
+  { split: { train, scales }, clients }: Shown,
+  partition: Partition,
+  seed: number,
+  count: number,
+): readonly Share[] {
   const { labels, classes, targets, owners } = train;
   const workers = Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
   const meanOf = (share: readonly number[], output: number): number | null => {
     if (share.length === 0) return null;
     const mean = share.reduce((sum, sample) => sum + targets![sample * classes + output]!, 0) / share.length;
-    return Number((mean * (scales?.targets?.deviations[output] ?? 1) + (scales?.targets?.means[output] ?? 0)).toPrecision(5));
+    return Number(
+      (mean * (scales?.targets?.deviations[output] ?? 1) + (scales?.targets?.means[output] ?? 0)).toPrecision(5),
+    );
   };
   const data = toHex(sha256Node(encodeDataset(train)));
   return [...samplesOfShares({ partition, seed, workers, data }, train)].map(([worker, share]) => ({
     worker,
     samples: share.length,
-    classes: targets === undefined ? countsOf(share.map((sample) => labels[sample]!), classes) : [],
+    classes:
+      targets === undefined
+        ? countsOf(
+            share.map((sample) => labels[sample]!),
+            classes,
+          )
+        : [],
     means: targets && Array.from({ length: classes }, (_, output) => meanOf(share, output)),
     clients: clients && inNaturalOrder(share.map((sample) => clients[owners![sample]!]!)),
   }));
@@ -126,16 +160,22 @@ const namesMax = 8;
 /** The properties that were detected in a table, one line each. */
 function wordsOf({ encoding, separator, decimal, headerLine, label, features }: TableReading): readonly string[] {
   const header = headerLine === null ? 'columns without names' : `column names in line ${headerLine}`;
-  const ofKind = (kind: FeatureReading['kind']): readonly FeatureReading[] => features.filter((feature) => feature.kind === kind);
+  const ofKind = (kind: FeatureReading['kind']): readonly FeatureReading[] =>
+    features.filter((feature) => feature.kind === kind);
   const listed = (found: readonly FeatureReading[], wordsFor: (feature: FeatureReading) => string): string =>
-    found.slice(0, namesMax).map(wordsFor).join(', ') + (found.length > namesMax ? ` and ${found.length - namesMax} more` : '');
+    found.slice(0, namesMax).map(wordsFor).join(', ') +
+    (found.length > namesMax ? ` and ${found.length - namesMax} more` : '');
   const [numbers, pairs, texts] = [ofKind('number'), ofKind('two texts'), ofKind('texts')];
   return [
     `Read as ${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`,
     `Label: ${label}`,
     ...(numbers.length === 0 ? [] : [`Numbers: ${listed(numbers, ({ column }) => column)}`]),
-    ...(pairs.length === 0 ? [] : [`Binary categories, as 0 and 1: ${listed(pairs, (one) => `${one.column} (${one.texts.join(', ')})`)}`]),
-    ...(texts.length === 0 ? [] : [`Categories, one-hot encoded: ${listed(texts, (one) => `${one.column} (${one.texts.length})`)}`]),
+    ...(pairs.length === 0
+      ? []
+      : [`Binary categories, as 0 and 1: ${listed(pairs, (one) => `${one.column} (${one.texts.join(', ')})`)}`]),
+    ...(texts.length === 0
+      ? []
+      : [`Categories, one-hot encoded: ${listed(texts, (one) => `${one.column} (${one.texts.length})`)}`]),
   ];
 }
 
@@ -154,7 +194,8 @@ function numberBetween(flag: string, text: string, { minimum, maximum }: { minim
 function partitionOf({ partition, alpha, gamma }: DataShowFlags, workers: number): Partition {
   if (partition === 'column' || partition === 'files') return { name: 'given', workers };
   if (partition === 'dirichlet') return { name: partition, alpha: numberBetween('--alpha', alpha, alphaBounds) };
-  if (partition === 'similarity') return { name: partition, gamma: numberBetween('--gamma', gamma, { minimum: 0, maximum: 1 }) };
+  if (partition === 'similarity')
+    return { name: partition, gamma: numberBetween('--gamma', gamma, { minimum: 0, maximum: 1 }) };
   return { name: partition };
 }
 

@@ -1,16 +1,20 @@
-/** Turns the argument and flags of `orrery data show` into the settings of a scenario, whose paths all lie under one folder. */
+/**
+ * Turns the argument and flags of `orrery data show` into the settings of a scenario, whose paths all lie under one
+ * folder.
+ */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../ml/data/datasets.ts';
-import { fileEndings, isArrayFile, ownFormats, ownName } from '../../ml/data/own-options.ts';
-import type { OwnFormat } from '../../ml/data/own-options.ts';
-import { imageSideMax } from '../../protocols/data-words.ts';
-import type { ReadingWords } from '../../protocols/data-words.ts';
+import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../ml/data/own-options.ts';
+import { imageSideMax, type ReadingWords } from '../../protocols/data-words.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { DataShowFlags } from '../../terminal/surroundings.ts';
 
 /** A file or folder may be given by any path, with its format before it or without. Throws `CommandRefused`. */
-export function dataWordsOf(given: string, flags: DataShowFlags): { readonly words: ReadingWords; readonly folder: string } {
+export function dataWordsOf(
+  given: string,
+  flags: DataShowFlags,
+): { readonly words: ReadingWords; readonly folder: string } {
   const { imageSize, label: labels, ignore, categories, ...same } = flags;
   const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);
   const words: ReadingWords = {
@@ -26,11 +30,15 @@ export function dataWordsOf(given: string, flags: DataShowFlags): { readonly wor
   const { testData, testLabel, partitionBy } = flags;
   const others = [testData ?? [], [label, testLabel, partitionBy].flat().filter(isArrayFile)].flat();
   // Other files are seen from the working folder, or else from that of the data set.
-  const places = new Map([path, ...others].map((one) => [one, existsSync(one) ? resolve(one) : resolve(dirname(path), one)]));
+  const places = new Map(
+    [path, ...others].map((one) => [one, existsSync(one) ? resolve(one) : resolve(dirname(path), one)]),
+  );
   let folder = dirname(resolve(path));
   const found = [...places].filter(([, place]) => existsSync(place));
-  for (const [, place] of found) while (relative(folder, dirname(place)).split(sep)[0] === '..') folder = dirname(folder);
-  const inFolder = (place: string): string => relative(folder, place).split(sep).join('/') + (statSync(place).isDirectory() ? '/' : '');
+  for (const [, place] of found)
+    while (relative(folder, dirname(place)).split(sep)[0] === '..') folder = dirname(folder);
+  const inFolder = (place: string): string =>
+    relative(folder, place).split(sep).join('/') + (statSync(place).isDirectory() ? '/' : '');
   const paths = new Map(found.map(([one, place]) => [one, inFolder(place)]));
   const moved = (word: string): string => (others.includes(word) ? (paths.get(word) ?? word) : word);
   return {
@@ -46,7 +54,10 @@ export function dataWordsOf(given: string, flags: DataShowFlags): { readonly wor
   };
 }
 
-/** The format of a file by its extension, and of a folder by most of what is in it: inner folders count as those of images. */
+/**
+ * The format of a file by its extension, and of a folder by most of what is in it: inner folders count as those of
+ * images.
+ */
 function formatOf(path: string): OwnFormat {
   const ofName = (name: string): OwnFormat | undefined => ownFormats.find((format) => fileEndings[format].test(name));
   if (!statSync(path).isDirectory()) return ofName(path) ?? (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv');

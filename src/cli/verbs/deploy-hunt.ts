@@ -4,19 +4,22 @@
  * It starts nothing and connects to no cluster. src/deploy/kubernetes-target has the contents of the files.
  */
 import { dirname, resolve } from 'node:path';
-import type { Content } from '../../deploy/edited-files.ts';
-import { kubernetesFiles, objectName } from '../../deploy/kubernetes-target.ts';
-import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
 import { seedsOf } from '../../analysis/study/seeds.ts';
+import type { Content } from '../../deploy/edited-files.ts';
+import { kubernetesFiles, objectName, type DeploymentFiles } from '../../deploy/kubernetes-target.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
-import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
-import { findData, isFromHub } from './deployment-data.ts';
 import {
-  imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, reportDeployment,
+  imageOf,
+  isOwnRepository,
+  loadForDeployment,
+  pathInImage,
+  refuseForeignFolder,
+  reportDeployment,
 } from '../../terminal/deployment-folder.ts';
 import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
-import { imageContents, isInProject } from './image-contents.ts';
-import type { FoundContents, ImagedScenario } from './image-contents.ts';
+import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
+import { findData, isFromHub } from './deployment-data.ts';
+import { imageContents, isInProject, type FoundContents, type ImagedScenario } from './image-contents.ts';
 
 /** The results of reading the scenarios. */
 interface ReadScenarios {
@@ -27,7 +30,11 @@ interface ReadScenarios {
 }
 
 /** Writes the files of a hunt. */
-export async function deployHunt(scenarios: readonly string[], flags: DeployFlags, surroundings: Surroundings): Promise<number> {
+export async function deployHunt(
+  scenarios: readonly string[],
+  flags: DeployFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const seeds = seedCount(flags.seeds);
   refuseForeignFolder(flags.out);
   const read = await readScenarios(scenarios, flags, surroundings);
@@ -39,12 +46,16 @@ export async function deployHunt(scenarios: readonly string[], flags: DeployFlag
 function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): DeploymentFiles {
   const { parallelism, processors, memory = '4Gi' } = flags;
   const image = imageOf(flags, 'orrery-hunt:latest');
-  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory)) throw new CommandRefused(`--memory ${memory} is not a quantity such as 4Gi`);
+  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory))
+    throw new CommandRefused(`--memory ${memory} is not a quantity such as 4Gi`);
   // A pod without a seed would have no work.
   const completions = Math.min(seeds, flags.completions ?? parallelism);
   return kubernetesFiles({
     name: objectName(read.firstName),
-    image, processors, memory, completions,
+    image,
+    processors,
+    memory,
+    completions,
     parallelism: Math.min(parallelism, completions),
     scenarios: read.files,
     seeds: flags.seeds,
@@ -60,7 +71,9 @@ function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): Deploy
 /** The number of seeds in `1..10000` or `7`. */
 function seedCount(text: string): number {
   const isValid = /^\d{1,15}(?:\.\.\d{1,15})?$/u.test(text);
-  const seeds = isValid ? seedsOf(text.includes('..') ? text : Number(text)) : `expected seeds such as 1..10000, not "${text}"`;
+  const seeds = isValid
+    ? seedsOf(text.includes('..') ? text : Number(text))
+    : `expected seeds such as 1..10000, not "${text}"`;
   if (typeof seeds === 'string') throw new CommandRefused(`--seeds: ${seeds}`);
   return seeds.length;
 }
@@ -73,7 +86,11 @@ function secretOf(text: string): { readonly name: string; readonly key: string }
   throw new CommandRefused(`--queue-secret is ${form}, and never the address itself`);
 }
 
-async function readScenarios(scenarios: readonly string[], flags: DeployFlags, surroundings: Surroundings): Promise<ReadScenarios> {
+async function readScenarios(
+  scenarios: readonly string[],
+  flags: DeployFlags,
+  surroundings: Surroundings,
+): Promise<ReadScenarios> {
   const read: ImagedScenario[] = [];
   for (const file of scenarios) {
     const loaded = await loadForDeployment(file, flags, surroundings);

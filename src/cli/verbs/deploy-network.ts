@@ -13,31 +13,44 @@ import { deploymentProblems } from '../../live/service/honoured.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { readText } from '../../scenario/load.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
+import {
+  imageOf,
+  isOwnRepository,
+  keepSecretsOutOfGit,
+  loadForDeployment,
+  refuseForeignFolder,
+  reportDeployment,
+} from '../../terminal/deployment-folder.ts';
+import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
-import {
-  imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, refuseForeignFolder, reportDeployment,
-} from '../../terminal/deployment-folder.ts';
 import { chooseKeys } from './deployment-keys.ts';
-import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import { networkTarget } from './network-targets.ts';
 
-/** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */
+/**
+ * A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of
+ * node.
+ */
 function dutiesOf({ systems, own }: Registry): RoleDuties[] {
   const isReplaced = ({ name, operations }: RoleDefinition): boolean => own.has(name) && operations !== undefined;
   return systems.flatMap(({ duties, roles }) => (roles.some(isReplaced) ? [] : (duties ?? [])));
 }
 
 /** Writes the files of a live network, and the missing keys. */
-export async function deployNetwork(scenarios: readonly string[], flags: DeployFlags, surroundings: Surroundings): Promise<number> {
+export async function deployNetwork(
+  scenarios: readonly string[],
+  flags: DeployFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const [file, second] = scenarios;
-  if (second !== undefined) throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
+  if (second !== undefined)
+    throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
   refuseForeignFolder(flags.out);
   const loaded = await loadForDeployment(file!, flags, surroundings);
   const [unsafe] = deploymentProblems(loaded);
@@ -80,7 +93,8 @@ const roleLettersMax = 40;
 /** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
 function nameOf({ name, nodes }: ResolvedScenario, { target }: DeployFlags): string {
   const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
-  if (longest.length > roleLettersMax) throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax} letters`);
+  if (longest.length > roleLettersMax)
+    throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax} letters`);
   const lettersMax = setLettersMax - 1 - longest.length;
   const label = objectName(name, lettersMax);
   // The name of a Service begins with a letter (RFC 1035).

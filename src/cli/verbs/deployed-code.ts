@@ -8,8 +8,8 @@ import type { Loaded } from '../../scenario/load.ts';
 import { namedProgram } from '../../scenario/programs.ts';
 import { youngerKey } from '../../scenario/registry.ts';
 import { ownRolesOf } from '../../scenario/role-files.ts';
-import type { DeployFlags } from '../../terminal/surroundings.ts';
 import { pathInImage } from '../../terminal/deployment-folder.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 

@@ -1,8 +1,10 @@
 /** Finds which nodes of a deployment need which data files and models, and makes the summary that spares the others. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { summaryBytes } from '../../live/service/data-summary.ts';
+import { needsOf, type LoadedScenario } from '../../live/service/node-needs.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
 import { folderRequestOf } from '../../ml/data/packed-folder.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
@@ -10,10 +12,6 @@ import { SectionRefused } from '../../protocols/define.ts';
 import { knownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
-import { summaryBytes } from '../../live/service/data-summary.ts';
-import { needsOf } from '../../live/service/node-needs.ts';
-import type { LoadedScenario } from '../../live/service/node-needs.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
@@ -39,28 +37,41 @@ export interface DeploymentData {
 export const isFromHub = ({ kind, path }: DataItem): boolean => kind === 'model' && path === undefined;
 
 export async function findData(
-  loaded: LoadedScenario, file: string, { target }: DeployFlags, terminal: Terminal,
+  loaded: LoadedScenario,
+  file: string,
+  { target }: DeployFlags,
+  terminal: Terminal,
 ): Promise<DeploymentData> {
   const dataFolders = dataFoldersOf(terminal.environment);
-  const needs = nodeIdsOf(loaded.scenario.nodes)
-    .flatMap((node) => needsOf(loaded, node).filter(({ isUsed }) => isUsed).map((need) => ({ ...need, node })));
+  const needs = nodeIdsOf(loaded.scenario.nodes).flatMap((node) =>
+    needsOf(loaded, node)
+      .filter(({ isUsed }) => isUsed)
+      .map((need) => ({ ...need, node })),
+  );
   const sparable = needs.filter(({ summary }) => summary !== undefined);
   const spared = target === 'kubernetes-job' ? [] : sparable.map(({ node }) => node);
   // An image needs the files that the program reports.
   const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
   const read = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
   if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
-  const uses = needs.filter(({ summary }) => summary === undefined || read.summary === undefined)
+  const uses = needs
+    .filter(({ summary }) => summary === undefined || read.summary === undefined)
     .flatMap(({ files, node }) => files.map((name) => ({ name, node })))
     .filter(({ name }) => modelRequestOf(name)?.model !== 'tiny' && read.files?.has(name) !== false);
-  const items = [...Map.groupBy(uses, ({ name }) => name)].map(([name, all]) =>
-    ({ ...locate(name, loaded, file, dataFolders), nodes: [...new Set(all.map(({ node }) => node))] }));
+  const items = [...Map.groupBy(uses, ({ name }) => name)].map(([name, all]) => ({
+    ...locate(name, loaded, file, dataFolders),
+    nodes: [...new Set(all.map(({ node }) => node))],
+  }));
   return { ...read, items };
 }
 
 /** The data need not be on this machine, so a failure only costs the summary. Nothing is downloaded. */
 async function readData(
-  loaded: LoadedScenario, file: string, spared: readonly NodeId[], dataFolders: string | undefined, signal: AbortSignal,
+  loaded: LoadedScenario,
+  file: string,
+  spared: readonly NodeId[],
+  dataFolders: string | undefined,
+  signal: AbortSignal,
 ): Promise<Omit<DeploymentData, 'items'>> {
   const { scenario, registry, place } = loaded;
   const [node] = spared;
@@ -77,7 +88,10 @@ async function readData(
 }
 
 function locate(
-  request: string, { scenario }: LoadedScenario, file: string, dataFolders: string | undefined,
+  request: string,
+  { scenario }: LoadedScenario,
+  file: string,
+  dataFolders: string | undefined,
 ): Omit<DataItem, 'nodes'> {
   const model = modelRequestOf(request)?.model;
   const name = model ?? folderRequestOf(request)?.path ?? request;
@@ -94,7 +108,8 @@ function locate(
 /** `every aggregator, layer-server-00`. */
 function whoOf(nodes: readonly NodeId[], { scenario }: LoadedScenario): string {
   return [...Map.groupBy(nodes, (node) => parseNodeId(node)?.role ?? node)]
-    .flatMap(([role, some]) => (some.length === scenario.nodes[role]?.length ? [`every ${role}`] : some)).join(', ');
+    .flatMap(([role, some]) => (some.length === scenario.nodes[role]?.length ? [`every ${role}`] : some))
+    .join(', ');
 }
 
 function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [before: string, after: string] {
@@ -107,7 +122,9 @@ function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [bef
 
 /** Which data files the user must bring where. They are not copied, because they may be private or large. */
 export function dataWordsOf(
-  { items, whyNoSummary }: DeploymentData, loaded: LoadedScenario, flags: DeployFlags,
+  { items, whyNoSummary }: DeploymentData,
+  loaded: LoadedScenario,
+  flags: DeployFlags,
 ): string[] {
   const lines = [...Map.groupBy(items, ({ nodes }) => whoOf(nodes, loaded))].flatMap(([who, theirs]) => [
     `orrery deploy copies no data. Only for ${who}:`,

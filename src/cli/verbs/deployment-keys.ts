@@ -2,18 +2,16 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rosterEntries } from '../../deploy/edited-files.ts';
-import { siteKeysIn } from '../../deploy/site-keys.ts';
-import type { FoundRoster, KeyHistory } from '../../deploy/site-keys.ts';
+import { siteKeysIn, type FoundRoster, type KeyHistory } from '../../deploy/site-keys.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { nodeFileNames } from '../../live/node/storage/node-folder.ts';
+import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../live/service/key-files.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../live/service/key-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
-import { contentOf, keepCopy, rosterNamesIn } from '../../terminal/deployment-record.ts';
-import type { DeploymentRecord } from '../../terminal/deployment-record.ts';
+import { contentOf, keepCopy, rosterNamesIn, type DeploymentRecord } from '../../terminal/deployment-record.ts';
 
 export interface ChosenKeys {
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;
@@ -34,18 +32,21 @@ function publicKeyIn(file: string): string | undefined {
 type RosterFile = FoundRoster & { readonly name: string };
 
 function rostersIn(folder: string, { files, hasUnrecordedFiles }: DeploymentRecord): RosterFile[] {
-  return rosterNamesIn(folder).filter((name) => name in files || hasUnrecordedFiles).map((name) => {
-    const entries = rosterEntries(contentOf(join(folder, name)) ?? '');
-    if (entries === undefined) {
-      const form = 'a key has 64 hexadecimal digits in lower case';
-      throw new CommandRefused(`${join(folder, name)} is no valid roster (${form}): mend it, or move it away`);
-    }
-    const keys = new Map(entries.map(({ id, publicKey }) => [id, publicKey]));
-    const versions = files[name] ?? [];
-    const written = Object.keys(versions[0]?.parts ?? {})
-      .filter((node) => versions.every(({ parts }) => node in parts));
-    return { name, keys, deleted: written.filter((node) => !keys.has(node)) };
-  });
+  return rosterNamesIn(folder)
+    .filter((name) => name in files || hasUnrecordedFiles)
+    .map((name) => {
+      const entries = rosterEntries(contentOf(join(folder, name)) ?? '');
+      if (entries === undefined) {
+        const form = 'a key has 64 hexadecimal digits in lower case';
+        throw new CommandRefused(`${join(folder, name)} is no valid roster (${form}): mend it, or move it away`);
+      }
+      const keys = new Map(entries.map(({ id, publicKey }) => [id, publicKey]));
+      const versions = files[name] ?? [];
+      const written = Object.keys(versions[0]?.parts ?? {}).filter((node) =>
+        versions.every(({ parts }) => node in parts),
+      );
+      return { name, keys, deleted: written.filter((node) => !keys.has(node)) };
+    });
 }
 
 /**
@@ -60,28 +61,40 @@ function guessedHistory(folder: string, rosters: readonly RosterFile[], held: Re
   const unedited = rosters.filter(({ name }) => changedMs(name) <= changedMs('README.txt'));
   const isOutvoted = (node: NodeId, key: string): boolean =>
     rosters.some((roster) => !unedited.includes(roster) && (roster.keys.get(node) ?? key) !== key);
-  const generated = unedited.flatMap(({ name, keys }) => [...keys]
-    .filter(([node, key]) => key !== held.get(node))
-    .filter(([node, key]) => name === 'roster.json' || hasCopy(node, key) || isOutvoted(node, key)));
+  const generated = unedited.flatMap(({ name, keys }) =>
+    [...keys]
+      .filter(([node, key]) => key !== held.get(node))
+      .filter(([node, key]) => name === 'roster.json' || hasCopy(node, key) || isOutvoted(node, key)),
+  );
   // Where a site's key took the place of a generated one, only the node's copy may still have that.
   const listed = new Set(rosters.flatMap(({ keys }) => [...keys.values()]));
-  const displaced = rosters.filter((roster) => !unedited.includes(roster)).flatMap(({ name, keys }) => [...keys.keys()]
-    .filter((node) => !held.has(node)).flatMap((node) => copiedKey(name, node) ?? [])
-    .filter((key) => !listed.has(key)));
+  const displaced = rosters
+    .filter((roster) => !unedited.includes(roster))
+    .flatMap(({ name, keys }) =>
+      [...keys.keys()]
+        .filter((node) => !held.has(node))
+        .flatMap((node) => copiedKey(name, node) ?? [])
+        .filter((key) => !listed.has(key)),
+    );
   return { written: [...held.values(), ...generated.map(([, key]) => key), ...displaced], ofSites: {} };
 }
 
 /** `copies` names the file from which each node reads its key, where that is not in `keys`. */
 export function chooseKeys(
-  folder: string, record: DeploymentRecord, nodes: readonly NodeId[], copies: ReadonlyMap<NodeId, string>,
+  folder: string,
+  record: DeploymentRecord,
+  nodes: readonly NodeId[],
+  copies: ReadonlyMap<NodeId, string>,
 ): ChosenKeys {
   const keys = join(folder, 'keys');
   const rosters = rostersIn(folder, record);
   const listed = new Set(rosters.flatMap((roster) => [...roster.keys.keys()]));
-  const held = new Map([...new Set([...nodes, ...listed])].flatMap((node): [NodeId, string][] => {
-    const key = publicKeyIn(join(keys, keyFileOf(node)));
-    return key === undefined ? [] : [[node, key]];
-  }));
+  const held = new Map(
+    [...new Set([...nodes, ...listed])].flatMap((node): [NodeId, string][] => {
+      const key = publicKeyIn(join(keys, keyFileOf(node)));
+      return key === undefined ? [] : [[node, key]];
+    }),
+  );
   const before = record.keys ?? guessedHistory(folder, rosters, held);
   const found = siteKeysIn(rosters, before, held);
   if (found.kind === 'ambiguous') {
@@ -89,13 +102,15 @@ export function chooseKeys(
   }
   const { ofSites } = found;
   const made = new Map<NodeId, string>();
-  const publicKeys = new Map(nodes.map((node) => {
-    const known = ofSites[node] ?? held.get(node);
-    if (known !== undefined) return [node, fromHex(known)];
-    const { publicKey, pem } = newKey();
-    made.set(node, pem);
-    return [node, publicKey];
-  }));
+  const publicKeys = new Map(
+    nodes.map((node) => {
+      const known = ofSites[node] ?? held.get(node);
+      if (known !== undefined) return [node, fromHex(known)];
+      const { publicKey, pem } = newKey();
+      made.set(node, pem);
+      return [node, publicKey];
+    }),
+  );
   const written = new Set([...before.written, ...[...publicKeys.values()].map(toHex)]);
   refuseUnlistedKeys(copies, written);
   return {
@@ -133,7 +148,9 @@ function installKey(original: string, copy: string, wanted: string, isOfSite: bo
 }
 
 function keyWords(
-  keys: string, nodes: readonly NodeId[], made: readonly NodeId[],
+  keys: string,
+  nodes: readonly NodeId[],
+  made: readonly NodeId[],
   { ofSites, listed, hasCopies }: Pick<KeyHistory, 'ofSites'> & { listed: ReadonlySet<NodeId>; hasCopies: boolean },
 ): string[] {
   const sites = nodes.filter((node) => node in ofSites);

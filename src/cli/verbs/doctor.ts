@@ -7,10 +7,9 @@
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import { worldKinds } from '../../kernel/world-kinds.ts';
 import { writeOwnFiles } from '../../platform/own-files.ts';
-import { createRegistry } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
+import { createRegistry, type Registry } from '../../scenario/registry.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { DoctorFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { checkMachine } from './machine-checks.ts';
@@ -47,12 +46,27 @@ function vocabularyLines(registry: Registry): string[] {
       .map(({ property, owner }) => `${property.kind}: ${property.name} (${owner})`);
   block('Phrases for expect', standing('phrase'));
   block('Invariants, which are always checked', standing('invariant'));
-  block('Measures for expect', [...registry.measures.values()].map(({ name, about }) => `${name}: ${about}`));
-  block('Observations for at', [...registry.records].map(([kind, about]) => `${kind}: ${about}`));
-  block('Observations of the world, which properties may watch', Object.entries(worldKinds).map(([kind, about]) => `${kind}: ${about}`));
-  block('Sections', [...registry.sections.values()].map(({ key, about }) => `${key}: ${about}`));
+  block(
+    'Measures for expect',
+    [...registry.measures.values()].map(({ name, about }) => `${name}: ${about}`),
+  );
+  block(
+    'Observations for at',
+    [...registry.records].map(([kind, about]) => `${kind}: ${about}`),
+  );
+  block(
+    'Observations of the world, which properties may watch',
+    Object.entries(worldKinds).map(([kind, about]) => `${kind}: ${about}`),
+  );
+  block(
+    'Sections',
+    [...registry.sections.values()].map(({ key, about }) => `${key}: ${about}`),
+  );
   block('Adversaries for wrap', [...registry.adversaries.values()].map(adversaryLine));
-  block('Roles', [...registry.roles.values()].map(({ name, about }) => `${name}: ${about}`));
+  block(
+    'Roles',
+    [...registry.roles.values()].map(({ name, about }) => `${name}: ${about}`),
+  );
   return lines;
 }
 

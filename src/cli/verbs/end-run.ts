@@ -1,15 +1,15 @@
 /** The end of `run` and `replay`: the report as text, the verdict as the last line, and the exit code. */
 import { basename } from 'node:path';
 import { printableJson } from '../../kernel/plain-words.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { RunResult } from '../../run/result.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
+import type { RunResult } from '../../run/result.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { RunFlags } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 import { pasteLine } from '../paste-line.ts';
 import { summaryLines } from '../run-summary.ts';
 import { writeStyled } from '../styled-lines.ts';
-import type { RunFlags } from '../../terminal/surroundings.ts';
-import type { Terminal } from '../../terminal/terminal.ts';
 import { invalidVerdict, verdictLine } from '../verdict-line.ts';
 
 /** The parts of the command that are needed at its end. */
@@ -56,7 +56,11 @@ const shownMessagesMax = 20;
 
 /** A name for the verdict line when the scenario could not be read: the file's name, without spaces. */
 function nameOf(file: string): string {
-  return basename(file).replace(/\.ya?ml$/u, '').replaceAll(/[^\w.-]+/gu, '-') || '-';
+  return (
+    basename(file)
+      .replace(/\.ya?ml$/u, '')
+      .replaceAll(/[^\w.-]+/gu, '-') || '-'
+  );
 }
 
 function printVerdict(verdict: VerdictFile, json: boolean, terminal: Terminal): void {

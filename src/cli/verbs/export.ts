@@ -11,16 +11,24 @@ import { writeWholePieces } from '../../report/export/write-pieces.ts';
 import { exportKind } from '../../report/file-kinds.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { readingLines } from '../paced-lines.ts';
 import type { ExportFlags, Surroundings } from '../../terminal/surroundings.ts';
+import { readingLines } from '../paced-lines.ts';
 
 /** Exports a run and gives the exit code. Throws `FolderRefused`. */
-export async function exportStoredRun(run: string, flags: ExportFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function exportStoredRun(
+  run: string,
+  flags: ExportFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   const { format, out, begin } = flags;
   const folder = namedRun(run);
   const { systems } = await engine();
   const { verdict, ending, bytes } = await exportRun({
-    folder, format, systems, beginUnixUs: begin * 1_000, onRead: readingLines(terminal, ['checked', 'exported']),
+    folder,
+    format,
+    systems,
+    beginUnixUs: begin * 1_000,
+    onRead: readingLines(terminal, ['checked', 'exported']),
   });
   if (verdict.partial === true) {
     terminal.words(`${folder} was cut short: its export ends at ${verdict.virtualSeconds.toFixed(1)} s.`);

@@ -1,12 +1,11 @@
 /** `--from-journal RUN`: reproduces a live run in the simulator, with the scenario of the command line. */
 import { resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
+import { namedRun } from '../../run/folder/named-run.ts';
+import { openLiveRun, recreate, type RecordedSource } from '../../run/live/recreate.ts';
 import type { DataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { namedRun } from '../../run/folder/named-run.ts';
 import type { Loaded } from '../../scenario/load.ts';
-import { openLiveRun, recreate } from '../../run/live/recreate.ts';
-import type { RecordedSource } from '../../run/live/recreate.ts';
 import { recordingName } from '../../simulator/recording.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { RunFlags } from '../../terminal/surroundings.ts';
@@ -19,7 +18,10 @@ type ReadFiles = Extract<DataFiles, { kind: 'read' }>;
 export interface LiveRun {
   readonly source: RecordedSource;
   /** Throws `CommandRefused` for a scenario that has a recording already. */
-  readonly into: (loaded: LoadedScenario, data: ReadFiles) => { readonly loaded: LoadedScenario; readonly data: ReadFiles };
+  readonly into: (
+    loaded: LoadedScenario,
+    data: ReadFiles,
+  ) => { readonly loaded: LoadedScenario; readonly data: ReadFiles };
 }
 
 /** Reads the live run to reproduce. Throws `FolderRefused`, and `CommandRefused` where flags contradict it. */
@@ -30,7 +32,9 @@ export async function openLive(
   terminal: Terminal,
 ): Promise<LiveRun> {
   if (world !== undefined && world !== 'sim') {
-    throw new CommandRefused(`--from-journal re-creates a run in the simulator, and --world ${world} would run it live`);
+    throw new CommandRefused(
+      `--from-journal re-creates a run in the simulator, and --world ${world} would run it live`,
+    );
   }
   const path = namedRun(run);
   if (out !== undefined && resolve(out) === resolve(path)) {

@@ -10,36 +10,45 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../../actors/define.ts';
-import { counted, printableJson } from '../../kernel/plain-words.ts';
-import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
-import { enoughKilled, mutantJson, mutantLastLine, mutantLines } from '../../report/hunt/mutants.ts';
-import type { MutantReport } from '../../report/hunt/mutants.ts';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { orRefuse } from '../../platform/refused.ts';
 import { planHunt } from '../../analysis/hunt/plan.ts';
 import { rolesOfPlan } from '../../analysis/hunt/roles.ts';
 import type { HuntPlan } from '../../analysis/hunt/work.ts';
 import { readDeclared } from '../../analysis/mutation/declared.ts';
-import { MutantHunt, RoleFailsAlready } from '../../analysis/mutation/hunt-mutants.ts';
-import type { MutantProgress } from '../../analysis/mutation/hunt-mutants.ts';
+import { MutantHunt, RoleFailsAlready, type MutantProgress } from '../../analysis/mutation/hunt-mutants.ts';
 import type { Mutant } from '../../analysis/mutation/mutants.ts';
+import { counted, printableJson } from '../../kernel/plain-words.ts';
+import { orRefuse } from '../../platform/refused.ts';
+import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
+import { enoughKilled, mutantJson, mutantLastLine, mutantLines, type MutantReport } from '../../report/hunt/mutants.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { memoryOfOneJob, seedsOf } from '../hunt-session.ts';
 import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { memoryOfOneJob, seedsOf } from '../hunt-session.ts';
 
 /** Minimum time between two lines of progress. */
 const intervalMs = 1_000;
 
 /** Tests the mutants of one role. */
-export async function huntMutants(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function huntMutants(
+  files: readonly string[],
+  flags: HuntFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);
   const systems = await loadSystems((await engine()).systems);
   const dataFolder = dataFoldersOf(terminal.environment);
   const variables = terminal.environment;
-  const planned = await planHunt({ files, overrides: flags.set, seeds: seedsOf(flags), systems, dataFolder, variables });
+  const planned = await planHunt({
+    files,
+    overrides: flags.set,
+    seeds: seedsOf(flags),
+    systems,
+    dataFolder,
+    variables,
+  });
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return exitCodes.invalid;
@@ -47,7 +56,9 @@ export async function huntMutants(files: readonly string[], flags: HuntFlags, { 
   const roles = await rolesOfPlan(planned.plan, systems);
   const role = roles.get(flags.mutate!);
   if (role === undefined) {
-    throw new CommandRefused(`--mutate ${flags.mutate}: there is no such role; expected one of ${[...roles.keys()].join(', ')}`);
+    throw new CommandRefused(
+      `--mutate ${flags.mutate}: there is no such role; expected one of ${[...roles.keys()].join(', ')}`,
+    );
   }
   const report = await reportOf(planned.plan, { role, roles, dataFolder }, flags, terminal);
   if (flags.coverage !== undefined) writeCoverage(flags.coverage, report.coverage);
@@ -69,7 +80,8 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
   const fromMs = terminal.nowMs();
   const choice = new Choice(flags);
   const hunt = new MutantHunt(plan, {
-    ...subject, jobs,
+    ...subject,
+    jobs,
     choose: choice.take,
     memoryMebibytes: memoryOfOneJob(jobs),
     timeMsMax: flags.runSeconds * 1_000,
@@ -80,9 +92,17 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
     const results = await hunt.hunt();
     const scenarios = plan.scenarios.map(({ name }) => name);
     const wallSeconds = (terminal.nowMs() - fromMs) / 1_000;
-    return { ...results, role: subject.role.name, scenarios, declared: choice.declared, killShareMin: killShare, wallSeconds };
+    return {
+      ...results,
+      role: subject.role.name,
+      scenarios,
+      declared: choice.declared,
+      killShareMin: killShare,
+      wallSeconds,
+    };
   } catch (error) {
-    if (error instanceof RoleFailsAlready) throw new CommandRefused(`${error.message}; a mutant that fails as well would show nothing`);
+    if (error instanceof RoleFailsAlready)
+      throw new CommandRefused(`${error.message}; a mutant that fails as well would show nothing`);
     throw error;
   }
 }
@@ -117,7 +137,8 @@ function progressTo(terminal: Terminal, quiet: boolean): (progress: MutantProgre
   return ({ runs, mutants, killed, survived }) => {
     if (quiet || terminal.nowMs() - shownAtMs < intervalMs) return;
     shownAtMs = terminal.nowMs();
-    const soFar = mutants === 0 ? 'of the unchanged role' : `· ${mutants} mutants · ${killed} killed, ${survived} survived`;
+    const soFar =
+      mutants === 0 ? 'of the unchanged role' : `· ${mutants} mutants · ${killed} killed, ${survived} survived`;
     terminal.words(`${counted(runs, 'run')} ${soFar}`);
   };
 }

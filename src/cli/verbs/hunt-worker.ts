@@ -6,25 +6,24 @@
  * returning its batches. The verdicts of the runs do not affect the exit code.
  */
 import { availableParallelism } from 'node:os';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { makeWork } from '../../analysis/hunt/make-work.ts';
+import { workerName, type QueueLink } from '../../analysis/queue/link.ts';
+import { Worker, type WorkerEnd } from '../../analysis/queue/worker.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
 import { LedgerRefused } from '../../analysis/results/sqlite.ts';
-import { workerName } from '../../analysis/queue/link.ts';
-import type { QueueLink } from '../../analysis/queue/link.ts';
-import { Worker } from '../../analysis/queue/worker.ts';
-import type { WorkerEnd } from '../../analysis/queue/worker.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { memoryOfOneJob } from '../hunt-session.ts';
-import { queueAddressOf, withQueue } from '../queue-link.ts';
 import type { HuntWorkerFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { memoryOfOneJob } from '../hunt-session.ts';
+import { queueAddressOf, withQueue } from '../queue-link.ts';
 
 /** Executes runs for the hunts of a queue. */
 export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: Surroundings): Promise<number> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt-worker');
-  if (address === undefined) throw new CommandRefused('no queue was given: use --queue postgres://… or the variable ORRERY_QUEUE');
+  if (address === undefined)
+    throw new CommandRefused('no queue was given: use --queue postgres://… or the variable ORRERY_QUEUE');
   const { systems } = await engine();
   const fromMs = terminal.nowMs();
   const meanwhile = `results are kept in ${flags.ledger}`;
@@ -82,7 +81,12 @@ function workerOf(flags: HuntWorkerFlags, terminal: Terminal, { link, ledger, sy
 }
 
 /** `worker=done batches=12 runs=118 undelivered=0 wall=60.123` */
-function endWorker({ batches, runs, undelivered }: WorkerEnd, wallSeconds: number, flags: HuntWorkerFlags, terminal: Terminal): number {
+function endWorker(
+  { batches, runs, undelivered }: WorkerEnd,
+  wallSeconds: number,
+  flags: HuntWorkerFlags,
+  terminal: Terminal,
+): number {
   const { aborted } = terminal.interrupted;
   if (undelivered > 0) {
     const when = 'a worker that uses this ledger delivers them when it is handed their batch';

@@ -7,26 +7,29 @@
  * interrupted, with all finished runs in the ledger.
  */
 import { dirname, resolve } from 'node:path';
+import { Ledger } from '../../analysis/results/ledger.ts';
+import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { printableJson } from '../../kernel/plain-words.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../report/hunt/recent.ts';
-import { huntClass, huntJson, runsOfClass } from '../../report/hunt/results.ts';
-import type { HuntResults } from '../../report/hunt/results.ts';
+import { huntClass, huntJson, runsOfClass, type HuntResults } from '../../report/hunt/results.ts';
 import { huntLastLine, huntLines } from '../../report/hunt/text.ts';
 import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
-import { Ledger } from '../../analysis/results/ledger.ts';
-import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { huntWith } from '../hunt-session.ts';
 import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { huntWith } from '../hunt-session.ts';
 
 /** Runs a hunt in the given scenarios. */
-export async function hunt(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function hunt(
+  files: readonly string[],
+  flags: HuntFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   const { systems } = await engine();
   if (flags.out !== undefined) refuseForeignFolder(flags.out, huntResultsKind);
   if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);

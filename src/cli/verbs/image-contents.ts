@@ -5,19 +5,17 @@ import { basename, dirname, join, posix, resolve } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { textOf } from '../../deploy/edited-files.ts';
-import { imageFolder } from '../../deploy/image.ts';
-import type { BroughtFile, ImageContents } from '../../deploy/image.ts';
+import { imageFolder, type BroughtFile, type ImageContents } from '../../deploy/image.ts';
+import type { LoadedScenario } from '../../live/service/node-needs.ts';
 import { namedProgram } from '../../scenario/programs.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import { filesNamedBy, isInside, isSecret } from '../../scenario/stored-roles.ts';
-import type { LoadedScenario } from '../../live/service/node-needs.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
-import type { DeployFlags } from '../../terminal/surroundings.ts';
-import { siblingsOf, trainerPaths } from '../watch/inputs.ts';
-import { isFromHub } from './deployment-data.ts';
-import type { DeploymentData } from './deployment-data.ts';
 import { isOwnRepository, pathInImage } from '../../terminal/deployment-folder.ts';
 import { contentOf } from '../../terminal/deployment-record.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
+import { siblingsOf, trainerPaths } from '../watch/inputs.ts';
+import { isFromHub, type DeploymentData } from './deployment-data.ts';
 
 export interface ImagedScenario {
   readonly file: string;
@@ -60,8 +58,11 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
   const programs = scenarios.flatMap(programOf);
   const wanted = [...code.files, ...[...programs, ...scenarios].flatMap(({ paths }) => paths)];
   const python = programs.find(({ isPython }) => isPython);
-  const requirements = [python?.folder ?? '.', '.'].map((folder) => join(folder, 'requirements.txt'))
-    .filter((path) => python !== undefined && isFile(path) && isInProject(path)).slice(0, 1).map(listed);
+  const requirements = [python?.folder ?? '.', '.']
+    .map((folder) => join(folder, 'requirements.txt'))
+    .filter((path) => python !== undefined && isFile(path) && isInProject(path))
+    .slice(0, 1)
+    .map(listed);
   const tools = [...(python === undefined ? [] : ['python3-venv']), ...(packages.needsGit ? ['git'] : [])];
   const needsCertificates = tools.length > 0 || scenarios.some(({ data }) => data.items.some(isFromHub));
   const named = [...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)];
@@ -84,7 +85,8 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     files: packages.tarballs,
     words: [
       ...packages.words,
-      ...wanted.filter((path) => !isInProject(path))
+      ...wanted
+        .filter((path) => !isInProject(path))
         .map((path) => `The image lacks ${path}: move it into the project.`),
       ...withheld.map((path) => `The image lacks ${path}, which may be secret or private. --include adds it.`),
       ...(python && requirements.length === 0 ? [onlyNumPy] : []),
@@ -94,12 +96,14 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
 
 /** Data are found in an included folder, and where the scenario finds them on this machine. */
 function dataFoldersIn(scenarios: readonly ImagedScenario[], include: readonly string[]): string[] {
-  const beside = scenarios.flatMap(({ file, data, paths }) => data.items.flatMap(({ name, path, kind }) => {
-    if (path === undefined || kind === 'model') return [];
-    const folder = resolve(path, ...name.split('/').map(() => '..'));
-    // A scenario that is in the image finds the files beside it, which a data folder would hide from other scenarios.
-    return paths.includes(file) && kind === 'own' && folder === resolve(dirname(file)) ? [] : [folder];
-  }));
+  const beside = scenarios.flatMap(({ file, data, paths }) =>
+    data.items.flatMap(({ name, path, kind }) => {
+      if (path === undefined || kind === 'model') return [];
+      const folder = resolve(path, ...name.split('/').map(() => '..'));
+      // A scenario that is in the image finds the files beside it, which a data folder would hide from other scenarios.
+      return paths.includes(file) && kind === 'own' && folder === resolve(dirname(file)) ? [] : [folder];
+    }),
+  );
   const included = include.map((path) => (isFolder(path) ? path : dirname(path)));
   return [...beside, ...included].filter(isInProject).map(pathInImage);
 }
@@ -125,7 +129,8 @@ function ownCode(modules: readonly string[]): { files: string[]; secrets: string
 function mentionedBy(file: string): string[] {
   if (!isFile(file) || !(isModule(file) || file.endsWith('.py'))) return [];
   const names = readFileSync(file, 'utf8').match(/(?<=['"`])[\w./-]{1,200}\.\w+(?=['"`])/gu) ?? [];
-  return names.flatMap((name) => [resolve(dirname(file), name), resolve(name)])
+  return names
+    .flatMap((name) => [resolve(dirname(file), name), resolve(name)])
     .filter((path) => !isModule(path) && isInProject(path) && isFile(path));
 }
 
@@ -167,13 +172,18 @@ function programOf({ file, loaded, data }: ImagedScenario): ProgramCode[] {
   return [{ folder, paths: files, left: [...left, ...secrets], isPython }];
 }
 
-const LockFile = Schema.fromJsonString(Schema.Struct({
-  packages: Schema.Record(Schema.String, Schema.Struct({
-    resolved: Schema.optionalKey(Schema.String),
-    link: Schema.optionalKey(Schema.Boolean),
-    dev: Schema.optionalKey(Schema.Boolean),
-  })),
-}));
+const LockFile = Schema.fromJsonString(
+  Schema.Struct({
+    packages: Schema.Record(
+      Schema.String,
+      Schema.Struct({
+        resolved: Schema.optionalKey(Schema.String),
+        link: Schema.optionalKey(Schema.Boolean),
+        dev: Schema.optionalKey(Schema.Boolean),
+      }),
+    ),
+  }),
+);
 
 interface LocalPackages {
   readonly inside: string[];

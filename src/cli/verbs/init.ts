@@ -1,7 +1,8 @@
 /**
  * `orrery init`: writes a project from `assets/templates/common` and one folder beside it.
  *
- * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it lacks.
+ * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it
+ * lacks.
  */
 import { existsSync, lstatSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
@@ -34,7 +35,8 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   const { name, files } = filesOf(flags);
   const installation = installationFor(folder);
   const manifest = manifestFor(folder, installation.specifier, `scenarios/${name}.yaml`);
-  if (installation.isCheckout) files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
+  if (installation.isCheckout)
+    files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
 
   const outcomes = new Map<string, Outcome>();
   try {
@@ -44,7 +46,9 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     const write = existsSync(path) ? replaceFile : createFile;
     if (manifest.text !== undefined) write(path, manifest.text, { flush: true });
   } catch (error) {
-    throw new CommandRefused(`The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`);
+    throw new CommandRefused(
+      `The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`,
+    );
   }
 
   for (const [path, outcome] of outcomes) terminal.words(`  ${outcome.padEnd(8)} ${path}`);
@@ -54,11 +58,16 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   }
   const source = `src/${name}.ts`;
   if (flags.withBug === true) {
-    terminal.words(outcomes.get(source) === 'kept' ? `No bug was planted, because ${source} exists.` : `There is a bug in ${source}.`);
+    terminal.words(
+      outcomes.get(source) === 'kept'
+        ? `No bug was planted, because ${source} exists.`
+        : `There is a bug in ${source}.`,
+    );
   }
   terminal.words('Next:');
   if (folder !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
-  for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`]) terminal.words(`  ${line}`);
+  for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`])
+    terminal.words(`  ${line}`);
   terminal.words('The guide is node_modules/orrery/docs/start/getting-started.md.');
   const kept = [...outcomes.values()].filter((outcome) => outcome === 'kept').length;
   terminal.result(`init=done template=${flags.template} written=${outcomes.size - kept} kept=${kept}`);
@@ -76,7 +85,8 @@ function filesOf({ template, withBug }: InitFlags): { readonly name: string; rea
   const files = readTemplate(template);
   const { name, about, bug } = JSON.parse(files.get('template.json')!) as Template;
   files.delete('template.json');
-  for (const [path, text] of readTemplate('common')) files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
+  for (const [path, text] of readTemplate('common'))
+    files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
   if (withBug === true) {
     const textOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
     const around = files.get(`src/${name}.ts`)!.split(textOf(bug.correct));
@@ -90,6 +100,13 @@ function filesOf({ template, withBug }: InitFlags): { readonly name: string; rea
 function readTemplate(name: string): Map<string, string> {
   const folder = join(packageRoot, 'assets', 'templates', name);
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return new Map(entries.map((entry) => join(entry.parentPath, entry.name)).sort().map((path) =>
-    [relative(folder, path).replaceAll(sep, '/').replace(/^_/u, '.'), readFileSync(path, 'utf8').replaceAll('\r\n', '\n')]));
+  return new Map(
+    entries
+      .map((entry) => join(entry.parentPath, entry.name))
+      .sort()
+      .map((path) => [
+        relative(folder, path).replaceAll(sep, '/').replace(/^_/u, '.'),
+        readFileSync(path, 'utf8').replaceAll('\r\n', '\n'),
+      ]),
+  );
 }

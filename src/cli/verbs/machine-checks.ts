@@ -2,8 +2,7 @@
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { isPublished, knownDataFiles } from '../../scenario/data/data-catalogue.ts';
-import type { KnownDataFile } from '../../scenario/data/data-catalogue.ts';
+import { isPublished, knownDataFiles, type KnownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { dataFoldersOf, fetchedDataFolder, splitFolders } from '../../scenario/data/data-folders.ts';
 
 export interface MachineCheck {
@@ -49,7 +48,9 @@ export function checkNode(version: string): MachineCheck {
 
 function checkSimd(): MachineCheck {
   const there = WebAssembly.validate(simdModule);
-  const words = there ? 'available' : 'not available; training needs it, because a fallback would give different results';
+  const words = there
+    ? 'available'
+    : 'not available; training needs it, because a fallback would give different results';
   return { name: 'WebAssembly SIMD', state: there ? 'ok' : 'missing', words };
 }
 
@@ -76,18 +77,30 @@ export async function checkRunsFolder(folder: string): Promise<MachineCheck> {
 }
 
 async function exists(path: string): Promise<boolean> {
-  return stat(path).then(() => true, () => false);
+  return stat(path).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** The folders of data files, and each known file that is in one of them. */
-export async function checkDataFolders(environment: Readonly<Record<string, string | undefined>>): Promise<MachineCheck[]> {
+export async function checkDataFolders(
+  environment: Readonly<Record<string, string | undefined>>,
+): Promise<MachineCheck[]> {
   const named = splitFolders(environment['ORRERY_DATA']);
   const fetched = fetchedDataFolder(environment);
-  const checks = await Promise.all(named.map(async (folder): Promise<MachineCheck> => {
-    const there = await exists(folder);
-    return { name: 'Data folder', state: there ? 'ok' : 'missing', words: there ? folder : `${folder} does not exist` };
-  }));
-  if (named.length === 0) checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; generated data need none' });
+  const checks = await Promise.all(
+    named.map(async (folder): Promise<MachineCheck> => {
+      const there = await exists(folder);
+      return {
+        name: 'Data folder',
+        state: there ? 'ok' : 'missing',
+        words: there ? folder : `${folder} does not exist`,
+      };
+    }),
+  );
+  if (named.length === 0)
+    checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; generated data need none' });
   checks.push(await checkFetchedFolder(fetched));
   const folders = splitFolders(dataFoldersOf(environment));
   const files = knownDataFiles.flatMap((file) => folders.map((folder) => checkDataFile(join(folder, file.name), file)));

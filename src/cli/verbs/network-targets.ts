@@ -6,28 +6,24 @@ import { chownSync, existsSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
 import { publishedPorts } from '../../deploy/compose-network.ts';
 import { composeFiles } from '../../deploy/compose-target.ts';
-import { textOf } from '../../deploy/edited-files.ts';
-import type { Content } from '../../deploy/edited-files.ts';
+import { textOf, type Content } from '../../deploy/edited-files.ts';
 import { entryOf, imageDataFolder } from '../../deploy/image.ts';
-import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
+import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { configurationFolder, nodesOf } from '../../deploy/network-plan.ts';
-import type { NetworkPlan } from '../../deploy/network-plan.ts';
+import { configurationFolder, nodesOf, type NetworkPlan } from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
-import { namedProgram } from '../../scenario/programs.ts';
 import { summaryFile } from '../../live/service/data-summary.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../live/service/key-files.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
+import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
+import { namedProgram } from '../../scenario/programs.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
-import type { DeployFlags } from '../../terminal/surroundings.ts';
-import { isFromHub } from './deployment-data.ts';
-import type { DeploymentData } from './deployment-data.ts';
 import { contentOf } from '../../terminal/deployment-record.ts';
-import { imageContents } from './image-contents.ts';
-import type { ImagedScenario } from './image-contents.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
+import { isFromHub, type DeploymentData } from './deployment-data.ts';
+import { imageContents, type ImagedScenario } from './image-contents.ts';
 
 export type PlanWithoutKeys = Omit<NetworkPlan, 'publicKeys'>;
 
@@ -49,7 +45,10 @@ const mountedSummaryBytesMax = 128 * 1024;
 
 /** The target that the flags name. */
 export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source: ImagedScenario): NetworkTarget {
-  const { loaded, data: { summary, items } } = source;
+  const {
+    loaded,
+    data: { summary, items },
+  } = source;
   if (flags.target === 'systemd') return systemdTarget(plan, flags, source.data);
   const { contents, files, words } = imageContents([source], flags);
   const isInImage = summary !== undefined && summary.length > mountedSummaryBytesMax;
@@ -61,7 +60,8 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
     fetchingNodes: items.filter(isFromHub).flatMap(({ nodes }) => nodes),
     hasProgram: namedProgram(loaded.scenario, loaded.registry) !== undefined,
   };
-  const target = flags.target === 'compose' ? composeTarget(inContainers, flags, source) : kubernetesTarget(inContainers, flags);
+  const target =
+    flags.target === 'compose' ? composeTarget(inContainers, flags, source) : kubernetesTarget(inContainers, flags);
   return {
     files: target.files,
     otherFiles: summary === undefined ? files : new Map([...files, [summaryFile, summary]]),
@@ -78,7 +78,11 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
 /** The user "node" of the image, for deployments that root writes: no container runs as root. */
 const imageUser = 1_000;
 
-function composeTarget(plan: PlanWithoutKeys, { controlPort, out }: DeployFlags, { data }: ImagedScenario): ContainerTarget {
+function composeTarget(
+  plan: PlanWithoutKeys,
+  { controlPort, out }: DeployFlags,
+  { data }: ImagedScenario,
+): ContainerTarget {
   const mounts = data.items.flatMap(({ name, kind, path, nodes }) => {
     const target = posix.resolve(kind === 'model' ? configurationFolder : imageDataFolder, name);
     return path === undefined ? [] : [{ source: path, target, nodes }];
@@ -86,7 +90,10 @@ function composeTarget(plan: PlanWithoutKeys, { controlPort, out }: DeployFlags,
   const user = `${process.getuid?.() || imageUser}:${process.getgid?.() || imageUser}`;
   const target = { ...plan, user, mounts, firstControlPort: controlPort };
   const last = [...publishedPorts({ ...target, publicKeys: new Map() }).values()].at(-1) ?? 0;
-  if (last > 65_535) throw new CommandRefused(`--control-port ${controlPort} leaves no port for the last client, which would have ${last}`);
+  if (last > 65_535)
+    throw new CommandRefused(
+      `--control-port ${controlPort} leaves no port for the last client, which would have ${last}`,
+    );
   return {
     files: (publicKeys) => composeFiles({ ...target, publicKeys }),
     prepareSecrets() {
@@ -120,7 +127,9 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage, out }: DeployFlags):
 }
 
 function systemdTarget(
-  plan: PlanWithoutKeys, { host, out, port: firstPort }: DeployFlags, { summary, items }: DeploymentData,
+  plan: PlanWithoutKeys,
+  { host, out, port: firstPort }: DeployFlags,
+  { summary, items }: DeploymentData,
 ): NetworkTarget {
   const hosts = host.length === 0 ? ['127.0.0.1'] : host;
   const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
@@ -129,10 +138,17 @@ function systemdTarget(
   const places = nodePlaces({ nodes: plan.nodes, hosts, firstPort });
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
-  if (last > 65_535) throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
-  const paths = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout), node: process.execPath };
+  if (last > 65_535)
+    throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
+  const paths = {
+    projectFolder: process.cwd(),
+    wholeFolder: resolve(out),
+    entry: entryOf(plan.isCheckout),
+    node: process.execPath,
+  };
   const unwritable = Object.values(paths).find((path) => /\p{Cc}/u.test(path));
-  if (unwritable !== undefined) throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
+  if (unwritable !== undefined)
+    throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
   const machinesOf = (nodes: readonly NodeId[]): string[] => [...new Set(nodes.map((id) => places.get(id)!.host))];
   const operated = machinesOf(nodesOf(plan.operated ?? [], plan.nodes));
   const token = textOf(contentOf(join(out, 'keys', tokenFile)) ?? newToken());
@@ -142,7 +158,8 @@ function systemdTarget(
   }
   const ownData = items.filter(({ kind }) => kind === 'own').map(({ name }) => name);
   const hasSharedUnit = hosts.some((machine) => existsSync(join(out, machine, 'orrery-node@.service')));
-  const renamed = 'The unit now has a name of its own. Disable the services of orrery-node@.service before you enable it.';
+  const renamed =
+    'The unit now has a name of its own. Disable the services of orrery-node@.service before you enable it.';
   return {
     files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys }),
     otherFiles,

@@ -5,19 +5,16 @@
  * for errors that the user can fix. All output goes to standard error.
  */
 import { hostname } from 'node:os';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { loadNode } from '../../live/service/load-node.ts';
-import type { LoadedNode } from '../../live/service/load-node.ts';
-import { readNodeConfiguration } from '../../live/service/node-configuration.ts';
-import type { NodeConfiguration } from '../../live/service/node-configuration.ts';
+import { loadNode, type LoadedNode } from '../../live/service/load-node.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import { NodeLog } from '../../live/service/node-log.ts';
 import { NodeRefused } from '../../live/service/node-refused.ts';
 import { readToken } from '../../live/service/secret-file.ts';
 import { serveNode } from '../../live/service/serve-node.ts';
 import { spareMemory } from '../../live/service/spare-memory.ts';
 import { readTraceSettings } from '../../live/service/trace-settings.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -29,7 +26,11 @@ export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Su
   const { environment } = terminal;
   const read = await readNodeConfiguration({ file: config, flags, environment, hostname: hostname() });
   if (read.kind === 'refused') return refuse(read.problems, terminal);
-  const loaded = await loadNode(read.configuration, { systems, dataFolders: dataFoldersOf(environment), variables: environment });
+  const loaded = await loadNode(read.configuration, {
+    systems,
+    dataFolders: dataFoldersOf(environment),
+    variables: environment,
+  });
   if (loaded.kind === 'refused') return refuse(loaded.problems, terminal);
   spareMemory();
   return serve(read.configuration, loaded.node, terminal);
@@ -58,7 +59,12 @@ async function serve(configuration: NodeConfiguration, loaded: LoadedNode, termi
   process.on('SIGTERM', ignoreSignal);
   try {
     const { how, words } = await serveNode({
-      configuration, loaded, log, token: token?.text, traces: traces.settings, signal: terminal.interrupted,
+      configuration,
+      loaded,
+      log,
+      token: token?.text,
+      traces: traces.settings,
+      signal: terminal.interrupted,
     });
     if (how !== 'crashed') {
       log.say('info', how === 'finished' ? 'has finished' : 'has left');

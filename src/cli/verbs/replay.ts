@@ -6,17 +6,15 @@
  */
 import { stat } from 'node:fs/promises';
 import { shellWord } from '../../kernel/plain-words.ts';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { namedRun } from '../../run/folder/named-run.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { openInspector } from '../../run/break-point.ts';
-import type { BreakPoint } from '../../run/break-point.ts';
+import { openInspector, type BreakPoint } from '../../run/break-point.ts';
+import { namedRun } from '../../run/folder/named-run.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
-import { ProgressWriter } from '../progress.ts';
 import type { ReplayFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { endInvalid, endRun } from './end-run.ts';
-import type { RunRequest } from './end-run.ts';
+import { ProgressWriter } from '../progress.ts';
+import { endInvalid, endRun, type RunRequest } from './end-run.ts';
 import { runScenario } from './run.ts';
 
 /** Replays a run and returns the exit code of its verdict. */
@@ -70,13 +68,17 @@ async function replayFolder(
 
 /** Waits for a debugger, and sets the event at which the run stops. */
 async function stopAt(event: number, port: number, terminal: Terminal) {
-  terminal.words(`Waiting for a debugger, to stop before event ${event}: open chrome://inspect, or run "node inspect 127.0.0.1:${port}".`);
+  terminal.words(
+    `Waiting for a debugger, to stop before event ${event}: open chrome://inspect, or run "node inspect 127.0.0.1:${port}".`,
+  );
   let stopped = false;
   let close: () => void;
   try {
     close = await openInspector(port);
   } catch (error) {
-    throw new CommandRefused(`the inspector could not be opened: ${(error as Error).message}; choose another port with --inspect-port`);
+    throw new CommandRefused(
+      `the inspector could not be opened: ${(error as Error).message}; choose another port with --inspect-port`,
+    );
   }
   const onBreak: BreakPoint['onBreak'] = (where) => {
     stopped = true;

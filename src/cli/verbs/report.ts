@@ -9,9 +9,9 @@ import { writeOwnFiles } from '../../platform/own-files.ts';
 import { pageKind } from '../../report/file-kinds.ts';
 import { huntFailure } from '../../report/hunt/latest-failure.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
-import type { ReportFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { ReportFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { failureArguments } from '../latest-failure.ts';
 import { readingLines } from '../paced-lines.ts';
 
@@ -28,17 +28,27 @@ async function defaultRun({ terminal, engine }: Surroundings): Promise<string> {
     terminal.words(`Using the failure of the latest hunt: ${failureArguments(failure)}`);
     const { runScenario } = await import('./run.ts');
     const { file, seed, set } = failure;
-    await runScenario(file, { seed, set, quiet: true, report: false }, { engine, terminal: { ...terminal, result: () => {} } });
+    await runScenario(
+      file,
+      { seed, set, quiet: true, report: false },
+      { engine, terminal: { ...terminal, result: () => {} } },
+    );
   }
   return 'latest';
 }
 
 /** Writes reports and returns the exit code. Throws `FolderRefused` and `CommandRefused`. */
-export async function report(runs: readonly string[], flags: ReportFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function report(
+  runs: readonly string[],
+  flags: ReportFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   const [first, second, ...more] = (runs.length > 0 ? runs : [await defaultRun({ terminal, engine })]).map(namedRun);
   if (first === undefined || more.length > 0) throw new CommandRefused('report takes one run, or two with --compare');
-  if (second === undefined && flags.compare === true) throw new CommandRefused('--compare requires two runs, but one was given');
-  if (second !== undefined && flags.compare !== true) throw new CommandRefused('two runs were given; add --compare to compare them');
+  if (second === undefined && flags.compare === true)
+    throw new CommandRefused('--compare requires two runs, but one was given');
+  if (second !== undefined && flags.compare !== true)
+    throw new CommandRefused('two runs were given; add --compare to compare them');
   if (flags.compare === true && (flags.svg ?? flags.csv) !== undefined) {
     throw new CommandRefused('--svg and --csv require a single run; a comparison is a page');
   }

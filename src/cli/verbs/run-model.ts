@@ -1,3 +1,7 @@
+import { pathLines } from '../../analysis/check/check-text.ts';
+import { loadModel } from '../../analysis/check/load-model.ts';
+import { invalidWalk, walkModel, type WalkRequest, type WalkSummary } from '../../analysis/check/walk.ts';
+import type { PathVerdict } from '../../checker/path-verdicts.ts';
 /**
  * `orrery run MODEL.ts`: follows one path through a model, by seed or by its numbers, and prints its steps.
  *
@@ -6,11 +10,6 @@
  * still passes, because it is only one of many; exit codes are those of a run.
  */
 import { printable, printableJson } from '../../kernel/plain-words.ts';
-import type { PathVerdict } from '../../checker/path-verdicts.ts';
-import { pathLines } from '../../analysis/check/check-text.ts';
-import { loadModel } from '../../analysis/check/load-model.ts';
-import { invalidWalk, walkModel } from '../../analysis/check/walk.ts';
-import type { WalkRequest, WalkSummary } from '../../analysis/check/walk.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { RunFlags, Surroundings } from '../../terminal/surroundings.ts';
@@ -26,10 +25,10 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
   const of = { file, sets: flags.set };
   const { seed = 1, path, steps: stepsMax = defaultSteps } = flags;
   const loaded = await loadModel(file, flags.set);
-  const request: WalkRequest = path === undefined ? { kind: 'seed', seed, stepsMax } : { kind: 'path', seed, numbers: path };
-  const summary = loaded.kind === 'refused'
-    ? invalidWalk(loaded.name, seed, of, loaded.messages)
-    : walkModel(loaded, request, of);
+  const request: WalkRequest =
+    path === undefined ? { kind: 'seed', seed, stepsMax } : { kind: 'path', seed, numbers: path };
+  const summary =
+    loaded.kind === 'refused' ? invalidWalk(loaded.name, seed, of, loaded.messages) : walkModel(loaded, request, of);
   for (const message of summary.messages) terminal.words(printable(message));
   const wallSeconds = (terminal.nowMs() - fromMs) / 1_000;
   if (flags.json === true) terminal.result(printableJson({ ...summary, wallSeconds }));
@@ -40,7 +39,8 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
 function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume, webgpu }: RunFlags): void {
   const flags = { world, out, twice, pure, wire, stepper, threads, resume, webgpu };
   const given = Object.entries(flags).find(([, value]) => value !== undefined);
-  if (given !== undefined) throw new CommandRefused(`--${given[0]} applies only to scenarios: a model runs without a world`);
+  if (given !== undefined)
+    throw new CommandRefused(`--${given[0]} applies only to scenarios: a model runs without a world`);
 }
 
 function printWalk(summary: WalkSummary, wallSeconds: number, terminal: Terminal): void {

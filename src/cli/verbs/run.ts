@@ -2,50 +2,58 @@
 import { reasonForReference } from '../../host/step.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { BackendUnavailable } from '../../ml/backend.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import type { DataFiles } from '../../scenario/data/data-files.ts';
-import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { defaultPlace } from '../../run/folder/place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { loadScenario } from '../../scenario/load.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { defaultPlace } from '../../run/folder/place.ts';
 import type { RunResult } from '../../run/result.ts';
+import { readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { loadScenario } from '../../scenario/load.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { overridesOf } from '../../scenario/switches.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { Engine } from '../../terminal/engine.ts';
+import type { LoadedScenario, RunFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { pasteLine } from '../paste-line.ts';
 import { ProgressWriter } from '../progress.ts';
-import type { LoadedScenario, RunFlags, Surroundings } from '../../terminal/surroundings.ts';
+import { endInvalid, endRun, type RunRequest } from './end-run.ts';
 import type { LiveRun } from './from-journal.ts';
-import { endInvalid, endRun } from './end-run.ts';
-import type { RunRequest } from './end-run.ts';
 import { earlierRun, requireResumable, resumedEnding } from './resume.ts';
 
 /** Runs a scenario file and returns the exit code of its verdict. */
-export async function runScenario(file: string, flags: RunFlags, { terminal, engine, observer }: Surroundings): Promise<number> {
-  const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
-  if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
+export async function runScenario(
+  file: string,
+  flags: RunFlags,
+  { terminal, engine, observer }: Surroundings,
+): Promise<number> {
+  const ofModel = flags.path === undefined ? (flags.steps === undefined ? undefined : 'steps') : 'path';
+  if (ofModel !== undefined)
+    throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
   const usesWebGpu = flags.webgpu !== undefined;
-  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, await loadSystems(systems), usesWebGpu);
-  const request: RunRequest = { file, flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder }, terminal };
+  const earlier =
+    flags.resume === undefined ? undefined : earlierRun(flags.resume, await loadSystems(systems), usesWebGpu);
+  const request: RunRequest = {
+    file,
+    flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder },
+    terminal,
+  };
   const live = await liveRunOf(request, systems);
   if (typeof live === 'string') return endInvalid(request, undefined, [live]);
   const seed = flags.seed ?? live?.source.scenario.seed;
   const world = live === undefined ? flags.world : 'sim';
-  const load = (overrides: readonly string[]) => loadScenario({
-    file,
-    overrides,
-    variables: terminal.environment,
-    systems,
-    recreates: live !== undefined,
-    ...(seed === undefined ? {} : { seed }),
-    ...(world === undefined ? {} : { world }),
-  });
+  const load = (overrides: readonly string[]) =>
+    loadScenario({
+      file,
+      overrides,
+      variables: terminal.environment,
+      systems,
+      recreates: live !== undefined,
+      ...(seed === undefined ? {} : { seed }),
+      ...(world === undefined ? {} : { world }),
+    });
   const loaded = await load(earlier === undefined ? flags.set : [...flags.set, earlier.override]);
   if (loaded.kind === 'refused' && earlier !== undefined) {
     // The user did not write the override, so it must not be what a message blames.
@@ -62,7 +70,12 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   }
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
-  const reading = { mounted: earlier, fresh: flags.keptAnswers !== true, signal: terminal.interrupted, tell: terminal.words };
+  const reading = {
+    mounted: earlier,
+    fresh: flags.keptAnswers !== true,
+    signal: terminal.interrupted,
+    tell: terminal.words,
+  };
   const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, reading);
   observer?.read(loaded, data.kind === 'read' ? data.files : undefined);
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
@@ -80,7 +93,10 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
 }
 
 /** The live run that `--from-journal` names, or the reason why it cannot be reproduced; undefined without that flag. */
-async function liveRunOf({ flags, terminal }: RunRequest, systems: Engine['systems']): Promise<LiveRun | string | undefined> {
+async function liveRunOf(
+  { flags, terminal }: RunRequest,
+  systems: Engine['systems'],
+): Promise<LiveRun | string | undefined> {
   if (flags.fromJournal === undefined) return undefined;
   const { openLive } = await import('./from-journal.ts');
   try {
@@ -94,13 +110,17 @@ async function liveRunOf({ flags, terminal }: RunRequest, systems: Engine['syste
 /** Flags that have no effect in the world of the run must not be ignored silently. */
 function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure, wire, pack }: RunFlags): void {
   if (pack !== undefined && world !== 'tcp') {
-    throw new CommandRefused(`--pack requires --world tcp, whose nodes are processes; this run uses the world ${world}`);
+    throw new CommandRefused(
+      `--pack requires --world tcp, whose nodes are processes; this run uses the world ${world}`,
+    );
   }
   if (world === 'sim') return;
   if (wire !== undefined) throw new CommandRefused('--wire requires --world sim: live nodes always exchange bytes');
   const flag = twice === true ? 'twice' : pure === true ? 'pure' : undefined;
   if (flag === undefined) return;
-  throw new CommandRefused(`--${flag} requires --world sim: live runs are not deterministic. orrery replay checks what its nodes did`);
+  throw new CommandRefused(
+    `--${flag} requires --world sim: live runs are not deterministic. orrery replay checks what its nodes did`,
+  );
 }
 
 async function execute(
@@ -109,11 +129,14 @@ async function execute(
   { file, flags, terminal }: RunRequest,
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
 ): Promise<RunResult> {
-  const webGpu = flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
+  const webGpu =
+    flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
   const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
   const byzantine = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [
-    counted(count, 'node'), ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]), counted(scenario.faults.length, 'fault'),
+    counted(count, 'node'),
+    ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]),
+    counted(scenario.faults.length, 'fault'),
     ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
   ].join(', ');
   // Notes appear together with the title, once the data are known to be usable, so that an error appears
@@ -123,7 +146,8 @@ async function execute(
   const progress = new ProgressWriter(terminal, flags.quiet ?? false, title);
   const journal = flags.fromJournal === undefined ? {} : { fromJournal: flags.fromJournal };
   const running = executeScenario(scenario, registry, {
-    files, webGpu,
+    files,
+    webGpu,
     signal: terminal.interrupted,
     onProgress: progress.show,
     scenarioFile: file,
@@ -141,7 +165,13 @@ async function execute(
     ...(writeReport === undefined || flags.report === false ? {} : { writeReport }),
     onReportFailed: (words) => progress.words(`The report could not be written: ${words}`),
     replayLine: pasteLine({
-      verb: 'run', scenario: file, seed: scenario.seed, overrides: flags.set, world: scenario.world, ...journal, resume: flags.resume,
+      verb: 'run',
+      scenario: file,
+      seed: scenario.seed,
+      overrides: flags.set,
+      world: scenario.world,
+      ...journal,
+      resume: flags.resume,
       webgpu: flags.webgpu,
     }),
   });

@@ -7,30 +7,28 @@
  * scenario so far.
  */
 import { basename, resolve } from 'node:path';
+import { openFailingRun, type OpenedRun } from '../../analysis/shrink/failing-run.ts';
+import { keepShrunk, shrunkKind } from '../../analysis/shrink/keep.ts';
+import { removalWords } from '../../analysis/shrink/removals.ts';
+import { shrinkScenario, type ScenarioSize, type Shrunk } from '../../analysis/shrink/shrink.ts';
+import type { Origin } from '../../analysis/shrink/story.ts';
+import { ShrinkingCut } from '../../analysis/shrink/trials.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
-import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { FolderRefused } from '../../platform/refused.ts';
-import { openFailingRun } from '../../analysis/shrink/failing-run.ts';
-import type { OpenedRun } from '../../analysis/shrink/failing-run.ts';
-import { keepShrunk, shrunkKind } from '../../analysis/shrink/keep.ts';
-import { removalWords } from '../../analysis/shrink/removals.ts';
-import { shrinkScenario } from '../../analysis/shrink/shrink.ts';
-import type { ScenarioSize, Shrunk } from '../../analysis/shrink/shrink.ts';
-import type { Origin } from '../../analysis/shrink/story.ts';
-import { ShrinkingCut } from '../../analysis/shrink/trials.ts';
 import { refuseForeignFile } from '../../platform/own-files.ts';
+import { FolderRefused } from '../../platform/refused.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { Engine } from '../../terminal/engine.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { pasteLine } from '../paste-line.ts';
-import { ShrinkProgressWriter } from '../shrink-progress.ts';
 import type { ShrinkFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { pasteLine } from '../paste-line.ts';
+import { ShrinkProgressWriter } from '../shrink-progress.ts';
 
 /** The result of shrinking in the last line. */
 type End = 'minimal' | 'bounded' | 'unreproduced' | 'interrupted' | 'invalid';
@@ -60,15 +58,24 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   const fromMs = terminal.nowMs();
   const loaded = await engine();
   const opened = await openFailingRun({
-    run, seed: flags.seed, overrides: flags.set, systems: loaded.systems, dataFolder: dataFoldersOf(terminal.environment),
+    run,
+    seed: flags.seed,
+    overrides: flags.set,
+    systems: loaded.systems,
+    dataFolder: dataFoldersOf(terminal.environment),
   });
   if (opened.kind === 'refused') {
-    const name = basename(run).replace(/\.ya?ml$/u, '').replaceAll(/[^\w.-]+/gu, '-') || '-';
+    const name =
+      basename(run)
+        .replace(/\.ya?ml$/u, '')
+        .replaceAll(/[^\w.-]+/gu, '-') || '-';
     return endWithoutResult('invalid', opened.messages, { name, flags, terminal, fromMs });
   }
   for (const note of opened.notes ?? []) terminal.words(note);
   if (flags.out !== undefined && resolve(flags.out) === resolve(opened.file)) {
-    throw new CommandRefused(`--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`);
+    throw new CommandRefused(
+      `--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`,
+    );
   }
   if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
   const asked: ShrinkRequest = { name: opened.scenario.name, flags, terminal, fromMs };
@@ -79,16 +86,18 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   } catch (error) {
     if (error instanceof ShrinkingCut) return endBeforeReproduction(error, asked);
     if (error instanceof FolderRefused) return endWithoutResult('invalid', [`orrery: ${error.message}`], asked);
-    if (error instanceof SectionRefused) return endWithoutResult('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
+    if (error instanceof SectionRefused)
+      return endWithoutResult('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
     throw error;
   }
 }
 
 function originOf(run: string, { scenario, folder }: OpenedRun, { set: overrides }: ShrinkFlags): Origin {
   const { name, seed } = scenario;
-  const line = folder === null
-    ? pasteLine({ verb: 'run', scenario: run, seed, overrides, world: scenario.world })
-    : `npx orrery replay ${shellWord(folder)}`;
+  const line =
+    folder === null
+      ? pasteLine({ verb: 'run', scenario: run, seed, overrides, world: scenario.world })
+      : `npx orrery replay ${shellWord(folder)}`;
   return { line, scenario: name, seed };
 }
 
@@ -102,7 +111,8 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
     timeOver: AbortSignal.timeout(Math.ceil(flags.minutes * 60_000)),
     onProgress: progress.show,
   });
-  if (result.kind === 'passed') return endWithoutResult('invalid', [`orrery: ${origin.line} passes: there is no failure to shrink`], asked);
+  if (result.kind === 'passed')
+    return endWithoutResult('invalid', [`orrery: ${origin.line} passes: there is no failure to shrink`], asked);
   if (result.kind === 'unsteady') {
     const line = `npx orrery run ${shellWord(run.file)} --seed ${run.scenario.seed} --twice`;
     const message = `orrery: the scenario is nondeterministic and cannot be shrunk: ${line} names the first difference`;
@@ -110,7 +120,9 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
   }
   if (result.kind === 'another') return endUnreproduced(run, result.now, asked, engine);
   const file = await keepShrunk({
-    shrunk: result, run, origin,
+    shrunk: result,
+    run,
+    origin,
     file: flags.keep === true ? undefined : (flags.out ?? run.shrunkFile),
     systems: engine.systems,
     onKept: asked.terminal.words,
@@ -124,11 +136,15 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
   const { before, after, removals, cut, tries, shape, finding } = shrunk;
   const end: End = cut === null ? 'minimal' : cut === 'time' ? 'bounded' : 'interrupted';
   terminal.words(`It fails as ${withTimerNames(shapeText(shape))}: ${messageLine(finding.message)}`);
-  terminal.words(removals === null
-    ? 'Shrinking stopped early, so this is not known to be 1-minimal: a smaller scenario may exist.'
-    : `${removalWords(removals)}.`);
-  terminal.words(`${counted(before.faults, 'fault')} and ${counted(before.nodes, 'node')} became ` +
-    `${counted(after.faults, 'fault')} and ${counted(after.nodes, 'node')}.`);
+  terminal.words(
+    removals === null
+      ? 'Shrinking stopped early, so this is not known to be 1-minimal: a smaller scenario may exist.'
+      : `${removalWords(removals)}.`,
+  );
+  terminal.words(
+    `${counted(before.faults, 'fault')} and ${counted(before.nodes, 'node')} became ` +
+      `${counted(after.faults, 'fault')} and ${counted(after.nodes, 'node')}.`,
+  );
   terminal.words(`The scenario is in ${file}: npx orrery run ${shellWord(file)}`);
   terminal.words(`To see what led to its failure: npx orrery why ${shellWord(file)}`);
   const json = { shape, message: finding.message, file, removals };
@@ -136,7 +152,12 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
 }
 
 /** The recorded failure did not repeat: prints the first difference of the runs, where there is one. */
-async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, asked: ShrinkRequest, engine: Engine): Promise<number> {
+async function endUnreproduced(
+  { folder, recorded }: OpenedRun,
+  now: string,
+  asked: ShrinkRequest,
+  engine: Engine,
+): Promise<number> {
   const { terminal } = asked;
   const was = recorded!.findings[0]!;
   const messages = [
@@ -150,19 +171,33 @@ async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, ask
     replayLine: `npx orrery replay ${shellWord(folder!)}`,
   });
   // The verdict for a run of other code is `invalid`, but its findings still name the difference.
-  const difference = replayed.verdict.findings.find(({ class: kind }) => kind === 'nondeterministic' || kind === 'invalid');
-  messages.push(difference === undefined ? 'The traces do not differ: the verdict was changed.' : `The reason: ${difference.message}`);
+  const difference = replayed.verdict.findings.find(
+    ({ class: kind }) => kind === 'nondeterministic' || kind === 'invalid',
+  );
+  messages.push(
+    difference === undefined
+      ? 'The traces do not differ: the verdict was changed.'
+      : `The reason: ${difference.message}`,
+  );
   return endWithoutResult('unreproduced', messages, asked);
 }
 
 function endBeforeReproduction({ why }: ShrinkingCut, asked: ShrinkRequest): number {
-  const message = why === 'time' ? 'orrery: the time limit passed before the failure was reproduced: increase --minutes' : 'Interrupted.';
+  const message =
+    why === 'time'
+      ? 'orrery: the time limit passed before the failure was reproduced: increase --minutes'
+      : 'Interrupted.';
   return endWithoutResult(why === 'time' ? 'bounded' : 'interrupted', [message], asked);
 }
 
 function endWithoutResult(end: End, messages: readonly string[], asked: ShrinkRequest): number {
   for (const message of messages) asked.terminal.words(withTimerNames(message));
-  return last(end, { before: emptySize, after: emptySize, tries: 0 }, asked, asked.flags.json === true ? { messages } : undefined);
+  return last(
+    end,
+    { before: emptySize, after: emptySize, tries: 0 },
+    asked,
+    asked.flags.json === true ? { messages } : undefined,
+  );
 }
 
 /** `shrink=minimal scenario=NAME faults=40..4 nodes=21..5 tries=257 wall=4.412`, or the same as JSON. */

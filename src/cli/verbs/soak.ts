@@ -6,29 +6,26 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { JournalRefused } from '../../live/node/storage/refused.ts';
+import { liveRefusals } from '../../live/service/honoured.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { SectionRefused } from '../../protocols/define.ts';
-import { runSoak } from '../../run/soak/run-soak.ts';
-import type { SoakRequest } from '../../run/soak/run-soak.ts';
+import { runSoak, type SoakRequest } from '../../run/soak/run-soak.ts';
 import { drawSoakFaults } from '../../run/soak/soak-faults.ts';
-import { soakFiles } from '../../run/soak/soak-files.ts';
-import type { SoakLine } from '../../run/soak/soak-files.ts';
+import { soakFiles, type SoakLine } from '../../run/soak/soak-files.ts';
 import { soakExitCodes } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { shippedFolder } from '../../scenario/find-scenarios.ts';
 import { loadScenario } from '../../scenario/load.ts';
-import { problemText } from '../../scenario/problems.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import { liveRefusals } from '../../live/service/honoured.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
-import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { scenarioFile, shownPath } from '../../terminal/scenario-names.ts';
-import type { SoakFlags } from '../soak-command.ts';
 import type { LoadedScenario, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import type { SoakFlags } from '../soak-command.ts';
 
 const shippedSoaks = join(shippedFolder, '..', 'soaks');
 const [defaultDurationUs, defaultFaultEveryUs] = [7_200_000_000, 90_000_000];
@@ -42,8 +39,13 @@ interface Asked {
 }
 
 /** Returns the exit code of the verdict. */
-export async function soak(scenarios: readonly string[], flags: SoakFlags, { terminal, engine }: Surroundings): Promise<number> {
-  if (flags.judge !== undefined && scenarios.length > 0) throw new CommandRefused('--judge takes no scenario: the folder has its own');
+export async function soak(
+  scenarios: readonly string[],
+  flags: SoakFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
+  if (flags.judge !== undefined && scenarios.length > 0)
+    throw new CommandRefused('--judge takes no scenario: the folder has its own');
   const { systems } = await engine();
   const { seed = randomInt(1, 1_000_000), for: durationUs = defaultDurationUs } = flags;
   const folder = resolve(flags.judge ?? flags.out ?? join('runs', 'soak', String(seed)));
@@ -51,14 +53,22 @@ export async function soak(scenarios: readonly string[], flags: SoakFlags, { ter
     if (flags.judge === undefined) await run(scenarios, folder, { flags, seed, durationUs, systems, terminal });
     return await judge(folder, flags, systems, terminal);
   } catch (error) {
-    const isRefusal = error instanceof FolderRefused || error instanceof SectionRefused || error instanceof JournalRefused;
+    const isRefusal =
+      error instanceof FolderRefused || error instanceof SectionRefused || error instanceof JournalRefused;
     throw isRefusal ? new CommandRefused(error.message) : error;
   }
 }
 
-async function judge(folder: string, { json }: SoakFlags, systems: Asked['systems'], terminal: Terminal): Promise<number> {
+async function judge(
+  folder: string,
+  { json }: SoakFlags,
+  systems: Asked['systems'],
+  terminal: Terminal,
+): Promise<number> {
   const [{ judgeSoak }, { networksTable, soakReport, steepestTable }, { alignedLines }] = await Promise.all([
-    import('../../run/soak/judge-soak.ts'), import('../../report/soak-report.ts'), import('../../report/table.ts'),
+    import('../../run/soak/judge-soak.ts'),
+    import('../../report/soak-report.ts'),
+    import('../../report/table.ts'),
   ]);
   const judged = await judgeSoak(folder, systems, dataFoldersOf(terminal.environment));
   const { verdict } = judged;
@@ -66,7 +76,9 @@ async function judge(folder: string, { json }: SoakFlags, systems: Asked['system
   write(soakFiles.verdict, `${JSON.stringify(verdict, null, 2)}\n`);
   write(soakFiles.report, await soakReport(judged));
   if (json !== true) {
-    const findings = verdict.findings.map((one) => `${one.class}: ${one.network === '' ? '' : `${one.network}: `}${one.message}`);
+    const findings = verdict.findings.map(
+      (one) => `${one.class}: ${one.network === '' ? '' : `${one.network}: `}${one.message}`,
+    );
     const tables = [networksTable(verdict), steepestTable(verdict)].filter(({ rows }) => rows.length > 0);
     for (const line of [...tables.flatMap((table) => [...alignedLines(table), '']), ...findings]) terminal.words(line);
     terminal.words(`The charts are in ${shownPath(join(folder, soakFiles.report))}`);
@@ -78,16 +90,21 @@ async function judge(folder: string, { json }: SoakFlags, systems: Asked['system
 
 async function run(scenarios: readonly string[], folder: string, asked: Asked): Promise<void> {
   const { flags, seed, durationUs, terminal } = asked;
-  const shipped = readdirSync(shippedSoaks).map((file) => file.replace(/\.yaml$/u, '')).sort();
+  const shipped = readdirSync(shippedSoaks)
+    .map((file) => file.replace(/\.yaml$/u, ''))
+    .sort();
   const networks: SoakRequest['networks'][number][] = [];
   for (const name of scenarios.length > 0 ? scenarios : shipped) {
-    networks.push(await networkOf(shipped.includes(name) ? join(shippedSoaks, `${name}.yaml`) : await scenarioFile(name), asked));
+    networks.push(
+      await networkOf(shipped.includes(name) ? join(shippedSoaks, `${name}.yaml`) : await scenarioFile(name), asked),
+    );
   }
   const names = networks.map(({ scenario }) => scenario.name);
   const twice = names.find((name, index) => names.indexOf(name) < index);
   if (twice !== undefined) throw new CommandRefused(`two of the scenarios are named ${twice}; give each its own name`);
   const unknown = flags.work.find((kind) => !networks.some(({ work }) => work.includes(kind)));
-  if (unknown !== undefined) throw new CommandRefused(`--work ${unknown}: no role of these scenarios records this observation`);
+  if (unknown !== undefined)
+    throw new CommandRefused(`--work ${unknown}: no role of these scenarios records this observation`);
   const nodes = networks.flatMap(({ scenario }) => nodeIdsOf(scenario.nodes)).length;
   const faults = networks.flatMap(({ scenario }) => scenario.faults).filter(({ drawn }) => drawn).length;
   const size = [counted(networks.length, 'network'), counted(nodes, 'node'), counted(faults, 'drawn fault')].join(', ');
@@ -97,9 +114,20 @@ async function run(scenarios: readonly string[], folder: string, asked: Asked): 
   await runSoak({ networks, seed, durationUs, folder, onLine, signal: terminal.interrupted });
 }
 
-async function networkOf(file: string, { flags, seed, durationUs, systems, terminal }: Asked): Promise<SoakRequest['networks'][number]> {
-  const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
-  const loaded = await loadScenario({ file, seed, systems, overrides: flags.set, variables: terminal.environment, world: 'tcp' });
+async function networkOf(
+  file: string,
+  { flags, seed, durationUs, systems, terminal }: Asked,
+): Promise<SoakRequest['networks'][number]> {
+  const refused = (problems: readonly Problem[]): CommandRefused =>
+    new CommandRefused(problems.map(problemText).join('\n'));
+  const loaded = await loadScenario({
+    file,
+    seed,
+    systems,
+    overrides: flags.set,
+    variables: terminal.environment,
+    world: 'tcp',
+  });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   for (const note of loaded.notes) terminal.words(note);
   const { scenario, registry } = loaded;
@@ -108,7 +136,9 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   const work = workOf(loaded, flags.work);
   if (work.length === 0) {
     const advice = 'name an observation that its work records, by --work KIND or by "sometimes: KIND" under expect';
-    throw new CommandRefused(`${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`);
+    throw new CommandRefused(
+      `${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`,
+    );
   }
   for (const note of unappliedKeyNotes(loaded, 'soak')) terminal.words(note);
   const reading = { fresh: true, signal: terminal.interrupted, tell: terminal.words };
@@ -117,16 +147,26 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   const { faultEvery = defaultFaultEveryUs } = flags;
   const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, registry, durationUs, faultEvery);
   // The soak alone decides the duration, but a stored scenario is valid only if its faults lie within its limit.
-  const soaked = { ...scenario, faults: [...scenario.faults, ...drawn], virtualTimeMaxUs: Math.max(scenario.virtualTimeMaxUs, durationUs) };
+  const soaked = {
+    ...scenario,
+    faults: [...scenario.faults, ...drawn],
+    virtualTimeMaxUs: Math.max(scenario.virtualTimeMaxUs, durationUs),
+  };
   return { file, registry, work, files: data.files, scenario: soaked };
 }
 
-/** The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of rounds. */
+/**
+ * The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of
+ * rounds.
+ */
 function workOf({ scenario, registry }: LoadedScenario, given: readonly string[]): string[] {
   const expected = scenario.expect.flatMap((one) => (one.kind === 'sometimes' && 'phrase' in one ? [one.phrase] : []));
-  const rounds = registry.systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes))
+  const rounds = registry.systems
+    .filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes))
     .flatMap((one) => one.progress?.closed ?? []);
-  const recorded = [given, expected, rounds].map((kinds) => [...new Set(kinds)].filter((kind) => registry.records.has(kind)));
+  const recorded = [given, expected, rounds].map((kinds) =>
+    [...new Set(kinds)].filter((kind) => registry.records.has(kind)),
+  );
   return recorded.find((kinds) => kinds.length > 0) ?? [];
 }
 
@@ -139,14 +179,18 @@ function progressOf({ durationUs, terminal }: Asked): (line: SoakLine) => void {
       begunAt = line.at;
       terminal.words(`The nodes started in ${Math.round(line.at / 1e6)} s.`);
     } else if (line.kind === 'network-ended') {
-      terminal.words(`${line.network} has ended: ${line.how === 'crashed' ? `${line.node} crashed: ${line.words}` : 'its work is done'}`);
+      terminal.words(
+        `${line.network} has ended: ${line.how === 'crashed' ? `${line.node} crashed: ${line.words}` : 'its work is done'}`,
+      );
     } else if (line.kind === 'node') {
       residentBytes.set(`${line.network} ${line.node}`, line.residentBytes);
     } else if (line.kind === 'supervisor' && (line.at - begunAt) * 24 >= (shown + 1) * durationUs) {
       shown += 1;
       const mebibytes = Math.round([...residentBytes.values()].reduce((sum, bytes) => sum + bytes, 0) / 1_048_576);
       const minutes = ((line.at - begunAt) / 6e7).toFixed(1);
-      terminal.words(`${minutes} min: ${counted(residentBytes.size, 'node')} answered, with ${mebibytes} MiB of memory.`);
+      terminal.words(
+        `${minutes} min: ${counted(residentBytes.size, 'node')} answered, with ${mebibytes} MiB of memory.`,
+      );
       residentBytes.clear();
     }
   };

@@ -5,7 +5,11 @@ import type { RunFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { endInvalid } from './end-run.ts';
 
 /** Returns the exit code. Throws `CommandRefused`. */
-export async function startRun(argument: string | undefined, flags: RunFlags, surroundings: Surroundings): Promise<number> {
+export async function startRun(
+  argument: string | undefined,
+  flags: RunFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const { terminal, observer } = surroundings;
   let file: string;
   try {

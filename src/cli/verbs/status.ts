@@ -1,3 +1,5 @@
+import { parseNodeId } from '../../kernel/ids.ts';
+import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 /**
  * `orrery status`: prints one line for each live node, from its control server, or from its folder where it
  * has ended.
@@ -6,15 +8,12 @@
  */
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../live/client/errors.ts';
-import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import { readControlAddresses } from '../../live/service/control-addresses.ts';
-import type { ControlledPlace } from '../../live/service/control-addresses.ts';
-import { endOfNode } from '../../run/live/ended-node.ts';
-import { readToken } from '../../live/service/secret-file.ts';
-import { problemText } from '../../scenario/problems.ts';
 import type { NodeStatus } from '../../live/node/control/answers.ts';
 import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
+import { readControlAddresses, type ControlledPlace } from '../../live/service/control-addresses.ts';
+import { readToken } from '../../live/service/secret-file.ts';
+import { endOfNode } from '../../run/live/ended-node.ts';
+import { problemText } from '../../scenario/problems.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { StatusFlags, Surroundings } from '../../terminal/surroundings.ts';
@@ -22,7 +21,12 @@ import type { StatusFlags, Surroundings } from '../../terminal/surroundings.ts';
 const patience = { timeoutMs: 5_000, waitMsMax: 2_000 };
 
 /** The status of a node that has ended, in the same form as that of the others. */
-type EndedNode = { readonly node: string; readonly role: string; readonly phase: LifeEnded['how']; readonly words: string };
+type EndedNode = {
+  readonly node: string;
+  readonly role: string;
+  readonly phase: LifeEnded['how'];
+  readonly words: string;
+};
 
 type Answer =
   | { readonly kind: 'status'; readonly status: NodeStatus }
@@ -30,7 +34,11 @@ type Answer =
   | { readonly kind: 'none'; readonly words: string };
 
 /** Prints the status of nodes, and returns the exit code. */
-export async function status(places: readonly string[], flags: StatusFlags, { terminal }: Surroundings): Promise<number> {
+export async function status(
+  places: readonly string[],
+  flags: StatusFlags,
+  { terminal }: Surroundings,
+): Promise<number> {
   const asked = places.length === 0 ? ['127.0.0.1:7070'] : places;
   const questions = asked.flatMap((place) => {
     const read = readControlAddresses(place);
@@ -48,7 +56,8 @@ export async function status(places: readonly string[], flags: StatusFlags, { te
 }
 
 /** A node that has finished counts as successful. */
-const isHealthy = (answer: Answer): boolean => answer.kind === 'status' || (answer.kind === 'ended' && answer.end.phase === 'finished');
+const isHealthy = (answer: Answer): boolean =>
+  answer.kind === 'status' || (answer.kind === 'ended' && answer.end.phase === 'finished');
 
 function tokenIn(file: string | undefined): string | undefined {
   if (file === undefined) return undefined;
@@ -76,7 +85,10 @@ async function answerOf(place: ControlledPlace, token: string | undefined): Prom
     if (!(error instanceof NoAnswer)) return none('answers, but is not an Orrery node');
     const end = node === undefined || data === undefined ? undefined : endOfNode(data, node);
     if (end === undefined) return none(`does not answer: ${error.reason}`);
-    return { kind: 'ended', end: { node: node!, role: parseNodeId(node!)?.role ?? '', phase: end.how, words: end.words } };
+    return {
+      kind: 'ended',
+      end: { node: node!, role: parseNodeId(node!)?.role ?? '', phase: end.how, words: end.words },
+    };
   }
 }
 
@@ -86,11 +98,31 @@ function endLine({ node, role, phase, words }: EndedNode): string {
 }
 
 /** `worker-03  worker  living (training)  round 3  4 peers  0 inputs waiting  last step 0.3 s ago` */
-function statusLine({ node, role, phase, states, round, peersConnected, mailbox, lastStep, numerics, trainsOn }: NodeStatus): string {
-  const ago = lastStep === null ? 'no step yet' : `last step ${((Date.now() - Date.parse(lastStep)) / 1_000).toFixed(1)} s ago`;
+function statusLine({
+  node,
+  role,
+  phase,
+  states,
+  round,
+  peersConnected,
+  mailbox,
+  lastStep,
+  numerics,
+  trainsOn,
+}: NodeStatus): string {
+  const ago =
+    lastStep === null ? 'no step yet' : `last step ${((Date.now() - Date.parse(lastStep)) / 1_000).toFixed(1)} s ago`;
   const where = states.length === 0 ? phase : `${phase} (${states.join(' ')})`;
   const waiting = `${counted(mailbox, 'input')} waiting`;
   const device = numerics === undefined ? [] : [printable(`numerics ${numerics} on ${trainsOn}`)];
-  return [node.padEnd(14), role.padEnd(10), where, `round ${round ?? '-'}`, counted(peersConnected, 'peer'), waiting, ago, ...device]
-    .join('  ');
+  return [
+    node.padEnd(14),
+    role.padEnd(10),
+    where,
+    `round ${round ?? '-'}`,
+    counted(peersConnected, 'peer'),
+    waiting,
+    ago,
+    ...device,
+  ].join('  ');
 }

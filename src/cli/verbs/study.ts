@@ -7,7 +7,6 @@
  * finished runs in the ledger. With several studies the greatest code counts.
  */
 import { join } from 'node:path';
-import { createRegistry } from '../../scenario/registry.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
 import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
@@ -18,17 +17,20 @@ import { writeGalleryIndex } from '../../report/study/gallery.ts';
 import { galleryFiles, studyFiles } from '../../report/study/results.ts';
 import { cellLines } from '../../report/study/text.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
+import { createRegistry } from '../../scenario/registry.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { studyPasteLine } from '../paste-line.ts';
-import type { PastedStudy } from '../paste-line.ts';
 import type { StudyFlags, Surroundings } from '../../terminal/surroundings.ts';
-import { StudySession } from '../study-session.ts';
-import type { Ended } from '../study-session.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { studyPasteLine, type PastedStudy } from '../paste-line.ts';
+import { StudySession, type Ended } from '../study-session.ts';
 
 /** Runs the studies of the given files, one after another. */
-export async function study(files: readonly string[], flags: StudyFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function study(
+  files: readonly string[],
+  flags: StudyFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   const systems = await loadSystems((await engine()).systems);
   if (flags.measures === true) {
     for (const { name, unit, about } of studyMeasures(createRegistry(systems)).values()) {
@@ -53,22 +55,33 @@ export async function study(files: readonly string[], flags: StudyFlags, { termi
 }
 
 function refuseContradictions(files: readonly string[], { out, gallery, grid }: StudyFlags): void {
-  if (files.length === 0) throw new CommandRefused('no study was given: expected a file such as sims/accuracy-against-liars.yaml');
+  if (files.length === 0)
+    throw new CommandRefused('no study was given: expected a file such as sims/accuracy-against-liars.yaml');
   if (out !== undefined && (files.length > 1 || gallery !== undefined)) {
     throw new CommandRefused('--out names the folder of one study: leave it out for several, and with --gallery');
   }
-  if (gallery !== undefined && grid === 'small') throw new CommandRefused('--gallery makes both grids: leave --grid out');
+  if (gallery !== undefined && grid === 'small')
+    throw new CommandRefused('--gallery makes both grids: leave --grid out');
 }
 
 /** Writes the results of each study into a folder of its own. */
-async function makeEach(files: readonly string[], flags: StudyFlags, session: StudySession, terminal: Terminal): Promise<number> {
+async function makeEach(
+  files: readonly string[],
+  flags: StudyFlags,
+  session: StudySession,
+  terminal: Terminal,
+): Promise<number> {
   const codes: number[] = [];
-  const folderOf = ({ name, grid }: StudyPlan): string => flags.out ?? join('studies', grid === 'small' ? `${name}-small` : name);
+  const folderOf = ({ name, grid }: StudyPlan): string =>
+    flags.out ?? join('studies', grid === 'small' ? `${name}-small` : name);
   for (const file of files) {
     const ended = await session.conduct(file, flags.grid, (plan) => refuseForeignFolder(folderOf(plan)));
     if (ended.kind === 'done') {
       const folder = folderOf(ended.summary.plan);
-      writeFolder(folder, await studyFiles({ summary: ended.summary, command: studyPasteLine([file], pastedFlags(flags)) }));
+      writeFolder(
+        folder,
+        await studyFiles({ summary: ended.summary, command: studyPasteLine([file], pastedFlags(flags)) }),
+      );
       if (flags.quiet !== true) terminal.words(`The results are in ${folder}.`);
     }
     codes.push(endStudy(ended, terminal));
@@ -120,7 +133,9 @@ function endStudy(ended: Ended, terminal: Terminal): number {
       return exitCodes.invalid;
     case 'interrupted': {
       const { plan, done, wallSeconds } = ended;
-      terminal.words(`Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and the same command continues from there.`);
+      terminal.words(
+        `Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and the same command continues from there.`,
+      );
       terminal.result(lastLine(plan.name, plan.cells.length, done, 0, wallSeconds));
       return exitCodes.interrupted;
     }

@@ -5,26 +5,31 @@
  * Where no run was named and there is none yet, the page begins with the scenarios.
  */
 import { existsSync } from 'node:fs';
+import { serveExplorer } from '../../explorer/explorer-server.ts';
+import { Explorer } from '../../explorer/explorer.ts';
+import { PortRefused } from '../../explorer/loopback.ts';
+import { pageFiles } from '../../explorer/page-files.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { Explorer } from '../../explorer/explorer.ts';
-import { serveExplorer } from '../../explorer/explorer-server.ts';
-import { PortRefused } from '../../explorer/loopback.ts';
-import { pageFiles } from '../../explorer/page-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import { interruption } from '../../terminal/interruption.ts';
-import { pasteLine } from '../paste-line.ts';
 import type { Surroundings, UiFlags } from '../../terminal/surroundings.ts';
+import { pasteLine } from '../paste-line.ts';
 import { version } from '../version.ts';
 
 /** Serves the explorer and returns the exit code. Throws `CommandRefused` and `FolderRefused`. */
-export async function explore(run: string, { set, port }: UiFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function explore(
+  run: string,
+  { set, port }: UiFlags,
+  { terminal, engine }: Surroundings,
+): Promise<number> {
   if (set.length > 0) throw new CommandRefused('--set requires a model file; a run has its own values');
   const { replayFolder: _, ...capabilities } = await engine();
   const explorer = new Explorer({
-    root: '.', version: version(),
+    root: '.',
+    version: version(),
     engine: {
       ...capabilities,
       systems: await loadSystems(capabilities.systems),
@@ -56,6 +61,6 @@ async function openFirst(explorer: Explorer, run: string): Promise<string> {
     explorer.openNothing('There is no run yet: start a scenario.');
     return 'the scenarios';
   }
-  const { scenario, seed, verdict } = growing ?? await explorer.open(namedRun(run));
+  const { scenario, seed, verdict } = growing ?? (await explorer.open(namedRun(run)));
   return `${scenario}, seed ${seed} (${verdict ?? 'running'})`;
 }

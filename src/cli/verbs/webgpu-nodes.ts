@@ -1,15 +1,16 @@
 /** `orrery run --webgpu NODES`: the nodes of a live run that train through WebGPU. */
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 
 /** `text` is `all`, or roles and nodes separated by commas. Throws `CommandRefused`. */
 export function webGpuNodes(text: string, { world, nodes }: ResolvedScenario): NodeId[] {
   if (world === 'sim') {
-    throw new CommandRefused('--webgpu requires --world memory or tcp: simulated runs are bit-exact, and devices round differently');
+    throw new CommandRefused(
+      '--webgpu requires --world memory or tcp: simulated runs are bit-exact, and devices round differently',
+    );
   }
   const [ids, names] = [nodeIdsOf(nodes), text.split(',').map((name) => name.trim())];
   const means = (name: string, id: NodeId): boolean => name === 'all' || name === id || name === parseNodeId(id)?.role;

@@ -10,26 +10,17 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { causalPath } from '../../analysis/explain/causal-path.ts';
 import { certaintyLines, eventName } from '../../analysis/explain/certainty-words.ts';
-import { chooseFinding, explain } from '../../analysis/explain/explain.ts';
-import type { Explanation } from '../../analysis/explain/explain.ts';
+import { chooseFinding, explain, type Explanation } from '../../analysis/explain/explain.ts';
 import { whyGraph } from '../../analysis/explain/graph.ts';
-import { inevitability } from '../../analysis/explain/inevitable.ts';
-import type { Inevitability } from '../../analysis/explain/inevitable.ts';
+import { inevitability, type Inevitability } from '../../analysis/explain/inevitable.ts';
 import { Redraws } from '../../analysis/explain/redraws.ts';
-import { expectsViolation, findSubject, withBreaksAsFailures } from '../../analysis/explain/subject.ts';
-import type { Subject } from '../../analysis/explain/subject.ts';
+import { expectsViolation, findSubject, withBreaksAsFailures, type Subject } from '../../analysis/explain/subject.ts';
 import { whyLines } from '../../analysis/explain/words.ts';
-import { CommandRefused } from '../../terminal/command-refused.ts';
-import { exitCodes } from '../../terminal/exit-codes.ts';
-import { PacedLines } from '../paced-lines.ts';
-import { progressLine } from '../progress.ts';
-import type { Surroundings, WhyFlags } from '../../terminal/surroundings.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
-import { writeOwnFiles } from '../../platform/own-files.ts';
-import type { OwnFile } from '../../platform/own-files.ts';
+import { writeOwnFiles, type OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { chartKind, jsonKind } from '../../report/file-kinds.ts';
@@ -39,6 +30,11 @@ import { TrialRunner } from '../../run/trial.ts';
 import { wrapWords } from '../../run/verdict-of.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { refusalOfVariants } from '../../scenario/programs.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { Surroundings, WhyFlags } from '../../terminal/surroundings.ts';
+import { PacedLines } from '../paced-lines.ts';
+import { progressLine } from '../progress.ts';
 
 /** The values of the last line. */
 interface WhyEnd {
@@ -60,7 +56,11 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   const path = namedRun(run);
   const dataFolder = dataFoldersOf(terminal.environment);
   const found = await findSubject({
-    path, overrides: flags.set, systems, dataFolder, ...(flags.seed === undefined ? {} : { seed: flags.seed }),
+    path,
+    overrides: flags.set,
+    systems,
+    dataFolder,
+    ...(flags.seed === undefined ? {} : { seed: flags.seed }),
   });
   if (found.kind === 'refused') {
     for (const message of found.messages.slice(0, 20)) terminal.words(message);
@@ -88,9 +88,12 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   if (subject.trace !== null && trace !== subject.trace) {
     const options = { dataFolder, signal: terminal.interrupted, onProgress: () => {}, replayLine: '' };
     const { verdict } = await replayFolder(path, systems, options);
-    terminal.words('orrery: the run does not repeat: its trace differs from the stored one, so it cannot be explained.');
+    terminal.words(
+      'orrery: the run does not repeat: its trace differs from the stored one, so it cannot be explained.',
+    );
     terminal.words(verdict.findings[0]?.message ?? `the trace was ${subject.trace} and is ${trace}`);
-    if (verdict.verdict === 'invalid') terminal.words(`to explain it as this version runs it:\n  ${againLine(path, 'why')}`);
+    if (verdict.verdict === 'invalid')
+      terminal.words(`to explain it as this version runs it:\n  ${againLine(path, 'why')}`);
     return finish({ why: 'differs', scenario }, exitCodes.nondeterministic);
   }
   if (answer.kind === 'nothing') {
@@ -99,25 +102,42 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   }
   const { explanation } = answer;
   if (flags.json !== true) for (const line of explanationLines(explanation, subject)) terminal.result(line);
-  const certainty = flags.inevitable === true ? await findCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
+  const certainty =
+    flags.inevitable === true ? await findCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
   if (certainty === 'interrupted') return finish({ why: 'interrupted', scenario, explanation }, exitCodes.interrupted);
-  if (certainty !== undefined && flags.json !== true) for (const line of certaintyLines(certainty)) terminal.result(line);
+  if (certainty !== undefined && flags.json !== true)
+    for (const line of certaintyLines(certainty)) terminal.result(line);
   const written = await writePictures(subject, explanation, certainty, flags);
   for (const file of written) terminal.words(`Written: ${file}`);
-  return finish({ why: 'told', scenario, explanation, ...(certainty === undefined ? {} : { certainty }) }, exitCodes.pass);
+  return finish(
+    { why: 'told', scenario, explanation, ...(certainty === undefined ? {} : { certainty }) },
+    exitCodes.pass,
+  );
 }
 
 type Answer = Awaited<ReturnType<typeof explain>> | { readonly kind: 'refused'; readonly message: string };
 
-async function answerOf({ scenario, registry, files, stored }: Subject, flags: WhyFlags, { terminal }: Surroundings): Promise<Answer> {
-  if (flags.quiet !== true) terminal.words(`Running ${scenario.name} with seed ${scenario.seed} again to explain its failure.`);
+async function answerOf(
+  { scenario, registry, files, stored }: Subject,
+  flags: WhyFlags,
+  { terminal }: Surroundings,
+): Promise<Answer> {
+  if (flags.quiet !== true)
+    terminal.words(`Running ${scenario.name} with seed ${scenario.seed} again to explain its failure.`);
   const lines = new PacedLines(terminal, flags.quiet ?? false);
   installNodeTripwires();
   await startBackendOnNode();
   try {
     return await explain({
-      scenario, registry, files, stored, trials: new TrialRunner(), depth: flags.depth, signal: terminal.interrupted,
-      onProgress: (run, progress) => lines.show(() => `${run === 'second' ? 'second run · ' : ''}${progressLine(progress)}`, false),
+      scenario,
+      registry,
+      files,
+      stored,
+      trials: new TrialRunner(),
+      depth: flags.depth,
+      signal: terminal.interrupted,
+      onProgress: (run, progress) =>
+        lines.show(() => `${run === 'second' ? 'second run · ' : ''}${progressLine(progress)}`, false),
       ...(flags.property === undefined ? {} : { property: flags.property }),
     });
   } catch (error) {
@@ -134,10 +154,15 @@ function explanationLines(explanation: Explanation, { scenario }: Subject): stri
   return whyLines(explanation, { scenario: scenario.name, seed: scenario.seed, faults }).map(withTimerNames);
 }
 
-const secondsSince = (fromMs: number, { terminal }: Surroundings): string => ((terminal.nowMs() - fromMs) / 1_000).toFixed(3);
+const secondsSince = (fromMs: number, { terminal }: Surroundings): string =>
+  ((terminal.nowMs() - fromMs) / 1_000).toFixed(3);
 
 /** `why=told scenario=… property="…" ancestors=… shown=… wall=… certain=…` */
-function lastLine({ why: how, scenario = '-', explanation, certainty }: WhyEnd, fromMs: number, surroundings: Surroundings): string {
+function lastLine(
+  { why: how, scenario = '-', explanation, certainty }: WhyEnd,
+  fromMs: number,
+  surroundings: Surroundings,
+): string {
   const property = explanation?.finding.property ?? '';
   const { certainAfter = null, certainFrom = null } = certainty ?? {};
   return [
@@ -151,11 +176,21 @@ function lastLine({ why: how, scenario = '-', explanation, certainty }: WhyEnd, 
   ].join(' ');
 }
 
-function jsonLine({ why: how, scenario = '-', explanation, certainty }: WhyEnd, fromMs: number, surroundings: Surroundings): string {
+function jsonLine(
+  { why: how, scenario = '-', explanation, certainty }: WhyEnd,
+  fromMs: number,
+  surroundings: Surroundings,
+): string {
   const wallSeconds = Number(secondsSince(fromMs, surroundings));
   if (explanation === undefined) return printableJson({ why: how, scenario, wallSeconds });
   const graph = whyGraph(explanation, { scenario });
-  return printableJson({ why: how, ...graph, shown: explanation.cut.steps.length, certainty: certainty ?? null, wallSeconds });
+  return printableJson({
+    why: how,
+    ...graph,
+    shown: explanation.cut.steps.length,
+    certainty: certainty ?? null,
+    wallSeconds,
+  });
 }
 
 // The part of `why --inevitable` that makes runs: the causal path of an explanation, and the redraws along it.
@@ -171,15 +206,26 @@ export async function findCertainty(
   dataFolder: string | undefined,
 ): Promise<Inevitability | 'interrupted'> {
   if (scenario.recording !== undefined) {
-    throw new CommandRefused('--inevitable reseeds the run, but a re-created live run must use its recorded random numbers');
+    throw new CommandRefused(
+      '--inevitable reseeds the run, but a re-created live run must use its recorded random numbers',
+    );
   }
   const refusal = refusalOfVariants(files);
   if (refusal !== undefined) throw new CommandRefused(`--inevitable: ${refusal}`);
   const { finding, shape } = explanation;
-  if (quiet !== true) terminal.words(`Reseeding ${counted(redraws, 'time')} at ${counted(moments, 'point')}, and then between points.`);
+  if (quiet !== true)
+    terminal.words(`Reseeding ${counted(redraws, 'time')} at ${counted(moments, 'point')}, and then between points.`);
   let shownAtMs = terminal.nowMs();
   const runs = new Redraws({
-    scenario, file, roleFiles, dataFolder, finding, shape, redraws, jobs, signal: terminal.interrupted,
+    scenario,
+    file,
+    roleFiles,
+    dataFolder,
+    finding,
+    shape,
+    redraws,
+    jobs,
+    signal: terminal.interrupted,
     onProgress: (made) => {
       if (quiet === true || terminal.nowMs() - shownAtMs < intervalMs) return;
       shownAtMs = terminal.nowMs();
@@ -189,7 +235,8 @@ export async function findCertainty(
   try {
     const path = causalPath(explanation);
     const found = await inevitability({ path, failedAt: finding.at, moments, probe: (at) => runs.at(at) });
-    if (runs.lost.length > 0) terminal.words(`Ignoring ${counted(runs.lost.length, 'lost run')}: one process ${runs.lost[0]}.`);
+    if (runs.lost.length > 0)
+      terminal.words(`Ignoring ${counted(runs.lost.length, 'lost run')}: one process ${runs.lost[0]}.`);
     return found ?? 'interrupted';
   } finally {
     await runs.close();

@@ -1,8 +1,7 @@
 /** Compares two runs of `--watch`: verdict, findings, trace and measures. */
 import { findingTitle } from '../../judge/verdict.ts';
 import type { RunResult } from '../../run/result.ts';
-import { verdictStyle } from '../styled-lines.ts';
-import type { StyledLine } from '../styled-lines.ts';
+import { verdictStyle, type StyledLine } from '../styled-lines.ts';
 
 export type ComparedRun = Pick<RunResult, 'verdict' | 'measures'>;
 
@@ -10,7 +9,9 @@ export function changeLines(before: ComparedRun, after: ComparedRun): StyledLine
   const [was, is] = [before.verdict, after.verdict];
   const [wasFound, isFound] = [was.findings.map(findingTitle), is.findings.map(findingTitle)];
   const [old, now] = [figuresOf(before), figuresOf(after)];
-  const changed = [...new Set([...old.keys(), ...now.keys()])].filter((name) => !Object.is(old.get(name), now.get(name)));
+  const changed = [...new Set([...old.keys(), ...now.keys()])].filter(
+    (name) => !Object.is(old.get(name), now.get(name)),
+  );
   const hash = was.trace === is.trace ? 'unchanged' : `${was.trace.slice(0, 12)} → ${is.trace.slice(0, 12)}`;
   return [
     { text: 'Compared with the previous run:' },
@@ -21,18 +22,26 @@ export function changeLines(before: ComparedRun, after: ComparedRun): StyledLine
       ...isFound.filter((title) => !wasFound.includes(title)).map((title) => `new ${title}`),
       ...wasFound.filter((title) => !isFound.includes(title)).map((title) => `no longer ${title}`),
       `${is.world === 'sim' ? 'trace' : 'journal'}: ${hash}`,
-      ...(changed.length === 0 ? ['measures: unchanged'] : changed.map((name) => `${name}: ${changeText(old.get(name), now.get(name))}`)),
+      ...(changed.length === 0
+        ? ['measures: unchanged']
+        : changed.map((name) => `${name}: ${changeText(old.get(name), now.get(name))}`)),
     ].map((text) => ({ text: `  ${text}` })),
   ];
 }
 
-function figuresOf({ verdict: { events, messages, virtualSeconds, rounds }, measures }: ComparedRun): Map<string, number> {
-  return new Map(Object.entries({ events, messages, seconds: virtualSeconds, ...(rounds === null ? {} : { rounds }), ...measures }));
+function figuresOf({
+  verdict: { events, messages, virtualSeconds, rounds },
+  measures,
+}: ComparedRun): Map<string, number> {
+  return new Map(
+    Object.entries({ events, messages, seconds: virtualSeconds, ...(rounds === null ? {} : { rounds }), ...measures }),
+  );
 }
 
 function changeText(before: number | undefined, after: number | undefined): string {
   const text = (value: number | undefined): string =>
-    (value === undefined ? 'none' : String(Number.isInteger(value) ? value : Number(value.toPrecision(4))));
-  const difference = before === undefined || after === undefined ? '' : ` (${after > before ? '+' : ''}${text(after - before)})`;
+    value === undefined ? 'none' : String(Number.isInteger(value) ? value : Number(value.toPrecision(4)));
+  const difference =
+    before === undefined || after === undefined ? '' : ` (${after > before ? '+' : ''}${text(after - before)})`;
   return `${text(before)} → ${text(after)}${difference}`;
 }

@@ -1,4 +1,6 @@
-/** Finds the absolute paths that a run depends on. Missing files are included, because creating one may repair the run. */
+/**
+ * Finds the absolute paths that a run depends on. Missing files are included, because creating one may repair the run.
+ */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -24,14 +26,18 @@ function isFile(path: string): boolean {
   }
 }
 
-/** Reports each of the user's modules that this process imports, before it is parsed, with the files that it names by path. */
+/**
+ * Reports each of the user's modules that this process imports, before it is parsed, with the files that it names by
+ * path.
+ */
 export function followImports(report: (paths: readonly string[]) => void): void {
   const seen = new Set<string>();
   const visit = (path: string): void => {
     if (seen.has(path) || isInside(sourceRoot, path) || /[\\/]node_modules[\\/]/u.test(path)) return;
     seen.add(path);
     report([path]);
-    if (isSource(path) && isFile(path)) for (const named of filesNamedBy(path, readFileSync(path, 'utf8'), 'loads')) visit(named);
+    if (isSource(path) && isFile(path))
+      for (const named of filesNamedBy(path, readFileSync(path, 'utf8'), 'loads')) visit(named);
   };
   registerHooks({
     resolve(specifier, context, next) {
@@ -60,15 +66,28 @@ export async function namedModules(file: string, overrides: readonly string[]): 
 }
 
 /** Every place where a data file of the scenario is looked for. */
-export function dataPaths({ scenario, registry }: LoadedScenario, file: string, dataFolders: string | undefined): string[] {
+export function dataPaths(
+  { scenario, registry }: LoadedScenario,
+  file: string,
+  dataFolders: string | undefined,
+): string[] {
   const folders = [resolve(dirname(file), scenario.dataFolder ?? '.'), ...splitFolders(dataFolders), dirname(file)];
-  return dataFileNames(scenario, registry).flatMap((name) => folders.map((folder) => resolve(folder, folderRequestOf(name)?.path ?? name)));
+  return dataFileNames(scenario, registry).flatMap((name) =>
+    folders.map((folder) => resolve(folder, folderRequestOf(name)?.path ?? name)),
+  );
 }
 
 /** The files in the command of the trainer, and those that it reported when `files` were read. */
-export function trainerPaths({ scenario, registry }: LoadedScenario, file: string, files?: ReadonlyMap<string, Uint8Array>): string[] {
+export function trainerPaths(
+  { scenario, registry }: LoadedScenario,
+  file: string,
+  files?: ReadonlyMap<string, Uint8Array>,
+): string[] {
   const command = namedProgram(scenario, registry)?.command ?? '';
-  const words = Array.from(command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu), (match) => match[1] ?? match[2] ?? match[3]!);
+  const words = Array.from(
+    command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu),
+    (match) => match[1] ?? match[2] ?? match[3]!,
+  );
   const reported = Object.keys((files && programOf(files)?.opening?.reply.head['files']) ?? {});
   const paths = [...words, ...reported].map((name) => resolve(dirname(file), scenario.programFolder ?? '.', name));
   return paths.filter((path) => isSource(path) || isFile(path));
@@ -76,6 +95,11 @@ export function trainerPaths({ scenario, registry }: LoadedScenario, file: strin
 
 /** The files of the same language beside some scripts: a trainer that fails to start cannot report what it imports. */
 export function siblingsOf(paths: readonly string[]): string[] {
-  return paths.filter((path) => isSource(path) && isFile(path)).flatMap((path) =>
-    readdirSync(dirname(path)).filter((name) => extname(name) === extname(path)).map((name) => join(dirname(path), name)));
+  return paths
+    .filter((path) => isSource(path) && isFile(path))
+    .flatMap((path) =>
+      readdirSync(dirname(path))
+        .filter((name) => extname(name) === extname(path))
+        .map((name) => join(dirname(path), name)),
+    );
 }

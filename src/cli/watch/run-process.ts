@@ -1,10 +1,9 @@
 /** One run of `--watch`. It prints as `orrery run` does, and sends its inputs and its result to the watcher. */
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
+import { processTerminal, type Terminal } from '../../terminal/terminal.ts';
 import { engine } from '../built-in-engine.ts';
 import { exitCodeOf } from '../main.ts';
-import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
-import { processTerminal } from '../../terminal/terminal.ts';
-import type { Terminal } from '../../terminal/terminal.ts';
 import { startRun } from '../verbs/start-run.ts';
 import { dataPaths, followImports, isSource, namedModules, siblingsOf, trainerPaths } from './inputs.ts';
 import type { RunMessage } from './watch.ts';
@@ -16,7 +15,10 @@ const sendInputs = (paths: readonly string[]): void => send({ kind: 'inputs', pa
 
 const observer: RunObserver = {
   loaded(loaded) {
-    sendInputs([...dataPaths(loaded, file, dataFoldersOf(process.env)), ...trainerPaths(loaded, file).filter(isSource)]);
+    sendInputs([
+      ...dataPaths(loaded, file, dataFoldersOf(process.env)),
+      ...trainerPaths(loaded, file).filter(isSource),
+    ]);
   },
   read(loaded, files) {
     const paths = trainerPaths(loaded, file, files);
@@ -30,9 +32,11 @@ const observer: RunObserver = {
 const obsolete = new AbortController();
 process.on('message', () => obsolete.abort());
 process.channel?.unref();
-const unlessObsolete = (write: (text: string) => void) => (text: string): void => {
-  if (!obsolete.signal.aborted) write(text);
-};
+const unlessObsolete =
+  (write: (text: string) => void) =>
+  (text: string): void => {
+    if (!obsolete.signal.aborted) write(text);
+  };
 const own = processTerminal();
 const terminal: Terminal = {
   ...own,
@@ -44,5 +48,6 @@ const terminal: Terminal = {
 
 sendInputs(await namedModules(file, flags.set));
 followImports(sendInputs);
-process.exitCode = await startRun(file, flags, { terminal, engine: async () => engine, observer })
-  .catch((error: unknown) => exitCodeOf(error, ['run', file, ...(flags.json === true ? ['--json'] : [])], terminal));
+process.exitCode = await startRun(file, flags, { terminal, engine: async () => engine, observer }).catch(
+  (error: unknown) => exitCodeOf(error, ['run', file, ...(flags.json === true ? ['--json'] : [])], terminal),
+);

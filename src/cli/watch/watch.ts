@@ -1,7 +1,8 @@
 /**
  * `orrery run --watch`: runs again after every change of an input, until the user interrupts.
  *
- * Each run has a process of its own, because Node cannot unload modules, and so that a broken role cannot end the watcher.
+ * Each run has a process of its own, because Node cannot unload modules, and so that a broken role cannot end the
+ * watcher.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -11,14 +12,16 @@ import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import { shownPath } from '../../terminal/scenario-names.ts';
-import { writeStyled } from '../styled-lines.ts';
 import type { RunFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { changeLines } from './changes.ts';
-import type { ComparedRun } from './changes.ts';
+import { writeStyled } from '../styled-lines.ts';
+import { changeLines, type ComparedRun } from './changes.ts';
 import { WatchedFiles } from './watched-files.ts';
 
-/** From a run to its watcher. `arguments` are files that a trainer may read or write: they are watched only between runs. */
+/**
+ * From a run to its watcher. `arguments` are files that a trainer may read or write: they are watched only between
+ * runs.
+ */
 export type RunMessage =
   | { readonly kind: 'inputs' | 'arguments'; readonly paths: readonly string[] }
   | { readonly kind: 'result'; readonly run: ComparedRun };
@@ -54,13 +57,17 @@ export async function watch(file: string, flags: RunFlags, terminal: Terminal): 
     await run.stop(terminal.interrupted.aborted ? 'interrupted' : 'obsolete');
     await reported;
     files.retain((path) => run.inputs.has(path) || !run.arguments.has(path));
-    if (!terminal.interrupted.aborted) writeStyled(terminal, [{ text: '' }, { text: `Changed: ${listOf(changed)}`, style: 'bold' }]);
+    if (!terminal.interrupted.aborted)
+      writeStyled(terminal, [{ text: '' }, { text: `Changed: ${listOf(changed)}`, style: 'bold' }]);
   }
   return exitCodes.interrupted;
 }
 
 function listOf(paths: readonly string[]): string {
-  return paths.slice(0, 3).map(shownPath).join(', ') + (paths.length > 3 ? ` and ${paths.length - 3} more` : '') || 'for new files';
+  return (
+    paths.slice(0, 3).map(shownPath).join(', ') + (paths.length > 3 ? ` and ${paths.length - 3} more` : '') ||
+    'for new files'
+  );
 }
 
 /** Waits for a change and then for a poll without one, so that a save in several steps starts one run. */

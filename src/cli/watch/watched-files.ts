@@ -1,10 +1,10 @@
 /**
  * Detects changes of files and folders by polling their metadata.
  *
- * It follows paths and not inodes, so it sees a save by rename, a file that does not exist yet, and a mount of a container.
+ * It follows paths and not inodes, so it sees a save by rename, a file that does not exist yet, and a mount of a
+ * container.
  */
-import { readdirSync, statSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import { readdirSync, statSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 
 /** Limit for the entries of one folder of data. */
@@ -37,7 +37,10 @@ const stampOf = (files: ReturnType<typeof filesAt>): string =>
 export class WatchedFiles {
   readonly #stamps = new Map<string, string>();
 
-  /** Starts to watch a path. If it was written after the date `readAtMs`, the run may have read an old version, so it counts as changed. */
+  /**
+   * Starts to watch a path. If it was written after the date `readAtMs`, the run may have read an old version, so it
+   * counts as changed.
+   */
   add(path: string, readAtMs: number = Infinity): void {
     if (this.#stamps.has(path)) return;
     const files = filesAt(path);

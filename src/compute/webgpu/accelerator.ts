@@ -1,25 +1,22 @@
 /**
  * Runs local training on a WebGPU device, beside the runner of all other tasks.
  *
- * The results of a device never enter a task cache. When the device fails, the WebAssembly kernels take over the same task, and a
- * later task asks for a device again.
+ * The results of a device never enter a task cache. When the device fails, the WebAssembly kernels take over the same
+ * task, and a later task asks for a device again.
  */
 import * as Schema from 'effect/Schema';
 import type { Job, TaskAnswer, TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
-import { forEachBlobRef } from '../../kernel/blobs.ts';
-import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { deviceFailed, TaskRefused } from '../../kernel/tasks.ts';
-import type { Placement } from '../../kernel/tasks.ts';
+import { deviceFailed, TaskRefused, type Placement } from '../../kernel/tasks.ts';
 import { BackendUnavailable, DeviceFailure, webGpuNumerics } from '../../ml/backend.ts';
 import { Model } from '../../ml/models/models.ts';
 import { whyNotOnDevice } from '../../ml/webgpu/step-plan.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { DeviceHolder } from './held-device.ts';
-import { deviceTaskOf } from './train-task.ts';
-import type { DeviceTask } from './train-task.ts';
+import { deviceTaskOf, type DeviceTask } from './train-task.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
@@ -29,7 +26,9 @@ const pauseMsMax = 600_000;
 function requireTraining(sections: Sections, registry: Registry): void {
   const reasons = Object.entries(sections).flatMap(([key, section]) => {
     const { model } = section;
-    return Schema.is(Model)(model) ? [whyNotOnDevice(model) ?? registry.sections.get(key)?.whyNotAccelerated?.(section)] : [];
+    return Schema.is(Model)(model)
+      ? [whyNotOnDevice(model) ?? registry.sections.get(key)?.whyNotAccelerated?.(section)]
+      : [];
   });
   if (reasons.includes(undefined)) return;
   const reason = reasons[0] ?? 'it trains no model, or its nodes must repeat each training bit for bit';
@@ -58,13 +57,18 @@ export class Accelerator {
     return this.#placement;
   }
 
-  /** Takes a device before the first task. Rejects with `BackendUnavailable` where there is none, or it would have nothing to do. */
+  /**
+   * Takes a device before the first task. Rejects with `BackendUnavailable` where there is none, or it would have
+   * nothing to do.
+   */
   async open(sections: Sections, registry: Registry): Promise<void> {
     requireTraining(sections, registry);
     try {
       await this.#device();
     } catch (error) {
-      throw error instanceof DeviceFailure ? new BackendUnavailable(`cannot train through WebGPU: ${error.message}`) : error;
+      throw error instanceof DeviceFailure
+        ? new BackendUnavailable(`cannot train through WebGPU: ${error.message}`)
+        : error;
     }
   }
 
@@ -88,7 +92,8 @@ export class Accelerator {
         });
         this.#last = tried.catch(() => {});
         const done = tried.then(async (computed) => {
-          if (computed !== undefined || this.#isClosed) return void (job = computed ?? { answer: () => ({ refused: deviceFailed }) });
+          if (computed !== undefined || this.#isClosed)
+            return void (job = computed ?? { answer: () => ({ refused: deviceFailed }) });
           const fallback = others.begin(task, input);
           await fallback.ready();
           job = fallback;
@@ -100,7 +105,9 @@ export class Accelerator {
   }
 
   /** Gives no result where there is no working device. */
-  async #try<Result>(compute: (device: DeviceHolder) => Promise<Result>): Promise<readonly [Result | undefined, Placement]> {
+  async #try<Result>(
+    compute: (device: DeviceHolder) => Promise<Result>,
+  ): Promise<readonly [Result | undefined, Placement]> {
     const beganMs = performance.now();
     if (this.#isClosed || beganMs < this.#retryAtMs) return [undefined, this.#placement];
     try {
@@ -148,11 +155,17 @@ export class Accelerator {
 
 /** A result of the WebAssembly kernels has the tag too, because the device may compute the same task the next time. */
 function tagged(answer: TaskAnswer | undefined): TaskAnswer | undefined {
-  return answer !== undefined && 'result' in answer ? { result: { ...(answer.result as ValueMap), numerics: webGpuNumerics } } : answer;
+  return answer !== undefined && 'result' in answer
+    ? { result: { ...(answer.result as ValueMap), numerics: webGpuNumerics } }
+    : answer;
 }
 
 /** Holds on to the blobs of a task: the node may die, and the store drop them, before it is computed. */
-function computation(task: DeviceTask, input: Value, blobs: BlobStore): (device: DeviceHolder) => Promise<Pick<Job, 'answer'>> {
+function computation(
+  task: DeviceTask,
+  input: Value,
+  blobs: BlobStore,
+): (device: DeviceHolder) => Promise<Pick<Job, 'answer'>> {
   const given = new Map<string, Uint8Array>();
   forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));
   return async (device) => {
@@ -164,10 +177,13 @@ function computation(task: DeviceTask, input: Value, blobs: BlobStore): (device:
     };
     const read = (ref: BlobRef): Uint8Array => present(given.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`);
     const computed = task((training) => device.train(training), { read, write });
-    const answer = await computed.then((result): TaskAnswer => ({ result }), (error: unknown) => {
-      if (error instanceof TaskRefused) return { refused: error.message };
-      throw error;
-    });
+    const answer = await computed.then(
+      (result): TaskAnswer => ({ result }),
+      (error: unknown) => {
+        if (error instanceof TaskRefused) return { refused: error.message };
+        throw error;
+      },
+    );
     return {
       // Blobs enter the store at the job's due time, as those of threads do.
       answer() {

@@ -9,7 +9,9 @@ const answer = (given: string | TrainingResult): void => say({ answer: given });
 const fail = ({ message }: Error): void => say({ failure: message });
 
 const device = new HeldDevice(gpuOfNode);
-process.on('message', (message: ToDevice) => (message === 'alive' ? say(message) : device.train(message).then(answer, fail)));
+process.on('message', (message: ToDevice) =>
+  message === 'alive' ? say(message) : device.train(message).then(answer, fail),
+);
 // An orderly exit would wait for a device that hangs.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 // The node alone decides when this process ends, although a terminal's signals reach its whole group.

@@ -1,16 +1,15 @@
 /**
  * A WebGPU device in a process of its own, which is how Node uses one.
  *
- * A graphics driver can crash or block its process, and Dawn keeps a process from ending while a device hangs. Here that costs a node
- * only its device. A new process also finds a device or driver that has returned.
+ * A graphics driver can crash or block its process, and Dawn keeps a process from ending while a device hangs. Here
+ * that costs a node only its device. A new process also finds a device or driver that has returned.
  */
 import type { ChildProcess } from 'node:child_process';
 import { DeviceFailure } from '../../ml/backend.ts';
 import type { TrainingResult } from '../../ml/training/training.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
-import { silenceMsMax, silenceWords } from './held-device.ts';
-import type { DeviceHolder } from './held-device.ts';
+import { silenceMsMax, silenceWords, type DeviceHolder } from './held-device.ts';
 import type { DeviceTraining } from './train-task.ts';
 
 /** The process is asked whether it is alive, or to train. */
@@ -56,8 +55,11 @@ export class DeviceProcess implements DeviceHolder {
       else this.#awaited.resolve(message.answer);
     });
     // Probes are counted, not timed, so that a pause of the node is not held against its device.
-    this.#probing = setInterval(() => ((unanswered += 1) * probeMs > silenceMsMax ? fail(silenceWords) : this.#send('alive')), probeMs);
-    const name = await this.#awaited.promise as string;
+    this.#probing = setInterval(
+      () => ((unanswered += 1) * probeMs > silenceMsMax ? fail(silenceWords) : this.#send('alive')),
+      probeMs,
+    );
+    const name = (await this.#awaited.promise) as string;
     isOpen = true;
     return name;
   }
@@ -66,7 +68,7 @@ export class DeviceProcess implements DeviceHolder {
     if (this.#failure !== undefined) throw this.#failure;
     this.#awaited = Promise.withResolvers();
     this.#send(training);
-    return await this.#awaited.promise as TrainingResult;
+    return (await this.#awaited.promise) as TrainingResult;
   }
 
   #send(message: ToDevice): void {

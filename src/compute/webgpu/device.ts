@@ -1,10 +1,12 @@
 /** A WebGPU device as training uses it: compiled kernels, buffers, and errors as exceptions. */
 import { grouped } from '../../kernel/plain-words.ts';
 import { DeviceFailure } from '../../ml/backend.ts';
-import { bufferNames, shaderOf } from '../../ml/webgpu/kernel.ts';
-import type { Kernel } from '../../ml/webgpu/kernel.ts';
+import { bufferNames, shaderOf, type Kernel } from '../../ml/webgpu/kernel.ts';
 
-/** Waits for an answer of the device. It rejects with `DeviceFailure` where the device is lost, takes too long, or rejects. */
+/**
+ * Waits for an answer of the device. It rejects with `DeviceFailure` where the device is lost, takes too long, or
+ * rejects.
+ */
 export type AwaitDevice = <Answer>(answer: Promise<Answer>) => Promise<Answer>;
 
 /** The values of GPUBufferUsage, GPUShaderStage and GPUMapMode, which Node does not have as globals. */
@@ -37,7 +39,9 @@ export class TrainingDevice {
     const known = this.#pipelines.get(code);
     if (known !== undefined) return known;
     const module = await this.checked(() => this.gpu.createShaderModule({ code }));
-    const pipeline = await this.wait(this.gpu.createComputePipelineAsync({ layout: this.#layout, compute: { module } }));
+    const pipeline = await this.wait(
+      this.gpu.createComputePipelineAsync({ layout: this.#layout, compute: { module } }),
+    );
     if (this.#pipelines.size === pipelinesMax) this.#pipelines.clear();
     this.#pipelines.set(code, pipeline);
     return pipeline;
@@ -62,9 +66,11 @@ export class TrainingDevice {
   /** A buffer of zeros that kernels can use. */
   storage(name: string, bytes: number): GPUBuffer {
     const limit = Math.min(this.gpu.limits.maxStorageBufferBindingSize, this.gpu.limits.maxBufferSize);
-    if (bytes <= limit) return this.gpu.createBuffer({ size: Math.max(4, bytes), usage: storage | copySource | copyDestination });
+    if (bytes <= limit)
+      return this.gpu.createBuffer({ size: Math.max(4, bytes), usage: storage | copySource | copyDestination });
     throw new DeviceFailure(
-      `the buffer "${name}" needs ${mebibytes(bytes)}, and the device allows ${mebibytes(limit)}: use a smaller batch or model`);
+      `the buffer "${name}" needs ${mebibytes(bytes)}, and the device allows ${mebibytes(limit)}: use a smaller batch or model`,
+    );
   }
 
   /** The contents of a buffer after all commands so far. */

@@ -33,8 +33,13 @@ export class HeldDevice implements DeviceHolder {
   async open(lost: (failure: DeviceFailure) => void): Promise<string> {
     const adapter = await this.#wait(this.#gpu().requestAdapter({ powerPreference: 'high-performance' }));
     if (adapter === null) throw new DeviceFailure('no WebGPU device was found: check the graphics driver');
-    const { info: { vendor, architecture }, limits: { maxBufferSize, maxStorageBufferBindingSize } } = adapter;
-    const device = await this.#wait(adapter.requestDevice({ requiredLimits: { maxBufferSize, maxStorageBufferBindingSize } }));
+    const {
+      info: { vendor, architecture },
+      limits: { maxBufferSize, maxStorageBufferBindingSize },
+    } = adapter;
+    const device = await this.#wait(
+      adapter.requestDevice({ requiredLimits: { maxBufferSize, maxStorageBufferBindingSize } }),
+    );
     this.#device = new TrainingDevice(device, (answer) => this.#wait(answer));
     void device.lost.then(({ reason, message }) => {
       const failure = new DeviceFailure(`the device was lost (${message.split('\n')[0] || reason})`);
@@ -45,7 +50,9 @@ export class HeldDevice implements DeviceHolder {
 
   train({ model, weights, data, options }: DeviceTraining): Promise<TrainingResult> {
     // Later errors follow from the first failure.
-    return trainOnDevice(this.#device!, model, weights, data, options).catch((error: unknown) => Promise.reject(this.#failure ?? error));
+    return trainOnDevice(this.#device!, model, weights, data, options).catch((error: unknown) =>
+      Promise.reject(this.#failure ?? error),
+    );
   }
 
   #wait<Answer>(answer: Promise<Answer>): Promise<Answer> {
@@ -53,7 +60,9 @@ export class HeldDevice implements DeviceHolder {
     const timer = setTimeout(() => this.#fail(new DeviceFailure(silenceWords)), silenceMsMax);
     this.#waiting.add(reject);
     if (this.#failure !== undefined) reject(this.#failure);
-    answer.then(resolve, (error: Error) => reject(new DeviceFailure(`the device failed (${error.message.split('\n')[0]})`)));
+    answer.then(resolve, (error: Error) =>
+      reject(new DeviceFailure(`the device failed (${error.message.split('\n')[0]})`)),
+    );
     return promise.finally(() => {
       clearTimeout(timer);
       this.#waiting.delete(reject);

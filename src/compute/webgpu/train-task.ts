@@ -1,8 +1,8 @@
 /**
  * The task `learning/train` with its gradient steps on a WebGPU device.
  *
- * No other task goes to a device. Nodes repeat merges, evaluations and the training of markets and peers to check each other, which
- * needs the same bits everywhere; no node repeats this task.
+ * No other task goes to a device. Nodes repeat merges, evaluations and the training of markets and peers to check each
+ * other, which needs the same bits everywhere; no node repeats this task.
  */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
@@ -16,8 +16,7 @@ import { TrainInput } from '../../ml/tasks/task-inputs.ts';
 import { trainTask } from '../../ml/tasks/training-tasks.ts';
 import { requireFit } from '../../ml/training/layer-network.ts';
 import type { TrainingOptions, TrainingResult } from '../../ml/training/training.ts';
-import { runsOnDevice } from '../../ml/webgpu/step-plan.ts';
-import type { DeviceModel } from '../../ml/webgpu/step-plan.ts';
+import { runsOnDevice, type DeviceModel } from '../../ml/webgpu/step-plan.ts';
 
 /** The gradient steps of a task, as plain data. */
 export interface DeviceTraining {
@@ -28,7 +27,10 @@ export interface DeviceTraining {
 }
 
 /** Rejects with `TaskRefused` or `DeviceFailure`. */
-export type DeviceTask = (train: (training: DeviceTraining) => Promise<TrainingResult>, context: TaskContext) => Promise<Value>;
+export type DeviceTask = (
+  train: (training: DeviceTraining) => Promise<TrainingResult>,
+  context: TaskContext,
+) => Promise<Value>;
 
 const decode = Schema.decodeUnknownResult(TrainInput);
 
@@ -36,7 +38,10 @@ const decode = Schema.decodeUnknownResult(TrainInput);
 export function deviceTaskOf(task: TaskDefinition, value: Value): DeviceTask | undefined {
   const decoded = task.name === trainTask.name ? decode(value) : undefined;
   if (decoded === undefined || Result.isFailure(decoded)) return undefined;
-  const { success: input, success: { model } } = decoded;
+  const {
+    success: input,
+    success: { model },
+  } = decoded;
   if (!runsOnDevice(model)) return undefined;
   return async (train, context) => {
     try {

@@ -5,41 +5,48 @@
  */
 import type { Dataset } from '../../ml/data/dataset.ts';
 import { forwardOperations, tensorsOf } from '../../ml/models/models.ts';
-import { passOver } from '../../ml/training/evaluation.ts';
-import type { PassResult } from '../../ml/training/evaluation.ts';
+import { passOver, type PassResult } from '../../ml/training/evaluation.ts';
 import { floatBytes } from '../../ml/training/kernel-memory.ts';
 import { defaultLoss } from '../../ml/training/losses.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
-import { limitStatistics } from '../../ml/training/training.ts';
-import type { TrainingOptions, TrainingResult } from '../../ml/training/training.ts';
-import { bufferNames, workgroupsOf } from '../../ml/webgpu/kernel.ts';
-import type { BufferName } from '../../ml/webgpu/kernel.ts';
-import { floatsPerLoss, planStep } from '../../ml/webgpu/step-plan.ts';
-import type { DeviceModel, StepPlan } from '../../ml/webgpu/step-plan.ts';
+import { limitStatistics, type TrainingOptions, type TrainingResult } from '../../ml/training/training.ts';
+import { bufferNames, workgroupsOf, type BufferName } from '../../ml/webgpu/kernel.ts';
+import { floatsPerLoss, planStep, type DeviceModel, type StepPlan } from '../../ml/webgpu/step-plan.ts';
 import { recordWordsOf, stepRecords } from '../../ml/webgpu/step-records.ts';
 import type { TrainingDevice } from './device.ts';
 
-/** Limits of one submission, which has at least one step. They bound memory, and the time for which a working device is silent. */
+/**
+ * Limits of one submission, which has at least one step. They bound memory, and the time for which a working device is
+ * silent.
+ */
 const submissionMax = { steps: 256, words: 2_097_152, operations: 500_000_000 };
 
 type Buffers = Readonly<Record<BufferName | 'records', GPUBuffer>>;
 
 /** Trains from `start`, which is not modified. The shard must not be empty. Rejects with `DeviceFailure`. */
 export async function trainOnDevice(
-  device: TrainingDevice, model: DeviceModel, start: Float32Array, data: Dataset, options: TrainingOptions,
+  device: TrainingDevice,
+  model: DeviceModel,
+  start: Float32Array,
+  data: Dataset,
+  options: TrainingOptions,
 ): Promise<TrainingResult> {
   const [samples, count, { carried, correction, proximal = 0 }] = [data.labels.length, start.length, options];
   const batch = Math.min(options.batch, samples);
   const plan = planStep(model, model.name === 'layers' ? model.loss : defaultLoss(data), batch, options);
   const [steps, recordWords] = [options.epochs * Math.ceil(samples / batch), recordWordsOf(plan)];
-  const fitting = Math.min(submissionMax.words / recordWords, submissionMax.operations / (3 * forwardOperations(model) * batch));
+  const fitting = Math.min(
+    submissionMax.words / recordWords,
+    submissionMax.operations / (3 * forwardOperations(model) * batch),
+  );
   const stepsAtOnce = Math.max(1, Math.min(steps, submissionMax.steps, Math.floor(fitting)));
   const made: GPUBuffer[] = [];
   const buffer = (name: string, floats: number, parts: readonly (Float32Array | undefined)[] = []): GPUBuffer => {
     const into = device.storage(name, floats * floatBytes);
     made.push(into);
     // A blob may be in shared memory, which not every implementation accepts.
-    for (const [place, part] of parts.entries()) if (part) device.gpu.queue.writeBuffer(into, place * count * floatBytes, part.slice());
+    for (const [place, part] of parts.entries())
+      if (part) device.gpu.queue.writeBuffer(into, place * count * floatBytes, part.slice());
     return into;
   };
   try {
@@ -47,7 +54,10 @@ export async function trainOnDevice(
       weights: buffer('weights', count, [start]),
       gradients: buffer('gradients', count),
       moments: buffer('moments', momentsOf(options) * count, carried?.moments),
-      terms: proximal === 0 && correction === undefined ? buffer('terms', 0) : buffer('terms', 2 * count, [start, correction]),
+      terms:
+        proximal === 0 && correction === undefined
+          ? buffer('terms', 0)
+          : buffer('terms', 2 * count, [start, correction]),
       batch: buffer('batch', plan.batchFloats),
       losses: buffer('losses', floatsPerLoss * samples),
       records: buffer('records', stepsAtOnce * recordWords),
@@ -65,12 +75,21 @@ export async function trainOnDevice(
   }
 }
 
-async function runSteps(device: TrainingDevice, plan: StepPlan, buffers: Buffers, data: Dataset, options: TrainingOptions): Promise<void> {
+async function runSteps(
+  device: TrainingDevice,
+  plan: StepPlan,
+  buffers: Buffers,
+  data: Dataset,
+  options: TrainingOptions,
+): Promise<void> {
   const { gpu, bindings: layout } = device;
   const pipelines: GPUComputePipeline[] = [];
   for (const kernel of plan.kernels) pipelines.push(await device.pipelineOf(kernel));
   const [records, recordBytes] = [new Uint32Array(buffers.records.size / floatBytes), recordWordsOf(plan) * floatBytes];
-  const resources = [...bufferNames.map((name) => ({ buffer: buffers[name] })), { buffer: buffers.records, size: recordBytes }];
+  const resources = [
+    ...bufferNames.map((name) => ({ buffer: buffers[name] })),
+    { buffer: buffers.records, size: recordBytes },
+  ];
   const entries = resources.map((resource, binding) => ({ binding, resource }));
   // The next records are written while the device works on the last ones.
   for (const sizes of stepRecords(plan, data, options, records)) {

@@ -1,13 +1,12 @@
 /**
- * What an intruder can compute from some terms. It first takes them apart as far as its keys reach, and then composes on demand
- * (`analz` and `synth` of Paulson, "The inductive approach to verifying cryptographic protocols", 1998). Each result has a recipe.
+ * What an intruder can compute from some terms. It first takes them apart as far as its keys reach, and then composes
+ * on demand (`analz` and `synth` of Paulson, "The inductive approach to verifying cryptographic protocols", 1998). Each
+ * result has a recipe.
  */
 import { keyBytes } from '../primitives.ts';
-import { recipeOf } from '../recipes.ts';
-import type { Recipe } from '../recipes.ts';
+import { recipeOf, type Recipe } from '../recipes.ts';
 import { rsaSecretOf } from './primitives.ts';
-import { byNumber } from './terms.ts';
-import type { Term, Terms } from './terms.ts';
+import { byNumber, type Term, type Terms } from './terms.ts';
 
 export type Given = readonly [Term, Recipe];
 
@@ -56,16 +55,22 @@ export class Knowledge {
   }
 
   #call(call: string, parts: readonly Term[]): Recipe | undefined {
-    return parts.every((part) => this.has(part)) ? { call, inputs: parts.map((part) => this.recipeFor(part)!) } : undefined;
+    return parts.every((part) => this.has(part))
+      ? { call, inputs: parts.map((part) => this.recipeFor(part)!) }
+      : undefined;
   }
 
   #inside(term: Term): readonly Given[] {
     const { is, parts } = term;
-    const opened = (content: Term, recipe: Recipe | undefined): Given[] => (recipe === undefined ? [] : [[content, recipe]]);
+    const opened = (content: Term, recipe: Recipe | undefined): Given[] =>
+      recipe === undefined ? [] : [[content, recipe]];
     if (is === 'seal') return opened(parts[4]!, this.#call('decrypt', [...parts.slice(0, 3), term]));
     if (is === 'rsaWrap') return opened(parts[1]!, this.#call('rsaUnwrap', [rsaSecretOf(this.#terms, term), term]));
     if (is !== 'concat') return [];
     let at = 0;
-    return parts.map((part) => [part, recipeOf('slice', this.recipeFor(term)!, String(at), String((at += part.bytes.length)))]);
+    return parts.map((part) => [
+      part,
+      recipeOf('slice', this.recipeFor(term)!, String(at), String((at += part.bytes.length))),
+    ]);
   }
 }

@@ -1,11 +1,12 @@
 /** Perfect cryptography: every output is a term, and the only equation is that of Diffie and Hellman. */
-import { keyBytes, tagBytes } from '../primitives.ts';
-import type { CipherName, HashName, Primitives } from '../primitives.ts';
+import { keyBytes, tagBytes, type CipherName, type HashName, type Primitives } from '../primitives.ts';
 import { scenarioKeyLabel } from '../scenario-keys.ts';
-import { NotSymbolic, Terms } from './terms.ts';
-import type { Term } from './terms.ts';
+import { NotSymbolic, Terms, type Term } from './terms.ts';
 
-/** What an act would accept in place of a hole: one term, or any plaintext sealed with these cipher, key, nonce and bound data. */
+/**
+ * What an act would accept in place of a hole: one term, or any plaintext sealed with these cipher, key, nonce and
+ * bound data.
+ */
 export type Demand = { readonly exactly: Term } | { readonly sealedWith: readonly Term[] };
 
 export interface HoleWatcher {
@@ -25,7 +26,8 @@ export class SymbolicPrimitives implements Primitives {
   hash(hash: HashName, bytes: Uint8Array): Uint8Array {
     const input = this.terms.read(bytes);
     const text = input.is === 'bytes' ? utf8.decode(bytes) : '';
-    if (text.startsWith(scenarioKeyLabel)) return shown(this.terms.leaf('random', text.slice(scenarioKeyLabel.length), keyBytes));
+    if (text.startsWith(scenarioKeyLabel))
+      return shown(this.terms.leaf('random', text.slice(scenarioKeyLabel.length), keyBytes));
     const digest = this.terms.apply('hash', keyBytes, this.terms.word(hash), input);
     this.watcher?.computed(digest);
     return shown(digest);
@@ -43,14 +45,24 @@ export class SymbolicPrimitives implements Primitives {
 
   deriveKeys(hash: HashName, salt: Uint8Array, material: Uint8Array, info: Uint8Array, count: number): Uint8Array[] {
     const inputs = this.#read(hash, salt, material, info);
-    return Array.from({ length: count }, (_, index) => shown(this.terms.apply('deriveKey', keyBytes, ...inputs, this.terms.word(index))));
+    return Array.from({ length: count }, (_, index) =>
+      shown(this.terms.apply('deriveKey', keyBytes, ...inputs, this.terms.word(index))),
+    );
   }
 
   seal(cipher: CipherName, key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, plaintext: Uint8Array): Uint8Array {
-    return shown(this.terms.apply('seal', plaintext.length + tagBytes, ...this.#read(cipher, key, nonce, bound, plaintext)));
+    return shown(
+      this.terms.apply('seal', plaintext.length + tagBytes, ...this.#read(cipher, key, nonce, bound, plaintext)),
+    );
   }
 
-  open(cipher: CipherName, key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+  open(
+    cipher: CipherName,
+    key: Uint8Array,
+    nonce: Uint8Array,
+    bound: Uint8Array,
+    sealed: Uint8Array,
+  ): Uint8Array | undefined {
     const sealedWith = this.#read(cipher, key, nonce, bound);
     const term = this.terms.read(sealed);
     if (term.is === 'hole') this.watcher?.demanded(term, { sealedWith });
@@ -89,11 +101,15 @@ export class SymbolicPrimitives implements Primitives {
 
   verify(verifyingKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
     const { is, parts } = this.terms.read(verifyingKey);
-    return is === 'verifyingKey' && this.#is(signature, this.terms.apply('sign', signatureBytes, parts[0]!, this.terms.read(bytes)));
+    return (
+      is === 'verifyingKey' &&
+      this.#is(signature, this.terms.apply('sign', signatureBytes, parts[0]!, this.terms.read(bytes)))
+    );
   }
 
   rsaKeys(entropy: Uint8Array): { readonly secret: Uint8Array; readonly publicKey: Uint8Array } {
-    const half = (is: 'rsaSecret' | 'rsaPublic'): Uint8Array => shown(this.terms.apply(is, rsaBytes, this.terms.read(entropy)));
+    const half = (is: 'rsaSecret' | 'rsaPublic'): Uint8Array =>
+      shown(this.terms.apply(is, rsaBytes, this.terms.read(entropy)));
     return { secret: half('rsaSecret'), publicKey: half('rsaPublic') };
   }
 
@@ -104,7 +120,9 @@ export class SymbolicPrimitives implements Primitives {
 
   rsaUnwrap(secret: Uint8Array, wrapped: Uint8Array): Uint8Array | undefined {
     const term = this.terms.read(wrapped);
-    return term.is === 'rsaWrap' && rsaSecretOf(this.terms, term) === this.terms.read(secret) ? shown(term.parts[1]!) : undefined;
+    return term.is === 'rsaWrap' && rsaSecretOf(this.terms, term) === this.terms.read(secret)
+      ? shown(term.parts[1]!)
+      : undefined;
   }
 
   #is(given: Uint8Array, exactly: Term): boolean {
@@ -125,4 +143,5 @@ export const isSealedWith = ({ is, parts }: Term, sealedWith: readonly Term[]): 
   is === 'seal' && sealedWith.every((part, index) => parts[index] === part);
 
 /** The key that unwraps an `rsaWrap`. */
-export const rsaSecretOf = (terms: Terms, wrapped: Term): Term => terms.apply('rsaSecret', rsaBytes, wrapped.parts[0]!.parts[0]!);
+export const rsaSecretOf = (terms: Terms, wrapped: Term): Term =>
+  terms.apply('rsaSecret', rsaBytes, wrapped.parts[0]!.parts[0]!);

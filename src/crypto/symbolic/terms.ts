@@ -1,8 +1,9 @@
 /**
- * Terms: cryptographic values as the expressions that made them (Dolev and Yao, "On the security of public key protocols", 1983).
+ * Terms: cryptographic values as the expressions that made them (Dolev and Yao, "On the security of public key
+ * protocols", 1983).
  *
- * Code sees a term as a byte string of the right length, which repeats the term's number and a mark. The number is a hash of the
- * expression, so it does not depend on the order in which a search meets terms.
+ * Code sees a term as a byte string of the right length, which repeats the term's number and a mark. The number is a
+ * hash of the expression, so it does not depend on the order in which a search meets terms.
  */
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
@@ -17,8 +18,18 @@ export type Leaf = 'random' | 'own' | 'bytes' | 'word' | 'hole';
 
 /** The functions of crypto/recipes that anyone can apply. */
 export type Constructor =
-  | 'concat' | 'hash' | 'mac' | 'deriveKey' | 'seal' | 'publicKey' | 'agree' | 'verifyingKey' | 'sign'
-  | 'rsaSecret' | 'rsaPublic' | 'rsaWrap';
+  | 'concat'
+  | 'hash'
+  | 'mac'
+  | 'deriveKey'
+  | 'seal'
+  | 'publicKey'
+  | 'agree'
+  | 'verifyingKey'
+  | 'sign'
+  | 'rsaSecret'
+  | 'rsaPublic'
+  | 'rsaWrap';
 
 /** Equal terms of one table are the same object. */
 export interface Term {
@@ -48,8 +59,11 @@ function numberAt(bytes: Uint8Array, at: number): number {
 }
 
 function patternOf(digest: Uint8Array, length: number): Uint8Array {
-  if (length < period) throw new NotSymbolic(`an act draws ${length} random bytes, and a term needs ${period}: draw more`);
-  return new Uint8Array(length).map((_, at) => (at % period < numberBytes ? digest[at % period]! : mark[(at % period) - numberBytes]!));
+  if (length < period)
+    throw new NotSymbolic(`an act draws ${length} random bytes, and a term needs ${period}: draw more`);
+  return new Uint8Array(length).map((_, at) =>
+    at % period < numberBytes ? digest[at % period]! : mark[(at % period) - numberBytes]!,
+  );
 }
 
 export const byNumber = (a: Term, b: Term): number => a.number - b.number;
@@ -77,7 +91,10 @@ export class Terms {
     return this.read(concatBytes(...parts.map(({ bytes }) => bytes)));
   }
 
-  /** The term of a byte string: whole terms, and constants between them. Throws `NotSymbolic` at a term that is cut or changed. */
+  /**
+   * The term of a byte string: whole terms, and constants between them. Throws `NotSymbolic` at a term that is cut or
+   * changed.
+   */
   read(bytes: Uint8Array): Term {
     const pieces: Term[] = [];
     let from = 0;
@@ -105,7 +122,9 @@ export class Terms {
     if (bytes[at + numberBytes] !== mark[0] || bytes[at + numberBytes + 1] !== mark[1]) return undefined;
     const term = this.#byNumber.get(numberAt(bytes, at));
     if (term === undefined || term.bytes.every((byte, index) => bytes[at + index] === byte)) return term;
-    throw new NotSymbolic(`code cuts into or changes an output of \`${term.is}\`, which the checker cannot follow: use outputs whole`);
+    throw new NotSymbolic(
+      `code cuts into or changes an output of \`${term.is}\`, which the checker cannot follow: use outputs whole`,
+    );
   }
 
   #term(is: Term['is'], name: string, parts: readonly Term[], length: number): Term {
@@ -115,7 +134,8 @@ export class Terms {
     const digest = murmur128(utf8.encode(expression));
     const number = numberAt(digest, 0);
     assert(!this.#byNumber.has(number), 'two terms have the same number');
-    const plain = is === 'bytes' ? fromHex(name) : is === 'concat' ? concatBytes(...parts.map(({ bytes }) => bytes)) : undefined;
+    const plain =
+      is === 'bytes' ? fromHex(name) : is === 'concat' ? concatBytes(...parts.map(({ bytes }) => bytes)) : undefined;
     const term: Term = { number, is, name, parts, bytes: plain ?? patternOf(digest, length) };
     this.#byExpression.set(expression, term);
     this.#byNumber.set(number, term);

@@ -3,8 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
 import { Ppm, ShiftUs, described } from '../../protocols/quantities.ts';
 import { checkDrift } from '../bounds.ts';
-import { defineFault, partsOf } from '../define.ts';
-import type { Amount } from '../define.ts';
+import { defineFault, partsOf, type Amount } from '../define.ts';
 import type { ClockFault, Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
 
@@ -19,15 +18,19 @@ const optional = Schema.optionalKey;
 
 export const clock = defineFault({
   name: 'clock',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes.'),
-    jump: described(optional(ShiftUs), 'Moves the wall clock once; a negative value moves it back.'),
-    drift: described(optional(Ppm), 'Rate error while the fault lasts.'),
-  }).annotate({ description: 'Makes clocks jump or drift.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes.'),
+      jump: described(optional(ShiftUs), 'Moves the wall clock once; a negative value moves it back.'),
+      drift: described(optional(Ppm), 'Rate error while the fault lasts.'),
+    }).annotate({ description: 'Makes clocks jump or drift.' }),
   read: ({ nodes, jump, drift }, reader) => {
     if (jump === undefined && drift === undefined) reader.report([], 'expected jump or drift');
     checkDrift(drift, ['drift'], reader.report);
-    const turned = { ...(jump === undefined ? {} : { jumpUs: jump }), ...(drift === undefined ? {} : { driftPpm: drift }) };
+    const turned = {
+      ...(jump === undefined ? {} : { jumpUs: jump }),
+      ...(drift === undefined ? {} : { driftPpm: drift }),
+    };
     return { who: reader.select(nodes, ['nodes']), clock: turned };
   },
   write: ({ who, clock: { jumpUs, driftPpm } }: ClockEffect) => ({
@@ -44,13 +47,17 @@ export const clock = defineFault({
     plainer: (effect) => [...withoutSpan(effect), ...partsOf(effect.clock).map((part) => ({ ...effect, clock: part }))],
     amounts: (effect) => [...nearerToNothing(effect, 'jumpUs'), ...nearerToNothing(effect, 'driftPpm')],
   },
-  drawn: [{
-    name: 'clock', number: 11, begins: 'by time',
-    draw: ({ name, who }, { draws, strength }) => {
-      const jumpUs = draws.between(`${name} jump`, -strength.jump, strength.jump);
-      return { who, clock: { jumpUs, driftPpm: draws.between(`${name} drift`, -strength.drift, strength.drift) } };
+  drawn: [
+    {
+      name: 'clock',
+      number: 11,
+      begins: 'by time',
+      draw: ({ name, who }, { draws, strength }) => {
+        const jumpUs = draws.between(`${name} jump`, -strength.jump, strength.jump);
+        return { who, clock: { jumpUs, driftPpm: draws.between(`${name} drift`, -strength.drift, strength.drift) } };
+      },
     },
-  }],
+  ],
   load: (effect) => effect.clock,
 });
 
@@ -62,6 +69,9 @@ function withoutSpan({ kind, who, clock: turned, forUs }: ClockEffect): readonly
 function nearerToNothing(effect: ClockEffect, key: keyof ClockFault): readonly Amount<ClockEffect>[] {
   const value = effect.clock[key];
   if (value === undefined) return [];
-  const put = (size: number): ClockEffect => ({ ...effect, clock: { ...effect.clock, [key]: value < 0 ? -size : size } });
+  const put = (size: number): ClockEffect => ({
+    ...effect,
+    clock: { ...effect.clock, [key]: value < 0 ? -size : size },
+  });
   return [{ size: Math.ceil(Math.abs(value)), least: 1, put }];
 }

@@ -15,10 +15,11 @@ export interface ComputeEffect {
 
 export const compute = defineFault({
   name: 'compute',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes.'),
-    fail: Share.annotate({ description: 'Chance for each task that ends meanwhile to fail.' }),
-  }).annotate({ description: 'Makes tasks fail with the reason deviceFailed.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes.'),
+      fail: Share.annotate({ description: 'Chance for each task that ends meanwhile to fail.' }),
+    }).annotate({ description: 'Makes tasks fail with the reason deviceFailed.' }),
   read: ({ nodes, fail }, reader) => {
     if (fail === 0) reader.report(['fail'], 'does nothing: the probability must be above 0%');
     return { who: reader.select(nodes, ['nodes']), compute: { fail } };
@@ -33,17 +34,26 @@ export const compute = defineFault({
   relieve: (_effect, node, nodes, fault) => nodes.faultCompute(node, fault, null),
   tell: ({ who }, words) => `fail tasks of ${words(who)}`,
   weaker: {
-    amounts: (effect) => [{
-      size: Math.ceil(effect.compute.fail * 100), least: 1, put: (percent) => ({ ...effect, compute: { fail: percent / 100 } }),
-    }],
+    amounts: (effect) => [
+      {
+        size: Math.ceil(effect.compute.fail * 100),
+        least: 1,
+        put: (percent) => ({ ...effect, compute: { fail: percent / 100 } }),
+      },
+    ],
   },
-  drawn: [{
-    // Drawn only on request: adding it to the default kinds would change the faults of every existing seed.
-    name: 'compute', number: 12, byNameOnly: true, begins: 'by observation too',
-    draw: ({ name, who }, { draws, strength, version = 1 }) => {
-      const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));
-      const fail = version < 3 ? percent / 100 : Math.min(percent / 100, strength.fail);
-      return fail === 0 ? undefined : { who, compute: { fail } };
+  drawn: [
+    {
+      // Drawn only on request: adding it to the default kinds would change the faults of every existing seed.
+      name: 'compute',
+      number: 12,
+      byNameOnly: true,
+      begins: 'by observation too',
+      draw: ({ name, who }, { draws, strength, version = 1 }) => {
+        const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));
+        const fail = version < 3 ? percent / 100 : Math.min(percent / 100, strength.fail);
+        return fail === 0 ? undefined : { who, compute: { fail } };
+      },
     },
-  }],
+  ],
 });

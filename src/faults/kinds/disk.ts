@@ -20,16 +20,17 @@ const Flag = optional(Schema.Boolean);
 
 export const disk = defineFault({
   name: 'disk',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes.'),
-    tornWrites: described(Flag, 'A crash may damage the last unacknowledged save.'),
-    bitRot: described(optional(Share), 'Probability that a record is damaged at a restart.'),
-    full: described(Flag, 'Saves fail with diskFull.'),
-    lyingSync: described(Flag, 'A crash may lose acknowledged saves.'),
-    reorder: described(Flag, 'A crash keeps any subset of the unacknowledged saves instead of a prefix.'),
-    slowFactor: described(optional(Factor), 'Multiplies the time of each save.'),
-    stall: described(Flag, 'Saves wait until the fault ends.'),
-  }).annotate({ description: 'Makes disks slow, full or unreliable.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes.'),
+      tornWrites: described(Flag, 'A crash may damage the last unacknowledged save.'),
+      bitRot: described(optional(Share), 'Probability that a record is damaged at a restart.'),
+      full: described(Flag, 'Saves fail with diskFull.'),
+      lyingSync: described(Flag, 'A crash may lose acknowledged saves.'),
+      reorder: described(Flag, 'A crash keeps any subset of the unacknowledged saves instead of a prefix.'),
+      slowFactor: described(optional(Factor), 'Multiplies the time of each save.'),
+      stall: described(Flag, 'Saves wait until the fault ends.'),
+    }).annotate({ description: 'Makes disks slow, full or unreliable.' }),
   read: ({ nodes, ...harm }, reader) => {
     if (Object.keys(harm).length === 0) reader.report([], 'does nothing: expected tornWrites, bitRot, full, …');
     return { who: reader.select(nodes, ['nodes']), disk: harm };
@@ -47,22 +48,37 @@ export const disk = defineFault({
     amounts: (effect) => {
       const { slowFactor } = effect.disk;
       if (slowFactor === undefined) return [];
-      return [{ size: Math.ceil(slowFactor), least: 2, put: (size) => ({ ...effect, disk: { ...effect.disk, slowFactor: size } }) }];
+      return [
+        {
+          size: Math.ceil(slowFactor),
+          least: 2,
+          put: (size) => ({ ...effect, disk: { ...effect.disk, slowFactor: size } }),
+        },
+      ];
     },
   },
   drawn: [
     {
-      name: 'disk', number: 8, begins: 'by observation too',
+      name: 'disk',
+      number: 8,
+      begins: 'by observation too',
       draw: (strike, field) => ({ who: strike.who, disk: drawnTrouble(strike, field) }),
     },
     // Disks that a crash may damage for as long as chaos lasts.
     {
-      name: 'tornWrites', number: 9, begins: 'with chaos', matches: (effect) => effect.disk.tornWrites === true,
+      name: 'tornWrites',
+      number: 9,
+      begins: 'with chaos',
+      matches: (effect) => effect.disk.tornWrites === true,
       draw: ({ who }) => ({ who, disk: { tornWrites: true } }),
     },
     {
       // Few protocols survive a lying disk. Its acknowledged records may be lost at any later time, too.
-      name: 'lyingSync', number: 10, byNameOnly: true, begins: 'with chaos', sameNodes: true,
+      name: 'lyingSync',
+      number: 10,
+      byNameOnly: true,
+      begins: 'with chaos',
+      sameNodes: true,
       matches: (effect) => effect.disk.lyingSync === true,
       draw: ({ who }) => ({ who, disk: { lyingSync: true } }),
     },
@@ -77,6 +93,7 @@ export const disk = defineFault({
 function drawnTrouble({ name, atRecord }: DrawnStrike, { draws, strength }: ChaosField): DiskFault {
   const ways = atRecord ? (['full', 'stall'] as const) : (['full', 'stall', 'slow'] as const);
   const way = draws.pick(`${name} way`, ways);
-  if (way === 'slow') return { slowFactor: draws.between(`${name} factor`, Math.min(2, strength.slowDisk), strength.slowDisk) };
+  if (way === 'slow')
+    return { slowFactor: draws.between(`${name} factor`, Math.min(2, strength.slowDisk), strength.slowDisk) };
   return way === 'full' ? { full: true } : { stall: true };
 }

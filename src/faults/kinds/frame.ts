@@ -4,14 +4,13 @@ import { readFrameIdentity } from '../../host/frames.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
-import { defineFault } from '../define.ts';
-import type { FaultReader } from '../define.ts';
+import { defineFault, type FaultReader } from '../define.ts';
 import type { NamedFrameVerdict } from '../faults.ts';
 
 /**
- * One named frame (see frameIdentityText), which no rule and no chance strikes any more: `pass` brings it over once and unaltered. A
- * partition still stops it, and so do frames held before it. One that is never sent is not a fault of the scenario: shrinking
- * leaves such names behind.
+ * One named frame (see frameIdentityText), which no rule and no chance strikes any more: `pass` brings it over once and
+ * unaltered. A partition still stops it, and so do frames held before it. One that is never sent is not a fault of the
+ * scenario: shrinking leaves such names behind.
  */
 export interface FrameEffect {
   readonly kind: 'frame';
@@ -23,21 +22,28 @@ export interface FrameEffect {
 
 export const frame = defineFault({
   name: 'frame',
-  schema: () => Schema.Struct({
-    identity: described(
-      Schema.String,
-      'As in `worker-03#0>aggregator-00 UpdateSubmitted round=5 /0`: sender#incarnation>receiver, kind, key, occurrence.',
-    ),
-    verdict: described(Schema.Literals(['pass', 'drop', 'delay', 'break', 'tamper', 'corrupt', 'duplicate']), 'What happens to the frame.'),
-    delay: described(Schema.optionalKey(DurationUs), 'Additional latency, if the frame arrives.'),
-  }).annotate({ description: 'Decides what happens to a single frame.' }),
+  schema: () =>
+    Schema.Struct({
+      identity: described(
+        Schema.String,
+        'As in `worker-03#0>aggregator-00 UpdateSubmitted round=5 /0`: sender#incarnation>receiver, kind, key, occurrence.',
+      ),
+      verdict: described(
+        Schema.Literals(['pass', 'drop', 'delay', 'break', 'tamper', 'corrupt', 'duplicate']),
+        'What happens to the frame.',
+      ),
+      delay: described(Schema.optionalKey(DurationUs), 'Additional latency, if the frame arrives.'),
+    }).annotate({ description: 'Decides what happens to a single frame.' }),
   read: ({ identity, verdict, delay }, reader) => {
     checkSpan(delay, networkSpanUsMax, ['delay'], reader.report);
     checkVerdict(verdict, delay, reader.transportOfFrame(identity, ['identity']), reader);
     return { frame: identity, verdict, ...(delay === undefined ? {} : { delayUs: delay }) };
   },
-  write: ({ frame: identity, verdict, delayUs }: FrameEffect) =>
-    ({ identity, verdict, ...(delayUs === undefined ? {} : { delay: delayUs }) }),
+  write: ({ frame: identity, verdict, delayUs }: FrameEffect) => ({
+    identity,
+    verdict,
+    ...(delayUs === undefined ? {} : { delay: delayUs }),
+  }),
   concerns: [],
   names: (effect) => {
     const identity = readFrameIdentity(effect.frame);
@@ -45,13 +51,19 @@ export const frame = defineFault({
   },
   lasts: 'none',
   fromStart: true,
-  frames: ({ frame: identity, verdict, delayUs = 0 }) =>
-    ({ on: 'frame', frame: identity, verdict: verdict === 'delay' ? { kind: verdict, delayUs } : { kind: verdict }, delayUs }),
+  frames: ({ frame: identity, verdict, delayUs = 0 }) => ({
+    on: 'frame',
+    frame: identity,
+    verdict: verdict === 'delay' ? { kind: verdict, delayUs } : { kind: verdict },
+    delayUs,
+  }),
   tell: (effect) => `${effect.verdict} the frame ${effect.frame}`,
   nameFor: frameFaultName,
   weaker: {
     amounts: (effect) =>
-      (effect.delayUs === undefined ? [] : [{ size: effect.delayUs, least: 1_000, put: (delayUs) => ({ ...effect, delayUs }) }]),
+      effect.delayUs === undefined
+        ? []
+        : [{ size: effect.delayUs, least: 1_000, put: (delayUs) => ({ ...effect, delayUs }) }],
   },
 });
 
@@ -66,7 +78,8 @@ function checkVerdict(
   if (verdict === 'delay' ? delay === undefined : delay !== undefined && !arrives) {
     report([], 'delay: 200ms goes with verdict: delay, and beside tamper, corrupt and duplicate');
   }
-  const only = verdict === 'break' ? 'stream' : verdict === 'corrupt' || verdict === 'duplicate' ? 'datagram' : transport;
+  const only =
+    verdict === 'break' ? 'stream' : verdict === 'corrupt' || verdict === 'duplicate' ? 'datagram' : transport;
   if (transport !== undefined && transport !== only) {
     const travels = transport === 'stream' ? 'on a stream' : 'as a datagram';
     report(['verdict'], `${verdict} cannot happen to a frame that travels ${travels}`);
@@ -74,7 +87,13 @@ function checkVerdict(
 }
 
 const verdictWords: Readonly<Record<NamedFrameVerdict, string>> = {
-  pass: 'saved', drop: 'lost', delay: 'late', break: 'breaking', tamper: 'tampered', corrupt: 'corrupted', duplicate: 'doubled',
+  pass: 'saved',
+  drop: 'lost',
+  delay: 'late',
+  break: 'breaking',
+  tamper: 'tampered',
+  corrupt: 'corrupted',
+  duplicate: 'doubled',
 };
 
 /** `late-update-submitted`, from what happens to the frame and what it carries. */

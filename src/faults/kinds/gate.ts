@@ -16,22 +16,30 @@ export interface GateEffect {
 
 export const gate = defineFault({
   name: 'gate',
-  schema: ({ who }) => Schema.Struct({
-    from: described(who, 'The senders.'),
-    to: described(who, 'The receivers.'),
-  }).annotate({ description: 'Holds application frames one way, and drops datagrams; the link stays up.' }),
-  read: ({ from, to }, reader) => ({ from: reader.select(from, ['from'], 'from'), to: reader.select(to, ['to'], 'to') }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      from: described(who, 'The senders.'),
+      to: described(who, 'The receivers.'),
+    }).annotate({ description: 'Holds application frames one way, and drops datagrams; the link stays up.' }),
+  read: ({ from, to }, reader) => ({
+    from: reader.select(from, ['from'], 'from'),
+    to: reader.select(to, ['to'], 'to'),
+  }),
   write: ({ from, to }: GateEffect) => ({ from: selectorWordsOf(from), to: selectorWordsOf(to) }),
   concerns: ['from', 'to'],
   lasts: 'open',
   frames: ({ from, to }) => ({ on: 'link', from, to, link: { hold: true } }),
   tell: ({ from, to }, words) => `gate from ${words(from)} to ${words(to)}`,
-  drawn: [{
-    name: 'gate', number: 6, begins: 'by observation too',
-    draw: ({ name, who }, field) => {
-      const others: Selection = { kind: 'nodes', nodes: farSideOf({ name, who }, field) };
-      const [from, to] = field.draws.chance(`${name} outward`, 0.5) ? [who, others] : [others, who];
-      return others.nodes.length === 0 ? undefined : { from, to };
+  drawn: [
+    {
+      name: 'gate',
+      number: 6,
+      begins: 'by observation too',
+      draw: ({ name, who }, field) => {
+        const others: Selection = { kind: 'nodes', nodes: farSideOf({ name, who }, field) };
+        const [from, to] = field.draws.chance(`${name} outward`, 0.5) ? [who, others] : [others, who];
+        return others.nodes.length === 0 ? undefined : { from, to };
+      },
     },
-  }],
+  ],
 });

@@ -4,8 +4,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { BitsPerSecond, DurationUs, Share, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
-import { defineFault, partsOf } from '../define.ts';
-import type { FaultReader, FieldsOf } from '../define.ts';
+import { defineFault, partsOf, type FaultReader, type FieldsOf } from '../define.ts';
 import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';
 import type { LinkFault, Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
@@ -24,20 +23,24 @@ const optional = Schema.optionalKey;
 
 export const link = defineFault({
   name: 'link',
-  schema: ({ who }) => Schema.Struct({
-    from: described(who, 'The senders.'),
-    to: described(who, 'The receivers.'),
-    messages: described(optional(Schema.Array(Schema.String)), 'The affected kinds of messages; all by default.'),
-    loss: described(optional(Share), 'Probability of loss; the highest of the network and its faults applies.'),
-    delay: described(optional(DurationUs), 'Additional one-way latency.'),
-    hold: described(optional(Schema.Boolean), 'Frames wait until the fault ends, and datagrams are dropped; the connection stays up.'),
-    break: described(optional(Share), 'Probability that a frame breaks its connection.'),
-    tamper: described(optional(Share), 'Probability that a frame is altered above the secure channel.'),
-    duplicate: described(optional(Share), 'Probability that a datagram arrives twice.'),
-    corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
-    reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
-    bandwidth: described(optional(BitsPerSecond), 'Lowers the bandwidth to this rate.'),
-  }).annotate({ description: 'Degrades the links from some nodes to others.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      from: described(who, 'The senders.'),
+      to: described(who, 'The receivers.'),
+      messages: described(optional(Schema.Array(Schema.String)), 'The affected kinds of messages; all by default.'),
+      loss: described(optional(Share), 'Probability of loss; the highest of the network and its faults applies.'),
+      delay: described(optional(DurationUs), 'Additional one-way latency.'),
+      hold: described(
+        optional(Schema.Boolean),
+        'Frames wait until the fault ends, and datagrams are dropped; the connection stays up.',
+      ),
+      break: described(optional(Share), 'Probability that a frame breaks its connection.'),
+      tamper: described(optional(Share), 'Probability that a frame is altered above the secure channel.'),
+      duplicate: described(optional(Share), 'Probability that a datagram arrives twice.'),
+      corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
+      reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
+      bandwidth: described(optional(BitsPerSecond), 'Lowers the bandwidth to this rate.'),
+    }).annotate({ description: 'Degrades the links from some nodes to others.' }),
   read: ({ from, to, messages, delay, bandwidth, ...chances }, reader) => {
     const harm: LinkFault = {
       ...chances,
@@ -58,7 +61,13 @@ export const link = defineFault({
   }),
   concerns: ['from', 'to'],
   lasts: 'open',
-  frames: ({ from, to, link: harm, messages }) => ({ on: 'link', from, to, link: harm, ...(messages === undefined ? {} : { messages }) }),
+  frames: ({ from, to, link: harm, messages }) => ({
+    on: 'link',
+    from,
+    to,
+    link: harm,
+    ...(messages === undefined ? {} : { messages }),
+  }),
   tell: ({ from, to }, words) => `link from ${words(from)} to ${words(to)}`,
   weaker: {
     plainer: (effect) => partsOf(effect.link).map((part) => ({ ...effect, link: part })),
@@ -68,7 +77,9 @@ export const link = defineFault({
       return [{ size: delayUs, least: 1_000, put: (us) => ({ ...effect, link: { ...effect.link, delayUs: us } }) }];
     },
     ofOneMessage: (effect, messages) =>
-      (effect.messages?.length === 1 ? [] : (effect.messages ?? messages).map((kind) => ({ ...effect, messages: [kind] }))),
+      effect.messages?.length === 1
+        ? []
+        : (effect.messages ?? messages).map((kind) => ({ ...effect, messages: [kind] })),
     withoutChance: (effect) => {
       const certain = Object.entries(effect.link).filter(([key]) => !chanceKeys.has(key));
       if (certain.length === Object.keys(effect.link).length) return undefined;
@@ -83,8 +94,14 @@ export const link = defineFault({
 });
 
 /** The keys that are probabilities. */
-const chanceKeys: ReadonlySet<string> =
-  new Set(['loss', 'break', 'tamper', 'duplicate', 'corrupt', 'reorder'] as const satisfies readonly (keyof LinkFault)[]);
+const chanceKeys: ReadonlySet<string> = new Set([
+  'loss',
+  'break',
+  'tamper',
+  'duplicate',
+  'corrupt',
+  'reorder',
+] as const satisfies readonly (keyof LinkFault)[]);
 
 /** Reports settings that have no effect, or that the transport of these messages does not allow. */
 function checkHarm(harm: LinkFault, messages: readonly string[] | undefined, reader: FaultReader): void {
@@ -122,9 +139,11 @@ function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffec
   const { draws, strength, transports, version = 1 } = field;
   const [from, to] = drawnEnds(name, field);
   if (from === undefined || to === undefined) return undefined;
-  const share = (what: string, greatest: number): number => Math.floor(draws.uniform(`${name} ${what}`) * greatest * 1_000) / 1_000;
+  const share = (what: string, greatest: number): number =>
+    Math.floor(draws.uniform(`${name} ${what}`) * greatest * 1_000) / 1_000;
   const loss = share('loss', strength.loss);
-  const breaking = transports.has('stream') && draws.chance(`${name} breaks`, breakingChance) ? share('break', strength.break) : 0;
+  const breaking =
+    transports.has('stream') && draws.chance(`${name} breaks`, breakingChance) ? share('break', strength.break) : 0;
   const datagrams = transports.has('datagram') ? ['duplicate', 'reorder', ...(version < 3 ? ['corrupt'] : [])] : [];
   const harm: LinkFault = {
     delayUs: draws.between(`${name} delay`, 0, strength.delay),

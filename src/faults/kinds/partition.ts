@@ -2,13 +2,10 @@
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { defineFault } from '../define.ts';
-import type { FaultReader } from '../define.ts';
-import { farSideOf } from '../drawn-kind.ts';
-import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';
+import { defineFault, type FaultReader } from '../define.ts';
+import { farSideOf, type ChaosField, type DrawnStrike } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
-import { selectorWordsOf } from '../selector-words.ts';
-import type { SelectorWords } from '../selector-words.ts';
+import { selectorWordsOf, type SelectorWords } from '../selector-words.ts';
 
 export interface PartitionEffect {
   readonly kind: 'partition';
@@ -42,7 +39,8 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
     const nodes = selection.kind === 'nodes' ? selection.nodes : [];
     const twice = nodes.find((node) => taken.has(node));
     if (twice !== undefined) reader.report([index], `${twice} is on two sides`);
-    if (side === 'rest' && nodes.length === 0) reader.report([index], 'matches nothing: the other sides hold every node');
+    if (side === 'rest' && nodes.length === 0)
+      reader.report([index], 'matches nothing: the other sides hold every node');
     for (const node of nodes) taken.add(node);
     sides[index] = selection;
   }
@@ -54,16 +52,26 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
 const companyChance = 0.2;
 
 /** A victim selected by name may be isolated together with nodes of roles that have no limit. */
-function drawnPartition({ name, who }: DrawnStrike, field: ChaosField): { readonly sides: readonly Selection[] } | undefined {
+function drawnPartition(
+  { name, who }: DrawnStrike,
+  field: ChaosField,
+): { readonly sides: readonly Selection[] } | undefined {
   const { draws, roles, struck } = field;
   if (who.kind === 'state') {
     // The last side that names a node is its side.
     return { sides: [{ kind: 'nodes', nodes: farSideOf({ name, who }, field) }, who] };
   }
   const free = new Set(roles.filter(({ atOnceMax }) => atOnceMax === Infinity).flatMap(({ nodes }) => nodes));
-  const company = new Set(struck.filter((node) => free.has(node) && draws.chance(`${name} with ${node}`, companyChance)));
+  const company = new Set(
+    struck.filter((node) => free.has(node) && draws.chance(`${name} with ${node}`, companyChance)),
+  );
   const side = struck.filter((node) => who.nodes.includes(node) || company.has(node));
   const others = farSideOf({ name, who: { kind: 'nodes', nodes: side } }, field);
   if (others.length === 0) return undefined;
-  return { sides: [{ kind: 'nodes', nodes: others }, { kind: 'nodes', nodes: side }] };
+  return {
+    sides: [
+      { kind: 'nodes', nodes: others },
+      { kind: 'nodes', nodes: side },
+    ],
+  };
 }

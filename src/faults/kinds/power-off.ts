@@ -1,8 +1,7 @@
 /** Nodes that lose their power: no peer is told, and a disk may lose what it had not written. */
 import { defineFault } from '../define.ts';
 import { selectorWordsOf } from '../selector-words.ts';
-import { withoutRestart } from './kill.ts';
-import type { StopEffect } from './kill.ts';
+import { withoutRestart, type StopEffect } from './kill.ts';
 
 export const powerOff = defineFault({
   name: 'powerOff',

@@ -14,9 +14,10 @@ const noNodes: Selection = { kind: 'nodes', nodes: [] };
 
 export const restart = defineFault({
   name: 'restart',
-  schema: ({ who }) => Schema.Union([DurationUs, who]).annotate({
-    description: 'With kill or powerOff, the time until the nodes start again; alone, the nodes that restart.',
-  }),
+  schema: ({ who }) =>
+    Schema.Union([DurationUs, who]).annotate({
+      description: 'With kill or powerOff, the time until the nodes start again; alone, the nodes that restart.',
+    }),
   read: (words, reader) => {
     if (typeof words !== 'number') return { who: reader.select(words) };
     reader.report([], 'alone, restart names the nodes; a duration needs kill or powerOff');

@@ -20,17 +20,21 @@ const optional = Schema.optionalKey;
 
 export const restore = defineFault({
   name: 'restore',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes.'),
-    down: described(optional(DurationUs), 'The time between the loss of the disk and the start from the backup.'),
-    how: described(
-      optional(Schema.Literals(['rewind', 'plainCopy'])),
-      '`rewind` is `orrery restore --rewind`. `plainCopy` copies the old files back without the rule of the role, which is unsafe.',
-    ),
-    recoversWithin: described(optional(DurationUs), 'The time after the start that properties of recovery allow.'),
-  }).annotate({ description: 'Backs nodes up. After `for` it kills them, empties their disks, and restores the backup.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes.'),
+      down: described(optional(DurationUs), 'The time between the loss of the disk and the start from the backup.'),
+      how: described(
+        optional(Schema.Literals(['rewind', 'plainCopy'])),
+        '`rewind` is `orrery restore --rewind`. `plainCopy` copies the old files back without the rule of the role, which is unsafe.',
+      ),
+      recoversWithin: described(optional(DurationUs), 'The time after the start that properties of recovery allow.'),
+    }).annotate({
+      description: 'Backs nodes up. After `for` it kills them, empties their disks, and restores the backup.',
+    }),
   read: ({ nodes, ...settings }, reader) => {
-    for (const key of ['down', 'recoversWithin'] as const) checkSpan(settings[key], limits.virtualTimeUsMax, [key], reader.report);
+    for (const key of ['down', 'recoversWithin'] as const)
+      checkSpan(settings[key], limits.virtualTimeUsMax, [key], reader.report);
     return { who: reader.select(nodes, ['nodes']), restore: settings };
   },
   write: (effect: RestoreEffect) => ({ nodes: selectorWordsOf(effect.who), ...effect.restore }),

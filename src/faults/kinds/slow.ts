@@ -16,10 +16,11 @@ export interface SlowEffect {
 
 export const slow = defineFault({
   name: 'slow',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes.'),
-    factor: described(Factor, 'Multiplies processing time.'),
-  }).annotate({ description: 'Slows processors down.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes.'),
+      factor: described(Factor, 'Multiplies processing time.'),
+    }).annotate({ description: 'Slows processors down.' }),
   read: ({ nodes, factor }, reader) => ({ who: reader.select(nodes, ['nodes']), factor }),
   write: ({ who, factor }: SlowEffect) => ({ nodes: selectorWordsOf(who), factor }),
   concerns: ['who'],
@@ -30,11 +31,17 @@ export const slow = defineFault({
   weaker: {
     amounts: (effect) => [{ size: Math.ceil(effect.factor), least: 2, put: (factor) => ({ ...effect, factor }) }],
   },
-  drawn: [{
-    name: 'slow', number: 4, begins: 'by time',
-    draw: ({ name, who }, { draws, strength }) =>
-      ({ who, factor: draws.between(`${name} factor`, Math.min(2, strength.slow), strength.slow) }),
-  }],
+  drawn: [
+    {
+      name: 'slow',
+      number: 4,
+      begins: 'by time',
+      draw: ({ name, who }, { draws, strength }) => ({
+        who,
+        factor: draws.between(`${name} factor`, Math.min(2, strength.slow), strength.slow),
+      }),
+    },
+  ],
   load: ({ factor }) => ({ slowFactor: factor }),
   liveRefusal: () => 'a live world does not slow processors down',
 });

@@ -1,9 +1,8 @@
 /**
- * A thief copies the memory and disk of a node, which runs on. It hears every frame of the run, and sends none. It is granted
- * what sessions carry, as a journal would show it, so that only end-to-end encryption protects a message.
+ * A thief copies the memory and disk of a node, which runs on. It hears every frame of the run, and sends none. It is
+ * granted what sessions carry, as a journal would show it, so that only end-to-end encryption protects a message.
  */
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { claimSecret } from '../../protocols/security.ts';
 import type { Attempt, Period } from '../../protocols/thief.ts';
 import type { Attacker, AttackerWorld } from '../attacker.ts';
@@ -18,7 +17,10 @@ export interface StealEffect {
 
 const promises: Partial<Record<Period, string>> = { earlier: 'erased before', healed: 'written a round trip after' };
 
-/** A promise becomes a claim of the author, for the property `secret`. The author cannot make it, not knowing of the theft. */
+/**
+ * A promise becomes a claim of the author, for the property `secret`. The author cannot make it, not knowing of the
+ * theft.
+ */
 function report(world: AttackerWorld, attempts: readonly Attempt[]): void {
   for (const { victim, from, toKey, what, period, read } of attempts) {
     world.observe(victim, 'world-thief-tried', { from, what, period, read });
@@ -33,21 +35,29 @@ function report(world: AttackerWorld, attempts: readonly Attempt[]): void {
 
 function thiefIn(world: AttackerWorld): Attacker {
   const { primitives } = world;
-  const thieves = [...new Set(world.nodes.flatMap((node) => world.roleOf(node).protocols.flatMap(({ thief }) => thief ?? [])))];
+  const thieves = [
+    ...new Set(world.nodes.flatMap((node) => world.roleOf(node).protocols.flatMap(({ thief }) => thief ?? []))),
+  ];
   let states = thieves.map((thief) => thief.start());
   return {
     observed(node, kind, data) {
       for (const [index, thief] of thieves.entries()) thief.observed(states[index], node, kind, data);
     },
     heard({ from, to, message, plain }) {
-      report(world, thieves.flatMap((thief, index) => thief.heard(states[index], primitives, from, to, plain?.message ?? message)));
+      report(
+        world,
+        thieves.flatMap((thief, index) => thief.heard(states[index], primitives, from, to, plain?.message ?? message)),
+      );
       return false;
     },
     strike(victim) {
       if (world.roleOf(victim).protocols.every(({ thief }) => thief === undefined)) return false;
       const entries = Object.fromEntries(world.entriesOf(victim).map(({ handle, value }) => [handle, value]));
       const loot = { victim, entries, values: world.valuesOf(victim) };
-      report(world, thieves.flatMap((thief, index) => thief.steal(states[index], primitives, loot)));
+      report(
+        world,
+        thieves.flatMap((thief, index) => thief.steal(states[index], primitives, loot)),
+      );
       return true;
     },
     save: () => encode(states as Value),
@@ -59,7 +69,8 @@ function thiefIn(world: AttackerWorld): Attacker {
 
 export const steal = defineFault({
   name: 'steal',
-  schema: ({ who }) => who.annotate({ description: 'Nodes whose memory and disk a thief copies, to try on every message of the run.' }),
+  schema: ({ who }) =>
+    who.annotate({ description: 'Nodes whose memory and disk a thief copies, to try on every message of the run.' }),
   read: (words, reader) => ({ who: reader.select(words) }),
   write: ({ who }: StealEffect) => selectorWordsOf(who),
   concerns: ['who'],

@@ -3,8 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
 import { described } from '../../protocols/quantities.ts';
 import { defineFault, partsOf } from '../define.ts';
-import { Celsius } from '../device-model.ts';
-import type { DeviceFault } from '../device-model.ts';
+import { Celsius, type DeviceFault } from '../device-model.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
 
@@ -17,12 +16,13 @@ export interface SurroundingsEffect {
 
 export const surroundings = defineFault({
   name: 'surroundings',
-  schema: ({ who }) => Schema.Struct({
-    nodes: described(who, 'The affected nodes, which have an entry under `devices`.'),
-    plugged: described(Schema.optionalKey(Schema.Boolean), 'Whether they have mains power.'),
-    metered: described(Schema.optionalKey(Schema.Boolean), 'Whether their link is metered.'),
-    ambient: described(Schema.optionalKey(Celsius), 'Degrees Celsius around them.'),
-  }).annotate({ description: 'Plugs devices in or unplugs them, heats them, or meters their link.' }),
+  schema: ({ who }) =>
+    Schema.Struct({
+      nodes: described(who, 'The affected nodes, which have an entry under `devices`.'),
+      plugged: described(Schema.optionalKey(Schema.Boolean), 'Whether they have mains power.'),
+      metered: described(Schema.optionalKey(Schema.Boolean), 'Whether their link is metered.'),
+      ambient: described(Schema.optionalKey(Celsius), 'Degrees Celsius around them.'),
+    }).annotate({ description: 'Plugs devices in or unplugs them, heats them, or meters their link.' }),
   read: ({ nodes, ...device }, reader) => {
     if (Object.keys(device).length === 0) reader.report([], 'does nothing: set plugged, metered or ambient');
     return { who: reader.select(nodes, ['nodes']), device };

@@ -3,18 +3,21 @@
  *
  * A chart is examined once, when it is compiled; parts that are not covered are found then.
  */
-import { StateMachine } from 'xstate';
-import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
+import { StateMachine, type AnyStateMachine, type AnyStateNode, type AnyTransitionDefinition } from 'xstate';
 import { limits } from '../../kernel/limits.ts';
-import { Configuration, isInnermost, madeBy } from './configuration.ts';
-import type { Candidate, ChartTables, Microstep } from './configuration.ts';
+import {
+  Configuration,
+  isInnermost,
+  madeBy,
+  type Candidate,
+  type ChartTables,
+  type Microstep,
+} from './configuration.ts';
 import { compileGuard, noGuard } from './guards.ts';
 import { NotCompiled } from './not-compiled.ts';
-import { compileAction } from './operations.ts';
-import type { Operation, Surroundings } from './operations.ts';
+import { compileAction, type Operation, type Surroundings } from './operations.ts';
 import { raisedIn } from './progress.ts';
-import { Rehearsal } from './rehearsal.ts';
-import type { Cue, Script } from './rehearsal.ts';
+import { Rehearsal, type Cue, type Script } from './rehearsal.ts';
 import type { Snapshot } from './stepper.ts';
 
 export class CompiledChart implements ChartTables {
@@ -30,7 +33,8 @@ export class CompiledChart implements ChartTables {
   /** Throws `NotCompiled` for a chart that is not covered. */
   constructor(surroundings: Surroundings) {
     this.machine = surroundings.machine;
-    if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype) throw new NotCompiled('its steps were altered by hand');
+    if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype)
+      throw new NotCompiled('its steps were altered by hand');
     this.#compile(this.machine.root, surroundings);
     this.#rehearsal = new Rehearsal(this.machine);
   }
@@ -66,7 +70,11 @@ export class CompiledChart implements ChartTables {
   }
 
   #played({ cues, taken, after }: Script): Microstep {
-    return { operations: cues.map(this.#operationOf), taken, next: after === undefined ? undefined : this.configurationOf(after) };
+    return {
+      operations: cues.map(this.#operationOf),
+      taken,
+      next: after === undefined ? undefined : this.configurationOf(after),
+    };
   }
 
   readonly #operationOf = (cue: Cue): Operation => {
@@ -75,9 +83,9 @@ export class CompiledChart implements ChartTables {
   };
 
   /**
-   * Configurations are told apart by all that their further steps depend on: the active states in the order in which regions
-   * answer an event, and the order in which innermost states are asked for transitions without one. Where the other
-   * states are in the list of a snapshot decides nothing, and would make ten configurations of one.
+   * Configurations are told apart by all that their further steps depend on: the active states in the order in which
+   * regions answer an event, and the order in which innermost states are asked for transitions without one. Where the
+   * other states are in the list of a snapshot decides nothing, and would make ten configurations of one.
    */
   #found(snapshot: Snapshot): Configuration {
     const asked = snapshot._nodes.filter((node: AnyStateNode) => isInnermost(node) && hasAlways(node));
@@ -110,8 +118,10 @@ export class CompiledChart implements ChartTables {
       if (!this.#operations.has(action)) this.#operations.set(action, compileAction(action, surroundings));
     }
     for (const transition of transitions) {
-      if ((transition.target?.length ?? 0) > 1) throw new NotCompiled(`its state "${node.id}" has a transition to several states at once`);
-      const { condition, composed, marks } = transition.guard === undefined ? noGuard : compileGuard(transition.guard, this.machine);
+      if ((transition.target?.length ?? 0) > 1)
+        throw new NotCompiled(`its state "${node.id}" has a transition to several states at once`);
+      const { condition, composed, marks } =
+        transition.guard === undefined ? noGuard : compileGuard(transition.guard, this.machine);
       this.#candidates.set(transition, { transition, condition, composed, marks });
     }
     for (const child of Object.values(node.states)) this.#compile(child as AnyStateNode, surroundings);

@@ -11,8 +11,7 @@ import { CompiledChart } from './compiled-chart.ts';
 import type { Candidate, Choice, Configuration, Microstep, Respondents } from './configuration.ts';
 import { holds } from './guards.ts';
 import type { Surroundings } from './operations.ts';
-import { firstProgress, snapshotOf } from './progress.ts';
-import type { Progress } from './progress.ts';
+import { firstProgress, snapshotOf, type Progress } from './progress.ts';
 import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
 
 export class CompiledStepper implements Stepper {
@@ -45,7 +44,11 @@ export class CompiledStepper implements Stepper {
 
   /** A step without snapshots. `type` is the event's, and `changed` of the result is about the whole step. */
   advance(from: Configuration, context: object, event: StampedEvent, type: string): Progress {
-    const progress = firstProgress(from.isKnownTo(this.#chart) ? from : this.configurationOf(from.states), context, event);
+    const progress = firstProgress(
+      from.isKnownTo(this.#chart) ? from : this.configurationOf(from.states),
+      context,
+      event,
+    );
     const changed = this.#answer(progress, type);
     const mayGoOn = progress.raised !== undefined || progress.configuration.eventless.length > 0;
     progress.changed = (mayGoOn && this.#settle(progress)) || changed;
@@ -140,7 +143,8 @@ function eventlessOf(progress: Progress): Choice {
 
 /** In the words of xstate 5.33.3, so that a crash reads the same under both steppers. */
 function guardFailed({ guard, source }: AnyTransitionDefinition, type: string, error: unknown): Error {
-  const name = typeof guard === 'string' ? guard : typeof guard === 'object' ? (guard as { type: string }).type : undefined;
+  const name =
+    typeof guard === 'string' ? guard : typeof guard === 'object' ? (guard as { type: string }).type : undefined;
   const named = name === undefined ? '' : `'${name}' `;
   const words = `Unable to evaluate guard ${named}in transition for event '${type}' in state node '${source.id}'`;
   return new Error(`${words}:\n${(error as Error).message}`);

@@ -64,12 +64,15 @@ export const isInnermost = ({ type }: AnyStateNode): boolean => type === 'atomic
 const backLink = Symbol('configuration');
 
 /** The configuration that made a snapshot; undefined for one that xstate made. */
-export const madeBy = ({ _nodes }: Snapshot): Configuration | undefined => (_nodes as { [backLink]?: Configuration })[backLink];
+export const madeBy = ({ _nodes }: Snapshot): Configuration | undefined =>
+  (_nodes as { [backLink]?: Configuration })[backLink];
 
 export class Configuration {
   /** The active states as a snapshot, whose context means nothing. */
   readonly states: Snapshot;
-  /** For each innermost state the transitions without an event, from the inside out; states that have none are left out. */
+  /**
+   * For each innermost state the transitions without an event, from the inside out; states that have none are left out.
+   */
   readonly eventless: readonly (readonly Candidate[])[];
   readonly isActive: boolean;
   readonly #tables: ChartTables;
@@ -86,7 +89,10 @@ export class Configuration {
     this.#tables = tables;
     const always = (node: AnyStateNode | undefined): readonly Candidate[] =>
       node === undefined ? [] : [...tables.alwaysOf(node), ...always(node.parent)];
-    this.eventless = states._nodes.filter(isInnermost).map(always).filter(({ length }) => length > 0);
+    this.eventless = states._nodes
+      .filter(isInnermost)
+      .map(always)
+      .filter(({ length }) => length > 0);
   }
 
   /** Whether it is one of those that a chart remembers. */
@@ -115,7 +121,8 @@ export class Configuration {
   }
 
   #respondentsIn(node: AnyStateNode, value: StateValue, type: string): Respondents {
-    const active: readonly (readonly [string, StateValue])[] = typeof value === 'string' ? [[value, {}]] : Object.entries(value as object);
+    const active: readonly (readonly [string, StateValue])[] =
+      typeof value === 'string' ? [[value, {}]] : Object.entries(value as object);
     const inside = active
       .map(([key, within]) => this.#respondentsIn(node.states[key] as AnyStateNode, within, type))
       .filter((one) => one.inside.length > 0 || one.candidates.length > 0);
@@ -129,8 +136,37 @@ export class Configuration {
 
 /** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
 function withContext(states: Snapshot, context: object): Snapshot {
-  const { status, output, error, machine, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON } = states;
+  const {
+    status,
+    output,
+    error,
+    machine,
+    _nodes,
+    value,
+    tags,
+    children,
+    historyValue,
+    matches,
+    hasTag,
+    can,
+    getMeta,
+    toJSON,
+  } = states;
   return {
-    status, output, error, machine, context, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON,
+    status,
+    output,
+    error,
+    machine,
+    context,
+    _nodes,
+    value,
+    tags,
+    children,
+    historyValue,
+    matches,
+    hasTag,
+    can,
+    getMeta,
+    toJSON,
   } as Snapshot;
 }

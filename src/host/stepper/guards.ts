@@ -3,8 +3,7 @@ import type { AnyStateMachine } from 'xstate';
 import type { GuardMarks } from '../../actors/chart/watched.ts';
 import { checkedAnswer } from '../../kernel/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
-import { snapshotOf } from './progress.ts';
-import type { Given, Progress } from './progress.ts';
+import { snapshotOf, type Given, type Progress } from './progress.ts';
 
 /** Most guards are plain conditions, which the stepper calls itself; `composed` stands for any other. */
 export interface Guard {
@@ -29,14 +28,18 @@ export function compileGuard(guard: unknown, machine: AnyStateMachine): Guard {
   const resolved = (machine.implementations.guards as Readonly<Record<string, unknown>>)[type];
   if (resolved === undefined) throw new NotCompiled(`its guard "${type}" is not implemented`);
   // A name may stand for another name, which then has parameters of its own.
-  return typeof resolved === 'function' ? ofFunction(resolved as ResolvedGuard, params) : compileGuard(resolved, machine);
+  return typeof resolved === 'function'
+    ? ofFunction(resolved as ResolvedGuard, params)
+    : compileGuard(resolved, machine);
 }
 
 function ofFunction(guard: ResolvedGuard, parameters: unknown): Guard {
   const { check, marks } = guard;
   if (check !== undefined) return composedOf((progress) => check(snapshotOf(progress), progress.given, guard));
   if (parameters === undefined) return { condition: marks?.condition ?? guard, composed: undefined, marks };
-  return composedOf(({ given }) => guard(given, typeof parameters === 'function' ? (parameters as ResolvedGuard)(given) : parameters));
+  return composedOf(({ given }) =>
+    guard(given, typeof parameters === 'function' ? (parameters as ResolvedGuard)(given) : parameters),
+  );
 }
 
 const composedOf = (composed: Guard['composed']): Guard => ({ condition: undefined, composed, marks: undefined });

@@ -6,16 +6,14 @@
  * to the reference stepper, which says so when the chart comes to it.
  */
 import type { AnyStateMachine } from 'xstate';
-import { actType, checkEffects } from '../../actors/define.ts';
-import type { ActFunction } from '../../actors/define.ts';
+import { actType, checkEffects, type ActFunction } from '../../actors/define.ts';
 import { Merger } from '../../kernel/merging.ts';
 import { interned } from '../../kernel/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
 import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
-import { changeContext, raisedIn, snapshotOf } from './progress.ts';
-import type { Progress } from './progress.ts';
+import { changeContext, raisedIn, snapshotOf, type Progress } from './progress.ts';
 import type { ActorScope } from './reference.ts';
 import type { RaisedEvent } from './rehearsal.ts';
 import type { Snapshot } from './stepper.ts';
@@ -57,7 +55,9 @@ export function compileAction(action: unknown, { machine, output, scope }: Surro
     const { context, event } = progress.given;
     const before = speaking.has(type) ? progress.configuration.states : snapshotOf(progress);
     const given = { context, event, self, system };
-    const [after, params] = resolved.resolve(scope, before, given, undefined, resolved, { internalQueue: raisedIn(progress) });
+    const [after, params] = resolved.resolve(scope, before, given, undefined, resolved, {
+      internalQueue: raisedIn(progress),
+    });
     if (after !== before) changeContext(progress, (after as { context: object }).context);
     if (resolved.execute !== undefined) output.carry(params === undefined ? { type } : { type, params });
   };
@@ -66,7 +66,8 @@ export function compileAction(action: unknown, { machine, output, scope }: Surro
 function resolvedAction(action: unknown, machine: AnyStateMachine): BuiltInAction {
   if (typeof action === 'object' && 'params' in action!) throw new NotCompiled('it gives parameters to an action');
   const name = typeof action === 'string' ? action : (action as { readonly type?: string }).type;
-  const resolved = typeof action === 'function' ? action : (machine.implementations.actions as Record<string, unknown>)[name!];
+  const resolved =
+    typeof action === 'function' ? action : (machine.implementations.actions as Record<string, unknown>)[name!];
   if (typeof resolved !== 'function' || !('resolve' in resolved)) {
     throw new NotCompiled(`it uses the action "${name ?? 'a function'}", which was not made by act()`);
   }
@@ -85,13 +86,21 @@ interface TimerAction {
 type Delay = number | ((given: { context: object; event: object }, parameters: undefined) => unknown);
 
 /** Those that a chart's `after` brings with it, without a resolution at each step; undefined for all other actions. */
-function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: AnyStateMachine, output: StepOutput): Operation | undefined {
+function timerAction(
+  { type, sendId, id, event, delay }: TimerAction,
+  machine: AnyStateMachine,
+  output: StepOutput,
+): Operation | undefined {
   if (type === 'xstate.cancel' && typeof sendId === 'string') {
     const command = { type: 'cancel', id: interned(sendId) } as const;
     return () => output.give(command);
   }
-  if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined) return undefined;
-  const named = typeof delay === 'string' ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay] : (delay as Delay);
+  if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined)
+    return undefined;
+  const named =
+    typeof delay === 'string'
+      ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay]
+      : (delay as Delay);
   if (typeof named !== 'number' && typeof named !== 'function') return undefined;
   const [timer, eventType] = [interned(id), interned((event as RaisedEvent).type)];
   return (progress) => {
@@ -99,7 +108,9 @@ function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: A
     // A non-numeric delay means no delay: the event is raised at once, as in xstate.
     if (typeof delayMs !== 'number') {
       const what = `the delay "${String(delay)}"`;
-      warnOnce(`${what} returned ${valueWords(checkedAnswer(what, delayMs))}, so it fires at once: return milliseconds`);
+      warnOnce(
+        `${what} returned ${valueWords(checkedAnswer(what, delayMs))}, so it fires at once: return milliseconds`,
+      );
       return void raisedIn(progress).push(event as RaisedEvent);
     }
     output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });

@@ -6,8 +6,7 @@
  * timer, cancel cancels it. An undelayed raise has already happened inside the step.
  */
 import type { ChartWatch } from '../../actors/chart/watched.ts';
-import { actType } from '../../actors/define.ts';
-import type { IssuedCommand } from '../../actors/define.ts';
+import { actType, type IssuedCommand } from '../../actors/define.ts';
 import { assert, InvariantViolation } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { fromMs } from '../../kernel/time.ts';
@@ -68,7 +67,8 @@ export class StepOutput {
     if (list.length === 0) return;
     if (this.#commands === noCommands) this.#commands = list;
     else for (let index = 0; index < list.length; index += 1) this.give(list[index]!);
-    if (this.#watch !== undefined) for (const command of list) if (command.type === 'save') this.#watch.saved(command.key);
+    if (this.#watch !== undefined)
+      for (const command of list) if (command.type === 'save') this.#watch.saved(command.key);
     this.#checkCount();
   }
 

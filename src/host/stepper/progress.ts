@@ -19,8 +19,12 @@ export interface Progress {
   changed: boolean;
 }
 
-export const firstProgress = (configuration: Configuration, context: object, event: RaisedEvent): Progress =>
-  ({ configuration, given: { context, event }, raised: undefined, changed: false });
+export const firstProgress = (configuration: Configuration, context: object, event: RaisedEvent): Progress => ({
+  configuration,
+  given: { context, event },
+  raised: undefined,
+  changed: false,
+});
 
 export function changeContext(progress: Progress, context: object): void {
   progress.given = { context, event: progress.given.event };

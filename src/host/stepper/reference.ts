@@ -20,7 +20,9 @@ const actorReference = {
   _parent: undefined,
   /** xstate asks an actor for its system only to start a child in it. */
   get system(): never {
-    throw new InvariantViolation('a chart started another actor by invoke or spawn, which no host carries out; use compute()');
+    throw new InvariantViolation(
+      'a chart started another actor by invoke or spawn, which no host carries out; use compute()',
+    );
   },
 };
 
@@ -36,7 +38,9 @@ export function scopeOf(output: Pick<StepOutput, 'carry' | 'took'>): ActorScope 
     stopChild: () => {},
     actionExecutor: (action: ResolvedAction) => output.carry(action),
     // xstate 5.33.3 tells its inspector after each microstep which transitions it took.
-    system: { _sendInspectionEvent: ({ _transitions }: { _transitions: readonly object[] }) => output.took(_transitions) },
+    system: {
+      _sendInspectionEvent: ({ _transitions }: { _transitions: readonly object[] }) => output.took(_transitions),
+    },
   } as unknown as ActorScope;
 }
 

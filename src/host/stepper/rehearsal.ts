@@ -7,8 +7,7 @@
  * the microstep once in xstate's interpreter, and the notes are the script for every further time.
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
-import { scopeOf } from './reference.ts';
-import type { ActorScope } from './reference.ts';
+import { scopeOf, type ActorScope } from './reference.ts';
 import type { Snapshot } from './stepper.ts';
 
 /** An action of the chart, as its author wrote it, or an event that xstate raises when a state is done. */
@@ -52,7 +51,8 @@ export class Rehearsal {
     this.#copy.config = { ...this.#copy.config, context: {} };
     this.#copy.getTransitionData = (_snapshot, event) => this.#choose(event as RaisedEvent);
     this.#pair(machine.root, this.#copy.root);
-    for (const [node, counterpart] of this.#counterparts) if (node.machine === machine) this.#annotate(node, counterpart);
+    for (const [node, counterpart] of this.#counterparts)
+      if (node.machine === machine) this.#annotate(node, counterpart);
   }
 
   /** The first microstep: from nothing into the initial states. */
@@ -69,13 +69,19 @@ export class Rehearsal {
     this.#chosen = transitions.map((transition) => this.#copies.get(transition)!);
     const before = this.#translated(snapshot, this.#copy);
     const after = this.#copy.transition(before, { type: 'rehearsed' }, this.#scope) as Snapshot;
-    return { cues: this.#cues, taken: this.#taken, after: after === before ? undefined : this.#translated(after, this.#machine) };
+    return {
+      cues: this.#cues,
+      taken: this.#taken,
+      after: after === before ? undefined : this.#translated(after, this.#machine),
+    };
   }
 
   /** Transitions of one state for an event, in the order in which their guards are asked. */
   candidates(node: AnyStateNode, type: string): readonly AnyTransitionDefinition[] {
     this.#candidates = [];
-    const copy = this.#counterparts.get(node)! as AnyStateNode & { next(snapshot: object, event: RaisedEvent): unknown };
+    const copy = this.#counterparts.get(node)! as AnyStateNode & {
+      next(snapshot: object, event: RaisedEvent): unknown;
+    };
     copy.next({ machine: this.#copy }, { type });
     return this.#candidates;
   }
@@ -90,15 +96,22 @@ export class Rehearsal {
 
   #pair(node: AnyStateNode, copy: AnyStateNode): void {
     this.#counterparts.set(node, copy).set(copy, node);
-    for (const [key, child] of Object.entries(node.states)) this.#pair(child as AnyStateNode, copy.states[key] as AnyStateNode);
+    for (const [key, child] of Object.entries(node.states))
+      this.#pair(child as AnyStateNode, copy.states[key] as AnyStateNode);
   }
 
-  /** Gives a state of the copy what its counterpart has, as notes; transitions without an event wait until they are chosen. */
+  /**
+   * Gives a state of the copy what its counterpart has, as notes; transitions without an event wait until they are
+   * chosen.
+   */
   #annotate(node: AnyStateNode, copy: AnyStateNode): void {
     copy.entry = node.entry.map(this.#noting);
     copy.exit = node.exit.map(this.#noting);
-    if (node.type === 'compound') (copy.initial as { actions: unknown }).actions = node.initial.actions.map(this.#noting);
-    copy.transitions = new Map([...node.transitions].map(([type, transitions]) => [type, transitions.map(this.#copied)]));
+    if (node.type === 'compound')
+      (copy.initial as { actions: unknown }).actions = node.initial.actions.map(this.#noting);
+    copy.transitions = new Map(
+      [...node.transitions].map(([type, transitions]) => [type, transitions.map(this.#copied)]),
+    );
     for (const transition of node.always ?? []) this.#copied(transition);
     delete copy.always;
   }
@@ -120,7 +133,14 @@ export class Rehearsal {
 
   /** An action in the form of xstate's built-in ones that changes nothing and calls `take` when its turn comes. */
   #note(take: () => void): never {
-    const resolve = (_scope: unknown, snapshot: Snapshot, _given: unknown, _parameters: unknown, _action: unknown, extra: Extra) => {
+    const resolve = (
+      _scope: unknown,
+      snapshot: Snapshot,
+      _given: unknown,
+      _parameters: unknown,
+      _action: unknown,
+      extra: Extra,
+    ) => {
       for (const raised of extra.internalQueue.slice(this.#raisedNoted)) this.#noteRaised(raised);
       take();
       return [snapshot, undefined, undefined];
@@ -133,7 +153,9 @@ export class Rehearsal {
     this.#cues.push({ raised });
   }
 
-  /** Answers xstate's question for the transitions of an event: ours at first, none for what the microstep has raised. */
+  /**
+   * Answers xstate's question for the transitions of an event: ours at first, none for what the microstep has raised.
+   */
   #choose(event: RaisedEvent): AnyTransitionDefinition[] {
     const chosen = this.#chosen;
     this.#chosen = undefined;

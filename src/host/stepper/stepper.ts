@@ -11,7 +11,10 @@ import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 
 export type Snapshot = AnyMachineSnapshot;
 
-/** What a step asks for, in order: what a chart may, or an adversary. The host turns `arm` into a command with a generation. */
+/**
+ * What a step asks for, in order: what a chart may, or an adversary. The host turns `arm` into a command with a
+ * generation.
+ */
 export type StepCommand = AdversaryCommand;
 
 /** An event as it reaches a chart. */

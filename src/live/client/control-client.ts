@@ -1,27 +1,51 @@
-/** The client of the requests that every live node answers, and of the operations that it is given. It knows no system. */
+/**
+ * The client of the requests that every live node answers, and of the operations that it is given. It knows no system.
+ */
 import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition, OperationDefinitions } from '../../actors/define.ts';
-import { refusalStatuses } from '../../kernel/admission.ts';
-import type { RefusalCode } from '../../kernel/admission.ts';
+import { refusalStatuses, type RefusalCode } from '../../kernel/admission.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { healthSchema, operationsPath, peersSchema, problemSchema, statusSchema } from '../node/control/answers.ts';
-import type { Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 import { jsonToValue, valueToJson } from '../../platform/json-value.ts';
 import {
-  Backpressure, BadAnswer, Declined, NoAnswer, QuotaExceeded, RateLimited, Refused, TryLater, Unauthorized, Unwell,
+  healthSchema,
+  operationsPath,
+  peersSchema,
+  problemSchema,
+  statusSchema,
+  type Health,
+  type NodePeers,
+  type NodeStatus,
+} from '../node/control/answers.ts';
+import {
+  Backpressure,
+  BadAnswer,
+  Declined,
+  NoAnswer,
+  QuotaExceeded,
+  RateLimited,
+  Refused,
+  TryLater,
+  Unauthorized,
+  Unwell,
 } from './errors.ts';
 
 export interface ClientOptions {
   readonly token?: string | undefined;
   /** The limit of one attempt. The default, 12 s, is longer than a node waits for its actor. */
   readonly timeoutMs?: number;
-  /** How long one call may wait in all where the node says Retry-After; by default 30 s. With 0 it never repeats a request. */
+  /**
+   * How long one call may wait in all where the node says Retry-After; by default 30 s. With 0 it never repeats a
+   * request.
+   */
   readonly waitMsMax?: number;
-  /** Keeps connections between requests. Without it each request has its own, and no proxy of the environment sees the token. */
+  /**
+   * Keeps connections between requests. Without it each request has its own, and no proxy of the environment sees the
+   * token.
+   */
   readonly agent?: http.Agent | false;
 }
 
@@ -31,7 +55,8 @@ export interface CallOptions {
 }
 
 export type ResultOf<Operation extends OperationDefinition> = Operation extends { readonly result: Schema.Top }
-  ? Operation['result']['Type'] : Value;
+  ? Operation['result']['Type']
+  : Value;
 
 interface Answer {
   readonly status: number;
@@ -58,8 +83,10 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   /** `address` is like `http://127.0.0.1:7070`. `operations` are those of the node's role. */
   constructor(address: string, options: ClientOptions & { readonly operations?: Operations } = {}) {
     const url = URL.parse(address);
-    if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new TypeError('the address of a node is like http://127.0.0.1:7070');
-    if (/[^\x20-\x7e]/u.test(options.token ?? '')) throw new TypeError('the token must be printable ASCII, without a line break');
+    if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
+      throw new TypeError('the address of a node is like http://127.0.0.1:7070');
+    if (/[^\x20-\x7e]/u.test(options.token ?? ''))
+      throw new TypeError('the token must be printable ASCII, without a line break');
     this.address = url.origin + url.pathname.replace(/\/$/u, '');
     this.#options = options;
     this.#operations = options.operations ?? {};
@@ -92,12 +119,16 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   async description(options?: CallOptions): Promise<Readonly<Record<string, unknown>>> {
     // Its keys `$ref` and `$bytes` are no escapes.
     const text = await this.#textOf('GET', '/openapi.json', undefined, options);
-    const parsed = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Unknown)))(text);
+    const parsed = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Unknown)))(
+      text,
+    );
     return Option.getOrThrowWith(parsed, () => new BadAnswer(this.address));
   }
 
   async call<Name extends keyof Operations & string>(
-    name: Name, input: Operations[Name]['input']['Type'], options?: CallOptions,
+    name: Name,
+    input: Operations[Name]['input']['Type'],
+    options?: CallOptions,
   ): Promise<ResultOf<Operations[Name]>> {
     const text = await this.#textOf('POST', operationsPath + name, valueToJson(input as Value), options);
     const answer = this.#checked(Schema.Struct({ result: this.#operations[name]?.result ?? Schema.Unknown }), text);
@@ -105,7 +136,10 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   }
 
   protected async request<Source extends Schema.Top>(
-    method: string, path: string, schema: Source, options?: CallOptions,
+    method: string,
+    path: string,
+    schema: Source,
+    options?: CallOptions,
   ): Promise<Source['Type']> {
     return this.#checked(schema, await this.#textOf(method, path, undefined, options));
   }
@@ -140,7 +174,9 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
     const code = problem?.code as RefusalCode;
     if (refusalStatuses[code] === status) return new classOfCode[code](answer);
     if (status === 401) return new Unauthorized(answer);
-    return status === 409 && problem !== undefined && problem.code === undefined ? new Declined(answer) : new Refused(answer);
+    return status === 409 && problem !== undefined && problem.code === undefined
+      ? new Declined(answer)
+      : new Refused(answer);
   }
 
   /** Uses node:http, because `fetch` refuses ports that browsers block, such as 6000. It follows no redirect. */
@@ -152,17 +188,30 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
     };
     return new Promise((done, failed) => {
       const lost = (error: Error): void => failed(new NoAnswer(this.address, error));
-      const request = (this.address.startsWith('https:') ? https : http).request(this.address + path, { method, headers, agent, signal });
+      const request = (this.address.startsWith('https:') ? https : http).request(this.address + path, {
+        method,
+        headers,
+        agent,
+        signal,
+      });
       request.on('response', (response) => {
         const parts: Buffer[] = [];
         let bytes = 0;
-        response.on('error', lost).on('data', (part: Buffer) => {
-          bytes += part.length;
-          if (bytes <= answerBytesMax) return void parts.push(part);
-          failed(new BadAnswer(this.address));
-          request.destroy();
-        }).on('end', () =>
-          done({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'], text: Buffer.concat(parts).toString() }));
+        response
+          .on('error', lost)
+          .on('data', (part: Buffer) => {
+            bytes += part.length;
+            if (bytes <= answerBytesMax) return void parts.push(part);
+            failed(new BadAnswer(this.address));
+            request.destroy();
+          })
+          .on('end', () =>
+            done({
+              status: response.statusCode ?? 0,
+              retryAfter: response.headers['retry-after'],
+              text: Buffer.concat(parts).toString(),
+            }),
+          );
       });
       // Without a listener, Node closes the request after the status 101 and reports nothing.
       request.on('upgrade', (_, socket) => {
@@ -170,7 +219,10 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
         done({ status: 101, retryAfter: undefined, text: '' });
       });
       const late = setTimeout(() => request.destroy(new Error(`no response within ${timeoutMs / 1_000} s`)), timeoutMs);
-      request.on('error', lost).on('close', () => clearTimeout(late)).end(body);
+      request
+        .on('error', lost)
+        .on('close', () => clearTimeout(late))
+        .end(body);
     });
   }
 }

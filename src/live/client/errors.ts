@@ -21,7 +21,9 @@ export class NoAnswer extends NodeApiError {
 
   constructor(address: string, cause: NodeJS.ErrnoException) {
     const reason = cause.code ?? cause.message;
-    super(`${address} does not answer: ${reason}`, cause.syscall !== 'connect' && cause.syscall !== 'getaddrinfo', { cause });
+    super(`${address} does not answer: ${reason}`, cause.syscall !== 'connect' && cause.syscall !== 'getaddrinfo', {
+      cause,
+    });
     this.reason = reason;
   }
 }
@@ -38,7 +40,15 @@ export class Unwell extends NodeApiError {
   readonly checks: Health['checks'];
 
   constructor(address: string, { checks }: Health) {
-    super(`${address} fails the checks: ${shown(checks.filter(({ passes }) => !passes).map(({ name }) => name).join(', '))}`, false);
+    super(
+      `${address} fails the checks: ${shown(
+        checks
+          .filter(({ passes }) => !passes)
+          .map(({ name }) => name)
+          .join(', '),
+      )}`,
+      false,
+    );
     this.checks = checks;
   }
 }

@@ -1,17 +1,25 @@
 /** The import `orrery/client`: the client of Node API v1, with the requests and operations of the systems that ship. */
 import * as Schema from 'effect/Schema';
-import { workFields } from '../node/control/answers.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
-import { ControlClient } from './control-client.ts';
-import type { CallOptions, ClientOptions } from './control-client.ts';
+import { workFields } from '../node/control/answers.ts';
+import { ControlClient, type CallOptions, type ClientOptions } from './control-client.ts';
 
 export type { Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
-export { ControlClient } from './control-client.ts';
-export type { CallOptions, ClientOptions, ResultOf } from './control-client.ts';
+export { ControlClient, type CallOptions, type ClientOptions, type ResultOf } from './control-client.ts';
 export {
-  Backpressure, BadAnswer, Declined, NoAnswer, NodeApiError, QuotaExceeded, RateLimited, Refused, TryLater, Unauthorized, Unwell,
+  Backpressure,
+  BadAnswer,
+  Declined,
+  NoAnswer,
+  NodeApiError,
+  QuotaExceeded,
+  RateLimited,
+  Refused,
+  TryLater,
+  Unauthorized,
+  Unwell,
 } from './errors.ts';
 
 export const shippedOperations = { ...chainOperations, ...inferenceOperations, ...clientReceiptOperations };

@@ -7,7 +7,9 @@ import type { Life } from './life.ts';
 
 /** Adds this to another watcher. `life` gives the node's current life, once that has begun. */
 export function keepingBestModel(
-  { protocols }: Pick<RoleDefinition, 'protocols'>, life: () => Life | undefined, other: NodeWatcher | undefined,
+  { protocols }: Pick<RoleDefinition, 'protocols'>,
+  life: () => Life | undefined,
+  other: NodeWatcher | undefined,
 ): { readonly watcher?: NodeWatcher } {
   const outcome = protocols.find((protocol) => protocol.outcome?.isBest !== undefined)?.outcome;
   if (outcome === undefined) return other === undefined ? {} : { watcher: other };

@@ -1,8 +1,8 @@
 /**
  * Warns when the clock of a node's machine is far off those of its peers.
  *
- * A single peer that differs may itself be wrong, and will find that out when it meets others. So the median offset is used; of two
- * middle values, the one closer to zero.
+ * A single peer that differs may itself be wrong, and will find that out when it meets others. So the median offset is
+ * used; of two middle values, the one closer to zero.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
@@ -39,6 +39,9 @@ export class ClockWatch {
     const seconds = (Math.abs(middle) / 1_000).toFixed(1);
     const which = `${seconds} s ${middle > 0 ? 'behind' : 'ahead of'} that of ${this.#aheadMs.size === 1 ? peer : 'most'}`;
     const heard = this.#aheadMs.size === 1 ? '' : ` of ${counted(this.#aheadMs.size, 'peer')}`;
-    this.#log.say('warn', `the clock of this machine is ${which}${heard}: set it by NTP, or times in logs cannot be compared`);
+    this.#log.say(
+      'warn',
+      `the clock of this machine is ${which}${heard}: set it by NTP, or times in logs cannot be compared`,
+    );
   };
 }

@@ -1,4 +1,7 @@
-/** Finds the control servers and ids of nodes: from addresses, or from the folder of a deployment, whose files list them. */
+/**
+ * Finds the control servers and ids of nodes: from addresses, or from the folder of a deployment, whose files list
+ * them.
+ */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
@@ -29,22 +32,35 @@ const configurationBytesMax = 1_048_576;
 export function readControlAddresses(place: string): ControlAddressesRead {
   if (/^https?:\/\//u.test(place) && URL.canParse(place)) return read([{ address: new URL(place).origin }]);
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return ofFolder(place);
-  if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`)) return read([{ address: `http://${place}` }]);
-  return { kind: 'refused', words: `${place} is neither an address such as 127.0.0.1:7070 nor the folder of a deployment` };
+  if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`))
+    return read([{ address: `http://${place}` }]);
+  return {
+    kind: 'refused',
+    words: `${place} is neither an address such as 127.0.0.1:7070 nor the folder of a deployment`,
+  };
 }
 
-const read = (nodes: readonly ControlledPlace[], tokenFile?: string): ControlAddressesRead => ({ kind: 'read', nodes, tokenFile });
+const read = (nodes: readonly ControlledPlace[], tokenFile?: string): ControlAddressesRead => ({
+  kind: 'read',
+  nodes,
+  tokenFile,
+});
 
 function ofFolder(folder: string): ControlAddressesRead {
-  // A Kubernetes deployment lists ports inside pods. On this machine another program may use such a port, and must not get the token.
+  // A Kubernetes deployment lists ports inside pods. On this machine another program may use such a port, and must not
+  // get the token.
   if (existsSync(join(folder, 'kustomization.yaml'))) {
     const advice = `forward the port of one, as ${join(folder, 'README.txt')} shows, and ask 127.0.0.1`;
-    return { kind: 'refused', words: `${folder} is a deployment on Kubernetes, whose nodes cannot be reached from here: ${advice}` };
+    return {
+      kind: 'refused',
+      words: `${folder} is a deployment on Kubernetes, whose nodes cannot be reached from here: ${advice}`,
+    };
   }
   const compose = join(folder, 'compose.yaml');
   const found = existsSync(compose) ? publishedIn(compose) : configuredIn(folder, depthMax);
   const token = join(folder, 'keys', 'control.token');
-  if (found.length === 0) return { kind: 'refused', words: `${folder} has no node whose control server can be reached from here` };
+  if (found.length === 0)
+    return { kind: 'refused', words: `${folder} has no node whose control server can be reached from here` };
   return read(found, existsSync(token) ? token : undefined);
 }
 
@@ -54,19 +70,26 @@ interface ComposeWords {
   readonly services?: Readonly<Record<string, { readonly ports?: readonly unknown[]; readonly environment?: Words }>>;
 }
 
-type ComposeService = { readonly name: string; readonly ports: readonly string[]; readonly environment: Readonly<Record<string, string>> };
+type ComposeService = {
+  readonly name: string;
+  readonly ports: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+};
 
 /** The services of a Compose file. A port is published on this machine, as `127.0.0.1:7070:7070`. */
 export function composeServices(file: string): ComposeService[] {
   const { services = {} } = (parse(readFileSync(file, 'utf8'), { merge: true }) ?? {}) as ComposeWords;
   return Object.entries(services).map(([name, { ports = [], environment }]) => ({
-    name, ports: ports.map(String),
+    name,
+    ports: ports.map(String),
     environment: Object.fromEntries(Object.entries(environment ?? {}).map(([key, one]) => [key, String(one)])),
   }));
 }
 
-const publishedIn = (file: string): ControlledPlace[] => composeServices(file)
-  .flatMap(({ name: node, ports }) => ports.map((port) => ({ address: `http://${port.replace(/:\d+$/u, '')}`, node })));
+const publishedIn = (file: string): ControlledPlace[] =>
+  composeServices(file).flatMap(({ name: node, ports }) =>
+    ports.map((port) => ({ address: `http://${port.replace(/:\d+$/u, '')}`, node })),
+  );
 
 type Configured = { readonly path: string; readonly words: NonNullable<Words> };
 
@@ -82,7 +105,9 @@ function configurationsUnder(folder: string, depth: number): Configured[] {
 
 /** The files of a folder that configure one node each. */
 export const configurationsIn = (folder: string): string[] =>
-  configurationsUnder(folder, depthMax).filter(({ words }) => 'id' in words).map(({ path }) => path);
+  configurationsUnder(folder, depthMax)
+    .filter(({ words }) => 'id' in words)
+    .map(({ path }) => path);
 
 /** Addresses in the node configurations of a folder. */
 function configuredIn(place: string, depth: number): ControlledPlace[] {
@@ -90,13 +115,15 @@ function configuredIn(place: string, depth: number): ControlledPlace[] {
     const folder = dirname(path);
     const { control, id, data, tokenFile } = words;
     if (typeof control !== 'string' || control === 'off') return [];
-    return [{
-      address: `http://${control}`,
-      configuration: path,
-      ...(typeof tokenFile === 'string' ? { tokenFile: resolve(folder, tokenFile) } : {}),
-      ...(typeof id === 'string' ? { node: id } : {}),
-      ...(typeof data === 'string' ? { data: resolve(folder, data) } : {}),
-    }];
+    return [
+      {
+        address: `http://${control}`,
+        configuration: path,
+        ...(typeof tokenFile === 'string' ? { tokenFile: resolve(folder, tokenFile) } : {}),
+        ...(typeof id === 'string' ? { node: id } : {}),
+        ...(typeof data === 'string' ? { data: resolve(folder, data) } : {}),
+      },
+    ];
   });
 }
 

@@ -8,8 +8,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { BlobStore, forEachBlobRef } from '../../kernel/blobs.ts';
 import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
+import { decode, encode, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { programFileName } from '../../kernel/programs.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
@@ -20,8 +19,7 @@ import { digestOfFile, prepareSections } from '../../scenario/prepare.ts';
 import { programFilesOf } from '../../scenario/programs.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
-import { needsOf } from './node-needs.ts';
-import type { LoadedScenario } from './node-needs.ts';
+import { needsOf, type LoadedScenario } from './node-needs.ts';
 
 export const summaryFile = 'summary.cbor';
 
@@ -45,7 +43,10 @@ function identityOf({ scenario, registry, words }: LoadedScenario, file: string)
 
 /** The summary for these nodes, from the files that `readDataFiles` gave. Throws `SectionRefused`. */
 export function summaryBytes(
-  loaded: LoadedScenario, file: string, files: ReadonlyMap<string, Uint8Array>, nodes: readonly NodeId[],
+  loaded: LoadedScenario,
+  file: string,
+  files: ReadonlyMap<string, Uint8Array>,
+  nodes: readonly NodeId[],
 ): Uint8Array {
   const store = new BlobStore(sha256Node);
   const prepared = prepareSections(loaded.scenario, loaded.registry, { files, gunzip: gunzipData }, store);
@@ -80,7 +81,9 @@ function bytesIfReadable(path: string): Uint8Array | undefined {
 
 /** The summary beside the scenario or in a data folder, or why there is none to use. */
 export function readSummary(
-  loaded: LoadedScenario, file: string, dataFolders: string | undefined,
+  loaded: LoadedScenario,
+  file: string,
+  dataFolders: string | undefined,
 ): DataSummary | string {
   for (const folder of [dirname(file), ...splitFolders(dataFolders)]) {
     const path = resolve(folder, summaryFile);

@@ -1,4 +1,6 @@
-/** Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them. */
+/**
+ * Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them.
+ */
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { faultWords } from '../../faults/naming.ts';
@@ -25,7 +27,8 @@ export function liveRefusals(
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);
   }
   for (const { name, proxies } of roles.values()) {
-    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
+    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0)
+      refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
   }
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
 }

@@ -1,3 +1,5 @@
+import type { JournalEntry } from '../node/host/journal-entry.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
 /**
  * Limits the size of a live node's journals on its disk.
  *
@@ -5,8 +7,6 @@
  * written its share, the next one begins from the node's records, and the oldest journals are removed.
  */
 import { journalBytes, removeJournal } from '../node/storage/journals.ts';
-import type { JournalEntry } from '../node/host/journal-entry.ts';
-import type { NodeWatcher } from '../node/host/watcher.ts';
 
 /** Number of entries between two checks of the file's size. */
 const entriesPerLook = 64;
@@ -15,7 +15,10 @@ export class JournalLimit implements NodeWatcher {
   readonly #folder: string;
   readonly #bytesMax: number;
   readonly #renew: (writtenBytes: number) => void;
-  /** The journal limit of one life. It has jitter, because committee members write at similar rates and must not restart together. */
+  /**
+   * The journal limit of one life. It has jitter, because committee members write at similar rates and must not restart
+   * together.
+   */
   readonly #lifeBytesMax: number;
   #life = 0;
   #entries = 0;

@@ -5,8 +5,7 @@
  * the other nodes know the old key and would reject a new one, and a network that grows keeps the keys of its
  * nodes.
  */
-import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { publicKeyBytes } from '../../crypto/identity.ts';

@@ -7,10 +7,9 @@
 import type { NodeId } from '../../kernel/ids.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import { countLives } from '../node/storage/journals.ts';
-import { LogWatcher } from './log-watcher.ts';
 import { entriesOf } from '../node/storage/merged-journals.ts';
-import { textLine } from './node-log.ts';
-import type { LogFields, LogLevel } from './node-log.ts';
+import { LogWatcher } from './log-watcher.ts';
+import { textLine, type LogFields, type LogLevel } from './node-log.ts';
 
 export const lastLinesMax = 20;
 

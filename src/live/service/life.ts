@@ -5,27 +5,24 @@ import type { SignerPort } from '../../host/ports.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
 import { BlobStore, forEachBlobRef } from '../../kernel/blobs.ts';
-import { seedKey } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+import { seedKey, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { openNodeFolder } from '../node/storage/open-node-folder.ts';
-import type { NodeFolderOptions } from '../node/storage/open-node-folder.ts';
-import type { NodeFolder } from '../node/storage/node-folder.ts';
-import { LiveNode } from '../node/host/live-node.ts';
+import { ed25519Node } from '../../platform/ed25519.ts';
+import { readMachine } from '../../platform/machine-device.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
+import { LiveNode } from '../node/host/live-node.ts';
 import type { DeviceLimits } from '../node/host/node-device.ts';
 import type { NodeReport, Standing } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { NodeFolder } from '../node/storage/node-folder.ts';
+import { openNodeFolder, type NodeFolderOptions } from '../node/storage/open-node-folder.ts';
 import type { TransportLimits, TransportOptions } from '../node/transport/options.ts';
 import { startTransport } from '../node/transport/start-transport.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
-import { ed25519Node } from '../../platform/ed25519.ts';
-import { readMachine } from '../../platform/machine-device.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { startingBlobsOf } from './live-network.ts';
-import type { LiveNetwork } from './live-network.ts';
+import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
 
 export interface LifeOptions {
   readonly specification: NodeSpecification;
@@ -55,7 +52,16 @@ export interface Life {
  * leaves nothing open.
  */
 export async function beginLife(network: LiveNetwork, options: LifeOptions): Promise<Life> {
-  const { specification, keeping, runnerFor, standing, watcher, report, transportOptions, isDeployed = false } = options;
+  const {
+    specification,
+    keeping,
+    runnerFor,
+    standing,
+    watcher,
+    report,
+    transportOptions,
+    isDeployed = false,
+  } = options;
   const { scenario, registry, peers, medium, now, code, sections, shared } = network;
   const folder = openNodeFolder(options.folder, keeping);
   try {
@@ -67,10 +73,18 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       if (shared.has(ref)) blobs.put(shared.get(ref));
     });
     const starting = startingBlobsOf(network, specification.id);
-    for (const ref of starting) blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
+    for (const ref of starting)
+      blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
     const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
     const node = new LiveNode({
-      specification, folder, blobs, now, code, standing, report, isDeployed,
+      specification,
+      folder,
+      blobs,
+      now,
+      code,
+      standing,
+      report,
+      isDeployed,
       ...(watcher === undefined ? {} : { watcher }),
       isJournaled: options.isJournaled,
       pinned: [...Object.values(sections), starting],
@@ -84,9 +98,16 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       device: { ...group?.model, ...options.deviceLimits, read: readMachine },
       startTransport: (events, mayTalk) =>
         startTransport({
-          id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,
+          id: specification.id,
+          secret: folder.secret,
+          peers,
+          medium,
+          events,
+          blobs,
+          mayTalk,
           limits: isDeployed ? {} : limitsUnder(scenario.faults),
-          protocols: spokenWith(specification.config, specification.role.protocols), ...transportOptions,
+          protocols: spokenWith(specification.config, specification.role.protocols),
+          ...transportOptions,
         }),
     });
     try {
@@ -102,9 +123,14 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
   }
 }
 
-/** The fault injector alters frames at their sender. As in the simulator, that node is neither slowed down nor greylisted for them. */
+/**
+ * The fault injector alters frames at their sender. As in the simulator, that node is neither slowed down nor
+ * greylisted for them.
+ */
 export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<TransportLimits> {
-  const alters = faults.some(({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0);
+  const alters = faults.some(
+    ({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0,
+  );
   return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
 }
 

@@ -1,17 +1,16 @@
 /** The data that all nodes of one live network share, and that one process needs to host some of them. */
 import type { NodeSpecification } from '../../host/node.ts';
+import { present } from '../../kernel/assert.ts';
 import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { present } from '../../kernel/assert.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Medium } from '../node/transport/options.ts';
-import type { Peer } from '../node/transport/transport.ts';
 import { specificationsOf } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { Medium } from '../node/transport/options.ts';
+import type { Peer } from '../node/transport/transport.ts';
 
 export interface LiveNetwork {
   readonly scenario: ResolvedScenario;
@@ -46,15 +45,23 @@ export function castOf({ scenario, registry, sections, peers }: Casting): Readon
 
 /** The attached blobs that a node has at every start. */
 export function startingBlobsOf({ registry, sections }: Casting, node: NodeId): BlobRef[] {
-  return Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.startsWith?.(section, node) ?? []);
+  return Object.entries(sections).flatMap(
+    ([key, section]) => registry.sections.get(key)?.startsWith?.(section, node) ?? [],
+  );
 }
 
 /** `LiveNetwork.attached` from data files, for these nodes. It keeps no other blob alive. */
 export function attachedFor(
-  network: Casting, nodes: readonly NodeId[], files: ReadonlyMap<string, Uint8Array>,
+  network: Casting,
+  nodes: readonly NodeId[],
+  files: ReadonlyMap<string, Uint8Array>,
 ): NonNullable<LiveNetwork['attached']> {
   const wanted = new Set(nodes.flatMap((node) => startingBlobsOf(network, node)).map(({ blob }) => blob));
-  const byName = new Map(blobsAttachedTo(files).filter(([{ blob }]) => wanted.has(blob)).map(([{ blob }, bytes]) => [blob, bytes]));
+  const byName = new Map(
+    blobsAttachedTo(files)
+      .filter(([{ blob }]) => wanted.has(blob))
+      .map(([{ blob }, bytes]) => [blob, bytes]),
+  );
   return ({ blob }) => byName.get(blob);
 }
 

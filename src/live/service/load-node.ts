@@ -8,39 +8,34 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
 import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { nodeFileNames } from '../node/storage/node-folder.ts';
-import { strangeAddresses } from '../node/strange-addresses.ts';
-import type { TransportOptions } from '../node/transport/options.ts';
-import type { Peer } from '../node/transport/transport.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { readMachine } from '../../platform/machine-device.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { codeId, networkId, scenarioId } from '../../scenario/identity.ts';
-import { loadScenario } from '../../scenario/load.ts';
-import type { LoadRequest } from '../../scenario/load.ts';
+import { loadScenario, type LoadRequest } from '../../scenario/load.ts';
 import { prepareSections } from '../../scenario/prepare.ts';
 import type { Problem } from '../../scenario/problems.ts';
+import type { Program } from '../../scenario/programs.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
-import { ownRolesOf, roleFilesOf } from '../../scenario/role-files.ts';
-import type { OwnRole } from '../../scenario/role-files.ts';
+import { ownRolesOf, roleFilesOf, type OwnRole } from '../../scenario/role-files.ts';
+import { nodeFileNames } from '../node/storage/node-folder.ts';
+import { strangeAddresses } from '../node/strange-addresses.ts';
+import type { TransportOptions } from '../node/transport/options.ts';
+import type { Peer } from '../node/transport/transport.ts';
 import { deploymentProblems } from './honoured.ts';
-import { attachedFor, castOf, wallClock } from './live-network.ts';
-import type { LiveNetwork } from './live-network.ts';
+import { attachedFor, castOf, wallClock, type LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
-import { needsOf } from './node-needs.ts';
-import type { LoadedScenario } from './node-needs.ts';
+import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
-import { workOf } from './work.ts';
-import type { Program } from '../../scenario/programs.ts';
 import { unappliedKeyNotes } from './unapplied-keys.ts';
+import { workOf } from './work.ts';
 
 export interface LoadedNode {
   readonly network: LiveNetwork;
@@ -78,7 +73,13 @@ const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refus
 export async function loadNode(configuration: NodeConfiguration, options: LoadNodeOptions): Promise<NodeLoaded> {
   const { systems, dataFolders, variables } = options;
   const { scenario: file, set, seed, roster, id } = configuration;
-  const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
+  const loaded = await loadScenario({
+    file,
+    overrides: set,
+    systems,
+    variables,
+    ...(seed === undefined ? {} : { seed }),
+  });
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
   const problems = deploymentProblems(loaded);
@@ -88,9 +89,10 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
-    const who = asker === ''
-      ? 'no node of this network can be asked to begin'
-      : `only a ${asker} can be asked to begin, and ${id} is not one`;
+    const who =
+      asker === ''
+        ? 'no node of this network can be asked to begin'
+        : `only a ${asker} can be asked to begin, and ${id} is not one`;
     problems.push({ at: { file: 'start' }, path: '', message: `${who}: leave it out` });
   }
   const transportOptions = transportOptionsOf(configuration, problems);
@@ -101,7 +103,8 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     return refused({ at: { file: 'bootstrap' }, path: '', message });
   }
   const self = read.peers.find((peer) => peer.id === id);
-  if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
+  if (self === undefined)
+    return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
     const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers };
@@ -154,7 +157,9 @@ function sectionsOf(
   files: ReadonlyMap<string, Uint8Array>,
 ): PreparedSections {
   const key = `${codeId()} ${scenarioId(scenario, roleFilesOf(scenario, file), digestsOf(files))}`;
-  return preparedSections(folder, key, (blobs) => prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs));
+  return preparedSections(folder, key, (blobs) =>
+    prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs),
+  );
 }
 
 // Caches a scenario's prepared sections in a node's folder: generating a data set takes longer than everything

@@ -1,14 +1,16 @@
 /** Writes the log of a live node: observations of its actor, connections, and frames sent and received. */
 import { frameIdentityText } from '../../host/frames.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { valueToJson } from '../../platform/json-value.ts';
 import type { InputTaken, JournalEntry } from '../node/host/journal-entry.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
-import { valueToJson } from '../../platform/json-value.ts';
 import type { NodeLog } from './node-log.ts';
 
 /** The identity of the frame that brought an input; undefined where none did. */
 export function frameOfInput(node: NodeId, { input: { event }, frame }: InputTaken): string | undefined {
-  return frame === undefined ? undefined : frameIdentityText({ ...frame, from: String(event['from']), to: node, kind: event.type });
+  return frame === undefined
+    ? undefined
+    : frameIdentityText({ ...frame, from: String(event['from']), to: node, kind: event.type });
 }
 
 /** Maximum number of different warnings that are counted; further ones are texts that a hostile peer invents. */
@@ -30,7 +32,12 @@ export class LogWatcher implements NodeWatcher {
   readonly #warnings = new Map<string, number>();
   readonly #lostPeers = new Set<string>();
 
-  constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId, isConfidential: boolean = false, logged: readonly string[] = []) {
+  constructor(
+    log: Pick<NodeLog, 'takes' | 'say'>,
+    node: NodeId,
+    isConfidential: boolean = false,
+    logged: readonly string[] = [],
+  ) {
     this.#logged = logged;
     this.#log = log;
     this.#isConfidential = isConfidential;
@@ -72,7 +79,8 @@ export class LogWatcher implements NodeWatcher {
     }
     if (event.type === 'linkDown') return this.#tellLost(String(event['peer']), String(event['reason']));
     if (event.type === 'saveFailed') return this.#warn(`a record was not saved: ${String(event['reason'])}`);
-    if (event.type === 'computeFailed') return this.#warn(`${String(event['task'])} was not computed: ${String(event['reason'])}`);
+    if (event.type === 'computeFailed')
+      return this.#warn(`${String(event['task'])} was not computed: ${String(event['reason'])}`);
     if (!this.#log.takes('debug')) return;
     const frame = frameOfInput(this.#node, entry);
     this.#log.say('debug', `took ${event.type}`, frame === undefined ? {} : { frame });
@@ -92,7 +100,10 @@ export class LogWatcher implements NodeWatcher {
     this.#log.say('debug', `sent ${kind}`, { frame: frameIdentityText(frame) });
   }
 
-  /** The host's own observations, repeated ones of an actor, and private ones of a confidential role are logged at level `debug`. */
+  /**
+   * The host's own observations, repeated ones of an actor, and private ones of a confidential role are logged at level
+   * `debug`.
+   */
   #tellObserved({ kind, data }: Extract<JournalEntry, { entry: 'observed' }>): void {
     const isPrivate = this.#isConfidential && !this.#logged.includes(kind);
     if (typeof data['warning'] === 'string' && !isPrivate) this.#warn(data['warning']);

@@ -4,10 +4,10 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { JournalEntry } from '../node/host/journal-entry.ts';
 import { createFile } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 import type { NodeProvenance } from '../../protocols/provenance.ts';
+import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeLog } from './node-log.ts';
 
@@ -36,7 +36,8 @@ export class ModelKeeper {
 
   constructor(parts: ModelKeeperParts) {
     const { role, sections } = parts;
-    const protocol = role.confidential === true ? undefined : role.protocols.find(({ outcome }) => outcome?.modelFile !== undefined);
+    const protocol =
+      role.confidential === true ? undefined : role.protocols.find(({ outcome }) => outcome?.modelFile !== undefined);
     this.#parts = parts;
     this.#outcome = protocol?.outcome;
     this.#section = sections[protocol?.section?.key ?? ''] ?? {};
@@ -60,7 +61,10 @@ export class ModelKeeper {
     if (this.#outcome.isBest?.(entry.data) === true) this.#best = this.#latest;
   };
 
-  /** Replaces the file atomically, if a model was reported since the last call. A folder that cannot be written costs only a warning. */
+  /**
+   * Replaces the file atomically, if a model was reported since the last call. A folder that cannot be written costs
+   * only a warning.
+   */
   write(): void {
     if (this.#latest !== undefined) this.#write(fileNames.latest, this.#latest);
     this.#latest = undefined;
@@ -69,7 +73,8 @@ export class ModelKeeper {
   #write(name: string, { round, blob, weights }: Reported): void {
     const { folder, log, provenance } = this.#parts;
     const file = join(folder, name);
-    const warn = (why: string): void => log.say('warn', `the model of round ${round} was not written to ${file}: ${why}`);
+    const warn = (why: string): void =>
+      log.say('warn', `the model of round ${round} was not written to ${file}: ${why}`);
     const bytes = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
     if (bytes === undefined) return warn("it is not the scenario's model");
     try {

@@ -6,25 +6,26 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
-import { BlobStore } from '../../kernel/blobs.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { BlobStore, type BlobRef } from '../../kernel/blobs.ts';
+import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { temporaryPlace } from '../../platform/guard.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { runClock, startingBlobsOf } from './live-network.ts';
-import type { LiveNetwork } from './live-network.ts';
+import { runClock, startingBlobsOf, type LiveNetwork } from './live-network.ts';
 
 interface NetworkInFile {
   /** The path of the resolved scenario. */
   readonly scenario: string;
   readonly sections: Readonly<Record<string, ValueMap>>;
   readonly blobs: readonly Uint8Array[];
-  readonly peers: readonly { readonly id: NodeId; readonly publicKey: Uint8Array; readonly addresses: readonly string[] }[];
+  readonly peers: readonly {
+    readonly id: NodeId;
+    readonly publicKey: Uint8Array;
+    readonly addresses: readonly string[];
+  }[];
   /** The start of the run on the machine's monotonic clock, in ns. */
   readonly originNs: string;
   readonly code: string;
@@ -33,7 +34,10 @@ interface NetworkInFile {
   readonly attached: string | null;
 }
 
-/** Writes a network of the world `tcp`, whose resolved scenario has a file already. The result removes its temporary files. */
+/**
+ * Writes a network of the world `tcp`, whose resolved scenario has a file already. The result removes its temporary
+ * files.
+ */
 export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): () => void {
   const { sections, shared, peers, code, webGpu = [] } = network;
   const blobs = shared.save() as readonly Uint8Array[];
@@ -44,7 +48,16 @@ export function writeNetwork(file: string, network: LiveNetwork, scenario: strin
     orRefuse('write', path, () => writeFileSync(path, present(network.attached?.(ref), `the blob ${name}`)));
   }
   const attached = place?.path ?? null;
-  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code, webGpu, attached };
+  const content: NetworkInFile = {
+    scenario,
+    sections,
+    blobs,
+    peers,
+    originNs: String(originNs),
+    code,
+    webGpu,
+    attached,
+  };
   writeFileSync(file, encode(content as unknown as Value), { mode: 0o600 });
   return () => place?.remove();
 }
@@ -69,6 +82,17 @@ export async function readNetwork(file: string, systems: readonly SystemDefiniti
     const bytes = content.attached === null ? undefined : readFileSync(join(content.attached, blob));
     return bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   };
-  const network: LiveNetwork = { scenario, registry, sections, shared, attached, peers, code, webGpu, now, medium: 'tcp' };
+  const network: LiveNetwork = {
+    scenario,
+    registry,
+    sections,
+    shared,
+    attached,
+    peers,
+    code,
+    webGpu,
+    now,
+    medium: 'tcp',
+  };
   return { network, scenarioFile: content.scenario };
 }

@@ -5,24 +5,25 @@
  * are not opened here.
  */
 import { join } from 'node:path';
-import { makeNodeId, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { readHttpSettings, type HttpSettings } from '../../platform/http/limits.ts';
+import { decodeSource } from '../../scenario/decode-source.ts';
+import { readText } from '../../scenario/load.ts';
+import { inOrderOfPlace, type KeyPath, type Problem } from '../../scenario/problems.ts';
+import { parseSource, placeOf, type SourceNode } from '../../scenario/source.ts';
 import { isLoopback } from '../node/control/loopback.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
-import { readHttpSettings } from '../../platform/http/limits.ts';
-import type { HttpSettings } from '../../platform/http/limits.ts';
-import { readText } from '../../scenario/load.ts';
-import { decodeSource } from '../../scenario/decode-source.ts';
-import { inOrderOfPlace } from '../../scenario/problems.ts';
-import type { KeyPath, Problem } from '../../scenario/problems.ts';
-import { parseSource, placeOf } from '../../scenario/source.ts';
-import type { SourceNode } from '../../scenario/source.ts';
-import { configVariable, flagOf, variableOf } from './node-keys.ts';
-import type { NodeKeyName } from './node-keys.ts';
-import { environmentLayer, fileLayer, flagLayer, joinLayers, unknownVariables } from './node-layers.ts';
-import type { Environment, NodeFlags } from './node-layers.ts';
-import { controlAddressOf, nodeSchema } from './node-words.ts';
-import type { ControlAddress, NodeWords } from './node-words.ts';
+import { configVariable, flagOf, variableOf, type NodeKeyName } from './node-keys.ts';
+import {
+  environmentLayer,
+  fileLayer,
+  flagLayer,
+  joinLayers,
+  unknownVariables,
+  type Environment,
+  type NodeFlags,
+} from './node-layers.ts';
+import { controlAddressOf, nodeSchema, type ControlAddress, type NodeWords } from './node-words.ts';
 import { proxySettingsOf } from './proxy-settings.ts';
 
 /** Paths are relative to the working folder. */
@@ -60,7 +61,10 @@ export interface NodeConfiguration {
   readonly start: 'now' | 'stay' | 'demand';
   /** The address that serves status, health and metrics over HTTP. */
   readonly control: ControlAddress | undefined;
-  /** The file with the token. Requests that change state need it, and so do reads unless the server listens on loopback only. */
+  /**
+   * The file with the token. Requests that change state need it, and so do reads unless the server listens on loopback
+   * only.
+   */
   readonly tokenFile: string | undefined;
   /** Without them the control server has the standard limits. */
   readonly httpLimits?: HttpSettings;
@@ -95,11 +99,13 @@ export async function readNodeConfiguration(request: NodeConfigurationRequest): 
   const joined = joinLayers(layers, { file: file ?? 'the configuration of the node' });
   const problems = unknownVariables(environment);
   const decoded = decodeSource(nodeSchema, joined);
-  if (decoded.kind === 'refused') return { kind: 'refused', problems: inOrderOfPlace([...problems, ...decoded.problems]) };
+  if (decoded.kind === 'refused')
+    return { kind: 'refused', problems: inOrderOfPlace([...problems, ...decoded.problems]) };
   const { root } = decoded;
   const report: Report = (path, message) => void problems.push({ message, ...placeOf(root, path) });
   const configuration = configurationOf(decoded.value as NodeWords, hostname, report);
-  if (configuration === undefined || problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(problems) };
+  if (configuration === undefined || problems.length > 0)
+    return { kind: 'refused', problems: inOrderOfPlace(problems) };
   return { kind: 'read', configuration };
 }
 
@@ -125,13 +131,19 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   if (roster === undefined) report([], `no roster is named: ${waysToSay('roster')}`);
   const control = controlAddressOf(words.control ?? '127.0.0.1:7070');
   if (control !== undefined && !isLoopback(control.host) && words.tokenFile === undefined) {
-    report(['control'], `${words.control} is open to other machines: they must send a token; ${waysToSay('tokenFile')}`);
+    report(
+      ['control'],
+      `${words.control} is open to other machines: they must send a token; ${waysToSay('tokenFile')}`,
+    );
   }
   const httpLimits = words.httpLimits === undefined ? undefined : readHttpSettings(words.httpLimits);
   if (typeof httpLimits === 'string') report(['httpLimits'], httpLimits);
   if (id === undefined || scenario === undefined || roster === undefined) return undefined;
   return {
-    id, scenario, roster, control,
+    id,
+    scenario,
+    roster,
+    control,
     set: words.set ?? [],
     seed: words.seed,
     data: words.data ?? join('nodes', id),
@@ -144,7 +156,9 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     journal: words.journal ?? 'write',
     journalMax: words.journalMax ?? 4 * 1_073_741_824,
     ...(words.accelerator === 'webgpu' && { accelerator: words.accelerator }),
-    ...(metered !== undefined && { link: { isMetered: metered !== 'off', allowanceBytes: typeof metered === 'number' ? metered : null } }),
+    ...(metered !== undefined && {
+      link: { isMetered: metered !== 'off', allowanceBytes: typeof metered === 'number' ? metered : null },
+    }),
     start: words.start ?? 'now',
     tokenFile: words.tokenFile,
     ...(typeof httpLimits === 'object' && { httpLimits }),
@@ -153,7 +167,8 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   };
 }
 
-const waysToSay = (name: NodeKeyName): string => `set it with ${name} in the file, --${flagOf(name)} or ${variableOf(name)}`;
+const waysToSay = (name: NodeKeyName): string =>
+  `set it with ${name} in the file, --${flagOf(name)} or ${variableOf(name)}`;
 
 /** The id of this node. */
 function idOf({ id, role, index }: NodeWords, hostname: string, report: Report): NodeId | undefined {
@@ -163,14 +178,18 @@ function idOf({ id, role, index }: NodeWords, hostname: string, report: Report):
   }
   if (id !== undefined) return id;
   if (role === undefined || index === undefined) {
-    if (role === undefined && index === undefined) report([], `no node is named: ${waysToSay('id')}, or by role and index`);
+    if (role === undefined && index === undefined)
+      report([], `no node is named: ${waysToSay('id')}, or by role and index`);
     else if (role === undefined) report(['index'], 'does not identify a node by itself: set role too');
     else report(['role'], 'does not identify a node by itself: set index too');
     return undefined;
   }
   const number = index === 'hostname' ? ordinalOf(hostname) : index;
   if (number === undefined) {
-    report(['index'], `the host name "${hostname}" does not end in a dash and a number, as that of a pod does: write the number`);
+    report(
+      ['index'],
+      `the host name "${hostname}" does not end in a dash and a number, as that of a pod does: write the number`,
+    );
     return undefined;
   }
   if (parseNodeId(`${role}-00`) !== undefined) return makeNodeId(role, number);

@@ -28,21 +28,58 @@ export const nodeKeys = {
   listen: { form: 'addresses', about: 'addresses to listen on', default: '/ip4/0.0.0.0/tcp/4001' },
   announce: { form: 'addresses', about: 'addresses to advertise to peers', default: 'the listen addresses' },
   bootstrap: { form: 'addresses', about: 'addresses of the bootstrap nodes', default: 'none' },
-  relay: { form: 'text', about: '"serve" to relay for other nodes, "use" to be reached through a relay, or "off"', default: 'off' },
-  proxy: { form: 'text', about: 'the SOCKS5 proxy for all connections to peers, such as socks5://127.0.0.1:9050', default: 'none' },
+  relay: {
+    form: 'text',
+    about: '"serve" to relay for other nodes, "use" to be reached through a relay, or "off"',
+    default: 'off',
+  },
+  proxy: {
+    form: 'text',
+    about: 'the SOCKS5 proxy for all connections to peers, such as socks5://127.0.0.1:9050',
+    default: 'none',
+  },
   proxyFile: { form: 'path', about: 'the file with the address of a proxy that needs a password', default: 'none' },
-  networkKey: { form: 'path', about: 'the file with the key that all nodes of a private network share', default: 'none' },
+  networkKey: {
+    form: 'path',
+    about: 'the file with the key that all nodes of a private network share',
+    default: 'none',
+  },
   journal: {
-    form: 'text', about: '"write" passes each step to the operating system; "fsync" also waits for the disk; "off" keeps none',
+    form: 'text',
+    about: '"write" passes each step to the operating system; "fsync" also waits for the disk; "off" keeps none',
     default: 'write',
   },
   journalMax: { form: 'text', about: 'the disk space for all journals of the node, at least 64 KiB', default: '4 GiB' },
-  accelerator: { form: 'text', about: '"webgpu" trains on a graphics device, with results that are not bit-exact', default: 'off' },
-  metered: { form: 'text', about: 'whether the link is metered: "on", "off", or an allowance such as 2 GiB', default: "the scenario's" },
-  start: { form: 'text', about: '"now", "stay" (keep running after finishing) or "demand" (a client awaits a request)', default: 'now' },
-  control: { form: 'text', about: 'the HTTP address for status, health and metrics, or "off"', default: '127.0.0.1:7070' },
-  tokenFile: { form: 'path', about: 'the file with the API token, required for changes and remote reads', default: 'none' },
-  httpLimits: { form: 'text', about: 'the limits of the HTTP server: standard, published or off, then changes', default: 'standard' },
+  accelerator: {
+    form: 'text',
+    about: '"webgpu" trains on a graphics device, with results that are not bit-exact',
+    default: 'off',
+  },
+  metered: {
+    form: 'text',
+    about: 'whether the link is metered: "on", "off", or an allowance such as 2 GiB',
+    default: "the scenario's",
+  },
+  start: {
+    form: 'text',
+    about: '"now", "stay" (keep running after finishing) or "demand" (a client awaits a request)',
+    default: 'now',
+  },
+  control: {
+    form: 'text',
+    about: 'the HTTP address for status, health and metrics, or "off"',
+    default: '127.0.0.1:7070',
+  },
+  tokenFile: {
+    form: 'path',
+    about: 'the file with the API token, required for changes and remote reads',
+    default: 'none',
+  },
+  httpLimits: {
+    form: 'text',
+    about: 'the limits of the HTTP server: standard, published or off, then changes',
+    default: 'standard',
+  },
   log: { form: 'text', about: 'the log format: json or text', default: 'text' },
   logLevel: { form: 'text', about: 'debug, info, warn or error', default: 'info' },
 } as const satisfies Readonly<Record<string, NodeKey>>;
@@ -55,7 +92,8 @@ export const nodeKeyNames = Object.keys(nodeKeys) as readonly NodeKeyName[];
 export const flagOf = (name: NodeKeyName): string => name.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`);
 
 /** `logLevel` → `ORRERY_NODE_LOG_LEVEL`. */
-export const variableOf = (name: NodeKeyName): string => `${variablePrefix}${flagOf(name).replaceAll('-', '_').toUpperCase()}`;
+export const variableOf = (name: NodeKeyName): string =>
+  `${variablePrefix}${flagOf(name).replaceAll('-', '_').toUpperCase()}`;
 
 export const variablePrefix = 'ORRERY_NODE_';
 

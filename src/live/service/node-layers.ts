@@ -9,8 +9,16 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import type { Position, Problem } from '../../scenario/problems.ts';
 import type { SourceEntry, SourceNode } from '../../scenario/source.ts';
-import { configVariable, flagOf, nodeKeyNames, nodeKeys, variableOf, variablePrefix } from './node-keys.ts';
-import type { NodeKey, NodeKeyName } from './node-keys.ts';
+import {
+  configVariable,
+  flagOf,
+  nodeKeyNames,
+  nodeKeys,
+  variableOf,
+  variablePrefix,
+  type NodeKey,
+  type NodeKeyName,
+} from './node-keys.ts';
 
 /** Flags as the command line parser returns them: texts, or lists of them where a flag may be repeated. */
 export type NodeFlags = { readonly [name in NodeKeyName]?: string | readonly string[] | undefined };
@@ -66,18 +74,26 @@ const serviceVariable = /_SERVICE_(?:HOST|PORT)(?:_\w+)?$|_PORT(?:_\d+_(?:TCP|UD
 /** Variables with the prefix of node settings that name no setting: a misspelt setting must not be ignored silently. */
 export function unknownVariables(environment: Environment): Problem[] {
   const known = [configVariable, ...nodeKeyNames.map(variableOf)];
-  const asked = Object.keys(environment).filter((name) => name.startsWith(variablePrefix) && environment[name] !== undefined);
+  const asked = Object.keys(environment).filter(
+    (name) => name.startsWith(variablePrefix) && environment[name] !== undefined,
+  );
   return asked
     .filter((name) => !known.includes(name) && !serviceVariable.test(name))
     .sort()
     .map((name) => {
-      const nearest = nearestWord(name.slice(variablePrefix.length), known.map((one) => one.slice(variablePrefix.length)));
+      const nearest = nearestWord(
+        name.slice(variablePrefix.length),
+        known.map((one) => one.slice(variablePrefix.length)),
+      );
       const problem = { at: { file: name }, path: '', message: 'no node reads this variable' };
       return nearest === undefined ? problem : { ...problem, nearest: `${variablePrefix}${nearest}` };
     });
 }
 
-/** Alternative ways to identify the node: `id` in a layer overrides `role` and `index` of earlier layers, and vice versa. */
+/**
+ * Alternative ways to identify the node: `id` in a layer overrides `role` and `index` of earlier layers, and vice
+ * versa.
+ */
 const sayWho: readonly string[] = ['id', 'role', 'index'];
 
 /** Merges layers into one tree; later layers take precedence. */

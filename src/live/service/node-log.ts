@@ -49,7 +49,9 @@ export class NodeLog {
     const { form, run, code, node, write } = this.#options;
     const time = new Date().toISOString();
     if (form === 'text') return write(textLine(`${time} ${level.padEnd(5)} ${node} ${message}`, { frame, data }));
-    const fields = valuesOf(data).map(([key, text]) => `${JSON.stringify(key)}:${text}`).join(',');
+    const fields = valuesOf(data)
+      .map(([key, text]) => `${JSON.stringify(key)}:${text}`)
+      .join(',');
     const head = JSON.stringify({ time, level, run, code, node, message, ...(frame === undefined ? {} : { frame }) });
     write(fields === '' ? head : `${head.slice(0, -1)},"data":{${fields}}}`);
   }
@@ -57,7 +59,9 @@ export class NodeLog {
 
 /** Formats a text log line from its prefix and its fields. */
 export function textLine(beginning: string, { frame, data = {} }: LogFields): string {
-  const words = valuesOf(data).map(([key, text]) => ` ${key}=${text}`).join('');
+  const words = valuesOf(data)
+    .map(([key, text]) => ` ${key}=${text}`)
+    .join('');
   return printable(`${beginning}${words}${frame === undefined ? '' : ` [${frame}]`}`);
 }
 

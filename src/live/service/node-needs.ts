@@ -1,7 +1,6 @@
 /** Which of a scenario's data files and programs a deployed node needs. */
 import { present } from '../../kernel/assert.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { SummaryUse } from '../../protocols/define.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import { amongRoles } from '../../scenario/registry.ts';

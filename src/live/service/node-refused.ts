@@ -21,15 +21,20 @@ const listenPattern = /\blisten (E[A-Z]+): .*? (\S+):(\d+)$/mu;
 
 /** Converts a startup error to a `NodeRefused`; undefined for an unexpected error, which is a bug. */
 export function refusalOf(error: unknown): NodeRefused | undefined {
-  if (error instanceof NodeFolderRefused || error instanceof BackendUnavailable) return new NodeRefused(error.message, { cause: error });
+  if (error instanceof NodeFolderRefused || error instanceof BackendUnavailable)
+    return new NodeRefused(error.message, { cause: error });
   const [, code = '', host, port] = listenPattern.exec(error instanceof Error ? error.message : '') ?? [];
   const words = listenWords[code];
-  return words === undefined ? undefined : new NodeRefused(`cannot listen on port ${port} of ${host}: ${words}`, { cause: error });
+  return words === undefined
+    ? undefined
+    : new NodeRefused(`cannot listen on port ${port} of ${host}: ${words}`, { cause: error });
 }
 
 /** The same for its control server. */
 export function controlRefusalOf(error: unknown, { host, port }: ControlAddress): NodeRefused | undefined {
   const words = listenWords[(error as NodeJS.ErrnoException).code ?? ''];
   if (words === undefined) return undefined;
-  return new NodeRefused(`cannot serve status and metrics at ${host}:${port}: ${words}, or use --control off`, { cause: error });
+  return new NodeRefused(`cannot serve status and metrics at ${host}:${port}: ${words}, or use --control off`, {
+    cause: error,
+  });
 }

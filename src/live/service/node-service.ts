@@ -5,6 +5,10 @@
  * a training. Actors get no operation for that: each request begins a new life of the client with that purpose.
  */
 import type { WorkDefinition } from '../../actors/system.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { computeThreads, runnersOfOneNode } from '../../compute/task-runners.ts';
+import { Accelerator } from '../../compute/webgpu/accelerator.ts';
+import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { OperationOutcome } from '../../host/operations.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
@@ -12,20 +16,15 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Placement } from '../../kernel/tasks.ts';
 import { webGpuNumerics } from '../../ml/backend.ts';
-import type { NodeFolder } from '../node/storage/node-folder.ts';
-import { unconducted } from '../node/host/orders.ts';
-import type { NodeReport } from '../node/host/orders.ts';
-import type { NodeWatcher } from '../node/host/watcher.ts';
-import type { SettingsExchange } from '../node/transport/settings.ts';
-import type { NodeStatus } from '../node/control/answers.ts';
-import { Accelerator } from '../../compute/webgpu/accelerator.ts';
-import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
-import { computeThreads, runnersOfOneNode } from '../../compute/task-runners.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import type { NodeStatus } from '../node/control/answers.ts';
+import { unconducted, type NodeReport } from '../node/host/orders.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { NodeFolder } from '../node/storage/node-folder.ts';
+import type { SettingsExchange } from '../node/transport/settings.ts';
 import { keepingBestModel } from './best-model.ts';
 import type { ClockWatch } from './clock-watch.ts';
-import { beginLife } from './life.ts';
-import type { Life } from './life.ts';
+import { beginLife, type Life } from './life.ts';
 import type { LoadedNode } from './load-node.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
@@ -33,7 +32,6 @@ import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
 import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
-import { ProgramRunner } from '../../compute/program-runner.ts';
 
 export type LifeEnd = Pick<Extract<NodeReport, { kind: 'ended' }>, 'how' | 'words'>;
 
@@ -81,15 +79,29 @@ export class NodeService {
     const trains = parts.configuration.accelerator !== undefined && !parts.loaded.isWithoutData;
     this.#accelerator = trains ? new Accelerator(() => new DeviceProcess(), logChange) : undefined;
     this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
-    const { loaded: { specification: { role }, network: { sections } }, configuration: { data: folder }, log } = parts;
+    const {
+      loaded: {
+        specification: { role },
+        network: { sections },
+      },
+      configuration: { data: folder },
+      log,
+    } = parts;
     this.models = new ModelKeeper({
-      role, sections, folder, log, named: (blob) => this.#life?.blobs.named(blob), provenance: parts.keeper?.provenance,
+      role,
+      sections,
+      folder,
+      log,
+      named: (blob) => this.#life?.blobs.named(blob),
+      provenance: parts.keeper?.provenance,
     });
   }
 
   /** The fields of the status of a node that uses WebGPU. */
   get acceleration(): Pick<NodeStatus, 'numerics' | 'trainsOn'> {
-    return this.#accelerator === undefined ? {} : { numerics: webGpuNumerics, trainsOn: placementWords(this.#accelerator.placement) };
+    return this.#accelerator === undefined
+      ? {}
+      : { numerics: webGpuNumerics, trainsOn: placementWords(this.#accelerator.placement) };
   }
 
   get phase(): NodeStatus['phase'] {
@@ -121,7 +133,9 @@ export class NodeService {
     if (start !== 'demand') this.#next = 'takePart';
     try {
       const { sections, registry } = this.#parts.loaded.network;
-      await this.#accelerator?.open(sections, registry).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
+      await this.#accelerator
+        ?.open(sections, registry)
+        .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
       for (;;) {
         const purpose = await this.#asked(signal);
         if (purpose === undefined) return { how: 'stopped', words: '' };
@@ -186,21 +200,36 @@ export class NodeService {
   }
 
   async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
-    const { configuration: { data, journal, link }, loaded, work, log, watcher, clock, reach } = this.#parts;
+    const {
+      configuration: { data, journal, link },
+      loaded,
+      work,
+      log,
+      watcher,
+      clock,
+      reach,
+    } = this.#parts;
     const { network, specification, self, transportOptions } = loaded;
     const isConfidential = specification.role.confidential === true;
     try {
       return await beginLife(network, {
-        report, ...keepingBestModel(specification.role, () => this.#life, watcher),
+        report,
+        ...keepingBestModel(specification.role, () => this.#life, watcher),
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
         deviceLimits: link,
-        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' && !isConfidential },
+        keeping: {
+          publicKey: self.publicKey,
+          fsync: journal === 'fsync',
+          keepsJournal: journal !== 'off' && !isConfidential,
+        },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },
         transportOptions: {
-          ...transportOptions, reach: reach.hear, settings: this.#settingsExchange(),
+          ...transportOptions,
+          reach: reach.hear,
+          settings: this.#settingsExchange(),
           log: (line) => log.say('warn', line),
           wallClock: { now: Date.now, compared: clock.compared },
         },
@@ -212,17 +241,19 @@ export class NodeService {
 
   #settingsExchange(): SettingsExchange | undefined {
     const { keeper } = this.#parts;
-    return keeper && {
-      own: () => keeper.provenance.statement(),
-      accepts: async (peer, settings) => {
-        await this.#beginning; // The transport listens before the life has begun.
-        if (this.#life === undefined) return false;
-        const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#life.folder.records);
-        // Peers ask once for each connection, and the next life has new ones.
-        if (isNews) this.renew();
-        return isAccepted && !isNews;
-      },
-    };
+    return (
+      keeper && {
+        own: () => keeper.provenance.statement(),
+        accepts: async (peer, settings) => {
+          await this.#beginning; // The transport listens before the life has begun.
+          if (this.#life === undefined) return false;
+          const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#life.folder.records);
+          // Peers ask once for each connection, and the next life has new ones.
+          if (isNews) this.renew();
+          return isAccepted && !isNews;
+        },
+      }
+    );
   }
 
   /** Gives an operation of the node's owner to the actor of the current life. */
@@ -239,7 +270,8 @@ export class NodeService {
   startWork(): string | undefined {
     const refusal = this.#refusal();
     if (refusal !== undefined) return refusal;
-    if ((this.#next ?? this.#purpose) === 'stopWork') return `it is stopping the ${this.#parts.work.name}: ask again when it has`;
+    if ((this.#next ?? this.#purpose) === 'stopWork')
+      return `it is stopping the ${this.#parts.work.name}: ask again when it has`;
     if (this.#purpose === undefined) this.#ask('takePart');
     return undefined;
   }
@@ -253,7 +285,10 @@ export class NodeService {
 
   #refusal(): string | undefined {
     if (this.#phase === 'ended') return 'it has ended';
-    const { specification: { role }, network: { registry } } = this.#parts.loaded;
+    const {
+      specification: { role },
+      network: { registry },
+    } = this.#parts.loaded;
     const { key, configures = key } = role.section ?? {};
     const { name, asker } = this.#parts.work;
     if (asker.section !== '' && configures === asker.section && !registry.own.has(role.name)) return undefined;
@@ -275,7 +310,9 @@ export class NodeService {
 }
 
 const placementWords = (placement: Placement): string =>
-  ('device' in placement ? `WebGPU (${placement.device})` : `WebAssembly until a device is there, because ${placement.failure}`);
+  'device' in placement
+    ? `WebGPU (${placement.device})`
+    : `WebAssembly until a device is there, because ${placement.failure}`;
 
 /** A full disk ends a life, but it is not a failure of the actor. */
 function closeFolder(folder: NodeFolder): void {
@@ -287,7 +324,10 @@ function closeFolder(folder: NodeFolder): void {
 }
 
 /** The specification of the node with a configuration that stops the work. */
-function stopping(specification: NodeSpecification, { section: key, stopping: words }: WorkDefinition['asker']): NodeSpecification {
+function stopping(
+  specification: NodeSpecification,
+  { section: key, stopping: words }: WorkDefinition['asker'],
+): NodeSpecification {
   const section = specification.config[key] as ValueMap;
   return { ...specification, config: { ...specification.config, [key]: { ...section, ...words } } };
 }

@@ -5,15 +5,11 @@ import { encode } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
-import { readDataFiles, readNamedFiles } from '../../scenario/data/data-files.ts';
-import type { DataFiles } from '../../scenario/data/data-files.ts';
-import { hasProgramChanged, programOf, programOfNodes } from '../../scenario/programs.ts';
-import type { Program } from '../../scenario/programs.ts';
+import { readDataFiles, readNamedFiles, type DataFiles } from '../../scenario/data/data-files.ts';
+import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import { changedSince, readSummary, summaryFile } from './data-summary.ts';
-import type { DataSummary } from './data-summary.ts';
-import { needsOf } from './node-needs.ts';
-import type { LoadedScenario, SectionNeed } from './node-needs.ts';
+import { changedSince, readSummary, summaryFile, type DataSummary } from './data-summary.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
 
 export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
   /** Its sections can be prepared from `files`. Those that the node does not use stay as they were decoded. */
@@ -28,7 +24,9 @@ interface Places {
 }
 
 export async function readSupplies(
-  loaded: LoadedScenario, node: NodeId, places: Places,
+  loaded: LoadedScenario,
+  node: NodeId,
+  places: Places,
 ): Promise<NodeSupplies | Extract<DataFiles, { kind: 'refused' }>> {
   const { scenario, place } = loaded;
   const { file, dataFolders } = places;
@@ -41,7 +39,7 @@ export async function readSupplies(
     const definition = present(sections.get(need.key), `the section "${need.key}"`);
     if (!need.isUsed) {
       sections.set(need.key, { key: need.key, about: definition.about, schema: definition.schema });
-    } else if (summary !== undefined && await takesSummary(need, summary, loaded, places)) {
+    } else if (summary !== undefined && (await takesSummary(need, summary, loaded, places))) {
       sections.set(need.key, fromSummary(definition, summary));
       summarized.push(need);
     }
@@ -55,8 +53,10 @@ export async function readSupplies(
   }
   if (summary === undefined) return { ...data, registry, program: programOf(data.files) };
   const callsProgram = summarized.some((need) => need.summary?.callsProgram);
-  const stale = changedSince(summary, data.files).map((name) =>
-    `warning: ${name} has changed since orrery deploy. Repeat it: nodes without this file rely on ${summaryFile}.`);
+  const stale = changedSince(summary, data.files).map(
+    (name) =>
+      `warning: ${name} has changed since orrery deploy. Repeat it: nodes without this file rely on ${summaryFile}.`,
+  );
   return {
     kind: 'read',
     registry,
@@ -69,7 +69,10 @@ export async function readSupplies(
 
 /** Files that a node does have take precedence, because they may be newer than the summary. */
 async function takesSummary(
-  need: SectionNeed, summary: DataSummary, { scenario }: LoadedScenario, { file, dataFolders }: Places,
+  need: SectionNeed,
+  summary: DataSummary,
+  { scenario }: LoadedScenario,
+  { file, dataFolders }: Places,
 ): Promise<boolean> {
   if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
   // Looking for a language model would download it.

@@ -1,15 +1,14 @@
 /** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
 import { equalBytes } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { RecordStore } from '../node/storage/node-folder.ts';
-import { openNodeFolder } from '../node/storage/open-node-folder.ts';
-import { readAllRecords, saveProvenance } from '../node/storage/host-records.ts';
-import { SaveFailed } from '../node/storage/save-failed.ts';
 import type { Hearing, NodeProvenance } from '../../protocols/provenance.ts';
 import { forActors } from '../../scenario/prepare.ts';
 import { provenanceOf } from '../../scenario/systems-on-demand.ts';
+import { readAllRecords, saveProvenance } from '../node/storage/host-records.ts';
+import type { RecordStore } from '../node/storage/node-folder.ts';
+import { openNodeFolder } from '../node/storage/open-node-folder.ts';
+import { SaveFailed } from '../node/storage/save-failed.ts';
 import type { LoadedNode } from './load-node.ts';
 import type { NodeLog } from './node-log.ts';
 import { NodeRefused, refusalOf } from './node-refused.ts';
@@ -48,7 +47,9 @@ export class ProvenanceKeeper {
 
 /** Compares a node with its records, and gives it as it must run on them. Throws `NodeRefused`. */
 export async function openProvenance(
-  loaded: LoadedNode, path: string, log: Pick<NodeLog, 'say'>,
+  loaded: LoadedNode,
+  path: string,
+  log: Pick<NodeLog, 'say'>,
 ): Promise<{ readonly loaded: LoadedNode; readonly keeper?: ProvenanceKeeper }> {
   const { specification, network, self } = loaded;
   const { name: role, protocols } = specification.role;
@@ -69,7 +70,8 @@ export async function openProvenance(
     const sections = { ...network.sections, [key]: provenance.section };
     const config = { ...specification.config, [configures]: forActors(provenance.section) };
     return {
-      keeper, loaded: { ...loaded, network: { ...network, sections }, specification: { ...specification, config } },
+      keeper,
+      loaded: { ...loaded, network: { ...network, sections }, specification: { ...specification, config } },
     };
   } catch (error) {
     if (error instanceof SaveFailed) {

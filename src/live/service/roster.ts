@@ -7,15 +7,14 @@
  */
 import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
-import { compareNodeIds, makeNodeId, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { readText } from '../../scenario/load.ts';
+import type { Problem } from '../../scenario/problems.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { isTcpAddress, tcpAddressForm } from '../node/address-form.ts';
 import type { Peer } from '../node/transport/transport.ts';
-import { readText } from '../../scenario/load.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
 
 /**
  * The version of the format below. A roster of format 1 does not contain it, because all nodes of a network
@@ -31,7 +30,9 @@ const rosterSchema = Schema.Struct({
         Schema.makeFilter((text) => parseNodeId(text) !== undefined, { expected: 'a node such as worker-03' }),
       ),
       publicKey: Schema.String.check(
-        Schema.isPattern(/^[\da-f]{64}$/u, { expected: 'an Ed25519 public key as 64 hexadecimal digits in lower case' }),
+        Schema.isPattern(/^[\da-f]{64}$/u, {
+          expected: 'an Ed25519 public key as 64 hexadecimal digits in lower case',
+        }),
       ),
       addresses: Schema.optionalKey(
         Schema.Array(Schema.String.check(Schema.makeFilter(isTcpAddress, { expected: tcpAddressForm }))),
@@ -62,12 +63,18 @@ export async function readRoster(file: string, nodes: ResolvedScenario['nodes'])
   }
   const format = Number((value as { readonly format?: unknown } | null)?.format);
   if (format > rosterFormat) {
-    report('format', `is ${format}, and this Orrery reads rosters of format ${rosterFormat}: upgrade it to the one that wrote the roster`);
+    report(
+      'format',
+      `is ${format}, and this Orrery reads rosters of format ${rosterFormat}: upgrade it to the one that wrote the roster`,
+    );
     return { kind: 'refused', problems };
   }
   const decoded = decodeStrictly(rosterSchema, value);
   if (decoded.kind === 'refused') {
-    return { kind: 'refused', problems: decoded.problems.map(({ path, ...rest }) => ({ at: { file }, path: path.join('.'), ...rest })) };
+    return {
+      kind: 'refused',
+      problems: decoded.problems.map(({ path, ...rest }) => ({ at: { file }, path: path.join('.'), ...rest })),
+    };
   }
   const { nodes: listed } = decoded.value as RosterWords;
   checkDoubles(listed, report);
@@ -84,13 +91,18 @@ function checkDoubles(listed: RosterWords['nodes'], report: (path: string, messa
   listed.forEach(({ id, publicKey }, index) => {
     const owner = owners.get(publicKey);
     if (ids.has(id)) report(`nodes.${index}`, `${id} is listed twice`);
-    else if (owner !== undefined) report(`nodes.${index}`, `${id} has the public key of ${owner}: every node has a key of its own`);
+    else if (owner !== undefined)
+      report(`nodes.${index}`, `${id} has the public key of ${owner}: every node has a key of its own`);
     ids.add(id);
     owners.set(publicKey, id);
   });
 }
 
-function checkNodes(listed: ReadonlySet<NodeId>, nodes: ResolvedScenario['nodes'], report: (path: string, message: string) => void): void {
+function checkNodes(
+  listed: ReadonlySet<NodeId>,
+  nodes: ResolvedScenario['nodes'],
+  report: (path: string, message: string) => void,
+): void {
   const wanted = new Set(nodeIdsOf(nodes));
   const missing = [...wanted].filter((id) => !listed.has(id));
   const foreign = [...listed].filter((id) => !wanted.has(id));
@@ -100,7 +112,9 @@ function checkNodes(listed: ReadonlySet<NodeId>, nodes: ResolvedScenario['nodes'
 
 /** The nodes of a scenario, in id order. */
 export function nodeIdsOf(nodes: ResolvedScenario['nodes']): readonly NodeId[] {
-  return Object.entries(nodes).flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index))).sort(compareNodeIds);
+  return Object.entries(nodes)
+    .flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)))
+    .sort(compareNodeIds);
 }
 
 const namedMax = 5;

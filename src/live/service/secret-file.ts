@@ -43,7 +43,8 @@ const tokenCharactersMin = 16;
 /** Reads the token of a control server. */
 export function readToken(file: string): SecretRead {
   const secret = readSecret(file);
-  if (secret.kind === 'refused' || /^[\x21-\x7e]+$/u.test(secret.text) && secret.text.length >= tokenCharactersMin) return secret;
+  if (secret.kind === 'refused' || (/^[\x21-\x7e]+$/u.test(secret.text) && secret.text.length >= tokenCharactersMin))
+    return secret;
   const message = `holds no token: ${tokenCharactersMin} characters or more without spaces, as openssl rand -hex 32 gives them`;
   return { kind: 'refused', problem: { at: { file }, path: '', message } };
 }
@@ -51,7 +52,9 @@ export function readToken(file: string): SecretRead {
 /** 64 hexadecimal digits, alone or below the two head lines of libp2p's key files. */
 const networkKeyPattern = /^(?:\/key\/swarm\/psk\/1\.0\.0\/\s+\/base16\/\s+)?([\da-f]{64})$/iu;
 
-export type NetworkKeyRead = { readonly kind: 'read'; readonly key: Uint8Array } | Extract<SecretRead, { kind: 'refused' }>;
+export type NetworkKeyRead =
+  | { readonly kind: 'read'; readonly key: Uint8Array }
+  | Extract<SecretRead, { kind: 'refused' }>;
 
 /** Reads the 32 bytes that all nodes of a private network share. */
 export function readNetworkKey(file: string): NetworkKeyRead {

@@ -11,8 +11,7 @@ import { LogWatcher } from './log-watcher.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { controlRefusalOf } from './node-refused.ts';
-import { NodeService } from './node-service.ts';
-import type { LifeEnd } from './node-service.ts';
+import { NodeService, type LifeEnd } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
 import type { TraceSettings } from './trace-settings.ts';
@@ -34,7 +33,10 @@ export interface ServeNodeOptions {
 export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   const { configuration, log, traces, signal } = options;
   const { loaded, keeper } = await openProvenance(options.loaded, configuration.data, log);
-  const { id, role: { name, confidential = false, logged } } = loaded.specification;
+  const {
+    id,
+    role: { name, confidential = false, logged },
+  } = loaded.specification;
   if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
   const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged)];
@@ -47,12 +49,23 @@ export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   watchers.push(view);
   const clock = new ClockWatch(log);
   const reach = new ReachWatch(log, configuration.relay === 'use');
-  const service = new NodeService({ configuration, loaded, work, log, clock, reach, keeper, watcher: watchersOf(watchers) });
+  const service = new NodeService({
+    configuration,
+    loaded,
+    work,
+    log,
+    clock,
+    reach,
+    keeper,
+    watcher: watchersOf(watchers),
+  });
   watchers.push(service.models);
-  watchers.push(new JournalLimit(configuration.data, configuration.journalMax, lotOfSystem(), (bytes) => {
-    log.say('info', `the journal of this life has ${Math.round(bytes / 1_024)} KiB: the next life begins`);
-    service.renew();
-  }));
+  watchers.push(
+    new JournalLimit(configuration.data, configuration.journalMax, lotOfSystem(), (bytes) => {
+      log.say('info', `the journal of this life has ${Math.round(bytes / 1_024)} KiB: the next life begins`);
+      service.renew();
+    }),
+  );
   const closing: (() => Promise<void>)[] = [() => service.close()];
   if (exporter !== undefined) closing.push(exporter.close);
   try {
@@ -85,7 +98,8 @@ async function controlOf(
 ): Promise<ControlServer | undefined> {
   if (control === undefined) return undefined;
   const [{ serveControl }, { watchMetrics }] = await Promise.all([
-    import('../node/control/control-server.ts'), import('./watched-node.ts'),
+    import('../node/control/control-server.ts'),
+    import('./watched-node.ts'),
   ]);
   const { node, watcher, countRefusal, close } = watchMetrics({ ...shown, loaded, folder: data });
   watchers.push(watcher);

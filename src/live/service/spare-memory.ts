@@ -11,8 +11,8 @@ import { setFlagsFromString } from 'node:v8';
 const [everyMs, forMs] = [300_000, 60_000];
 
 /**
- * The flag must not stay on: with it, a collection drops compiled code that refers to freed objects, and if every collection does so, a
- * node completes 10 % fewer rounds.
+ * The flag must not stay on: with it, a collection drops compiled code that refers to freed objects, and if every
+ * collection does so, a node completes 10 % fewer rounds.
  */
 export function spareMemory(): void {
   setInterval(() => {

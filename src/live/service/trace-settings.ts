@@ -1,6 +1,6 @@
 /**
- * Reads where and how to send traces from OpenTelemetry's standard variables (its specification, "Environment Variable Specification"
- * and "OTLP Exporter"). As it demands, a value that is not understood is reported and then ignored.
+ * Reads where and how to send traces from OpenTelemetry's standard variables (its specification, "Environment Variable
+ * Specification" and "OTLP Exporter"). As it demands, a value that is not understood is reported and then ignored.
  */
 import type { SpanExporterOptions } from '../node/telemetry/span-exporter.ts';
 import type { Environment } from './node-layers.ts';
@@ -13,7 +13,9 @@ export type TraceSettingsRead =
   | { readonly kind: 'read'; readonly settings: TraceSettings | undefined; readonly warnings: readonly string[] }
   | { readonly kind: 'refused'; readonly words: string };
 
-/** A trace never has a parent in another process, so a sampler that follows the parent decides as its root sampler does. */
+/**
+ * A trace never has a parent in another process, so a sampler that follows the parent decides as its root sampler does.
+ */
 const samplers = ['always_on', 'always_off', 'traceidratio'].flatMap((name) => [name, `parentbased_${name}`]);
 
 /** The longest delay of a timer. */
@@ -41,7 +43,8 @@ class Variables {
   choice<Choice extends string>(name: string, choices: readonly Choice[]): Choice {
     const text = this.text(name)?.toLowerCase();
     const chosen = choices.find((choice) => choice === text);
-    if (text !== undefined && chosen === undefined) this.warnings.push(`${name} is ignored: expected one of ${choices.join(', ')}`);
+    if (text !== undefined && chosen === undefined)
+      this.warnings.push(`${name} is ignored: expected one of ${choices.join(', ')}`);
     return chosen ?? choices[0]!;
   }
 
@@ -57,11 +60,16 @@ export function readTraceSettings(environment: Environment): TraceSettingsRead {
   const variables = new Variables(environment);
   const name = variables.ofExporter('ENDPOINT');
   const endpoint = variables.text(name);
-  const exporters = variables.text('OTEL_TRACES_EXPORTER')?.toLowerCase().split(/\s*,\s*/u);
+  const exporters = variables
+    .text('OTEL_TRACES_EXPORTER')
+    ?.toLowerCase()
+    .split(/\s*,\s*/u);
   const isWanted = exporters?.includes('otlp') ?? endpoint !== undefined;
   const isOff = variables.text('OTEL_SDK_DISABLED')?.toLowerCase() === 'true';
   if (isOff || !isWanted) return { kind: 'read', settings: undefined, warnings: [] };
-  const url = name.includes('TRACES') ? endpoint! : `${(endpoint ?? 'http://localhost:4318').replace(/\/$/u, '')}/v1/traces`;
+  const url = name.includes('TRACES')
+    ? endpoint!
+    : `${(endpoint ?? 'http://localhost:4318').replace(/\/$/u, '')}/v1/traces`;
   if (!URL.canParse(url) || !/^https?:/u.test(url)) {
     return { kind: 'refused', words: `${name} is not the address of a collector, such as http://127.0.0.1:4318` };
   }
@@ -78,9 +86,15 @@ export function readTraceSettings(environment: Environment): TraceSettingsRead {
     spansPerRequestMax: variables.number('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', 1_000, 1, 100_000),
     sampledShare: sampledShareOf(variables),
   };
-  const files = ['CERTIFICATE', 'CLIENT_CERTIFICATE'].map((file) => variables.ofExporter(file)).filter((file) => variables.text(file));
+  const files = ['CERTIFICATE', 'CLIENT_CERTIFICATE']
+    .map((file) => variables.ofExporter(file))
+    .filter((file) => variables.text(file));
   const advice = 'a node has no certificate of its own, and trusts the authorities of Node and NODE_EXTRA_CA_CERTS';
-  return { kind: 'read', settings, warnings: [...variables.warnings, ...files.map((file) => `${file} is ignored: ${advice}`)] };
+  return {
+    kind: 'read',
+    settings,
+    warnings: [...variables.warnings, ...files.map((file) => `${file} is ignored: ${advice}`)],
+  };
 }
 
 function sampledShareOf(variables: Variables): number {

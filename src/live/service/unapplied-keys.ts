@@ -1,8 +1,7 @@
 /** Which keys of a scenario live nodes apply, and warnings about the written keys that they do not. */
 import type { Loaded } from '../../scenario/load.ts';
 import type { KeyPath } from '../../scenario/problems.ts';
-import { youngerKey } from '../../scenario/registry.ts';
-import type { YoungerKey } from '../../scenario/registry.ts';
+import { youngerKey, type YoungerKey } from '../../scenario/registry.ts';
 import type { SourceNode } from '../../scenario/source.ts';
 import { warningText } from '../../scenario/warnings.ts';
 import { liveRefusals } from './honoured.ts';
@@ -25,7 +24,16 @@ const under = (parent: string, keys: readonly string[]): string[] => keys.map((k
 const unappliedKeys: readonly UnappliedKeys[] = [
   {
     keys: under('network', [
-      'profile', 'latency', 'loss', 'bandwidth', 'duplicate', 'reorder', 'corrupt', 'mtu', 'stallLimit', 'dialTimeout',
+      'profile',
+      'latency',
+      'loss',
+      'bandwidth',
+      'duplicate',
+      'reorder',
+      'corrupt',
+      'mtu',
+      'stallLimit',
+      'dialTimeout',
     ]),
     because: 'the network is real; `orrery run` can add loss and delay by a fault of the kind link',
   },
@@ -37,8 +45,19 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   { keys: ['device', 'disk.size', 'clock'], because: 'processors, disks and clocks are real' },
   {
     keys: under('devices', [
-      'speed', 'idle', 'compute', 'send', 'receive', 'battery', 'charge', 'plugged', 'charger', 'ambient', 'heating',
-      'cooling', 'throttle',
+      'speed',
+      'idle',
+      'compute',
+      'send',
+      'receive',
+      'battery',
+      'charge',
+      'plugged',
+      'charger',
+      'ambient',
+      'heating',
+      'cooling',
+      'throttle',
     ]),
     because: 'a node reads the battery and heat of its machine, and computes at its speed',
   },
@@ -47,7 +66,11 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   { keys: ['cryptography'], because: 'live nodes always use real cryptography' },
   { keys: ['warm', 'limits.events', 'limits.stalledAfter'], because: 'only the world sim does that' },
   { keys: ['limits.virtualTime'], uses: ['soak'], because: 'the command sets the duration' },
-  { keys: ['faults', 'chaos', 'buggify'], uses: ['deployment'], because: 'no faults are injected into a deployed node' },
+  {
+    keys: ['faults', 'chaos', 'buggify'],
+    uses: ['deployment'],
+    because: 'no faults are injected into a deployed node',
+  },
   {
     keys: ['world', 'recording', 'limits.virtualTime'],
     uses: ['deployment'],
@@ -60,7 +83,8 @@ const youngerKeys: readonly YoungerKey[] = ['cryptography', 'warm', 'devices'];
 /** The places at which a path is written, in all items of the lists on its way. An empty list sets nothing. */
 function writtenAt(node: SourceNode, [key, ...rest]: readonly string[], above: KeyPath = []): KeyPath[] {
   if (key === undefined) return node.kind === 'list' && node.items.length === 0 ? [] : [above];
-  if (node.kind === 'list') return node.items.flatMap((item, index) => writtenAt(item, [key, ...rest], [...above, index]));
+  if (node.kind === 'list')
+    return node.items.flatMap((item, index) => writtenAt(item, [key, ...rest], [...above, index]));
   const child = node.kind === 'map' ? node.entries.get(key)?.node : undefined;
   return child === undefined ? [] : writtenAt(child, rest, [...above, key]);
 }
@@ -77,7 +101,8 @@ function placesOf(key: string, { root, registry, scenario }: LoadedScenario): Ke
 /** Actors get their sections in every world, so only a key that no actor reads can be left out. */
 function unappliedInSections({ registry }: LoadedScenario): UnappliedKeys[] {
   return [...registry.sections].flatMap(([section, { simulatedKeys = {} }]) =>
-    Object.entries(simulatedKeys).map(([key, because]) => ({ keys: [`${section}.${key}`], because })));
+    Object.entries(simulatedKeys).map(([key, because]) => ({ keys: [`${section}.${key}`], because })),
+  );
 }
 
 /** One line for each reason why written keys are not applied. */
@@ -97,5 +122,7 @@ export function unappliedKeyNotes(loaded: LoadedScenario, use: LiveUse): string[
     return [at.line === undefined ? `warning: ${message}` : warningText({ at, path: '', message })];
   });
   // Every scenario has `expect`, so it gets no warning.
-  return use === 'deployment' ? [...warnings, 'expect: not applied in a deployment; `orrery run` checks it.'] : warnings;
+  return use === 'deployment'
+    ? [...warnings, 'expect: not applied in a deployment; `orrery run` checks it.']
+    : warnings;
 }

@@ -1,18 +1,18 @@
+import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
 /** Computes the answers of a live node's control server. */
 import type { WorkDefinition, WorkState, WorkView } from '../../actors/system.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { ControlledNode, Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
+import { peekVaultFile } from '../node/storage/vault-file.ts';
 import { FolderProbe } from '../node/telemetry/folder-probe.ts';
 import { MetricWatcher } from '../node/telemetry/metric-watcher.ts';
 import { Metrics } from '../node/telemetry/metrics.ts';
 import type { NodeView } from '../node/telemetry/node-view.ts';
-import { Progress } from '../node/telemetry/progress.ts';
 import { ProcessMetrics } from '../node/telemetry/process-metrics.ts';
-import type { ClockWatch } from './clock-watch.ts';
-import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
-import { peekVaultFile } from '../node/storage/vault-file.ts';
+import { Progress } from '../node/telemetry/progress.ts';
 import { SystemGauges } from '../node/telemetry/system-gauges.ts';
+import type { ClockWatch } from './clock-watch.ts';
 import type { LoadedNode } from './load-node.ts';
 import type { NodeService } from './node-service.ts';
 import type { ReachWatch } from './reach-watch.ts';
@@ -41,7 +41,13 @@ export interface WatchedByMetrics {
 export function watchMetrics(parts: WatchedParts): WatchedByMetrics {
   const metrics = new Metrics();
   const ofProcess = new ProcessMetrics(metrics);
-  const { specification: { role: { name: role }, config }, network: { registry } } = parts.loaded;
+  const {
+    specification: {
+      role: { name: role },
+      config,
+    },
+    network: { registry },
+  } = parts.loaded;
   const definitions = registry.systems.flatMap((system) => system.gauges ?? []);
   const gauges = new SystemGauges(definitions, { role, config, vault: () => peekVaultFile(parts.folder) });
   const common = new MetricWatcher(metrics, role);
@@ -83,31 +89,61 @@ class WatchedNode implements ControlledNode {
   }
 
   #mailboxCheck(): Health['checks'][number] {
-    const { service: { mailboxSize }, view: { steps } } = this.#parts;
+    const {
+      service: { mailboxSize },
+      view: { steps },
+    } = this.#parts;
     const stuckMs = this.#progress.stuckMs(mailboxSize, steps, performance.now());
     const since = stuckMs === 0 ? '' : `, and none was handled for ${Math.round(stuckMs / 1_000)} s`;
-    return { name: 'mailbox', passes: !Progress.isStuck(stuckMs), words: `${counted(mailboxSize, 'input')} waiting${since}` };
+    return {
+      name: 'mailbox',
+      passes: !Progress.isStuck(stuckMs),
+      words: `${counted(mailboxSize, 'input')} waiting${since}`,
+    };
   }
 
   readiness(): Health {
-    const { service: { phase }, view: { steps } } = this.#parts;
+    const {
+      service: { phase },
+      view: { steps },
+    } = this.#parts;
     const isReady = phase === 'resting' || (phase === 'living' && steps > 0);
     return { checks: [{ name: 'phase', passes: isReady, words: phase }] };
   }
 
   status(): NodeStatus {
-    const { loaded: { specification, network, run, code }, service, view, progress, reach } = this.#parts;
+    const {
+      loaded: { specification, network, run, code },
+      service,
+      view,
+      progress,
+      reach,
+    } = this.#parts;
     return {
-      node: specification.id, role: specification.role.name, scenario: network.scenario.name, run, code,
-      phase: service.phase, life: view.life, states: service.states.filter((state) => this.#leaves.has(state)), round: progress.state.round,
-      peersConnected: view.peers.length, mailbox: service.mailboxSize,
+      node: specification.id,
+      role: specification.role.name,
+      scenario: network.scenario.name,
+      run,
+      code,
+      phase: service.phase,
+      life: view.life,
+      states: service.states.filter((state) => this.#leaves.has(state)),
+      round: progress.state.round,
+      peersConnected: view.peers.length,
+      mailbox: service.mailboxSize,
       lastStep: view.lastStepMs === null ? null : new Date(view.lastStepMs).toISOString(),
-      addresses: service.addresses, reachable: reach.isReached, ...service.acceleration,
+      addresses: service.addresses,
+      reachable: reach.isReached,
+      ...service.acceleration,
     };
   }
 
   peers(): NodePeers {
-    const { loaded: { network, self }, service, view } = this.#parts;
+    const {
+      loaded: { network, self },
+      service,
+      view,
+    } = this.#parts;
     const [connected, relayed] = [new Set(view.peers), new Set(service.relayed)];
     const others = network.peers.filter(({ id }) => id !== self.id);
     return { peers: others.map(({ id }) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };

@@ -7,7 +7,12 @@ const none: WorkDefinition = {
   asker: { role: '', section: '', stopping: {} },
   quality: { name: 'quality', about: 'How good the result is.' },
   gauges: {},
-  follow: () => ({ observed: () => {}, sent: () => {}, heard: () => {}, state: { phase: 'unknown', round: null, quality: null } }),
+  follow: () => ({
+    observed: () => {},
+    sent: () => {},
+    heard: () => {},
+    state: { phase: 'unknown', round: null, quality: null },
+  }),
 };
 
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>

@@ -1,8 +1,8 @@
 /**
  * The attacks as data: their names, their parameters, and what an adversary must know for each.
  *
- * An attack is what a worker sends instead of its update. This file holds no arithmetic: each family of attacks has its own file, and
- * forge.ts chooses among them. Which workers attack, when and whom is decided elsewhere.
+ * An attack is what a worker sends instead of its update. This file holds no arithmetic: each family of attacks has its
+ * own file, and forge.ts chooses among them. Which workers attack, when and whom is decided elsewhere.
  */
 import * as Schema from 'effect/Schema';
 
@@ -20,7 +20,10 @@ export const attackFields = {
   share: number(0, 1),
   /** The factor by which the negated mean of the honest updates is scaled. */
   tau: number(0, 1e6),
-  /** The offset from the mean in standard deviations; null for the largest that stays hidden with f of n workers Byzantine. */
+  /**
+   * The offset from the mean in standard deviations; null for the largest that stays hidden with f of n workers
+   * Byzantine.
+   */
   z: Schema.NullOr(number(-100, 100)),
   /** The direction subtracted from the honest mean: the honest standard deviations, the mean itself, or its signs. */
   perturbation: Schema.Literals(['std', 'unit', 'sign']),
@@ -75,53 +78,77 @@ const nothing = { own: false, honest: false, labels: 'given' } as const;
 /** All attacks, in display order. */
 export const attacks: readonly AttackDefinition[] = [
   {
-    name: 'sign-flip', about: 'its own update, negated',
-    usual: { name: 'sign-flip', factor: 1 }, needs: { ...nothing, own: true },
+    name: 'sign-flip',
+    about: 'its own update, negated',
+    usual: { name: 'sign-flip', factor: 1 },
+    needs: { ...nothing, own: true },
   },
   {
-    name: 'scaling', about: 'its own update, scaled up',
-    usual: { name: 'scaling', factor: 10 }, needs: { ...nothing, own: true },
+    name: 'scaling',
+    about: 'its own update, scaled up',
+    usual: { name: 'scaling', factor: 10 },
+    needs: { ...nothing, own: true },
   },
   { name: 'gaussian', about: 'normal noise', usual: { name: 'gaussian', mean: 0, deviation: 1 }, needs: nothing },
   { name: 'zero', about: 'no change at all, and no work', usual: { name: 'zero' }, needs: nothing },
   {
-    name: 'non-finite', about: 'its own update, with NaN and infinities planted in it',
-    usual: { name: 'non-finite', share: 0.01 }, needs: { ...nothing, own: true },
+    name: 'non-finite',
+    about: 'its own update, with NaN and infinities planted in it',
+    usual: { name: 'non-finite', share: 0.01 },
+    needs: { ...nothing, own: true },
   },
   {
-    name: 'ipm', about: 'the mean of the honest updates, negated',
-    usual: { name: 'ipm', tau: 100 }, needs: { ...nothing, honest: true },
+    name: 'ipm',
+    about: 'the mean of the honest updates, negated',
+    usual: { name: 'ipm', tau: 100 },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'alie', about: 'the mean of the honest updates, moved as far as their deviation hides it',
-    usual: { name: 'alie', z: null }, needs: { ...nothing, honest: true },
+    name: 'alie',
+    about: 'the mean of the honest updates, moved as far as their deviation hides it',
+    usual: { name: 'alie', z: null },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'min-max', about: 'the mean of the honest updates, moved as far as their largest distance hides it',
-    usual: { name: 'min-max', perturbation: 'std' }, needs: { ...nothing, honest: true },
+    name: 'min-max',
+    about: 'the mean of the honest updates, moved as far as their largest distance hides it',
+    usual: { name: 'min-max', perturbation: 'std' },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'min-sum', about: 'the mean of the honest updates, moved as far as their sums of squared distances hide it',
-    usual: { name: 'min-sum', perturbation: 'std' }, needs: { ...nothing, honest: true },
+    name: 'min-sum',
+    about: 'the mean of the honest updates, moved as far as their sums of squared distances hide it',
+    usual: { name: 'min-sum', perturbation: 'std' },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'mimic', about: 'the update of one honest worker',
-    usual: { name: 'mimic', victim: null }, needs: { ...nothing, honest: true },
+    name: 'mimic',
+    about: 'the update of one honest worker',
+    usual: { name: 'mimic', victim: null },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'fang', about: 'an update against the signs of the honest mean',
-    usual: { name: 'fang', against: 'trimmed-mean' }, needs: { ...nothing, honest: true },
+    name: 'fang',
+    about: 'an update against the signs of the honest mean',
+    usual: { name: 'fang', against: 'trimmed-mean' },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'optimal-alie', about: 'alie with the factor that harms the rule most',
-    usual: { name: 'optimal-alie', evaluations: 20, search: 'line' }, needs: { ...nothing, honest: true },
+    name: 'optimal-alie',
+    about: 'alie with the factor that harms the rule most',
+    usual: { name: 'optimal-alie', evaluations: 20, search: 'line' },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'optimal-ipm', about: 'ipm with the factor that harms the rule most',
-    usual: { name: 'optimal-ipm', evaluations: 20, search: 'line' }, needs: { ...nothing, honest: true },
+    name: 'optimal-ipm',
+    about: 'ipm with the factor that harms the rule most',
+    usual: { name: 'optimal-ipm', evaluations: 20, search: 'line' },
+    needs: { ...nothing, honest: true },
   },
   {
-    name: 'label-flip', about: 'what it learns from wrong labels: y becomes classes − 1 − y',
-    usual: null, needs: { own: true, honest: false, labels: 'flipped' },
+    name: 'label-flip',
+    about: 'what it learns from wrong labels: y becomes classes − 1 − y',
+    usual: null,
+    needs: { own: true, honest: false, labels: 'flipped' },
   },
 ];

@@ -1,23 +1,22 @@
 /**
  * Makes the update that an adversary sends, from its parameters and what it knows.
  *
- * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped, except the one that
- * tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws `TaskRefused`.
+ * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped,
+ * except the one that tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws
+ * `TaskRefused`.
  */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
 import { outlierScores, ranked } from '../rules/geometry.ts';
-import { streamOf } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { streamOf, type Stream } from '../streams.ts';
 import type { Attack } from './attack.ts';
 import { fangAgainstKrum, fangAgainstTrimming, lambdaMin } from './fang.ts';
 import { gaussian } from './gaussian.ts';
 import { innerProductManipulation } from './inner-product-manipulation.ts';
 import { largestHiddenZ, littleIsEnough } from './little-is-enough.ts';
 import { nonFinite } from './non-finite.ts';
-import { optimised } from './optimised.ts';
-import type { Rehearsal } from './optimised.ts';
+import { optimised, type Rehearsal } from './optimised.ts';
 import { scaling, signFlip } from './own-update.ts';
 import { withinDistances } from './within-distances.ts';
 
@@ -60,13 +59,20 @@ const largestCoordinate = coordinateMax - 1 / 262_144;
 export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
   switch (attack.name) {
     case 'non-finite':
-      return { update: nonFinite(ownOf(attack, knowledge), attack.share, streamFor(attack, knowledge)), weakenings: [] };
+      return {
+        update: nonFinite(ownOf(attack, knowledge), attack.share, streamFor(attack, knowledge)),
+        weakenings: [],
+      };
     case 'mimic':
       return mimic(honestOf(attack, knowledge, 1), attack.victim, streamFor(attack, knowledge));
     case 'fang': {
-      if (attack.against !== 'krum') return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), streamFor(attack, knowledge)));
+      if (attack.against !== 'krum')
+        return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), streamFor(attack, knowledge)));
       const { update, isSelected } = fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars);
-      return sendable(update, isSelected ? [] : [{ cause: 'not selected', detail: `Krum selects it for no λ down to ${lambdaMin}` }]);
+      return sendable(
+        update,
+        isSelected ? [] : [{ cause: 'not selected', detail: `Krum selects it for no λ down to ${lambdaMin}` }],
+      );
     }
     case 'optimal-alie':
     case 'optimal-ipm':
@@ -76,11 +82,14 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
   }
 }
 
-/** S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust Learning on Heterogeneous Datasets via Bucketing", ICLR 2022. */
+/**
+ * S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust Learning on Heterogeneous Datasets via Bucketing", ICLR 2022.
+ */
 function mimic(honest: readonly Float32Array[], named: number | null, stream: Stream): Forged {
   const victim = named ?? ranked(outlierScores(honest, stream)).at(-1)!;
   const update = honest[victim];
-  if (update === undefined) throw new TaskRefused(`mimic: victim ${victim} is none of the honest workers 0 to ${honest.length - 1}`);
+  if (update === undefined)
+    throw new TaskRefused(`mimic: victim ${victim} is none of the honest workers 0 to ${honest.length - 1}`);
   return { update: update.slice(), weakenings: [], victim };
 }
 
@@ -88,12 +97,17 @@ type Searching = Extract<Attack, { evaluations: number }>;
 
 function searched(attack: Searching, knowledge: Knowledge): Forged {
   const { rehearse } = knowledge;
-  if (rehearse === undefined) throw new TaskRefused(`${attack.name} needs the rule of the committee, and does not know it`);
+  if (rehearse === undefined)
+    throw new TaskRefused(`${attack.name} needs the rule of the committee, and does not know it`);
   const honest = honestOf(attack, knowledge, attack.name === 'optimal-alie' ? 2 : 1);
   const { line, wide } = optimised(attack.name, honest, attack.evaluations, (forged) => rehearse(clamped(forged)));
   if (attack.search === 'wide' || wide === line) return sendable(wide.forged);
-  const [found, better] = [line, wide].map(({ tau, harm }) => `τ = ${tau.toPrecision(3)} by ${Math.sqrt(harm).toPrecision(3)}`);
-  return sendable(line.forged, [{ cause: 'missed optimum', detail: `the result moves at ${found}, but at ${better}; set search: wide` }]);
+  const [found, better] = [line, wide].map(
+    ({ tau, harm }) => `τ = ${tau.toPrecision(3)} by ${Math.sqrt(harm).toPrecision(3)}`,
+  );
+  return sendable(line.forged, [
+    { cause: 'missed optimum', detail: `the result moves at ${found}, but at ${better}; set search: wide` },
+  ]);
 }
 
 function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): Forged {
@@ -108,7 +122,10 @@ function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): For
   return { update: clamped(lie), weakenings: [...weakenings, { cause: 'clamped', detail }] };
 }
 
-function lieOf(attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' } | Searching>, knowledge: Knowledge): Float32Array {
+function lieOf(
+  attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' } | Searching>,
+  knowledge: Knowledge,
+): Float32Array {
   switch (attack.name) {
     case 'sign-flip':
       return signFlip(ownOf(attack, knowledge), attack.factor);

@@ -6,7 +6,10 @@
 import { assert } from '../../kernel/assert.ts';
 import type { Stream } from '../streams.ts';
 
-/** The quiet NaN without payload, +Infinity, −Infinity, as bit patterns, because an engine may choose any encoding for NaN. */
+/**
+ * The quiet NaN without payload, +Infinity, −Infinity, as bit patterns, because an engine may choose any encoding for
+ * NaN.
+ */
 const planted = [0x7fc0_0000, 0x7f80_0000, 0xff80_0000] as const;
 
 /** A copy of `own` in which about that share of the coordinates, and one at least, is not a finite number. */

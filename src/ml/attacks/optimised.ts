@@ -1,8 +1,10 @@
 /**
- * Optimised ALIE and IPM: the factor of the attack is the one that moves the rule's result farthest from the honest mean.
+ * Optimised ALIE and IPM: the factor of the attack is the one that moves the rule's result farthest from the honest
+ * mean.
  *
- * Y. Allouah et al., "Fixing by Mixing: A Recipe for Optimal Byzantine ML under Heterogeneity", AISTATS 2023, with the line search of
- * ByzFL: from 0, a step of 10 doubles until it first fails, and then shrinks by 0.8 with each evaluation.
+ * Y. Allouah et al., "Fixing by Mixing: A Recipe for Optimal Byzantine ML under Heterogeneity", AISTATS 2023, with the
+ * line search of ByzFL: from 0, a step of 10 doubles until it first fails, and then shrinks by 0.8 with each
+ * evaluation.
  */
 import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { deviationOf, meanOf } from './honest-moments.ts';
@@ -10,7 +12,10 @@ import { deviationOf, meanOf } from './honest-moments.ts';
 /** Returns the rule's aggregate of the honest updates and one copy of `forged` per Byzantine worker. */
 export type Rehearsal = (forged: Float32Array) => Float32Array;
 
-/** Extra factors to try. The line search never backtracks: if a rule rejects the forgeries at τ = 10, it may stay there and do no harm. */
+/**
+ * Extra factors to try. The line search never backtracks: if a rule rejects the forgeries at τ = 10, it may stay there
+ * and do no harm.
+ */
 export const smallFactors: readonly number[] = [0.5, 1, 1.5, 2, 3, 5];
 
 export interface Attempt {
@@ -23,12 +28,17 @@ export interface Attempt {
 
 /** The best attempt of the line search, and the best of that and `smallFactors`. */
 export function optimised(
-  name: 'optimal-alie' | 'optimal-ipm', honest: readonly Float32Array[], evaluations: number, rehearse: Rehearsal,
+  name: 'optimal-alie' | 'optimal-ipm',
+  honest: readonly Float32Array[],
+  evaluations: number,
+  rehearse: Rehearsal,
 ): { line: Attempt; wide: Attempt } {
   const mean = meanOf(honest);
   const deviation = name === 'optimal-alie' ? deviationOf(honest, mean) : undefined;
   const attempt = (tau: number): Attempt => {
-    const forged = new Float32Array(mean.map((value, index) => (deviation === undefined ? -tau * value : value + tau * deviation[index]!)));
+    const forged = new Float32Array(
+      mean.map((value, index) => (deviation === undefined ? -tau * value : value + tau * deviation[index]!)),
+    );
     return { tau, forged, harm: squaredDistancesFrom(mean, [rehearse(forged)])[0]! };
   };
   let best = attempt(0);
@@ -39,5 +49,8 @@ export function optimised(
     else isExpanding = false;
     step *= isExpanding ? 2 : 0.8;
   }
-  return { line: best, wide: smallFactors.map(attempt).reduce((most, next) => (next.harm > most.harm ? next : most), best) };
+  return {
+    line: best,
+    wide: smallFactors.map(attempt).reduce((most, next) => (next.harm > most.harm ? next : most), best),
+  };
 }

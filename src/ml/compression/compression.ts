@@ -1,8 +1,8 @@
 /**
  * Compression of vectors, for every way of training. The method `null` is plain float32.
  *
- * The size of the bytes follows from the method and the length alone, so they have no header, and a wrong length is refused before
- * anything is read. The same vector and seed give the same bytes on every machine.
+ * The size of the bytes follows from the method and the length alone, so they have no header, and a wrong length is
+ * refused before anything is read. The same vector and seed give the same bytes on every machine.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
@@ -10,8 +10,7 @@ import { bytesOfFloats } from '../floats.ts';
 import { qsgd, sign, ternary } from './few-bits.ts';
 import { int8 } from './int8.ts';
 import { topK } from './top-k.ts';
-import { CompressionRefused, counterOf, refuseUnfit } from './vectors.ts';
-import type { Codec } from './vectors.ts';
+import { CompressionRefused, counterOf, refuseUnfit, type Codec } from './vectors.ts';
 import { sumOf } from './workspace.ts';
 
 export { CompressionRefused };
@@ -48,7 +47,10 @@ export function compressedBytes(method: Compression | null, length: number): num
   return method === null ? 4 * length : codecOf(method).bytesOf(length);
 }
 
-/** `seed` is a safe integer for stochastic rounding; give each sender and step its own. Throws `CompressionRefused` for NaN or infinity. */
+/**
+ * `seed` is a safe integer for stochastic rounding; give each sender and step its own. Throws `CompressionRefused` for
+ * NaN or infinity.
+ */
 export function compress(method: Compression | null, vector: Float32Array, seed: number): Uint8Array {
   assert(Number.isSafeInteger(seed), () => `the seed of a compression is ${seed}, which is no safe integer`);
   if (method === null) {
@@ -64,7 +66,9 @@ export function compress(method: Compression | null, vector: Float32Array, seed:
 export function decompress(method: Compression | null, bytes: Uint8Array, length: number): Float32Array {
   const expected = compressedBytes(method, length);
   if (bytes.length !== expected) {
-    throw new CompressionRefused(`${bytes.length} bytes, but ${length} coordinates in ${compressionName(method)} have ${expected}`);
+    throw new CompressionRefused(
+      `${bytes.length} bytes, but ${length} coordinates in ${compressionName(method)} have ${expected}`,
+    );
   }
   const vector = new Float32Array(length);
   if (method === null) {
@@ -80,13 +84,21 @@ export interface CompressedWithFeedback {
   readonly residual: Float32Array | null;
 }
 
-/** Error feedback (Seide et al. 2014; Stich et al. 2018): compresses vector + residual, and keeps the error. Changes neither argument. */
+/**
+ * Error feedback (Seide et al. 2014; Stich et al. 2018): compresses vector + residual, and keeps the error. Changes
+ * neither argument.
+ */
 export function compressWithFeedback(
-  method: Compression | null, vector: Float32Array, residual: Float32Array | null, seed: number,
+  method: Compression | null,
+  vector: Float32Array,
+  residual: Float32Array | null,
+  seed: number,
 ): CompressedWithFeedback {
   if (!method?.errorFeedback) return { bytes: compress(method, vector, seed), residual: null };
   if (residual !== null && residual.length !== vector.length) {
-    throw new CompressionRefused(`the residual has ${residual.length} coordinates, but the vector has ${vector.length}`);
+    throw new CompressionRefused(
+      `the residual has ${residual.length} coordinates, but the vector has ${vector.length}`,
+    );
   }
   const due = residual === null ? vector.slice() : sumOf(vector, residual);
   const bytes = compress(method, due, seed);

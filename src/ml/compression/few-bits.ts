@@ -1,6 +1,8 @@
-/** Quantisers with fewer than eight bits a coordinate: sign, ternary and QSGD. Each block is a float32 scale, and then its digits. */
-import { CompressionRefused, refuseUnfit, roundingNoise, scaleAt, viewOf } from './vectors.ts';
-import type { Codec } from './vectors.ts';
+/**
+ * Quantisers with fewer than eight bits a coordinate: sign, ternary and QSGD. Each block is a float32 scale, and then
+ * its digits.
+ */
+import { CompressionRefused, refuseUnfit, roundingNoise, scaleAt, viewOf, type Codec } from './vectors.ts';
 
 /** A coordinate is decoded as the scale of its block times the level of its digit. */
 interface Quantiser {
@@ -45,7 +47,10 @@ function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
           for (const last = Math.min(end, at + perByte); at < last; at += 1, rest = (rest / base) | 0) {
             into[at]! += Math.fround(scale * levels[rest % base]!);
           }
-          if (rest !== 0) throw new CompressionRefused(`byte ${offset} is ${bytes[offset]}, which stands for no digits in base ${base}`);
+          if (rest !== 0)
+            throw new CompressionRefused(
+              `byte ${offset} is ${bytes[offset]}, which stands for no digits in base ${base}`,
+            );
         }
       }
     },
@@ -68,7 +73,10 @@ export const sign: Codec = codecOf({
   },
 });
 
-/** The nearest of −γ, 0 and γ, where γ is the mean magnitude (Ma et al. 2024, "The Era of 1-bit LLMs", equations 1 to 3). */
+/**
+ * The nearest of −γ, 0 and γ, where γ is the mean magnitude (Ma et al. 2024, "The Era of 1-bit LLMs", equations 1 to
+ * 3).
+ */
 export const ternary: Codec = codecOf({
   blockLength: 1_280,
   levels: [0, 1, -1],
@@ -83,10 +91,11 @@ export const ternary: Codec = codecOf({
 });
 
 /**
- * QSGD in buckets of 512 (Alistarh et al. 2017, §3.1): a magnitude is rounded to a multiple of norm / `steps`, without bias.
+ * QSGD in buckets of 512 (Alistarh et al. 2017, §3.1): a magnitude is rounded to a multiple of norm / `steps`, without
+ * bias.
  *
- * Its error can exceed the vector, and error feedback would then diverge. With `isContractive` the scale is the one of least squared
- * error instead, which is biased and never does.
+ * Its error can exceed the vector, and error feedback would then diverge. With `isContractive` the scale is the one of
+ * least squared error instead, which is biased and never does.
  */
 export function qsgd(steps: number, isContractive: boolean): Codec {
   return codecOf({
@@ -99,7 +108,10 @@ export function qsgd(steps: number, isContractive: boolean): Codec {
       const factor = norm === 0 ? 0 : steps / norm;
       let [alongValues, levelSquares] = [0, 0];
       for (let index = 0; index < values.length; index += 1) {
-        const level = Math.max(-steps, Math.min(steps, Math.floor(values[index]! * factor + roundingNoise((counter + index) | 0))));
+        const level = Math.max(
+          -steps,
+          Math.min(steps, Math.floor(values[index]! * factor + roundingNoise((counter + index) | 0))),
+        );
         digits[index] = level + steps;
         alongValues += level * values[index]!;
         levelSquares += level * level;

@@ -1,9 +1,9 @@
 /**
- * int8: each block of 1,024 coordinates is its greatest magnitude / 127 as float32, and a signed byte for each coordinate.
- * Rounding is stochastic, and so unbiased (Gupta et al. 2015, "Deep Learning with Limited Numerical Precision").
+ * int8: each block of 1,024 coordinates is its greatest magnitude / 127 as float32, and a signed byte for each
+ * coordinate. Rounding is stochastic, and so unbiased (Gupta et al. 2015, "Deep Learning with Limited Numerical
+ * Precision").
  */
-import { magnitudeBitsMax, refuseUnfit, scaleAt, viewOf } from './vectors.ts';
-import type { Codec } from './vectors.ts';
+import { magnitudeBitsMax, refuseUnfit, scaleAt, viewOf, type Codec } from './vectors.ts';
 import { blockLength, workspace } from './workspace.ts';
 
 /** A block whose values all lie below 2^−100 is sent as zeros, because the inverse of its scale could overflow. */

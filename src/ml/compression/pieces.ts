@@ -1,8 +1,7 @@
 /** A vector whose coordinates travel in several forms, such as compressed weights and exact statistics. */
 import { concatBytes } from '../../kernel/bytes.ts';
 import type { Range } from '../models/tensor-kinds.ts';
-import type { Compression } from './compression.ts';
-import { compress, compressedBytes, CompressionRefused, decompress } from './compression.ts';
+import { compress, compressedBytes, CompressionRefused, decompress, type Compression } from './compression.ts';
 
 /** Some ranges of a vector, which travel together. */
 export interface Piece {
@@ -42,7 +41,8 @@ export const compressPieces = (pieces: readonly Piece[], vector: Float32Array, s
 /** Overwrites the coordinates of the pieces. The bytes may be hostile: throws `CompressionRefused`. */
 export function decompressPieces(pieces: readonly Piece[], bytes: Uint8Array, into: Float32Array): Float32Array {
   const expected = bytesOfPieces(pieces);
-  if (bytes.length !== expected) throw new CompressionRefused(`${bytes.length} bytes, but these coordinates have ${expected}`);
+  if (bytes.length !== expected)
+    throw new CompressionRefused(`${bytes.length} bytes, but these coordinates have ${expected}`);
   let at = 0;
   for (const piece of pieces) {
     scatter(piece, decompress(piece.method, bytes.subarray(at, (at += piece.bytes)), piece.length), into);

@@ -1,11 +1,20 @@
 /**
- * Top-k: the k coordinates of greatest magnitude (Stich et al. 2018, "Sparsified SGD with Memory"). Among equal ones, the first.
+ * Top-k: the k coordinates of greatest magnitude (Stich et al. 2018, "Sparsified SGD with Memory"). Among equal ones,
+ * the first.
  *
- * The bytes are k float32 values in the order of their indices, and then the indices in the code of Elias (1974) and Fano (1971):
- * the low ⌊log₂(length / k)⌋ bits of each, and a bit set with a 1 at (high bits + rank) of each. Bits fill a byte from its lowest.
+ * The bytes are k float32 values in the order of their indices, and then the indices in the code of Elias (1974) and
+ * Fano (1971): the low ⌊log₂(length / k)⌋ bits of each, and a bit set with a 1 at (high bits + rank) of each. Bits fill
+ * a byte from its lowest.
  */
-import { CompressionRefused, magnitudeBitsMax, magnitudeMax, refuseUnfit, unfit, viewOf } from './vectors.ts';
-import type { Codec } from './vectors.ts';
+import {
+  CompressionRefused,
+  magnitudeBitsMax,
+  magnitudeMax,
+  refuseUnfit,
+  unfit,
+  viewOf,
+  type Codec,
+} from './vectors.ts';
 import { blockLength, workspace } from './workspace.ts';
 
 interface Layout {
@@ -54,7 +63,8 @@ function estimate(vector: Float32Array, k: number): { least: number; count: numb
   const rank = Math.ceil(expected + 4 * Math.sqrt(expected) + 4);
   if (words.length < sampledFrom || rank > words.length / sampleStride) return { least: 0, count: words.length };
   counts.fill(0);
-  for (let index = 0; index < words.length; index += sampleStride) counts[(words[index]! & withoutSign) >> firstShift]! += 1;
+  for (let index = 0; index < words.length; index += sampleStride)
+    counts[(words[index]! & withoutSign) >> firstShift]! += 1;
   const { digit, above } = digitOfRank(rank);
   return { least: digit << firstShift, count: Math.min(words.length, 2 * sampleStride * (above + counts[digit]!)) };
 }
@@ -67,7 +77,14 @@ function coordinatesFrom(vector: Float32Array, least: number, room: number): Coo
   for (let first = 0; first < vector.length; first += blockLength) {
     const block = vector.subarray(first, first + blockLength);
     space.values.set(block);
-    const count = space.kernels.listFrom(0, block.length, least, first, space.indices.byteOffset, space.words.byteOffset);
+    const count = space.kernels.listFrom(
+      0,
+      block.length,
+      least,
+      first,
+      space.indices.byteOffset,
+      space.words.byteOffset,
+    );
     if (found + count > room) return undefined;
     indices.set(space.indices.subarray(0, count), found);
     words.set(space.words.subarray(0, count), found);
@@ -106,7 +123,11 @@ function keepGreatest({ indices, words }: Coordinates, k: number, threshold: num
 function greatest(vector: Float32Array, k: number): Coordinates {
   const candidates = candidatesOf(vector, k);
   let [threshold, ties] = [0, k];
-  for (const [shift, width] of [[firstShift, 11], [10, 10], [0, 10]] as const) {
+  for (const [shift, width] of [
+    [firstShift, 11],
+    [10, 10],
+    [0, 10],
+  ] as const) {
     countDigits(candidates.words, shift, width, threshold);
     if (shift === firstShift && digitOfRank(1).digit << shift >= magnitudeBitsMax) refuseUnfit(vector);
     const { digit, above } = digitOfRank(ties);
@@ -148,7 +169,9 @@ function read(bytes: Uint8Array, layout: Layout, factor: 1 | -1, into: Float32Ar
       const high = 8 * (at - highs) + 31 - Math.clz32(rest & -rest) - rank;
       const [index, value] = [high * (1 << lowBits) + lowAt(bytes, layout, rank), view.getFloat32(4 * rank, true)];
       if (index <= previous || index >= into.length) {
-        throw new CompressionRefused(`index ${index} follows ${previous}; expected ascending indices below ${into.length}`);
+        throw new CompressionRefused(
+          `index ${index} follows ${previous}; expected ascending indices below ${into.length}`,
+        );
       }
       if (!(Math.abs(value) < magnitudeMax)) throw unfit(index, value);
       into[index]! += factor * value;

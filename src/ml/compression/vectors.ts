@@ -1,4 +1,6 @@
-/** What all methods of compression share: their interface, the limit on values, and the noise of stochastic rounding. */
+/**
+ * What all methods of compression share: their interface, the limit on values, and the noise of stochastic rounding.
+ */
 
 /** A vector cannot be compressed, or bytes are no compressed vector. */
 export class CompressionRefused extends Error {
@@ -36,7 +38,9 @@ export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer
 export function scaleAt(view: DataView, offset: number, levelMax: number): number {
   const scale = view.getFloat32(offset, true);
   if (scale >= 0 && scale * levelMax < magnitudeMax) return scale;
-  throw new CompressionRefused(`the scale at byte ${offset} is ${scale}; expected 0 or more, and values of a magnitude below 2^64`);
+  throw new CompressionRefused(
+    `the scale at byte ${offset} is ${scale}; expected 0 or more, and values of a magnitude below 2^64`,
+  );
 }
 
 /** Two rounds of Wellons's integer hash lowbias32. */

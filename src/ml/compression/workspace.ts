@@ -1,4 +1,7 @@
-/** The kernels of tools/assembly/compression.ts. A vector of any length passes through their memory in blocks, which stay in the cache. */
+/**
+ * The kernels of tools/assembly/compression.ts. A vector of any length passes through their memory in blocks, which
+ * stay in the cache.
+ */
 import { compressionKernels } from './compression-kernels.ts';
 
 export const blockLength = 1_024;

@@ -1,27 +1,22 @@
 /**
  * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them.
  *
- * The separator, decimal mark and header are detected. Ambiguous input is refused with the file, the line, the value and the option that
- * resolves it. The file is read twice at most, in chunks. Besides the file itself, reading takes 8 bytes per cell, 4 more in text
- * columns, and a few MB.
+ * The separator, decimal mark and header are detected. Ambiguous input is refused with the file, the line, the value
+ * and the option that resolves it. The file is read twice at most, in chunks. Besides the file itself, reading takes 8
+ * bytes per cell, 4 more in text columns, and a few MB.
  */
 import { compareText } from '../../kernel/ids.ts';
-import { classesMax, DatasetRefused } from './dataset.ts';
-import type { NamedFile } from './dataset.ts';
+import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
 import type { Gunzip } from './datasets.ts';
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
-import { fewOf } from './own-samples.ts';
-import type { DataFile, OwnSamples } from './own-samples.ts';
+import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
 import type { LabelledTable } from './standardised-features.ts';
-import { otherText } from './table/cells.ts';
-import type { TableCells } from './table/cells.ts';
-import { columnsOf, gapsOf, withCategoriesIn } from './table/columns.ts';
-import type { Columns } from './table/columns.ts';
+import { otherText, type TableCells } from './table/cells.ts';
+import { columnsOf, gapsOf, withCategoriesIn, type Columns } from './table/columns.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
-import { readTable } from './table/table-files.ts';
-import type { ReadTable } from './table/table-files.ts';
+import { readTable, type ReadTable } from './table/table-files.ts';
 import { isWeaklyMissing, quoted } from './table/values.ts';
 
 export interface CsvTable extends OwnSamples {
@@ -33,7 +28,10 @@ export function parseCsv(file: NamedFile, options: TableOptions, gunzip: Gunzip)
   return parseCsvFiles(file.name, [{ ...file, isTest: false }], options, gunzip);
 }
 
-/** The rows of several files as one table, so that classes and categories are numbered alike in all. Throws `DatasetRefused`. */
+/**
+ * The rows of several files as one table, so that classes and categories are numbered alike in all. Throws
+ * `DatasetRefused`.
+ */
 export function parseCsvFiles(name: string, files: readonly DataFile[], options: OwnOptions, gunzip: Gunzip): CsvTable {
   const table = readTable(name, files, options, gunzip);
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
@@ -42,12 +40,22 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   for (const [at, file] of table.lacking) {
     const column = layout.columns[at]!;
     if (ofAllRows.leftOut.some((one) => one.column === column)) continue;
-    throw new DatasetRefused(file, `there is no column ${quoted(column)}, which ${files[0]!.name} has: add it, or use training.ignore`);
+    throw new DatasetRefused(
+      file,
+      `there is no column ${quoted(column)}, which ${files[0]!.name} has: add it, or use training.ignore`,
+    );
   }
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
-  if (options.features === 'tokens') requireNumbers(cells, ofAllRows.features.map(({ at }) => at), 'training.features is tokens');
+  if (options.features === 'tokens')
+    requireNumbers(
+      cells,
+      ofAllRows.features.map(({ at }) => at),
+      'training.features is tokens',
+    );
   const kept = keptRows(table, ofAllRows, options);
-  const classes = hasTargets ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) } : classesOf(cells, layout, kept.rows);
+  const classes = hasTargets
+    ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
+    : classesOf(cells, layout, kept.rows);
   const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const learned = outputs.map((column) => layout.columns[column]!);
   const trained = kept.rows.filter((row) => row < trainingRows);
@@ -66,7 +74,8 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     notes: notesOf(table, columns, kept, classes),
   };
   const byColumn = client !== undefined && options.given !== 'files';
-  const clientOf = (row: number): string => (byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).name);
+  const clientOf = (row: number): string =>
+    byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).name;
   return {
     name,
     kind: options.features === 'tokens' ? 'tokens' : 'columns',
@@ -75,7 +84,9 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     outputs: hasTargets ? learned : classes.names,
     labels: classes.labels,
     readRow: rowReader(cells, columns, kept.rows),
-    readTargets: hasTargets ? (row, into) => into.set(outputs.map((column) => cells.numberAt(kept.rows[row]!, column))) : undefined,
+    readTargets: hasTargets
+      ? (row, into) => into.set(outputs.map((column) => cells.numberAt(kept.rows[row]!, column)))
+      : undefined,
     featureName: (feature) => `column ${quoted(columns.features.findLast(({ slot }) => slot <= feature)!.column)}`,
     firstTested: trainingRows < cells.rows ? trained.length : undefined,
     clients: byColumn || files[1]?.isTest === false ? Array.from(trained, clientOf) : undefined,
@@ -97,7 +108,10 @@ function requireNumbers(cells: TableCells, columns: readonly number[], why: stri
 function clientIn(cells: TableCells, column: number, row: number): string {
   const texts = cells.texts[column]!;
   if (texts.at(row) !== otherText) return texts.texts[texts.at(row) - 1]!;
-  throw new DatasetRefused(cells.name, `column ${quoted(cells.columns[column]!)} names more than ${texts.texts.length} clients`);
+  throw new DatasetRefused(
+    cells.name,
+    `column ${quoted(cells.columns[column]!)} names more than ${texts.texts.length} clients`,
+  );
 }
 
 interface KeptRows {
@@ -107,12 +121,22 @@ interface KeptRows {
   readonly firstGapLine: number;
 }
 
-/** The rows with all required values. Throws `DatasetRefused` if `missing` forbids dropping rows, or is unset and most would be dropped. */
+/**
+ * The rows with all required values. Throws `DatasetRefused` if `missing` forbids dropping rows, or is unset and most
+ * would be dropped.
+ */
 function keptRows(table: ReadTable, { features }: Columns, { missing, predict }: TableOptions): KeptRows {
-  const { cells, layout: { label }, outputs, client, trainingRows } = table;
+  const {
+    cells,
+    layout: { label },
+    outputs,
+    client,
+    trainingRows,
+  } = table;
   const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
   const inTests = [...learned, ...features].filter(({ at }) => cells.texts[at] !== undefined);
-  const needed = client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
+  const needed =
+    client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
   const rows: number[] = [];
   const gaps = new Map<string, number>();
   let firstGapLine = 0;
@@ -125,9 +149,15 @@ function keptRows(table: ReadTable, { features }: Columns, { missing, predict }:
   const [worst, count] = [...gaps].reduce((most, one) => (one[1] > most[1] ? one : most), ['', 0]);
   const where = cells.placeOf(firstGapLine);
   if (gaps.get(cells.columns[label]!) === cells.rows)
-    throw new DatasetRefused(cells.name, `the column ${quoted(cells.columns[label]!)}, which is to be learned, is empty`);
+    throw new DatasetRefused(
+      cells.name,
+      `the column ${quoted(cells.columns[label]!)}, which is to be learned, is empty`,
+    );
   if (count > 0 && missing === 'refuse') {
-    throw new DatasetRefused(where, `a value is missing, as in ${cells.rows - rows.length} rows; training.missing: skip leaves them out`);
+    throw new DatasetRefused(
+      where,
+      `a value is missing, as in ${cells.rows - rows.length} rows; training.missing: skip leaves them out`,
+    );
   }
   if (rows.length * 2 < cells.rows && missing === undefined) {
     const fix = worst === cells.columns[label] ? '' : `training.ignore: [${quoted(worst)}] leaves the column out, `;
@@ -143,7 +173,10 @@ interface Classes {
   readonly labels: Uint8Array;
 }
 
-/** The classes: the distinct values of the label column, sorted numerically if all are integers and as strings otherwise. */
+/**
+ * The classes: the distinct values of the label column, sorted numerically if all are integers and as strings
+ * otherwise.
+ */
 function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Classes {
   const { texts } = cells.texts[label]!;
   const counts = new Map<number, number>();
@@ -153,12 +186,15 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
   }
   const column = quoted(cells.columns[label]!);
   if (counts.size < 2 && !counts.has(otherText)) {
-    const found = counts.size === 0 ? 'no row has all values' : `every label is ${quoted(texts[[...counts.keys()][0]! - 1]!)}`;
+    const found =
+      counts.size === 0 ? 'no row has all values' : `every label is ${quoted(texts[[...counts.keys()][0]! - 1]!)}`;
     throw new DatasetRefused(cells.name, `${found}; at least 2 classes are needed`);
   }
   if (counts.size > classesMax || counts.has(otherText)) {
     const many = counts.has(otherText) ? `more than ${texts.length}` : String(counts.size);
-    const hint = texts.every((text) => !Number.isNaN(Number(text))) ? ': a measured quantity needs training.predict: numbers' : '';
+    const hint = texts.every((text) => !Number.isNaN(Number(text)))
+      ? ': a measured quantity needs training.predict: numbers'
+      : '';
     throw new DatasetRefused(
       cells.name,
       `there are ${many} different labels in column ${column}; at most ${classesMax} are possible${hint}`,
@@ -216,7 +252,9 @@ function notesOf(
       .slice(0, 5)
       .join(', ');
     const first = cells.lineInWords(kept.firstGapLine);
-    notes.push(`${lost} of ${cells.rows} rows are left out, because values are missing in ${where}; the first is in ${first}.`);
+    notes.push(
+      `${lost} of ${cells.rows} rows are left out, because values are missing in ${where}; the first is in ${first}.`,
+    );
   }
   const { remarks } = cells;
   if (remarks !== undefined)
@@ -240,7 +278,9 @@ function notesOf(
   const clients = client === undefined ? [] : (cells.texts[client]?.texts ?? []);
   for (const texts of [classes.names, clients, ...features.map((feature) => feature.texts)]) {
     for (const names of nearlyEqual(texts))
-      notes.push(`${names.map(quoted).join(' and ')} are treated as different values: spell them alike if they are the same.`);
+      notes.push(
+        `${names.map(quoted).join(' and ')} are treated as different values: spell them alike if they are the same.`,
+      );
   }
   for (const { column, at } of features.filter(({ kind }) => kind === 'number')) {
     if (!countsRows(cells, at)) continue;
@@ -266,6 +306,7 @@ function nearlyEqual(names: readonly string[]): (readonly string[])[] {
 }
 
 function countsRows(cells: TableCells, column: number): boolean {
-  for (let row = 1; row < cells.rows; row += 1) if (cells.numberAt(row, column) !== cells.numberAt(row - 1, column) + 1) return false;
+  for (let row = 1; row < cells.rows; row += 1)
+    if (cells.numberAt(row, column) !== cells.numberAt(row - 1, column) + 1) return false;
   return cells.rows > 4 && Number.isInteger(cells.numberAt(0, column));
 }

@@ -61,7 +61,10 @@ export interface DatasetSplit<Kind extends Dataset = Dataset> {
   readonly scales?: { readonly features: Scale | undefined; readonly targets: Scale | undefined };
 }
 
-/** A model sees (value − mean) / deviation, and 0 where the deviation is 0. One pair for each feature, or one for all pixels. */
+/**
+ * A model sees (value − mean) / deviation, and 0 where the deviation is 0. One pair for each feature, or one for all
+ * pixels.
+ */
 export interface Scale {
   readonly means: Float64Array;
   readonly deviations: Float64Array;
@@ -113,8 +116,8 @@ export function featuresPerSample(dataset: Dataset): number {
 }
 
 /**
- * Estimates the number of samples from an encoded dataset's length, assuming one byte per feature. The length does not reveal the
- * layout, so float32 data are overcounted about four times. Use it only to estimate a task's work.
+ * Estimates the number of samples from an encoded dataset's length, assuming one byte per feature. The length does not
+ * reveal the layout, so float32 data are overcounted about four times. Use it only to estimate a task's work.
  */
 export function samplesInBytes(bytes: number, features: number): number {
   return Math.max(0, Math.floor((bytes - datasetHeaderBytes) / (features + 1)));
@@ -129,7 +132,10 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   const values = 'values' in dataset ? dataset.values : dataset.pixels;
   assert(values.length === labels.length * featuresPerSample(dataset), 'a dataset has one label for each sample');
   const valuesAt = datasetHeaderBytes + ('values' in dataset ? paddedLabels(labels.length) : labels.length);
-  assert(targets === undefined || targets.length === labels.length * dataset.classes, 'a dataset has targets for each sample');
+  assert(
+    targets === undefined || targets.length === labels.length * dataset.classes,
+    'a dataset has targets for each sample',
+  );
   const targetsAt = valuesAt + values.byteLength;
   const ownersAt = targetsAt + (targets?.byteLength ?? 0);
   const bytes = new Uint8Array(ownersAt + (owners?.byteLength ?? 0));
@@ -165,18 +171,28 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     if (condition) throw new DatasetRefused(name, reason);
   };
   refuseIf(bytes.length < datasetHeaderBytes, `${bytes.length} bytes are fewer than the header of a dataset`);
-  refuseIf(magic.some((byte, index) => bytes[index] !== byte), 'this is no dataset: it does not begin with "ORDS"');
+  refuseIf(
+    magic.some((byte, index) => bytes[index] !== byte),
+    'this is no dataset: it does not begin with "ORDS"',
+  );
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const version = view.getUint8(4);
   const layouts = `${pixelLayout} and ${numberLayout}`;
-  refuseIf(version !== pixelLayout && version !== numberLayout, `layout version ${version} is unknown; this program reads ${layouts}`);
+  refuseIf(
+    version !== pixelLayout && version !== numberLayout,
+    `layout version ${version} is unknown; this program reads ${layouts}`,
+  );
   const has = (flag: number): boolean => (view.getUint8(5) & flag) !== 0;
   refuseIf(
-    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens : 0))), `the flags ${bytes[5]} are unknown`,
+    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens : 0))),
+    `the flags ${bytes[5]} are unknown`,
   );
   const classes = view.getUint16(6, true);
   const least = has(flags.targets) ? 1 : 2;
-  refuseIf(classes < least || classes > classesMax, `${classes} classes were declared; ${least} to ${classesMax} are possible`);
+  refuseIf(
+    classes < least || classes > classesMax,
+    `${classes} classes were declared; ${least} to ${classesMax} are possible`,
+  );
   const samples = view.getUint32(8, true);
   refuseIf(samples > samplesMax, `${samples} samples are more than ${samplesMax}`);
   const channels = view.getUint32(12, true);
@@ -193,7 +209,9 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const wrong = labels.findIndex((label) => label >= classes);
   refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
   const targets = has(flags.targets) ? finiteFloats(bytes.subarray(targetsAt, ownersAt), 'target', name) : undefined;
-  const owners = has(flags.owners) ? new Uint32Array(samples).map((_, sample) => view.getUint32(ownersAt + 4 * sample, true)) : undefined;
+  const owners = has(flags.owners)
+    ? new Uint32Array(samples).map((_, sample) => view.getUint32(ownersAt + 4 * sample, true))
+    : undefined;
   const shape = { channels, height, width, classes, ...(targets && { targets }), ...(owners && { owners }) };
   if (version === pixelLayout) {
     const mean = view.getFloat32(24, true);
@@ -202,12 +220,21 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     refuseIf(!(deviation > 0 && deviation <= 1), `the deviation ${deviation} is outside (0, 1]`);
     return { ...shape, mean, deviation, labels, pixels: bytes.subarray(valuesAt, targetsAt) };
   }
-  const unused = [bytes.subarray(has(flags.tokens) ? 28 : 24, datasetHeaderBytes), bytes.subarray(datasetHeaderBytes + samples, valuesAt)];
-  refuseIf(unused.some((part) => part.some((byte) => byte !== 0)), 'bytes that mean nothing are not 0');
+  const unused = [
+    bytes.subarray(has(flags.tokens) ? 28 : 24, datasetHeaderBytes),
+    bytes.subarray(datasetHeaderBytes + samples, valuesAt),
+  ];
+  refuseIf(
+    unused.some((part) => part.some((byte) => byte !== 0)),
+    'bytes that mean nothing are not 0',
+  );
   const values = finiteFloats(bytes.subarray(valuesAt, targetsAt), 'value', name);
   if (!has(flags.tokens)) return { ...shape, labels, values };
   const vocabulary = view.getUint32(24, true);
-  refuseIf(vocabulary < 1 || vocabulary > vocabularyMax, `a vocabulary of ${vocabulary} is outside 1 to ${vocabularyMax}`);
+  refuseIf(
+    vocabulary < 1 || vocabulary > vocabularyMax,
+    `a vocabulary of ${vocabulary} is outside 1 to ${vocabularyMax}`,
+  );
   const odd = values.findIndex((value) => !Number.isInteger(value) || value < 0 || value >= vocabulary);
   refuseIf(odd >= 0, `value ${odd} is ${values[odd]}, which is no token id below ${vocabulary}`);
   return { ...shape, labels, values, vocabulary };
@@ -244,7 +271,12 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
     values.set(from.subarray(index * size, (index + 1) * size), position * size);
     targets?.set(dataset.targets!.subarray(index * classes, (index + 1) * classes), position * classes);
   }
-  return { ...common, labels, ...(targets && { targets }), ...('values' in dataset ? { values } : { pixels: values }) } as unknown as Kind;
+  return {
+    ...common,
+    labels,
+    ...(targets && { targets }),
+    ...('values' in dataset ? { values } : { pixels: values }),
+  } as unknown as Kind;
 }
 
 /** The samples of at least one dataset, in order, without owners. Throws `DatasetRefused` if their layouts differ. */
@@ -255,7 +287,12 @@ export function joinDatasets(parts: readonly Dataset[], name: string): Dataset {
   const labels = concatBytes(...parts.map((part) => part.labels));
   const values = concatBytes(...parts.map((part) => ('values' in part ? bytesOfFloats(part.values) : part.pixels)));
   const targets = first.targets && floatsOfBytes(concatBytes(...parts.map((part) => bytesOfFloats(part.targets!))));
-  return { ...first, labels, ...(targets && { targets }), ...('values' in first ? { values: floatsOfBytes(values) } : { pixels: values }) };
+  return {
+    ...first,
+    labels,
+    ...(targets && { targets }),
+    ...('values' in first ? { values: floatsOfBytes(values) } : { pixels: values }),
+  };
 }
 
 /**

@@ -5,18 +5,15 @@
  * that unpacks gzip. Adding a dataset is one entry in the table below. Sources and checksums of the
  * files are in scenario/data/data-catalogue.ts.
  */
-import { DatasetRefused, fileOf } from './dataset.ts';
-import type { DatasetSplit, NamedFile, PixelDataset } from './dataset.ts';
+import { DatasetRefused, fileOf, type DatasetSplit, type NamedFile, type PixelDataset } from './dataset.ts';
 import { drawDigits } from './digits.ts';
 import { parseIdx, splitAsPublished, splitEveryFifth } from './mnist.ts';
 import { ownDataset } from './own-dataset.ts';
-import { ownName } from './own-options.ts';
-import type { OwnOptions } from './own-options.ts';
+import { ownName, type OwnOptions } from './own-options.ts';
 import type { OwnSamples } from './own-samples.ts';
 import { everyFifth } from './splits.ts';
 import { standardisedSplit } from './standardised-features.ts';
-import { parseXy } from './xy-file.ts';
-import type { ExpectedTable } from './xy-file.ts';
+import { parseXy, type ExpectedTable } from './xy-file.ts';
 
 /** Decompresses gzip data; throws on invalid input. */
 export type Gunzip = (bytes: Uint8Array) => Uint8Array;
@@ -63,8 +60,23 @@ export const datasets: readonly DatasetDefinition[] = [
   },
   publishedSplit('mnist-60k', 'MNIST: 60,000 training and 10,000 test images of ten digits, 28 × 28', ''),
   {
-    ...publishedSplit('fashion-mnist', 'Fashion-MNIST: 60,000 and 10,000 images of ten kinds of clothing, 28 × 28', 'fashion-mnist/'),
-    classNames: ['T-shirt/top', 'Trouser', 'Pullover', 'Dress', 'Coat', 'Sandal', 'Shirt', 'Sneaker', 'Bag', 'Ankle boot'],
+    ...publishedSplit(
+      'fashion-mnist',
+      'Fashion-MNIST: 60,000 and 10,000 images of ten kinds of clothing, 28 × 28',
+      'fashion-mnist/',
+    ),
+    classNames: [
+      'T-shirt/top',
+      'Trouser',
+      'Pullover',
+      'Dress',
+      'Coat',
+      'Sandal',
+      'Shirt',
+      'Sneaker',
+      'Bag',
+      'Ankle boot',
+    ],
   },
   {
     name: 'uci-digits',
@@ -84,7 +96,9 @@ export const datasets: readonly DatasetDefinition[] = [
 /** Looks up a dataset by name; undefined if there is none. Only user data, such as `csv:FILE`, use the options. */
 export function findDataset(name: string, options: OwnOptions = {}): DatasetDefinition | undefined {
   const own = ownName(name);
-  return own === undefined ? datasets.find((dataset) => dataset.name === name) : ownDataset(own.format, own.path, options);
+  return own === undefined
+    ? datasets.find((dataset) => dataset.name === name)
+    : ownDataset(own.format, own.path, options);
 }
 
 function xySplit(input: DatasetInput, name: string, expected: ExpectedTable): DatasetSplit {
@@ -93,8 +107,9 @@ function xySplit(input: DatasetInput, name: string, expected: ExpectedTable): Da
 
 /** A dataset in four IDX files, whose publisher split it. */
 function publishedSplit(name: string, about: string, folder: string): DatasetDefinition {
-  const [images, labels, testImages, testLabels] = [trainImages, trainLabels, t10kImages, t10kLabels].map((file) => folder + file) as
-    [string, string, string, string];
+  const [images, labels, testImages, testLabels] = [trainImages, trainLabels, t10kImages, t10kLabels].map(
+    (file) => folder + file,
+  ) as [string, string, string, string];
   return {
     name,
     about,

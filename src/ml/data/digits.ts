@@ -7,12 +7,9 @@
  * multi-layer perceptron passes 95 %: a run must show a difference between learning and not learning.
  */
 import { cos, sin } from '../../kernel/arithmetic.ts';
-import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
-import { pixelStatistics } from './dataset.ts';
-import type { DatasetSplit, PixelDataset } from './dataset.ts';
-import { between, fillFromStream } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { childKey, numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
+import { between, fillFromStream, type Stream } from '../streams.ts';
+import { pixelStatistics, type DatasetSplit, type PixelDataset } from './dataset.ts';
 
 const side = 28;
 const pixelsPerImage = side * side;

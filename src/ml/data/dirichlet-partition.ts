@@ -7,19 +7,17 @@
  * propose. A Dirichlet vector is a row of gamma variates over their sum, and each worker's variates
  * depend on its own name only.
  *
- * Samples find their owners by weighted rendezvous hashing, a race of exponential clocks (Schindelhauer and Schomaker, "Weighted
- * distributed hash tables", SPAA 2005): worker w wins sample i where exponential(w, i) / weight(w, class of i) is least, which happens
- * with probability weight / sum of weights. So a worker that leaves changes the owner of its own samples only. Shard sizes result from
- * one draw per sample, not from rounding the proportions.
+ * Samples find their owners by weighted rendezvous hashing, a race of exponential clocks (Schindelhauer and Schomaker,
+ * "Weighted distributed hash tables", SPAA 2005): worker w wins sample i where exponential(w, i) / weight(w, class of
+ * i) is least, which happens with probability weight / sum of weights. So a worker that leaves changes the owner of its
+ * own samples only. Shard sizes result from one draw per sample, not from rounding the proportions.
  */
 import { inverseNormal, log } from '../../kernel/arithmetic.ts';
-import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
+import { childKey, numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { streamOf, type Stream } from '../streams.ts';
 import type { Labels } from './dataset.ts';
 import { rankWords } from './sharding.ts';
-import { streamOf } from '../streams.ts';
-import type { Stream } from '../streams.ts';
 
 /** The logarithm of a worker's exponential clock for each sample; the worker with the earliest time gets the sample. */
 function timesOf(key: DrawKey, { labels, classes }: Labels, alpha: number): Float64Array {
@@ -37,12 +35,7 @@ function timesOf(key: DrawKey, { labels, classes }: Labels, alpha: number): Floa
 }
 
 /** The owner of each sample, as an index into `workers`, which are in id order; the smaller id wins a tie. */
-export function ownersByDirichlet(
-  seed: number,
-  workers: readonly NodeId[],
-  data: Labels,
-  alpha: number,
-): Uint32Array {
+export function ownersByDirichlet(seed: number, workers: readonly NodeId[], data: Labels, alpha: number): Uint32Array {
   const key = childKey(seedKey(seed, 0), 'dirichlet');
   const owners = new Uint32Array(data.labels.length);
   const earliest = new Float64Array(data.labels.length).fill(Infinity);
@@ -89,8 +82,9 @@ function giveToEmptyHanded(
 
 // Gamma variates as logarithms, from a stream of uniforms and the kernel's arithmetic alone.
 //
-// G. Marsaglia and W. W. Tsang, "A simple method for generating gamma variables", ACM Transactions on Mathematical Software 26, 2000: §5
-// for shapes from 1, §6 for smaller ones. Logarithms are used because variates of a small shape often underflow float64.
+// G. Marsaglia and W. W. Tsang, "A simple method for generating gamma variables", ACM Transactions on Mathematical
+// Software 26, 2000: §5 for shapes from 1, §6 for smaller ones. Logarithms are used because variates of a small shape
+// often underflow float64.
 
 /** A uniform in (0, 1]: streams give [0, 1). */
 const positive = (stream: Stream): number => 1 - stream();
@@ -100,7 +94,8 @@ export function logGammaVariate(shape: number, stream: Stream): number {
   if (shape < 1) return logGammaVariate(shape + 1, stream) + log(positive(stream)) / shape;
   const d = shape - 1 / 3;
   const c = 1 / Math.sqrt(9 * d);
-  for (;;) { // More than 95 of 100 candidates are accepted (ibid., table I).
+  for (;;) {
+    // More than 95 of 100 candidates are accepted (ibid., table I).
     const x = inverseNormal(positive(stream));
     const root = 1 + c * x;
     if (root <= 0) continue;

@@ -5,18 +5,22 @@
 import * as Schema from 'effect/Schema';
 import type { DatasetSplit, Scale } from './dataset.ts';
 import type { OwnOptions } from './own-options.ts';
-import { fewOf } from './own-samples.ts';
-import type { OwnSamples } from './own-samples.ts';
+import { fewOf, type OwnSamples } from './own-samples.ts';
 import type { FeatureReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
 
 const Names = Schema.Array(Schema.String);
 /** One pair for each value, for each channel, or for all values. Null where the values are raw. */
-const Scaling = Schema.NullOr(Schema.Struct({
-  means: Schema.Array(Schema.Finite), deviations: Schema.Array(Schema.Finite),
-}));
+const Scaling = Schema.NullOr(
+  Schema.Struct({
+    means: Schema.Array(Schema.Finite),
+    deviations: Schema.Array(Schema.Finite),
+  }),
+);
 const Column = Schema.Struct({
-  column: Schema.String, kind: Schema.Literals(['number', 'two texts', 'texts']), texts: Names,
+  column: Schema.String,
+  kind: Schema.Literals(['number', 'two texts', 'texts']),
+  texts: Names,
 });
 
 const Encoding = Schema.Struct({
@@ -43,11 +47,13 @@ const namesOf = (columns: readonly FeatureReading[]): string[] => columns.map(({
 /** The columns by name, each with the place of its first input. */
 export function placedColumns(columns: readonly FeatureReading[]): Map<string, FeatureReading & { slot: number }> {
   let next = 0;
-  return new Map(columns.map((column) => {
-    const slot = next;
-    next += slotsOf(column);
-    return [column.column, { ...column, slot }];
-  }));
+  return new Map(
+    columns.map((column) => {
+      const slot = next;
+      next += slotsOf(column);
+      return [column.column, { ...column, slot }];
+    }),
+  );
 }
 
 function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
@@ -56,10 +62,20 @@ function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
 }
 
 export function encodingOf(samples: OwnSamples, { scales }: DatasetSplit, options: OwnOptions): Encoding {
-  const { kind, shape: { channels, height, width }, reading, outputs, readTargets } = samples;
+  const {
+    kind,
+    shape: { channels, height, width },
+    reading,
+    outputs,
+    readTargets,
+  } = samples;
   return {
-    kind, shape: [channels, height, width], columns: reading?.features ?? null, label: reading?.label ?? null,
-    predicts: readTargets === undefined ? 'classes' : 'numbers', outputs,
+    kind,
+    shape: [channels, height, width],
+    columns: reading?.features ?? null,
+    label: reading?.label ?? null,
+    predicts: readTargets === undefined ? 'classes' : 'numbers',
+    outputs,
     features: options.features === 'raw' ? null : scalingOf(scales?.features, kind === 'planes' ? height * width : 1),
     targets: scalingOf(scales?.targets),
   };
@@ -78,7 +94,14 @@ export function parseJson(text: string | undefined): unknown {
 export function parseEncoding(text: string | undefined): Encoding | undefined {
   const value = parseJson(text);
   if (!Schema.is(Encoding)(value)) return undefined;
-  const { kind, shape: [channels], columns, outputs, features, targets } = value;
+  const {
+    kind,
+    shape: [channels],
+    columns,
+    outputs,
+    features,
+    targets,
+  } = value;
   const inputs = inputsOf(value);
   const hasPairs = (scaling: Scaling, count: number): boolean =>
     scaling === null || (scaling.means.length === count && scaling.deviations.length === count);
@@ -105,8 +128,10 @@ export function whyUnmatched(data: Encoding, model: Encoding): string | undefine
   if (data.columns !== null && model.columns !== null && data.kind === model.kind) {
     return whyColumnsUnmatched(data.columns, model.columns);
   }
-  const [wanted, found] = [model, data].map(({ shape, kind, columns }) =>
-    `${shape.join(' × ')} ${columns === null ? '' : 'named '}${kind === 'planes' ? 'numbers' : kind}`);
+  const [wanted, found] = [model, data].map(
+    ({ shape, kind, columns }) =>
+      `${shape.join(' × ')} ${columns === null ? '' : 'named '}${kind === 'planes' ? 'numbers' : kind}`,
+  );
   return wanted === found ? undefined : `the model's features are ${wanted}, and those of the data ${found}`;
 }
 
@@ -137,7 +162,9 @@ function withNewNames(data: readonly string[], model: readonly string[], what: s
 }
 
 function fittedColumns(
-  data: readonly FeatureReading[], model: readonly FeatureReading[], notes: string[],
+  data: readonly FeatureReading[],
+  model: readonly FeatureReading[],
+  notes: string[],
 ): FeatureReading[] {
   const names = withNewNames(namesOf(data), namesOf(model), 'columns', notes);
   const surplus = lacking(namesOf(data), names);
@@ -155,7 +182,8 @@ function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly
   if (part === 'targets') return encoding.outputs;
   if (encoding.columns === null) return encoding.features?.means.map((_, at) => String(at)) ?? [];
   return encoding.columns.flatMap(({ column, kind, texts }) =>
-    (kind === 'texts' ? texts : [texts[1]]).map((text) => JSON.stringify([column, text])));
+    (kind === 'texts' ? texts : [texts[1]]).map((text) => JSON.stringify([column, text])),
+  );
 }
 
 /** The model's scaling, but the data's own for values that are new to the model, or were constant in its data. */

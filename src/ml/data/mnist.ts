@@ -6,8 +6,15 @@
  * `mnist` is made of the 10,000 images of t10k alone, whose halves differ in difficulty; so every fifth
  * of them is for testing (splits.ts), which gives 8,000 and 2,000.
  */
-import { DatasetRefused, pixelStatistics, sampleSideMax, selectSamples } from './dataset.ts';
-import type { DatasetSplit, NamedFile, PixelDataset } from './dataset.ts';
+import {
+  DatasetRefused,
+  pixelStatistics,
+  sampleSideMax,
+  selectSamples,
+  type DatasetSplit,
+  type NamedFile,
+  type PixelDataset,
+} from './dataset.ts';
 import { everyFifth } from './splits.ts';
 
 const classes = 10;
@@ -41,7 +48,10 @@ function requireLength(file: NamedFile, expectedBytes: number): void {
 export function parseIdx(images: NamedFile, labels: NamedFile): PixelDataset {
   const [samples, height, width] = readIdxHeader(images, imagesMagic, 3) as [number, number, number];
   if (height < 1 || height > sampleSideMax || width < 1 || width > sampleSideMax) {
-    throw new DatasetRefused(images.name, `images of ${height} × ${width} pixels are outside 1 to ${sampleSideMax} a side`);
+    throw new DatasetRefused(
+      images.name,
+      `images of ${height} × ${width} pixels are outside 1 to ${sampleSideMax} a side`,
+    );
   }
   if (samples < 1) throw new DatasetRefused(images.name, 'there are no images in it');
   requireLength(images, 16 + samples * height * width);
@@ -65,8 +75,14 @@ export function splitEveryFifth(whole: PixelDataset): DatasetSplit<PixelDataset>
   return withStatistics(selectSamples(whole, train), selectSamples(whole, test));
 }
 
-/** A training and a test set that were published separately. Throws `DatasetRefused` where their images differ in size. */
-export function splitAsPublished(train: PixelDataset, test: PixelDataset, testFile: string): DatasetSplit<PixelDataset> {
+/**
+ * A training and a test set that were published separately. Throws `DatasetRefused` where their images differ in size.
+ */
+export function splitAsPublished(
+  train: PixelDataset,
+  test: PixelDataset,
+  testFile: string,
+): DatasetSplit<PixelDataset> {
   if (train.height !== test.height || train.width !== test.width) {
     const sizes = `${test.height} × ${test.width} pixels, but those for training have ${train.height} × ${train.width}`;
     throw new DatasetRefused(testFile, `its images have ${sizes}`);

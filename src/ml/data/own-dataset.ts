@@ -4,17 +4,24 @@ import { parseCsvFiles } from './csv-file.ts';
 import { DatasetRefused, fileOf } from './dataset.ts';
 import type { DatasetDefinition, DatasetInput } from './datasets.ts';
 import { imageSamples } from './images/image-samples.ts';
-import { isArrayFile, sourcesOf } from './own-options.ts';
-import type { OwnFormat, OwnOptions, Source } from './own-options.ts';
-import { fewOf, inNaturalOrder, splitOwnSamples, untrainedClasses } from './own-samples.ts';
-import type { DataFile, OwnSamples } from './own-samples.ts';
-import { unpackFolder } from './packed-folder.ts';
-import type { FolderEntry } from './packed-folder.ts';
+import { isArrayFile, sourcesOf, type OwnFormat, type OwnOptions, type Source } from './own-options.ts';
+import {
+  fewOf,
+  inNaturalOrder,
+  splitOwnSamples,
+  untrainedClasses,
+  type DataFile,
+  type OwnSamples,
+} from './own-samples.ts';
+import { unpackFolder, type FolderEntry } from './packed-folder.ts';
 
 type Input = Omit<DatasetInput, 'seed'>;
 
 /** Cache of parsed samples, weakly keyed by the first file's bytes: many runs in one process read the same files. */
-const known = new WeakMap<Uint8Array, { readonly key: string; readonly contents: readonly Uint8Array[]; readonly samples: OwnSamples }>();
+const known = new WeakMap<
+  Uint8Array,
+  { readonly key: string; readonly contents: readonly Uint8Array[]; readonly samples: OwnSamples }
+>();
 
 export function ownDataset(format: OwnFormat, path: string, options: OwnOptions): DatasetDefinition {
   const sources = sourcesOf(format, path, options);
@@ -43,20 +50,38 @@ export function ownDataset(format: OwnFormat, path: string, options: OwnOptions)
 function readSamples(format: OwnFormat, sources: readonly Source[], options: OwnOptions, input: Input): OwnSamples {
   const { path } = sources[0]!;
   const entries = sources.map((source) => entriesOf(source, sources[1], input));
-  if (format === 'images') return imageSamples(sources.map((source, at) => ({ path: source.path, entries: entries[at]! })), options);
+  if (format === 'images')
+    return imageSamples(
+      sources.map((source, at) => ({ path: source.path, entries: entries[at]! })),
+      options,
+    );
   const files = sources.flatMap((source, at): DataFile[] =>
-    entries[at]!.map(({ name, bytes }) => ({ name: source.isFolder ? `${source.path}/${name}` : name, bytes, isTest: source.isTest })));
-  return format === 'csv' ? parseCsvFiles(path, files, options, input.gunzip) : arraySamples(path, format, files, options, input);
+    entries[at]!.map(({ name, bytes }) => ({
+      name: source.isFolder ? `${source.path}/${name}` : name,
+      bytes,
+      isTest: source.isTest,
+    })),
+  );
+  return format === 'csv'
+    ? parseCsvFiles(path, files, options, input.gunzip)
+    : arraySamples(path, format, files, options, input);
 }
 
 /** The files of a source. Test data that lie in the folder of the training data are not trained on. */
 function entriesOf(source: Source, test: Source | undefined, input: Input): readonly FolderEntry[] {
   const file = fileOf(input, source.file);
   if (!source.isFolder) return [file];
-  const plain = (path: string): string => `${path.normalize('NFC').split('/').filter((part) => part !== '.').join('/')}/`;
-  const isTested = ({ name }: FolderEntry): boolean => test !== undefined && plain(`${source.path}/${name}`).startsWith(plain(test.path));
+  const plain = (path: string): string =>
+    `${path
+      .normalize('NFC')
+      .split('/')
+      .filter((part) => part !== '.')
+      .join('/')}/`;
+  const isTested = ({ name }: FolderEntry): boolean =>
+    test !== undefined && plain(`${source.path}/${name}`).startsWith(plain(test.path));
   const entries = unpackFolder(file).filter((entry) => source.isTest || !isTested(entry));
-  if (entries.length === 0) throw new DatasetRefused(source.path, 'the folder has no file but those of training.testData');
+  if (entries.length === 0)
+    throw new DatasetRefused(source.path, 'the folder has no file but those of training.testData');
   return entries;
 }
 

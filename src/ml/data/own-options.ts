@@ -48,10 +48,20 @@ export function ownName(name: string): { readonly format: OwnFormat; readonly pa
   return format === undefined ? undefined : { format, path: name.slice(format.length + 1) };
 }
 
-/** The source of the training data, then that of any separate test data. A trailing "/" marks a folder where a file is possible too. */
-export function sourcesOf(format: OwnFormat, path: string, { testData, given, imageSize }: OwnOptions): readonly Source[] {
+/**
+ * The source of the training data, then that of any separate test data. A trailing "/" marks a folder where a file is
+ * possible too.
+ */
+export function sourcesOf(
+  format: OwnFormat,
+  path: string,
+  { testData, given, imageSize }: OwnOptions,
+): readonly Source[] {
   const source = (written: string, isTest: boolean): Source => {
-    const isFolder = format === 'images' || written.endsWith('/') || (given === 'files' && !isTest && !fileEndings[format].test(written));
+    const isFolder =
+      format === 'images' ||
+      written.endsWith('/') ||
+      (given === 'files' && !isTest && !fileEndings[format].test(written));
     const own = written.replace(/\/$/u, '');
     const size = format === 'images' ? imageSize : undefined;
     return { path: own, file: isFolder ? packedFolderName({ path: own, format, size }) : own, isFolder, isTest };

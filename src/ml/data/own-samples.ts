@@ -5,13 +5,20 @@
  */
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { DatasetRefused, datasetHeaderBytes, pixelStatistics, sampleSideMax, vocabularyMax } from './dataset.ts';
-import type { Dataset, DatasetSplit, NamedFile, Scale } from './dataset.ts';
+import {
+  DatasetRefused,
+  datasetHeaderBytes,
+  pixelStatistics,
+  sampleSideMax,
+  vocabularyMax,
+  type Dataset,
+  type DatasetSplit,
+  type NamedFile,
+  type Scale,
+} from './dataset.ts';
 import type { OwnOptions } from './own-options.ts';
-import { stratified } from './splits.ts';
-import type { Split } from './splits.ts';
-import { checkedSplit, scaledRows, statisticsOf } from './standardised-features.ts';
-import type { LabelledTable } from './standardised-features.ts';
+import { stratified, type Split } from './splits.ts';
+import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './standardised-features.ts';
 import type { TableReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
 
@@ -38,7 +45,10 @@ export interface OwnSamples extends LabelledTable {
 
 /** The distinct names in natural order: site-2 before site-10. */
 export function inNaturalOrder(names: Iterable<string>): string[] {
-  const keyed = [...new Set(names)].map((name) => ({ name, key: name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')) }));
+  const keyed = [...new Set(names)].map((name) => ({
+    name,
+    key: name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')),
+  }));
   return keyed.sort((a, b) => compareText(a.key, b.key) || compareText(a.name, b.name)).map(({ name }) => name);
 }
 
@@ -51,22 +61,31 @@ export function fewOf(names: readonly string[]): string {
 export function untrainedClasses({ labels, firstTested, outputs }: OwnSamples): readonly string[] {
   if (firstTested === undefined) return [];
   const trained = new Set(labels.subarray(0, firstTested));
-  return [...new Set(labels.subarray(firstTested))].filter((label) => !trained.has(label)).map((label) => outputs[label]!);
+  return [...new Set(labels.subarray(firstTested))]
+    .filter((label) => !trained.has(label))
+    .map((label) => outputs[label]!);
 }
 
 /** Builds the training and test sets. Throws `DatasetRefused`. */
 export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: number): DatasetSplit {
   const { shape, classes, labels, readTargets } = samples;
-  const split = samples.firstTested === undefined ? drawnSplit(samples, seed) : givenSplit(samples, samples.firstTested);
+  const split =
+    samples.firstTested === undefined ? drawnSplit(samples, seed) : givenSplit(samples, samples.firstTested);
   refuseTooLarge(samples, Math.max(split.train.length, split.test.length));
   const features = samples.kind === 'pixels' ? pixelsOf(samples, split, options) : numbersOf(samples, split, options);
   const outputs: LabelledTable | undefined = readTargets && {
-    ...samples, shape: { channels: 1, height: 1, width: classes }, readRow: readTargets, featureName: (at) => quoted(samples.outputs[at]!),
+    ...samples,
+    shape: { channels: 1, height: 1, width: classes },
+    readRow: readTargets,
+    featureName: (at) => quoted(samples.outputs[at]!),
   };
   const targets = outputs === undefined || options.targets === 'raw' ? undefined : statisticsOf(outputs, split.train);
   const constant = targets?.deviations.indexOf(0) ?? -1;
   if (constant >= 0) {
-    throw new DatasetRefused(samples.name, `${outputs!.featureName(constant)}, which is to be learned, is equal in all training samples`);
+    throw new DatasetRefused(
+      samples.name,
+      `${outputs!.featureName(constant)}, which is to be learned, is equal in all training samples`,
+    );
   }
   const part = (which: keyof Split): Dataset => ({
     ...shape,
@@ -105,27 +124,45 @@ function givenSplit(samples: OwnSamples, firstTested: number): Split {
   const untrained = untrainedClasses(samples);
   if (untrained.length === new Set(labels.subarray(firstTested)).size) {
     const trained = fewOf(outputs.filter((one) => !untrained.includes(one)));
-    throw new DatasetRefused(name, `its classes are ${trained}, and those of the test data ${fewOf(untrained)}: name them alike`);
+    throw new DatasetRefused(
+      name,
+      `its classes are ${trained}, and those of the test data ${fewOf(untrained)}: name them alike`,
+    );
   }
   const rows = [...labels.keys()];
   return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
 }
 
-function refuseTooLarge({ name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples, rows: number): void {
+function refuseTooLarge(
+  { name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples,
+  rows: number,
+): void {
   const sides = `${channels} × ${height} × ${width}`;
   if (Math.max(channels, height, width) > sampleSideMax) {
-    throw new DatasetRefused(name, `a sample of ${sides} has a side above ${sampleSideMax}: reshape it, or take fewer features`);
+    throw new DatasetRefused(
+      name,
+      `a sample of ${sides} has a side above ${sampleSideMax}: reshape it, or take fewer features`,
+    );
   }
   const labelAndOwner = 5;
-  const each = channels * height * width * (kind === 'pixels' ? 1 : 4) + (readTargets === undefined ? 0 : 4 * classes) + labelAndOwner;
+  const each =
+    channels * height * width * (kind === 'pixels' ? 1 : 4) +
+    (readTargets === undefined ? 0 : 4 * classes) +
+    labelAndOwner;
   const most = Math.floor((limits.blobBytesMax - 2 * datasetHeaderBytes) / each);
-  if (rows > most) throw new DatasetRefused(name, `${rows} samples of ${sides} are more than the ${most} that fit: take fewer or smaller`);
+  if (rows > most)
+    throw new DatasetRefused(
+      name,
+      `${rows} samples of ${sides} are more than the ${most} that fit: take fewer or smaller`,
+    );
 }
 
 type Features<Part> = Readonly<Record<keyof Split, Part>> & { readonly scale: Scale | undefined };
 
 function pixelsOf(
-  { shape, readRow }: OwnSamples, split: Split, { features }: OwnOptions,
+  { shape, readRow }: OwnSamples,
+  split: Split,
+  { features }: OwnOptions,
 ): Features<{ pixels: Uint8Array; mean: number; deviation: number }> {
   const row = new Float64Array(shape.channels * shape.height * shape.width);
   const read = (rows: readonly number[]): Uint8Array => {
@@ -142,7 +179,11 @@ function pixelsOf(
   return { train: { pixels, mean, deviation }, test: { pixels: read(split.test), mean, deviation }, scale };
 }
 
-function numbersOf(samples: OwnSamples, split: Split, { features }: OwnOptions): Features<{ values: Float32Array; vocabulary?: number }> {
+function numbersOf(
+  samples: OwnSamples,
+  split: Split,
+  { features }: OwnOptions,
+): Features<{ values: Float32Array; vocabulary?: number }> {
   const { kind, shape } = samples;
   const tokens = kind === 'tokens' ? { vocabulary: vocabularyOf(samples) } : {};
   const ofEach = kind === 'tokens' || features === 'raw' ? undefined : statisticsOf(samples, split.train);
@@ -154,14 +195,18 @@ function numbersOf(samples: OwnSamples, split: Split, { features }: OwnOptions):
   };
 }
 
-/** One scale for all features of a plane, by the law of total variance: a convolution needs the same scale at every position. */
+/**
+ * One scale for all features of a plane, by the law of total variance: a convolution needs the same scale at every
+ * position.
+ */
 function pooled({ means, deviations }: Scale, plane: number): Scale {
   const scale = { means: means.slice(), deviations: deviations.slice() };
   for (let begin = 0; begin < means.length; begin += plane) {
     const [centres, spreads] = [means.subarray(begin, begin + plane), deviations.subarray(begin, begin + plane)];
     // Sum offsets from the first value, so that a constant plane gets an exact mean and a deviation of 0.
     const mean = centres[0]! + centres.reduce((sum, one) => sum + (one - centres[0]!), 0) / plane;
-    const variance = centres.reduce((sum, one, at) => sum + (one - mean) * (one - mean) + spreads[at]! * spreads[at]!, 0) / plane;
+    const variance =
+      centres.reduce((sum, one, at) => sum + (one - mean) * (one - mean) + spreads[at]! * spreads[at]!, 0) / plane;
     scale.means.fill(mean, begin, begin + plane);
     scale.deviations.fill(Math.sqrt(variance), begin, begin + plane);
   }
@@ -185,7 +230,8 @@ function vocabularyOf({ name, shape, labels, readRow, featureName }: OwnSamples)
 }
 
 function ownersOf({ name, clients }: OwnSamples, rows: readonly number[]): Uint32Array {
-  if (clients === undefined) throw new DatasetRefused(name, 'training.partition: files needs a folder with several files, one a worker');
+  if (clients === undefined)
+    throw new DatasetRefused(name, 'training.partition: files needs a folder with several files, one a worker');
   const places = new Map(inNaturalOrder(clients).map((client, place) => [client, place]));
   return Uint32Array.from(rows, (row) => places.get(clients[row]!)!);
 }

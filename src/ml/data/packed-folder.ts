@@ -2,11 +2,11 @@
  * A folder of data as one file, so that it has one digest and is stored, replayed and compared like any data file.
  *
  * The name says which folder is meant and how it is read: `pets.orrery-images-32x32`. Images are in it as pixels, so a
- * stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of the index, the index as JSON, the contents.
+ * stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of the index, the index as JSON, the
+ * contents.
  */
 import * as Schema from 'effect/Schema';
-import { DatasetRefused } from './dataset.ts';
-import type { NamedFile } from './dataset.ts';
+import { DatasetRefused, type NamedFile } from './dataset.ts';
 import type { ImageSize, OwnFormat } from './own-options.ts';
 
 export interface FolderRequest {
@@ -43,7 +43,9 @@ const lengthAt = 8;
 const indexAt = 12;
 
 export function packFolder(entries: readonly FolderEntry[]): Uint8Array {
-  const index = new TextEncoder().encode(JSON.stringify(entries.map((entry) => ({ ...entry, bytes: entry.bytes.length }))));
+  const index = new TextEncoder().encode(
+    JSON.stringify(entries.map((entry) => ({ ...entry, bytes: entry.bytes.length }))),
+  );
   const parts = [index, ...entries.map(({ bytes }) => bytes)];
   const packed = new Uint8Array(parts.reduce((sum, { length }) => sum + length, indexAt));
   // Version 2 adds images of 16 bits. Other folders stay in version 1, and so keep their digests.
@@ -69,13 +71,17 @@ export function unpackFolder({ name, bytes }: NamedFile): readonly FolderEntry[]
   const Entry = Schema.Struct({ name: Schema.String, bytes: Count, size, bits, problem });
   let index: readonly (typeof Entry.Type)[];
   try {
-    index = Schema.decodeUnknownSync(Schema.Array(Entry))(JSON.parse(new TextDecoder().decode(bytes.subarray(indexAt, at))));
+    index = Schema.decodeUnknownSync(Schema.Array(Entry))(
+      JSON.parse(new TextDecoder().decode(bytes.subarray(indexAt, at))),
+    );
   } catch {
     throw damaged;
   }
   const entries = index.map((entry) => ({ ...entry, bytes: bytes.subarray(at, (at += entry.bytes)) }));
-  const isWhole = index.every((one) =>
-    one.size === undefined || [1, 3].includes((8 * one.bytes) / ((one.bits ?? 8) * one.size.height * one.size.width)));
+  const isWhole = index.every(
+    (one) =>
+      one.size === undefined || [1, 3].includes((8 * one.bytes) / ((one.bits ?? 8) * one.size.height * one.size.width)),
+  );
   if (at !== bytes.length || !isWhole) throw damaged;
   return entries;
 }

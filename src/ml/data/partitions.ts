@@ -16,15 +16,12 @@
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
-import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { inIdOrder, parseNodeId } from '../../kernel/ids.ts';
-import { DatasetRefused } from './dataset.ts';
-import type { Labels } from './dataset.ts';
+import { childKey, drawWord, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { permutation, streamOf } from '../streams.ts';
+import { DatasetRefused, type Labels } from './dataset.ts';
 import { ownersByDirichlet } from './dirichlet-partition.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
-import { permutation, streamOf } from '../streams.ts';
 
 /** Bounds of the `dirichlet` concentration: below them one worker gets all of a class; above them shares are equal. */
 export const alphaBounds = { minimum: 1e-3, maximum: 1e6 } as const;
@@ -54,7 +51,9 @@ export interface Division {
   readonly data: string;
 }
 
-/** Cache of the latest division, whose shards are requested one after another. The shares are a pure function of `name`. */
+/**
+ * Cache of the latest division, whose shards are requested one after another. The shares are a pure function of `name`.
+ */
 let latest: { readonly name: string; readonly shares: Shares } | undefined;
 
 /** Indices of the samples that each worker holds, ascending. */
@@ -78,7 +77,10 @@ export function samplesOfShare(division: Division, data: Labels, worker: NodeId)
   return samplesOfShares(division, data).get(worker)!;
 }
 
-/** The owner of each sample, as an index into the workers, which are in id order; `workers.length` if its worker is absent. */
+/**
+ * The owner of each sample, as an index into the workers, which are in id order; `workers.length` if its worker is
+ * absent.
+ */
 function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32Array {
   switch (partition.name) {
     case 'iid':
@@ -90,7 +92,8 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
     case 'dirichlet':
       return ownersByDirichlet(seed, workers, data, partition.alpha);
     case 'given': {
-      if (data.owners === undefined) throw new DatasetRefused('training set', 'the partition is given, and the samples name no clients');
+      if (data.owners === undefined)
+        throw new DatasetRefused('training set', 'the partition is given, and the samples name no clients');
       const places = new Map(workers.map((worker, place) => [parseNodeId(worker)?.index, place]));
       return data.owners.map((client) => places.get(client % partition.workers) ?? workers.length);
     }
@@ -109,9 +112,9 @@ function withClasses(data: Labels): Labels {
 }
 
 /**
- * γ of the samples go to the owner that `iid` would give them; the rest, sorted by label, is cut into a range for each worker, sized so
- * that its share is as large as under `iid`. A sample that is assigned at random for one γ is so for every larger γ. At γ = 1 the
- * partition is `iid`, and at γ = 0 it is `sorted`.
+ * γ of the samples go to the owner that `iid` would give them; the rest, sorted by label, is cut into a range for each
+ * worker, sized so that its share is as large as under `iid`. A sample that is assigned at random for one γ is so for
+ * every larger γ. At γ = 1 the partition is `iid`, and at γ = 0 it is `sorted`.
  */
 function ownersBySimilarity(seed: number, workers: readonly NodeId[], data: Labels, gamma: number): Uint32Array {
   const samples = data.labels.length;

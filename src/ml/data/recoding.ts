@@ -1,8 +1,6 @@
 /** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
-import { DatasetRefused } from './dataset.ts';
-import type { Dataset, DatasetSplit, Scale } from './dataset.ts';
-import { inputsOf, isSame, placedColumns } from './encoding.ts';
-import type { Encoding, Scaling } from './encoding.ts';
+import { DatasetRefused, type Dataset, type DatasetSplit, type Scale } from './dataset.ts';
+import { inputsOf, isSame, placedColumns, type Encoding, type Scaling } from './encoding.ts';
 
 /** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */
 type Source = { readonly slot: number; readonly isInverted?: boolean } | null;
@@ -39,7 +37,11 @@ function sourcesOf(from: Encoding, to: Encoding): Source[] {
 }
 
 function converted(
-  values: Float32Array, width: number, sources: readonly Source[], from: Scaling, to: Scaling,
+  values: Float32Array,
+  width: number,
+  sources: readonly Source[],
+  from: Scaling,
+  to: Scaling,
 ): Float32Array {
   const [before, after, rows] = [scaleOf(from, width), scaleOf(to, sources.length), values.length / width];
   const result = new Float32Array(rows * sources.length);
@@ -63,11 +65,15 @@ export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
   if (isSame(from, to)) return data;
   const classOf = from.outputs.map((name) => to.outputs.indexOf(name));
   const targetSources = to.outputs.map((name) => ({ slot: from.outputs.indexOf(name) }));
-  const outputs = data.targets === undefined
-    ? { classes: to.outputs.length, labels: data.labels.map((label) => classOf[label]!) }
-    : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
+  const outputs =
+    data.targets === undefined
+      ? { classes: to.outputs.length, labels: data.labels.map((label) => classOf[label]!) }
+      : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
   if ('pixels' in data) {
-    const { means: [mean = 0], deviations: [deviation = 255] } = to.features ?? { means: [], deviations: [] };
+    const {
+      means: [mean = 0],
+      deviations: [deviation = 255],
+    } = to.features ?? { means: [], deviations: [] };
     return { ...data, ...outputs, mean: mean / 255, deviation: deviation / 255 };
   }
   const values = converted(data.values, inputsOf(from), sourcesOf(from, to), from.features, to.features);

@@ -7,11 +7,10 @@
  * to the workers that have room left, by the same rule. Sizes differ by one sample at most, and the order in which
  * workers are named has no effect.
  *
- * Where a worker leaves, the others share its samples. Of their own samples, only some that were reassigned to balance the sizes move:
- * 1 % with 40 workers and 8,000 samples.
+ * Where a worker leaves, the others share its samples. Of their own samples, only some that were reassigned to balance
+ * the sizes move: 1 % with 40 workers and 8,000 samples.
  */
-import { childKey, philox, seedKey } from '../../kernel/draws.ts';
-import type { Block, DrawKey } from '../../kernel/draws.ts';
+import { childKey, philox, seedKey, type Block, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
 const wordsPerCall = 4; // One Philox call ranks four items.
@@ -47,9 +46,15 @@ function numbersBelow(count: number): Uint32Array {
   return numbers;
 }
 
-/** Assigns each sample to the worker with the highest hash, the first listed on a tie. Stores each winning hash in `highest`. */
+/**
+ * Assigns each sample to the worker with the highest hash, the first listed on a tie. Stores each winning hash in
+ * `highest`.
+ */
 function samplesWon(
-  keys: readonly DrawKey[], workers: readonly number[], samples: Uint32Array, highest: Uint32Array,
+  keys: readonly DrawKey[],
+  workers: readonly number[],
+  samples: Uint32Array,
+  highest: Uint32Array,
 ): Map<number, number[]> {
   const best = new Uint32Array(samples.length);
   const winners = new Uint32Array(samples.length).fill(workers[0]!);
@@ -70,11 +75,17 @@ function samplesWon(
   return new Map(workers.map((worker) => [worker, won[worker]!]));
 }
 
-/** The `count` samples with the lowest hashes, later samples first on a tie. Only these few are sorted with a comparator. */
+/**
+ * The `count` samples with the lowest hashes, later samples first on a tie. Only these few are sorted with a
+ * comparator.
+ */
 function lowestOf(wins: readonly number[], count: number, highest: Uint32Array): readonly number[] {
   if (count === 0) return [];
   const bound = new Uint32Array(wins).map((sample) => highest[sample]!).sort()[count - 1]!;
-  return wins.filter((sample) => highest[sample]! <= bound).sort((a, b) => highest[a]! - highest[b]! || b - a).slice(0, count);
+  return wins
+    .filter((sample) => highest[sample]! <= bound)
+    .sort((a, b) => highest[a]! - highest[b]! || b - a)
+    .slice(0, count);
 }
 
 /** The owner of each sample, as an index into `workers`, which are in id order. */
@@ -89,10 +100,17 @@ export function ownersByHash(seed: number, workers: readonly NodeId[], samples: 
   let free = numbersBelow(samples);
   while (free.length > 0) {
     const most = larger > 0 ? part + 1 : part;
-    const won = samplesWon(keys, [...held.keys()].filter((worker) => held[worker]! < most), free, highest);
+    const won = samplesWon(
+      keys,
+      [...held.keys()].filter((worker) => held[worker]! < most),
+      free,
+      highest,
+    );
     const passedOn: number[] = [];
     // The workers that won most keep the extra sample, so that the fewest are passed on.
-    for (const [worker, wins] of [...won].sort(([a, some], [b, others]) => others.length + held[b]! - some.length - held[a]! || a - b)) {
+    for (const [worker, wins] of [...won].sort(
+      ([a, some], [b, others]) => others.length + held[b]! - some.length - held[a]! || a - b,
+    )) {
       const wanted = held[worker]! + wins.length;
       const kept = Math.min(wanted, larger > 0 ? part + 1 : part);
       if (kept > part) larger -= 1;

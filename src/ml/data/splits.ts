@@ -17,8 +17,8 @@ export function everyFifth(samples: number): Split {
 }
 
 /**
- * A seeded, stratified split: a fifth of each class, rounded, is for testing, regardless of the order of the samples. A class
- * of two samples or more is in both parts; one of a single sample is for training.
+ * A seeded, stratified split: a fifth of each class, rounded, is for testing, regardless of the order of the samples. A
+ * class of two samples or more is in both parts; one of a single sample is for training.
  */
 export function stratified(labels: Uint8Array, classes: number, seed: number): Split {
   const key = childKey(seedKey(seed, 0), 'split by class');
@@ -31,5 +31,8 @@ export function stratified(labels: Uint8Array, classes: number, seed: number): S
     for (const place of order.subarray(0, tested)) isForTesting[samples[place]!] = 1;
   }
   const indices = [...labels.keys()];
-  return { train: indices.filter((sample) => isForTesting[sample] === 0), test: indices.filter((sample) => isForTesting[sample] === 1) };
+  return {
+    train: indices.filter((sample) => isForTesting[sample] === 0),
+    test: indices.filter((sample) => isForTesting[sample] === 1),
+  };
 }

@@ -4,8 +4,7 @@
  * Mean and (population) deviation are those of the training rows, so that nothing of the test set is
  * known in training. A feature that never changes in training is 0 in both sets.
  */
-import { DatasetRefused } from './dataset.ts';
-import type { DatasetSplit, NumberDataset, Scale } from './dataset.ts';
+import { DatasetRefused, type DatasetSplit, type NumberDataset, type Scale } from './dataset.ts';
 import type { Split } from './splits.ts';
 
 /** A table as it was read. */
@@ -26,22 +25,33 @@ export interface LabelledTable {
 const rowsMin = 5;
 
 /** Splits a table and standardises it. Throws `DatasetRefused`. */
-export function standardisedSplit(table: LabelledTable, split: (labels: Uint8Array) => Split): DatasetSplit<NumberDataset> {
+export function standardisedSplit(
+  table: LabelledTable,
+  split: (labels: Uint8Array) => Split,
+): DatasetSplit<NumberDataset> {
   const { shape, classes, labels } = table;
   const { train, test } = checkedSplit(table, split);
   const scale = statisticsOf(table, train);
-  const part = (rows: readonly number[]): NumberDataset =>
-    ({ ...shape, classes, labels: Uint8Array.from(rows, (index) => labels[index]!), values: scaledRows(table, rows, scale) });
+  const part = (rows: readonly number[]): NumberDataset => ({
+    ...shape,
+    classes,
+    labels: Uint8Array.from(rows, (index) => labels[index]!),
+    values: scaledRows(table, rows, scale),
+  });
   return { train: part(train), test: part(test), scales: { features: scale, targets: undefined } };
 }
 
 /** A split that leaves something to test with. Throws `DatasetRefused`. */
 export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Uint8Array) => Split): Split {
   if (labels.length < rowsMin) {
-    throw new DatasetRefused(name, `${labels.length} rows are too few: a fifth is for testing, so ${rowsMin} are needed`);
+    throw new DatasetRefused(
+      name,
+      `${labels.length} rows are too few: a fifth is for testing, so ${rowsMin} are needed`,
+    );
   }
   const parts = split(labels);
-  if (parts.test.length === 0) throw new DatasetRefused(name, 'every class has only one row, so that none can be tested');
+  if (parts.test.length === 0)
+    throw new DatasetRefused(name, 'every class has only one row, so that none can be tested');
   return parts;
 }
 
@@ -66,10 +76,15 @@ export function scaledRows(table: LabelledTable, rows: readonly number[], scale:
 }
 
 function unscalable({ name, featureName }: LabelledTable, feature: number): DatasetRefused {
-  return new DatasetRefused(name, `${featureName(feature)} has numbers too large or too close together to be brought to one scale`);
+  return new DatasetRefused(
+    name,
+    `${featureName(feature)} has numbers too large or too close together to be brought to one scale`,
+  );
 }
 
-/** Mean and deviation of each feature over some rows; a deviation of 0 stands for a feature that never changes there. */
+/**
+ * Mean and deviation of each feature over some rows; a deviation of 0 stands for a feature that never changes there.
+ */
 export function statisticsOf(table: LabelledTable, rows: readonly number[]): Scale {
   const features = featuresOf(table);
   const [first, row, means, deviations] = Array.from({ length: 4 }, () => new Float64Array(features)) as [

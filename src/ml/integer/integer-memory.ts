@@ -3,8 +3,27 @@ import { integerKernels } from './integer-kernels.ts';
 
 /** An operation's number is its index. */
 export const elementwiseNames = [
-  'add', 'sub', 'mul', 'div', 'mod', 'min', 'max', 'shl', 'shr', 'and', 'xor', 'eq', 'lt', 'gt', 'mask', 'mulfix', 'rescale',
-  'neg', 'abs', 'relu', 'bits',
+  'add',
+  'sub',
+  'mul',
+  'div',
+  'mod',
+  'min',
+  'max',
+  'shl',
+  'shr',
+  'and',
+  'xor',
+  'eq',
+  'lt',
+  'gt',
+  'mask',
+  'mulfix',
+  'rescale',
+  'neg',
+  'abs',
+  'relu',
+  'bits',
 ] as const;
 export const reductionNames = ['sum', 'largest', 'argmax'] as const;
 
@@ -15,8 +34,18 @@ export const domainFlag = 2;
 
 export interface IntegerKernels {
   elementwise(
-    operation: number, left: number, leftLine: number, leftAlike: boolean, right: number, rightLine: number, rightAlike: boolean,
-    into: number, rows: number, line: number, low: number, high: number,
+    operation: number,
+    left: number,
+    leftLine: number,
+    leftAlike: boolean,
+    right: number,
+    rightLine: number,
+    rightAlike: boolean,
+    into: number,
+    rows: number,
+    line: number,
+    low: number,
+    high: number,
   ): number;
   copy(values: number, count: number, into: number): void;
   range(values: number, count: number, into: number): void;
@@ -26,8 +55,15 @@ export interface IntegerKernels {
   gather(table: number, length: number, indices: number, count: number, into: number): number;
   sequence(first: number, step: number, count: number, into: number): void;
   multiply(
-    left: number, leftTransposed: boolean, right: number, rightTransposed: boolean, into: number,
-    rows: number, inner: number, columns: number, scratch: number,
+    left: number,
+    leftTransposed: boolean,
+    right: number,
+    rightTransposed: boolean,
+    into: number,
+    rows: number,
+    inner: number,
+    columns: number,
+    scratch: number,
   ): void;
 }
 

@@ -1,11 +1,11 @@
 /**
- * Chat templates: Jinja programs that turn messages into the text that an instruction model was trained on (transformers, "Chat
- * templates"). A template comes with the model and is untrusted, so its steps and the sizes of its values are bounded.
+ * Chat templates: Jinja programs that turn messages into the text that an instruction model was trained on
+ * (transformers, "Chat templates"). A template comes with the model and is untrusted, so its steps and the sizes of its
+ * values are bounded.
  */
 import { Environment, Interpreter, Template } from '@huggingface/jinja';
 import { grouped, truncated } from '../../kernel/plain-words.ts';
-import { scenarioTime, strftime } from './local-time.ts';
-import type { LocalTime } from './local-time.ts';
+import { scenarioTime, strftime, type LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
 
 export interface ChatMessage {
@@ -58,9 +58,15 @@ function boundedRange(first: number, second?: number, step = 1): number[] {
 }
 
 const globals = {
-  true: true, false: false, none: null, True: true, False: false, None: null,
+  true: true,
+  false: false,
+  none: null,
+  True: true,
+  False: false,
+  None: null,
   range: boundedRange,
-  raise_exception: (reason: unknown): never => refuse(`the chat template refuses these messages: ${truncated(String(reason), 300)}`),
+  raise_exception: (reason: unknown): never =>
+    refuse(`the chat template refuses these messages: ${truncated(String(reason), 300)}`),
 };
 
 /** The text after which the assistant answers. `specialTokens` has variables such as `bos_token`. */
@@ -70,10 +76,18 @@ export function renderChat(
   specialTokens: Readonly<Record<string, string>>,
   now: LocalTime = scenarioTime,
 ): string {
-  if (template.length > templateCharactersMax) refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
+  if (template.length > templateCharactersMax)
+    refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
   return refusingAs('the chat template fails', () => {
     const environment = new Environment();
-    const variables = { ...globals, ...specialTokens, messages, tools: null, documents: null, add_generation_prompt: true };
+    const variables = {
+      ...globals,
+      ...specialTokens,
+      messages,
+      tools: null,
+      documents: null,
+      add_generation_prompt: true,
+    };
     for (const [name, value] of Object.entries(variables)) environment.set(name, value);
     environment.set('strftime_now', (format: unknown) => strftime(String(format), now));
     return String(new BoundedInterpreter(environment).run(new Template(template).parsed).value);

@@ -1,14 +1,12 @@
 /**
- * Reads config.json as `transformers` does, with the defaults of its classes GPT2Config, LlamaConfig, MistralConfig and Qwen2Config.
- * A key that would change the arithmetic in a way that the kernels lack is refused by name.
+ * Reads config.json as `transformers` does, with the defaults of its classes GPT2Config, LlamaConfig, MistralConfig and
+ * Qwen2Config. A key that would change the arithmetic in a way that the kernels lack is refused by name.
  */
 import * as Schema from 'effect/Schema';
 import { pow } from '../../kernel/arithmetic.ts';
 import { quotedName } from '../models/safetensors-reader.ts';
-import { shapeProblem } from '../transformer/shape.ts';
-import type { MatrixName, TransformerShape } from '../transformer/shape.ts';
-import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
-import type { JsonObject } from './json-files.ts';
+import { shapeProblem, type MatrixName, type TransformerShape } from '../transformer/shape.ts';
+import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import { refuse } from './refused.ts';
 
 export interface ModelConfig {
@@ -24,37 +22,69 @@ const Flag = maybe(Schema.Boolean);
 
 const Common = Schema.Struct({ model_type: Schema.String, architectures: maybe(Schema.Array(Schema.String)) });
 const Gpt2 = Schema.Struct({
-  n_layer: Count, n_embd: Count, n_head: Count, n_inner: maybe(Count), n_positions: maybe(Count), vocab_size: Count,
-  layer_norm_epsilon: maybe(Positive), tie_word_embeddings: Flag,
+  n_layer: Count,
+  n_embd: Count,
+  n_head: Count,
+  n_inner: maybe(Count),
+  n_positions: maybe(Count),
+  vocab_size: Count,
+  layer_norm_epsilon: maybe(Positive),
+  tie_word_embeddings: Flag,
 });
 const Rope = Schema.Struct({
-  rope_type: maybe(Schema.String), type: maybe(Schema.String), rope_theta: maybe(Positive), partial_rotary_factor: maybe(Positive),
-  factor: maybe(Positive), low_freq_factor: maybe(Positive), high_freq_factor: maybe(Positive),
+  rope_type: maybe(Schema.String),
+  type: maybe(Schema.String),
+  rope_theta: maybe(Positive),
+  partial_rotary_factor: maybe(Positive),
+  factor: maybe(Positive),
+  low_freq_factor: maybe(Positive),
+  high_freq_factor: maybe(Positive),
   original_max_position_embeddings: maybe(Count),
 });
 const Llama = Schema.Struct({
-  num_hidden_layers: Count, hidden_size: Count, intermediate_size: Count, num_attention_heads: Count, vocab_size: Count,
-  num_key_value_heads: maybe(Count), head_dim: maybe(Count), max_position_embeddings: maybe(Count), rms_norm_eps: maybe(Positive),
-  tie_word_embeddings: Flag, attention_bias: Flag, mlp_bias: Flag, sliding_window: maybe(Schema.Int), use_sliding_window: Flag,
-  rope_theta: maybe(Positive), rope_scaling: maybe(Rope), rope_parameters: maybe(Rope),
+  num_hidden_layers: Count,
+  hidden_size: Count,
+  intermediate_size: Count,
+  num_attention_heads: Count,
+  vocab_size: Count,
+  num_key_value_heads: maybe(Count),
+  head_dim: maybe(Count),
+  max_position_embeddings: maybe(Count),
+  rms_norm_eps: maybe(Positive),
+  tie_word_embeddings: Flag,
+  attention_bias: Flag,
+  mlp_bias: Flag,
+  sliding_window: maybe(Schema.Int),
+  use_sliding_window: Flag,
+  rope_theta: maybe(Positive),
+  rope_scaling: maybe(Rope),
+  rope_parameters: maybe(Rope),
 });
 type Llama = typeof Llama.Type;
 
 const architectures: ReadonlyMap<string, string> = new Map([
-  ['gpt2', 'GPT2LMHeadModel'], ['llama', 'LlamaForCausalLM'], ['mistral', 'MistralForCausalLM'], ['qwen2', 'Qwen2ForCausalLM'],
+  ['gpt2', 'GPT2LMHeadModel'],
+  ['llama', 'LlamaForCausalLM'],
+  ['mistral', 'MistralForCausalLM'],
+  ['qwen2', 'Qwen2ForCausalLM'],
 ]);
 
 /** Throws `LanguageModelRefused`. */
 export function readConfig(text: string): ModelConfig {
   const json = parseJsonObject(file, text);
   const { model_type: type, architectures: named } = decodeJson(file, Common, json);
-  const wanted = architectures.get(type)
-    ?? refuse(`${file}: the architecture ${quotedName(type)} is not supported; these are: ${[...architectures.keys()].join(', ')}`);
+  const wanted =
+    architectures.get(type) ??
+    refuse(
+      `${file}: the architecture ${quotedName(type)} is not supported; these are: ${[...architectures.keys()].join(', ')}`,
+    );
   // The first conversions of Llama spell it "LLaMA".
   const other = named?.find((name) => name.toLowerCase() !== wanted.toLowerCase());
   if (other !== undefined) refuse(`${file}: the architecture ${quotedName(other)} is not supported; ${wanted} is`);
-  if ((json['quantization_config'] ?? null) !== null) refuse(`${file} has a quantization_config: use the model's unquantised weights`);
-  if ((json['auto_map'] ?? null) !== null) refuse(`${file} has an auto_map: the model needs code of its own, which Orrery does not run`);
+  if ((json['quantization_config'] ?? null) !== null)
+    refuse(`${file} has a quantization_config: use the model's unquantised weights`);
+  if ((json['auto_map'] ?? null) !== null)
+    refuse(`${file} has an auto_map: the model needs code of its own, which Orrery does not run`);
   const config = type === 'gpt2' ? gpt2Config(json) : llamaConfig(type, json);
   // No precision needs less memory than this one.
   const problem = shapeProblem(config.shape, 'ternary');
@@ -62,25 +92,39 @@ export function readConfig(text: string): ModelConfig {
 }
 
 /** Each key must be absent or have one of its values. */
-function requireValues(json: JsonObject, supported: Readonly<Record<string, readonly (string | number | boolean)[]>>): void {
+function requireValues(
+  json: JsonObject,
+  supported: Readonly<Record<string, readonly (string | number | boolean)[]>>,
+): void {
   for (const [key, values] of Object.entries(supported)) {
     const value = json[key] ?? values[0];
     if (values.some((one) => one === value)) continue;
-    const shown = typeof value === 'object' ? 'a list or an object' : typeof value === 'string' ? quotedName(value) : String(value);
+    const shown =
+      typeof value === 'object' ? 'a list or an object' : typeof value === 'string' ? quotedName(value) : String(value);
     refuse(`${file}: ${key} is ${shown}, and Orrery supports only ${values.join(', ')}`);
   }
 }
 
 function gpt2Config(json: JsonObject): ModelConfig {
   requireValues(json, {
-    activation_function: ['gelu_new', 'gelu_pytorch_tanh', 'gelu_fast'], scale_attn_weights: [true],
-    scale_attn_by_inverse_layer_idx: [false], add_cross_attention: [false],
+    activation_function: ['gelu_new', 'gelu_pytorch_tanh', 'gelu_fast'],
+    scale_attn_weights: [true],
+    scale_attn_by_inverse_layer_idx: [false],
+    add_cross_attention: [false],
   });
   const keys = decodeJson(file, Gpt2, json);
   const shape: TransformerShape = {
-    family: 'gpt2', blocks: keys.n_layer, width: keys.n_embd, heads: keys.n_head, keyValueHeads: keys.n_head,
-    headWidth: keys.n_embd / keys.n_head, hiddenWidth: keys.n_inner ?? 4 * keys.n_embd, vocabulary: keys.vocab_size,
-    contextTokens: keys.n_positions ?? 1_024, normEpsilon: keys.layer_norm_epsilon ?? 1e-5, rotaryFrequencies: [],
+    family: 'gpt2',
+    blocks: keys.n_layer,
+    width: keys.n_embd,
+    heads: keys.n_head,
+    keyValueHeads: keys.n_head,
+    headWidth: keys.n_embd / keys.n_head,
+    hiddenWidth: keys.n_inner ?? 4 * keys.n_embd,
+    vocabulary: keys.vocab_size,
+    contextTokens: keys.n_positions ?? 1_024,
+    normEpsilon: keys.layer_norm_epsilon ?? 1e-5,
+    rotaryFrequencies: [],
     isHeadTied: keys.tie_word_embeddings ?? true,
   };
   return { shape, biased: ['query', 'key', 'value', 'output', 'up', 'down'] };
@@ -99,10 +143,17 @@ function llamaConfig(type: string, json: JsonObject): ModelConfig {
   const slides = type === 'mistral' || (type === 'qwen2' && keys.use_sliding_window === true);
   const contextTokens = keys.max_position_embeddings ?? 2_048;
   const shape: TransformerShape = {
-    family: 'llama', blocks: keys.num_hidden_layers, width: keys.hidden_size, heads: keys.num_attention_heads,
-    keyValueHeads: keys.num_key_value_heads ?? keys.num_attention_heads, headWidth, hiddenWidth: keys.intermediate_size,
-    vocabulary: keys.vocab_size, contextTokens: slides ? Math.min(contextTokens, keys.sliding_window ?? Infinity) : contextTokens,
-    normEpsilon: keys.rms_norm_eps ?? 1e-6, rotaryFrequencies: rotaryFrequencies(keys, headWidth),
+    family: 'llama',
+    blocks: keys.num_hidden_layers,
+    width: keys.hidden_size,
+    heads: keys.num_attention_heads,
+    keyValueHeads: keys.num_key_value_heads ?? keys.num_attention_heads,
+    headWidth,
+    hiddenWidth: keys.intermediate_size,
+    vocabulary: keys.vocab_size,
+    contextTokens: slides ? Math.min(contextTokens, keys.sliding_window ?? Infinity) : contextTokens,
+    normEpsilon: keys.rms_norm_eps ?? 1e-6,
+    rotaryFrequencies: rotaryFrequencies(keys, headWidth),
     isHeadTied: keys.tie_word_embeddings ?? false,
   };
   if (type !== 'llama') return { shape, biased: type === 'qwen2' ? ['query', 'key', 'value'] : [] };
@@ -130,11 +181,16 @@ function scalingOf(rope: typeof Rope.Type): (frequency: number) => number {
   const type = rope.rope_type ?? rope.type ?? 'default';
   requireValues({ rope_type: type }, { rope_type: ['default', 'linear', 'llama3'] });
   if (type === 'default') return (frequency) => frequency;
-  const needed = (key: 'factor' | 'low_freq_factor' | 'high_freq_factor' | 'original_max_position_embeddings'): number =>
-    rope[key] ?? refuse(`${file}: rope scaling of the type ${type} needs the key ${key}`);
+  const needed = (
+    key: 'factor' | 'low_freq_factor' | 'high_freq_factor' | 'original_max_position_embeddings',
+  ): number => rope[key] ?? refuse(`${file}: rope scaling of the type ${type} needs the key ${key}`);
   const factor = needed('factor');
   if (type === 'linear') return (frequency) => frequency / factor;
-  const [low, high, trainedTokens] = [needed('low_freq_factor'), needed('high_freq_factor'), needed('original_max_position_embeddings')];
+  const [low, high, trainedTokens] = [
+    needed('low_freq_factor'),
+    needed('high_freq_factor'),
+    needed('original_max_position_embeddings'),
+  ];
   return (frequency) => {
     const turns = (trainedTokens * frequency) / twoPi;
     const kept = Math.min(1, Math.max(0, (turns - low) / (high - low)));

@@ -1,9 +1,7 @@
 /** Reads all that a model's folder says besides the weights. */
-import { endTokensIn, readConfig } from './config.ts';
-import type { ModelConfig } from './config.ts';
+import { endTokensIn, readConfig, type ModelConfig } from './config.ts';
 import { refuse } from './refused.ts';
-import { tokenizerOf } from './tokenizer.ts';
-import type { Deadline, Tokenizer, TokenizerFiles } from './tokenizer.ts';
+import { tokenizerOf, type Deadline, type Tokenizer, type TokenizerFiles } from './tokenizer.ts';
 
 interface Description {
   readonly config: ModelConfig;
@@ -14,7 +12,13 @@ interface Description {
 
 const endTokensMax = 16;
 
-export const describingFiles = ['config.json', 'tokenizer.json', 'tokenizer_config.json', 'chat_template.jinja', 'generation_config.json'];
+export const describingFiles = [
+  'config.json',
+  'tokenizer.json',
+  'tokenizer_config.json',
+  'chat_template.jinja',
+  'generation_config.json',
+];
 
 /** `textOf` gives one of `describingFiles`, if the model has it. Throws `LanguageModelRefused`. */
 export function readDescription(textOf: (name: string) => string | undefined, within?: Deadline): Description {
@@ -22,15 +26,21 @@ export function readDescription(textOf: (name: string) => string | undefined, wi
   const config = readConfig(configText);
   const { vocabulary } = config.shape;
   const tokenizerFiles = {
-    tokenizer: textOf('tokenizer.json')
-      ?? refuse('it has no tokenizer.json; AutoTokenizer of transformers writes one with save_pretrained'),
+    tokenizer:
+      textOf('tokenizer.json') ??
+      refuse('it has no tokenizer.json; AutoTokenizer of transformers writes one with save_pretrained'),
     settings: textOf('tokenizer_config.json') ?? '{}',
     chatTemplate: textOf('chat_template.jinja') ?? null,
   };
   const tokenizer = tokenizerOf(tokenizerFiles, vocabulary, within);
   const generation = textOf('generation_config.json') ?? '{}';
-  const ends = [...endTokensIn('config.json', configText), ...endTokensIn('generation_config.json', generation), tokenizer.endToken ?? -1];
+  const ends = [
+    ...endTokensIn('config.json', configText),
+    ...endTokensIn('generation_config.json', generation),
+    tokenizer.endToken ?? -1,
+  ];
   const endTokens = [...new Set(ends)].filter((token) => token >= 0 && token < vocabulary);
-  if (endTokens.length > endTokensMax) refuse(`it has ${endTokens.length} end tokens, and at most ${endTokensMax} are supported`);
+  if (endTokens.length > endTokensMax)
+    refuse(`it has ${endTokens.length} end tokens, and at most ${endTokensMax} are supported`);
   return { config, tokenizer, tokenizerFiles, endTokens };
 }

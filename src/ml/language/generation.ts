@@ -1,7 +1,6 @@
+import { sampleToken, type Sampling } from '../transformer/sampling.ts';
 /** Generates tokens with a whole model in one process. */
 import type { Transformer } from '../transformer/transformer.ts';
-import { sampleToken } from '../transformer/sampling.ts';
-import type { Sampling } from '../transformer/sampling.ts';
 
 export interface LocalGeneration {
   /** At least one token. The prompt and `tokensMax` fit into the context. */
@@ -14,10 +13,13 @@ export interface LocalGeneration {
 const promptChunkTokens = 64;
 
 /**
- * Yields the tokens that follow a prompt, up to `tokensMax` or an end token, which it leaves out. Before them it yields null after
- * each chunk of the prompt, so that the caller can attend to other things. Throws `ModelRefused`.
+ * Yields the tokens that follow a prompt, up to `tokensMax` or an end token, which it leaves out. Before them it yields
+ * null after each chunk of the prompt, so that the caller can attend to other things. Throws `ModelRefused`.
  */
-export function* generate(model: Transformer, { prompt, tokensMax, sampling, endTokens }: LocalGeneration): Generator<number | null> {
+export function* generate(
+  model: Transformer,
+  { prompt, tokensMax, sampling, endTokens }: LocalGeneration,
+): Generator<number | null> {
   const sequence = model.newSequence();
   try {
     let logits: Float32Array = new Float32Array(0);

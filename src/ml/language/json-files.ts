@@ -8,7 +8,9 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 
 export function parseJsonObject(file: string, text: string): JsonObject {
   const value: unknown = refusingAs(`${file} is not JSON`, () => JSON.parse(text));
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : refuse(`${file} is no JSON object`);
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? (value as JsonObject)
+    : refuse(`${file} is no JSON object`);
 }
 
 export function decodeJson<Type>(file: string, schema: Schema.Decoder<Type>, value: unknown): Type {

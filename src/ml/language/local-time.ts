@@ -12,8 +12,15 @@ const weekdays = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.spli
 const daysBeforeMonth = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
 
 const shorthands: Readonly<Record<string, string>> = {
-  c: '%a %b %e %T %Y', D: '%m/%d/%y', F: '%Y-%m-%d', h: '%b', r: '%I:%M:%S %p', R: '%H:%M', T: '%H:%M:%S',
-  x: '%D', X: '%T',
+  c: '%a %b %e %T %Y',
+  D: '%m/%d/%y',
+  F: '%Y-%m-%d',
+  h: '%b',
+  r: '%I:%M:%S %p',
+  R: '%H:%M',
+  T: '%H:%M:%S',
+  x: '%D',
+  X: '%T',
 };
 
 function fieldsOf({ year, month, day, weekday, hour, minute, second }: LocalTime): Readonly<Record<string, string>> {
@@ -23,11 +30,31 @@ function fieldsOf({ year, month, day, weekday, hour, minute, second }: LocalTime
   const week = (daysSinceItsStart: number): string => padded(Math.floor((dayOfYear + 6 - daysSinceItsStart) / 7));
   const [monthName, dayName] = [months[month - 1]!, weekdays[weekday]!];
   return {
-    Y: String(year), y: padded(year % 100), m: padded(month), B: monthName, b: monthName.slice(0, 3),
-    d: padded(day), e: padded(day, 2, ' '), j: padded(dayOfYear, 3), U: week(weekday), W: week((weekday + 6) % 7),
-    A: dayName, a: dayName.slice(0, 3), w: String(weekday), u: String(weekday || 7),
-    H: padded(hour), I: padded(hour % 12 || 12), p: hour < 12 ? 'AM' : 'PM', M: padded(minute), S: padded(second),
-    f: '000000', z: '', Z: '', n: '\n', t: '\t', '%': '%',
+    Y: String(year),
+    y: padded(year % 100),
+    m: padded(month),
+    B: monthName,
+    b: monthName.slice(0, 3),
+    d: padded(day),
+    e: padded(day, 2, ' '),
+    j: padded(dayOfYear, 3),
+    U: week(weekday),
+    W: week((weekday + 6) % 7),
+    A: dayName,
+    a: dayName.slice(0, 3),
+    w: String(weekday),
+    u: String(weekday || 7),
+    H: padded(hour),
+    I: padded(hour % 12 || 12),
+    p: hour < 12 ? 'AM' : 'PM',
+    M: padded(minute),
+    S: padded(second),
+    f: '000000',
+    z: '',
+    Z: '',
+    n: '\n',
+    t: '\t',
+    '%': '%',
   };
 }
 
@@ -37,7 +64,8 @@ export function strftime(format: string, time: LocalTime): string {
   return format.replaceAll(/%(-?)([A-Za-z%])/gu, (directive, unpadded: string, letter: string) => {
     const shorthand = shorthands[letter];
     if (shorthand !== undefined) return strftime(shorthand, time);
-    const text = fields[letter] ?? refuse(`the chat template calls strftime_now with ${directive}, which is not supported`);
+    const text =
+      fields[letter] ?? refuse(`the chat template calls strftime_now with ${directive}, which is not supported`);
     return unpadded === '' ? text : text.replace(/^[0 ]+(?=\d)/u, '');
   });
 }

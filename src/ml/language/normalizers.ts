@@ -2,10 +2,18 @@
 import * as Schema from 'effect/Schema';
 import { maybe } from './json-files.ts';
 import {
-  asByteCharacters, Flag, Pattern, plainStep, regExpOf, stepOf, stepWith, utf8Of, withoutLeadingSpace,
+  asByteCharacters,
+  Flag,
+  Pattern,
+  plainStep,
+  regExpOf,
+  stepOf,
+  stepWith,
+  utf8Of,
+  withoutLeadingSpace,
   withoutTrailingSpace,
+  type StepBuilder,
 } from './tokenizer-steps.ts';
-import type { StepBuilder } from './tokenizer-steps.ts';
 
 export type Normalizer = (text: string) => string;
 
@@ -14,8 +22,12 @@ const lowercase: Normalizer = (text) => text.replaceAll('Σ', 'σ').toLowerCase(
 
 const ideographs =
   /[\u3400-\u4DBF\u4E00-\u9FFF\uF900-\uFAFF\u{20000}-\u{2A6DF}\u{2A700}-\u{2B81F}\u{2B920}-\u{2CEAF}\u{2F800}-\u{2FA1F}]/gu;
-const BertOptions =
-  Schema.Struct({ clean_text: Flag, handle_chinese_chars: Flag, strip_accents: Flag, lowercase: Flag });
+const BertOptions = Schema.Struct({
+  clean_text: Flag,
+  handle_chinese_chars: Flag,
+  strip_accents: Flag,
+  lowercase: Flag,
+});
 
 function bert(options: typeof BertOptions.Type): Normalizer {
   return (given) => {
@@ -60,8 +72,8 @@ function precompiled(base64: string): Normalizer {
   };
   // The package looks up a grapheme of fewer than 6 bytes as a whole, and any other by its characters.
   const normalize = (segment: string): string =>
-    (utf8Of(segment).length < 6 ? replacementOf(segment) : undefined)
-    ?? Array.from(segment, (character) => replacementOf(character) ?? character).join('');
+    (utf8Of(segment).length < 6 ? replacementOf(segment) : undefined) ??
+    Array.from(segment, (character) => replacementOf(character) ?? character).join('');
   return (text) => text.replaceAll(graphemes, normalize);
 }
 
@@ -79,7 +91,12 @@ const kinds: Readonly<Record<string, StepBuilder<Normalizer>>> = {
     Schema.Struct({ precompiled_charsmap: maybe(Schema.String) }),
     ({ precompiled_charsmap: table }): Normalizer => (table ? precompiled(table) : (text) => text),
   ),
-  Prepend: stepWith(Schema.Struct({ prepend: Schema.String }), ({ prepend }) => (text) => text && prepend + text),
+  Prepend: stepWith(
+    Schema.Struct({ prepend: Schema.String }),
+    ({ prepend }) =>
+      (text) =>
+        text && prepend + text,
+  ),
   Strip: stepWith(Schema.Struct({ strip_left: Flag, strip_right: Flag }), (options) => (text) => {
     const rest = options.strip_left ? withoutLeadingSpace(text) : text;
     return options.strip_right ? withoutTrailingSpace(rest) : rest;

@@ -2,9 +2,16 @@
 import * as Schema from 'effect/Schema';
 import { maybe } from './json-files.ts';
 import {
-  asByteCharacters, Flag, Pattern, plainStep, regExpOf, stepOf, stepWith, wordCharacters,
+  asByteCharacters,
+  Flag,
+  Pattern,
+  plainStep,
+  regExpOf,
+  stepOf,
+  stepWith,
+  wordCharacters,
+  type StepBuilder,
 } from './tokenizer-steps.ts';
-import type { StepBuilder } from './tokenizer-steps.ts';
 
 /** A part of a text that no token may reach beyond. It is never empty. */
 export interface Piece {
@@ -62,8 +69,10 @@ function splitAt(pattern: RegExp, behavior: Behavior, invert: boolean = false): 
   };
 }
 
-const inSequence = (steps: readonly PreTokenizer[]): PreTokenizer =>
-  (piece) => steps.reduce((pieces, step) => pieces.flatMap(step), [piece]);
+const inSequence =
+  (steps: readonly PreTokenizer[]): PreTokenizer =>
+  (piece) =>
+    steps.reduce((pieces, step) => pieces.flatMap(step), [piece]);
 
 const whole: PreTokenizer = (piece) => [piece];
 const punctuation = /[\p{P}!-/:-@[-`{-~]/gu;
@@ -84,8 +93,11 @@ function byteLevel(options: typeof ByteLevelOptions.Type): PreTokenizer {
 
 /** Older files have `add_prefix_space`, and repeat the replacement as `str_rep`. */
 const MetaspaceOptions = Schema.Struct({
-  replacement: Schema.String, prepend_scheme: maybe(Schema.Literals(['always', 'first', 'never'])), split: Flag,
-  add_prefix_space: Flag, str_rep: maybe(Schema.String),
+  replacement: Schema.String,
+  prepend_scheme: maybe(Schema.Literals(['always', 'first', 'never'])),
+  split: Flag,
+  add_prefix_space: Flag,
+  str_rep: maybe(Schema.String),
 });
 
 function metaspace({ replacement, ...options }: typeof MetaspaceOptions.Type): PreTokenizer {
@@ -104,27 +116,24 @@ const kinds: Readonly<Record<string, StepBuilder<PreTokenizer>>> = {
   Whitespace: plainStep(splitAt(words, 'Removed', true)),
   WhitespaceSplit: plainStep(atWhiteSpace),
   BertPreTokenizer: plainStep(inSequence([atWhiteSpace, splitAt(punctuation, 'Isolated')])),
-  Punctuation: stepWith(
-    Schema.Struct({ behavior: maybe(Behavior) }), ({ behavior }) => splitAt(punctuation, behavior ?? 'Isolated'),
+  Punctuation: stepWith(Schema.Struct({ behavior: maybe(Behavior) }), ({ behavior }) =>
+    splitAt(punctuation, behavior ?? 'Isolated'),
   ),
-  Digits: stepWith(
-    Schema.Struct({ individual_digits: Flag }),
-    (options) => splitAt(/\p{N}/gu, options.individual_digits ? 'Isolated' : 'Contiguous'),
+  Digits: stepWith(Schema.Struct({ individual_digits: Flag }), (options) =>
+    splitAt(/\p{N}/gu, options.individual_digits ? 'Isolated' : 'Contiguous'),
   ),
   Split: stepWith(
     Schema.Struct({ pattern: Pattern, behavior: maybe(Behavior), invert: Flag }),
     ({ pattern, behavior, invert }) => splitAt(regExpOf(pattern), behavior ?? 'Isolated', invert === true),
   ),
-  CharDelimiterSplit: stepWith(
-    Schema.Struct({ delimiter: Schema.String }), ({ delimiter }) => splitAt(regExpOf({ String: delimiter }), 'Removed'),
+  CharDelimiterSplit: stepWith(Schema.Struct({ delimiter: Schema.String }), ({ delimiter }) =>
+    splitAt(regExpOf({ String: delimiter }), 'Removed'),
   ),
-  FixedLength: stepWith(
-    Schema.Struct({ length: maybe(Schema.Int.check(Schema.isGreaterThan(0))) }),
-    ({ length }) => splitAt(new RegExp(`.{1,${length ?? 5}}`, 'gsu'), 'Isolated'),
+  FixedLength: stepWith(Schema.Struct({ length: maybe(Schema.Int.check(Schema.isGreaterThan(0))) }), ({ length }) =>
+    splitAt(new RegExp(`.{1,${length ?? 5}}`, 'gsu'), 'Isolated'),
   ),
-  Sequence: stepWith(
-    Schema.Struct({ pretokenizers: Schema.Array(Schema.Unknown) }),
-    ({ pretokenizers }) => inSequence(pretokenizers.map(preTokenizerOf)),
+  Sequence: stepWith(Schema.Struct({ pretokenizers: Schema.Array(Schema.Unknown) }), ({ pretokenizers }) =>
+    inSequence(pretokenizers.map(preTokenizerOf)),
   ),
 };
 

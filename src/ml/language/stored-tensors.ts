@@ -1,11 +1,12 @@
-/** The tensors of a checkpoint of `transformers`: their names, their shapes, and their conversion to what `packLayer` takes. */
+/**
+ * The tensors of a checkpoint of `transformers`: their names, their shapes, and their conversion to what `packLayer`
+ * takes.
+ */
 import { equalBytes } from '../../kernel/bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
-import { quotedName } from '../models/safetensors-reader.ts';
-import type { PlacedTensor, TensorTypes } from '../models/safetensors-reader.ts';
+import { quotedName, type PlacedTensor, type TensorTypes } from '../models/safetensors-reader.ts';
 import type { TensorName, TensorSource } from '../transformer/packing.ts';
-import { layerCount, sectionsOf } from '../transformer/shape.ts';
-import type { Part } from '../transformer/shape.ts';
+import { layerCount, sectionsOf, type Part } from '../transformer/shape.ts';
 import type { ModelConfig } from './config.ts';
 import { refuse } from './refused.ts';
 
@@ -17,7 +18,11 @@ export interface StoredTensor extends Pick<PlacedTensor, 'name' | 'type' | 'shap
 /** Older checkpoints hold the causal mask and the rotary frequencies, which follow from the configuration. */
 const isBuffer = (name: string): boolean => /\.(?:attn\.(?:masked_)?bias|rotary_emb\.inv_freq)$/u.test(name);
 
-const floatBytes: ReadonlyMap<string, number> = new Map([['F32', 4], ['F16', 2], ['BF16', 2]]);
+const floatBytes: ReadonlyMap<string, number> = new Map([
+  ['F32', 4],
+  ['F16', 2],
+  ['BF16', 2],
+]);
 
 export const checkpointTypes: TensorTypes = {
   bytesOf: (type, name) => (isBuffer(name) && (type === 'BOOL' || type === 'U8') ? 1 : floatBytes.get(type)),
@@ -27,13 +32,32 @@ export const checkpointTypes: TensorTypes = {
 type Names = Readonly<Partial<Record<Part['name'], string>>>;
 
 const gpt2Names: Names = {
-  embedding: 'wte', positions: 'wpe', finalNorm: 'ln_f', head: 'lm_head', attentionNorm: 'ln_1', query: 'attn.c_attn', key: 'attn.c_attn',
-  value: 'attn.c_attn', output: 'attn.c_proj', feedForwardNorm: 'ln_2', up: 'mlp.c_fc', down: 'mlp.c_proj',
+  embedding: 'wte',
+  positions: 'wpe',
+  finalNorm: 'ln_f',
+  head: 'lm_head',
+  attentionNorm: 'ln_1',
+  query: 'attn.c_attn',
+  key: 'attn.c_attn',
+  value: 'attn.c_attn',
+  output: 'attn.c_proj',
+  feedForwardNorm: 'ln_2',
+  up: 'mlp.c_fc',
+  down: 'mlp.c_proj',
 };
 const llamaNames: Names = {
-  embedding: 'embed_tokens', finalNorm: 'norm', head: 'lm_head', attentionNorm: 'input_layernorm', query: 'self_attn.q_proj',
-  key: 'self_attn.k_proj', value: 'self_attn.v_proj', output: 'self_attn.o_proj', feedForwardNorm: 'post_attention_layernorm',
-  gate: 'mlp.gate_proj', up: 'mlp.up_proj', down: 'mlp.down_proj',
+  embedding: 'embed_tokens',
+  finalNorm: 'norm',
+  head: 'lm_head',
+  attentionNorm: 'input_layernorm',
+  query: 'self_attn.q_proj',
+  key: 'self_attn.k_proj',
+  value: 'self_attn.v_proj',
+  output: 'self_attn.o_proj',
+  feedForwardNorm: 'post_attention_layernorm',
+  gate: 'mlp.gate_proj',
+  up: 'mlp.up_proj',
+  down: 'mlp.down_proj',
 };
 
 /** Where a checkpoint has one tensor of a layer. */
@@ -51,12 +75,17 @@ function placesOf({ shape, biased }: ModelConfig, layer: number): Map<TensorName
     const name = `${isBlock ? `${isGpt2 ? 'h' : 'layers'}.${layer - 1}.` : ''}${(isGpt2 ? gpt2Names : llamaNames)[part]}`;
     const third = isGpt2 ? ['query', 'key', 'value'].indexOf(part) : -1;
     const [outputs, first] = third < 0 ? [rows, 0] : [3 * rows, third * rows];
-    const weight = isGpt2 && isBlock && columns !== null
-      ? { shape: [columns, outputs], convert: (stored: Float32Array) => transposed(stored, outputs, first, rows) }
-      : { shape: columns === null ? [rows] : [rows, columns], convert: (stored: Float32Array) => stored };
+    const weight =
+      isGpt2 && isBlock && columns !== null
+        ? { shape: [columns, outputs], convert: (stored: Float32Array) => transposed(stored, outputs, first, rows) }
+        : { shape: columns === null ? [rows] : [rows, columns], convert: (stored: Float32Array) => stored };
     places.set(`${part}.weight`, { name: `${name}.weight`, ...weight });
     if (columns === null ? isGpt2 : biased.includes(part)) {
-      places.set(`${part}.bias`, { name: `${name}.bias`, shape: [outputs], convert: (stored) => stored.subarray(first, first + rows) });
+      places.set(`${part}.bias`, {
+        name: `${name}.bias`,
+        shape: [outputs],
+        convert: (stored) => stored.subarray(first, first + rows),
+      });
     }
   }
   return places;
@@ -77,8 +106,8 @@ function transposed(matrix: Float32Array, columns: number, first: number, count:
 }
 
 /**
- * Checks that a checkpoint has exactly the tensors that its configuration implies, and gives the source of each layer's tensors.
- * Throws `LanguageModelRefused`.
+ * Checks that a checkpoint has exactly the tensors that its configuration implies, and gives the source of each layer's
+ * tensors. Throws `LanguageModelRefused`.
  */
 export function tensorSources(config: ModelConfig, tensors: readonly StoredTensor[]): (layer: number) => TensorSource {
   const stored = new Map<string, StoredTensor>();
@@ -91,12 +120,15 @@ export function tensorSources(config: ModelConfig, tensors: readonly StoredTenso
   const layers = Array.from({ length: layerCount(config.shape) }, (_, layer) => placesOf(config, layer));
   const unused = new Set(stored.keys());
   for (const { name, shape } of layers.flatMap((places) => Array.from(places.values()))) {
-    const found = stored.get(name) ?? refuse(`the weights lack the tensor ${quotedName(name)}, which config.json implies`);
+    const found =
+      stored.get(name) ?? refuse(`the weights lack the tensor ${quotedName(name)}, which config.json implies`);
     const [is, wanted] = [found.shape.slice(0, 8).join(', '), shape.join(', ')];
-    if (is !== wanted) refuse(`the tensor ${quotedName(found.name)} has the shape [${is}], and config.json implies [${wanted}]`);
+    if (is !== wanted)
+      refuse(`the tensor ${quotedName(found.name)} has the shape [${is}], and config.json implies [${wanted}]`);
     unused.delete(name);
   }
-  for (const name of unused) refuse(`the weights have the tensor ${quotedName(name)}, for which config.json has no place`);
+  for (const name of unused)
+    refuse(`the weights have the tensor ${quotedName(name)}, for which config.json has no place`);
   return (layer) => (name) => {
     const place = layers[layer]?.get(name);
     return place?.convert(valuesOf(stored.get(place.name)!));
@@ -110,7 +142,9 @@ function tieHead(stored: Map<string, StoredTensor>, tableName: string): void {
   stored.delete('lm_head.weight');
   const readEqual = (): Uint8Array => {
     const [bytes, copy] = [table!.read(), head.read()];
-    return equalBytes(bytes, copy) ? bytes : refuse('lm_head.weight is not the embedding: set tie_word_embeddings to false in config.json');
+    return equalBytes(bytes, copy)
+      ? bytes
+      : refuse('lm_head.weight is not the embedding: set tie_word_embeddings to false in config.json');
   };
   stored.set(tableName, table === undefined ? head : { ...table, read: readEqual });
 }

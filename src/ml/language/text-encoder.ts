@@ -5,16 +5,22 @@
  * package, with which models are trained, does not.
  */
 import * as Schema from 'effect/Schema';
-import { decodeJson, maybe } from './json-files.ts';
-import type { JsonObject } from './json-files.ts';
+import { decodeJson, maybe, type JsonObject } from './json-files.ts';
 import { normalizerOf } from './normalizers.ts';
-import { preTokenizerOf } from './pre-tokenizers.ts';
-import type { Piece } from './pre-tokenizers.ts';
+import { preTokenizerOf, type Piece } from './pre-tokenizers.ts';
 import {
-  Flag, refuseUnsupported, regExpOf, stepOf, stepWith, utf8Of, withoutLeadingSpace, withoutTrailingSpace,
-  warnOfIgnored, wordCharacters,
+  Flag,
+  refuseUnsupported,
+  regExpOf,
+  stepOf,
+  stepWith,
+  utf8Of,
+  withoutLeadingSpace,
+  withoutTrailingSpace,
+  warnOfIgnored,
+  wordCharacters,
+  type StepBuilder,
 } from './tokenizer-steps.ts';
-import type { StepBuilder } from './tokenizer-steps.ts';
 
 /** The library's BPE, Unigram, WordPiece or WordLevel model, which divides pieces into the texts of tokens. */
 export interface SubwordModel {
@@ -24,14 +30,23 @@ export interface SubwordModel {
 }
 
 const AddedToken = Schema.Struct({
-  id: Schema.Int, content: Schema.String,
-  single_word: Flag, lstrip: Flag, rstrip: Flag, normalized: Flag, special: Flag,
+  id: Schema.Int,
+  content: Schema.String,
+  single_word: Flag,
+  lstrip: Flag,
+  rstrip: Flag,
+  normalized: Flag,
+  special: Flag,
 });
 type AddedToken = typeof AddedToken.Type;
 
 const ModelOptions = Schema.Struct({
-  type: maybe(Schema.String), unk_token: maybe(Schema.String), byte_fallback: Flag, dropout: maybe(Schema.Finite),
-  continuing_subword_prefix: maybe(Schema.String), merges: maybe(Schema.Unknown),
+  type: maybe(Schema.String),
+  unk_token: maybe(Schema.String),
+  byte_fallback: Flag,
+  dropout: maybe(Schema.Finite),
+  continuing_subword_prefix: maybe(Schema.String),
+  merges: maybe(Schema.Unknown),
 });
 const Definition = Schema.Struct({ added_tokens: Schema.Array(AddedToken), model: ModelOptions });
 
@@ -50,11 +65,14 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
     added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
     (piece) => preTokenize(piece).flatMap(encodePiece),
   );
-  const encode = aroundAddedTokens(added.filter((token) => !isNormalized(token)), ({ text, isFirst }) => {
-    const [first] = text;
-    const losesStart = normalize(`${first}a`) === normalize('a');
-    return encodeNormalized({ text: normalize(text), isFirst: isFirst && !losesStart });
-  });
+  const encode = aroundAddedTokens(
+    added.filter((token) => !isNormalized(token)),
+    ({ text, isFirst }) => {
+      const [first] = text;
+      const losesStart = normalize(`${first}a`) === normalize('a');
+      return encodeNormalized({ text: normalize(text), isFirst: isFirst && !losesStart });
+    },
+  );
   return (text, addsSpecialTokens) => {
     const tokens = encode({ text, isFirst: true });
     return addsSpecialTokens ? postProcess(tokens) : tokens;
@@ -67,7 +85,8 @@ const beginsWithWord = new RegExp(`^[${wordCharacters}]`, 'u');
 /** Finds added tokens, the longest at each place, and leaves the text between them to `encodeRest`. */
 function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncoder): PieceEncoder {
   const byText = new Map(added.filter(({ content }) => content !== '').map((token) => [token.content, token]));
-  const choices = [...byText.keys()].sort((a, b) => b.length - a.length)
+  const choices = [...byText.keys()]
+    .sort((a, b) => b.length - a.length)
     .map((text) => regExpOf({ String: text }).source);
   const pattern = new RegExp(choices.join('|') || '(?!)', 'gu');
   return ({ text, isFirst }) => {
@@ -117,7 +136,8 @@ const offsetOptions = { add_prefix_space: Flag, trim_offsets: Flag, use_regex: F
 const TextAndId = Schema.Tuple([Schema.String, Schema.Int]);
 const enclosing = stepWith(
   Schema.Struct({ cls: TextAndId, sep: TextAndId, ...offsetOptions }),
-  ({ cls, sep }): PostProcessor => (tokens) => [cls[1], ...tokens, sep[1]],
+  ({ cls, sep }): PostProcessor =>
+    (tokens) => [cls[1], ...tokens, sep[1]],
 );
 const Template = Schema.Struct({
   single: Schema.Array(Schema.Struct({ SpecialToken: maybe(Schema.Struct({ id: Schema.String })) })),

@@ -1,4 +1,7 @@
-/** Turns tokens into text as they come. A token may end inside a character, and its text may depend on the token before it. */
+/**
+ * Turns tokens into text as they come. A token may end inside a character, and its text may depend on the token before
+ * it.
+ */
 
 export interface TextStream {
   /** The text that this token completes; empty while a character is unfinished. */
@@ -11,8 +14,8 @@ export interface TextStream {
 const contextTokens = 4;
 
 /**
- * Decodes each token together with the last finished piece, because SentencePiece's decoders drop the space at the start of a text.
- * `hasText` is false for the tokens that `decode` skips.
+ * Decodes each token together with the last finished piece, because SentencePiece's decoders drop the space at the
+ * start of a text. `hasText` is false for the tokens that `decode` skips.
  */
 export function newTextStream(
   decode: (tokens: readonly number[]) => string,

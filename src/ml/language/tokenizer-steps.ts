@@ -12,8 +12,10 @@ declare module '@huggingface/tokenizers' {
 }
 
 export const Flag = maybe(Schema.Boolean);
-export const Pattern =
-  Schema.Union([Schema.Struct({ String: Schema.String }), Schema.Struct({ Regex: Schema.String })]);
+export const Pattern = Schema.Union([
+  Schema.Struct({ String: Schema.String }),
+  Schema.Struct({ Regex: Schema.String }),
+]);
 
 /** The characters of `\w` in Rust, for use inside brackets. */
 export const wordCharacters = String.raw`\p{Alphabetic}\p{M}\p{Nd}\p{Pc}\p{Join_Control}`;
@@ -35,7 +37,8 @@ export type StepBuilder<Step> = (options: object, name: string) => Step;
 
 /** A kind of step with its options. Any other is ignored, as in the Python package, with a warning if it is set. */
 export function stepWith<Options, Step>(
-  schema: Schema.Decoder<Options> & { readonly fields: object }, build: (options: Options) => Step,
+  schema: Schema.Decoder<Options> & { readonly fields: object },
+  build: (options: Options) => Step,
 ): StepBuilder<Step> {
   return (options, name) => {
     const [unknown] = Object.entries(options).find(([key, value]) => value && !Object.hasOwn(schema.fields, key)) ?? [];
@@ -48,8 +51,11 @@ export const plainStep = <Step>(step: Step): StepBuilder<Step> => stepWith(Schem
 
 /** The step that an entry of the file describes. Throws `LanguageModelRefused`. */
 export function stepOf<Step>(noun: string, kinds: Readonly<Record<string, StepBuilder<Step>>>, entry: unknown): Step {
-  const { type, ...options } =
-    decodeJson(`tokenizer.json, ${noun}`, Schema.Record(Schema.String, Schema.Unknown), entry);
+  const { type, ...options } = decodeJson(
+    `tokenizer.json, ${noun}`,
+    Schema.Record(Schema.String, Schema.Unknown),
+    entry,
+  );
   const name = `the ${noun} ${JSON.stringify(type) ?? 'without a type'}`;
   const build = typeof type === 'string' && Object.hasOwn(kinds, type) ? kinds[type] : undefined;
   return build === undefined ? refuseUnsupported(name) : build(options, name);

@@ -2,16 +2,12 @@
 import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
 import { grouped } from '../../kernel/plain-words.ts';
-import { renderChat } from './chat-template.ts';
-import type { ChatMessage } from './chat-template.ts';
-import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
-import type { JsonObject } from './json-files.ts';
+import { renderChat, type ChatMessage } from './chat-template.ts';
+import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import type { LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
-import { textEncodingOf } from './text-encoder.ts';
-import type { SubwordModel, TextEncoding } from './text-encoder.ts';
-import { newTextStream } from './text-stream.ts';
-import type { TextStream } from './text-stream.ts';
+import { textEncodingOf, type SubwordModel, type TextEncoding } from './text-encoder.ts';
+import { newTextStream, type TextStream } from './text-stream.ts';
 
 export type { ChatMessage };
 
@@ -56,34 +52,52 @@ const textCharactersMax = 1_000_000;
 
 const NamedToken = maybe(Schema.Union([Schema.String, Schema.Struct({ content: Schema.String })]));
 const Settings = Schema.Struct({
-  bos_token: NamedToken, eos_token: NamedToken, unk_token: NamedToken, pad_token: NamedToken,
-  chat_template: maybe(Schema.Union([Schema.String, Schema.Array(Schema.Struct({ name: Schema.String, template: Schema.String }))])),
+  bos_token: NamedToken,
+  eos_token: NamedToken,
+  unk_token: NamedToken,
+  pad_token: NamedToken,
+  chat_template: maybe(
+    Schema.Union([Schema.String, Schema.Array(Schema.Struct({ name: Schema.String, template: Schema.String }))]),
+  ),
 });
 
 /** `vocabulary` is the number of tokens that the model has. Throws `LanguageModelRefused`. */
 export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: Deadline = (work) => work()): Tokenizer {
-  const settings = decodeJson('tokenizer_config.json', Settings, parseJsonObject('tokenizer_config.json', files.settings));
+  const settings = decodeJson(
+    'tokenizer_config.json',
+    Settings,
+    parseJsonObject('tokenizer_config.json', files.settings),
+  );
   const { chat_template: templates, ...named } = settings;
   const specialTokens = Object.fromEntries(
-    Object.entries(named).flatMap(([name, token]) => (token === null ? [] : [[name, typeof token === 'string' ? token : token.content]])),
+    Object.entries(named).flatMap(([name, token]) =>
+      token === null ? [] : [[name, typeof token === 'string' ? token : token.content]],
+    ),
   );
-  const template = files.chatTemplate
-    ?? (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
+  const template =
+    files.chatTemplate ??
+    (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
   const definition = parseJsonObject('tokenizer.json', files.tokenizer);
-  const { inner, idsOf } =
-    refusingAs('tokenizer.json cannot be used', () => within(() => partsOf(definition, specialTokens)));
+  const { inner, idsOf } = refusingAs('tokenizer.json cannot be used', () =>
+    within(() => partsOf(definition, specialTokens)),
+  );
   const added = inner.get_added_tokens_decoder();
-  const hasText = (token: number): boolean => inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
+  const hasText = (token: number): boolean =>
+    inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
 
   const encode = (text: string, addsSpecialTokens: boolean): number[] => {
     if (text.length > textCharactersMax) refuse(`the text has more than ${grouped(textCharactersMax)} characters`);
     const ids = refusingAs('the tokenizer fails', () => within(() => idsOf(text, addsSpecialTokens)));
     if (ids.every((token) => Number.isInteger(token) && token >= 0 && token < vocabulary)) return ids;
-    return refuse(`tokenizer.json gives a token that is not among the model's ${grouped(vocabulary)}: is it from another model?`);
+    return refuse(
+      `tokenizer.json gives a token that is not among the model's ${grouped(vocabulary)}: is it from another model?`,
+    );
   };
   const decode = (tokens: readonly number[]): string => {
     const shown = tokens.filter(hasText);
-    return shown.length === 0 ? '' : refusingAs('the tokenizer fails', () => inner.decode(shown, { clean_up_tokenization_spaces: false }));
+    return shown.length === 0
+      ? ''
+      : refusingAs('the tokenizer fails', () => inner.decode(shown, { clean_up_tokenization_spaces: false }));
   };
   return {
     encode: (text) => encode(text, true),
@@ -91,7 +105,10 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
     encodeChat: (messages, now) => {
       if (template === undefined) refuse('this model has no chat template: it only continues a text');
       const render = (): string => renderChat(template, messages, specialTokens, now);
-      return encode(refusingAs('the chat template fails', () => within(render)), false);
+      return encode(
+        refusingAs('the chat template fails', () => within(render)),
+        false,
+      );
     },
     decode,
     newStream: (prompt = []) => newTextStream(decode, hasText, prompt),
@@ -115,6 +132,7 @@ function partsOf(definition: JsonObject, specialTokens: JsonObject): { inner: In
   const idsOf = textEncodingOf(definition, inner.model);
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(idsOf('a b', false), { clean_up_tokenization_spaces: false });
-  if (text.trim() !== 'a b') throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
+  if (text.trim() !== 'a b')
+    throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
   return { inner, idsOf };
 }

@@ -1,7 +1,9 @@
-/** What both evaluations of leakage read: rows as a model sees them, and the dense first layer of a model or of an update. */
+/**
+ * What both evaluations of leakage read: rows as a model sees them, and the dense first layer of a model or of an
+ * update.
+ */
 import { exp } from '../../kernel/arithmetic.ts';
-import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import type { LayerTensors, Network } from '../models/network.ts';
 
 export interface Row {
@@ -60,8 +62,8 @@ export function unitsOf({ weight, bias }: LayerTensors, parameters: Float64Array
 }
 
 /**
- * Gives the gradient of a row's cross-entropy by the outputs of the first layer. The gradient by that layer's weights is its outer product
- * with the row. The network has no convolutions.
+ * Gives the gradient of a row's cross-entropy by the outputs of the first layer. The gradient by that layer's weights
+ * is its outer product with the row. The network has no convolutions.
  */
 export function errorsUnder({ dense }: Network, weights: Float64Array): (row: Row) => Float64Array {
   const layers = dense.map((layer) => unitsOf(layer, weights));
@@ -75,7 +77,11 @@ export function errorsUnder({ dense }: Network, weights: Float64Array): (row: Ro
       return odds.map((one, index) => one / total - Number(index === label));
     }
     const errors = new Float64Array(outputs.length);
-    const later = errorsAt(depth + 1, outputs.map((output) => Math.max(0, output)), label);
+    const later = errorsAt(
+      depth + 1,
+      outputs.map((output) => Math.max(0, output)),
+      label,
+    );
     for (const [index, unit] of next.entries()) addScaled(errors, later[index]!, unit.weights);
     return errors.map((error, index) => (outputs[index]! > 0 ? error : 0));
   };

@@ -1,11 +1,12 @@
-/** Runs membership inference and gradient inversion on what an aggregator saw of some workers, and scores both against their true rows. */
+/**
+ * Runs membership inference and gradient inversion on what an aggregator saw of some workers, and scores both against
+ * their true rows.
+ */
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
-import { rowsOf } from './first-layer.ts';
-import type { Row, View } from './first-layer.ts';
+import { rowsOf, type Row, type View } from './first-layer.ts';
 import { bestMatches, reconstruct, recoveredFrom } from './inversion.ts';
-import { commonBasis, membershipLeak, membershipScores } from './membership.ts';
-import type { MembershipLeak } from './membership.ts';
+import { commonBasis, membershipLeak, membershipScores, type MembershipLeak } from './membership.ts';
 
 export interface Victim {
   /** Gives the candidates of membership and the truth for scoring. No attack learns which rows are of it. */
@@ -21,7 +22,9 @@ export type Leakage = MembershipLeak & {
   readonly similarity: number;
   /** The share of rows that were recovered. */
   readonly recovered: number;
-  /** `similarity` without any leak: public rows take the place of the reconstructions, one for one as far as they go. */
+  /**
+   * `similarity` without any leak: public rows take the place of the reconstructions, one for one as far as they go.
+   */
   readonly baseline: number;
   /** `similarity` of strangers with the same reconstructions. */
   readonly control: number;
@@ -35,8 +38,14 @@ const meanOf = (values: readonly number[]): number => values.reduce((sum, value)
 const inputsOf = (rows: readonly Row[]): Float64Array[] => rows.map(({ inputs }) => inputs);
 const indicesBelow = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
-/** Pairs rows of a shard with strangers of the same label, so that labels tell nothing. It takes those out of `unused`. */
-function pairsOf(shard: Dataset, test: Dataset, unused: ReadonlyMap<number, number[]>): { members: Row[]; strangers: Row[] } {
+/**
+ * Pairs rows of a shard with strangers of the same label, so that labels tell nothing. It takes those out of `unused`.
+ */
+function pairsOf(
+  shard: Dataset,
+  test: Dataset,
+  unused: ReadonlyMap<number, number[]>,
+): { members: Row[]; strangers: Row[] } {
   const [members, strangers]: [number[], number[]] = [[], []];
   for (let row = 0; row < shard.labels.length && members.length < rowsPerVictim; row += 1) {
     const stranger = unused.get(shard.labels[row]!)?.pop();
@@ -53,8 +62,14 @@ function pairsOf(shard: Dataset, test: Dataset, unused: ReadonlyMap<number, numb
  */
 export function measureLeakage(network: Network, victims: readonly Victim[], test: Dataset): Leakage | null {
   const indices = indicesBelow(test.labels.length);
-  const publicRows = rowsOf(test, indices.filter((index) => index % 3 === 0));
-  const unused = Map.groupBy(indices.filter((index) => index % 3 !== 0), (index) => test.labels[index]!);
+  const publicRows = rowsOf(
+    test,
+    indices.filter((index) => index % 3 === 0),
+  );
+  const unused = Map.groupBy(
+    indices.filter((index) => index % 3 !== 0),
+    (index) => test.labels[index]!,
+  );
   const common = commonBasis(publicRows, commonDirections);
   const results = victims.map(({ shard, views }) => {
     const { members, strangers } = pairsOf(shard, test, unused);

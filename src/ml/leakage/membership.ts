@@ -1,12 +1,11 @@
 /**
- * Membership inference from updates. The gradients of different rows are nearly orthogonal, so an update leans towards those of the rows
- * that made it (J. Li, N. Li, B. Ribeiro, "Effective Passive Membership Inference Attacks in Federated Learning Against
- * Overparameterized Models", ICLR 2023). Only the weights of the first layer are used.
+ * Membership inference from updates. The gradients of different rows are nearly orthogonal, so an update leans towards
+ * those of the rows that made it (J. Li, N. Li, B. Ribeiro, "Effective Passive Membership Inference Attacks in
+ * Federated Learning Against Overparameterized Models", ICLR 2023). Only the weights of the first layer are used.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { Network } from '../models/network.ts';
-import { addScaled, dot, errorsUnder, normalise, unitsOf } from './first-layer.ts';
-import type { Row, View } from './first-layer.ts';
+import { addScaled, dot, errorsUnder, normalise, unitsOf, type Row, type View } from './first-layer.ts';
 
 /** Orthonormal vectors. */
 export type Basis = readonly Float64Array[];
@@ -18,8 +17,8 @@ function withoutBasis(inputs: Float64Array, basis: Basis): Float64Array {
 }
 
 /**
- * What rows have in common: about the `count` principal directions of public rows, by one step of subspace iteration and Gram–Schmidt.
- * It leaves at least three quarters of the dimensions.
+ * What rows have in common: about the `count` principal directions of public rows, by one step of subspace iteration
+ * and Gram–Schmidt. It leaves at least three quarters of the dimensions.
  */
 export function commonBasis(publicRows: readonly Row[], count: number): Basis {
   const basis: Float64Array[] = [];
@@ -34,10 +33,16 @@ export function commonBasis(publicRows: readonly Row[], count: number): Basis {
 }
 
 /**
- * For each candidate, the mean over the views of the cosine between the update and the candidate's descent direction. The part within
- * `common` is first taken out of a candidate, because every update leans that way. There is at least one view.
+ * For each candidate, the mean over the views of the cosine between the update and the candidate's descent direction.
+ * The part within `common` is first taken out of a candidate, because every update leans that way. There is at least
+ * one view.
  */
-export function membershipScores(network: Network, views: readonly View[], candidates: readonly Row[], common: Basis): number[] {
+export function membershipScores(
+  network: Network,
+  views: readonly View[],
+  candidates: readonly Row[],
+  common: Basis,
+): number[] {
   const own = candidates.map(({ inputs }) => normalise(withoutBasis(inputs, common)));
   const scores = candidates.map(() => 0);
   for (const { weights, update } of views) {
@@ -46,7 +51,10 @@ export function membershipScores(network: Network, views: readonly View[], candi
     if (norm === 0) continue;
     for (const [index, candidate] of candidates.entries()) {
       const errors = normalise(errorsOf(candidate));
-      const along = errors.reduce((sum, error, unit) => (error === 0 ? sum : sum - error * dot(units[unit]!.weights, own[index]!)), 0);
+      const along = errors.reduce(
+        (sum, error, unit) => (error === 0 ? sum : sum - error * dot(units[unit]!.weights, own[index]!)),
+        0,
+      );
       scores[index]! += along / (norm * views.length);
     }
   }
@@ -57,11 +65,14 @@ export type MembershipLeak = {
   /** The probability that a member scores above a stranger; a tie counts half. Guessing gives 0.5. */
   readonly auc: number;
   /**
-   * The share of members that is found while at most `falseRate` of the strangers are accused, which guessing gives too (N. Carlini et
-   * al., "Membership Inference Attacks From First Principles", IEEE S&P 2022).
+   * The share of members that is found while at most `falseRate` of the strangers are accused, which guessing gives too
+   * (N. Carlini et al., "Membership Inference Attacks From First Principles", IEEE S&P 2022).
    */
   readonly tpr: number;
-  /** The largest difference of both shares at any threshold. The threshold is chosen on the same scores, so guessing gives more than 0. */
+  /**
+   * The largest difference of both shares at any threshold. The threshold is chosen on the same scores, so guessing
+   * gives more than 0.
+   */
   readonly advantage: number;
 };
 
@@ -70,8 +81,10 @@ export const falseRate = 0.01;
 /** Follows the ROC curve from the highest score down. */
 export function membershipLeak(members: readonly number[], strangers: readonly number[]): MembershipLeak {
   assert(members.length > 0 && strangers.length > 0, 'membership is scored on members and strangers');
-  const ranked = [...members.map((score) => ({ score, isMember: true })), ...strangers.map((score) => ({ score, isMember: false }))]
-    .sort((a, b) => b.score - a.score);
+  const ranked = [
+    ...members.map((score) => ({ score, isMember: true })),
+    ...strangers.map((score) => ({ score, isMember: false })),
+  ].sort((a, b) => b.score - a.score);
   let [found, accused, foundBefore, accusedBefore, area, tpr, advantage] = [0, 0, 0, 0, 0, 0, 0];
   for (const [index, { score, isMember }] of ranked.entries()) {
     if (isMember) found += 1;

@@ -8,8 +8,7 @@
  * factors are not secret, so this detects accidental errors, but not an adversary who exploits the factors.
  */
 import { assert, assertInteger } from '../../kernel/assert.ts';
-import { childKey, numberedKey, philox, seedKey } from '../../kernel/draws.ts';
-import type { Block } from '../../kernel/draws.ts';
+import { childKey, numberedKey, philox, seedKey, type Block } from '../../kernel/draws.ts';
 
 /** The Mersenne prime 2^31 − 1. */
 export const fingerprintPrime = 2_147_483_647;
@@ -31,7 +30,10 @@ function factorsOf(dimensions: number, seed: number, round: number): Uint32Array
   return latest.factors;
 }
 
-/** One factor per Philox word. The modulo bias is small: two of the 2^32 words map to each factor, except for four factors with three. */
+/**
+ * One factor per Philox word. The modulo bias is small: two of the 2^32 words map to each factor, except for four
+ * factors with three.
+ */
 function drawFactors(dimensions: number, seed: number, round: number): Uint32Array {
   const key = numberedKey(childKey(seedKey(seed, 0), 'fingerprint'), round);
   const factors = new Uint32Array(dimensions);
@@ -77,8 +79,8 @@ function shortened(value: number): number {
 }
 
 /**
- * The fingerprint of a total from those of its parts; 0 for no parts. Parts come from messages, so any non-negative safe integer is
- * accepted and reduced modulo the prime.
+ * The fingerprint of a total from those of its parts; 0 for no parts. Parts come from messages, so any non-negative
+ * safe integer is accepted and reduced modulo the prime.
  */
 export function combineFingerprints(fingerprints: Iterable<number>): number {
   let combined = 0;

@@ -66,7 +66,10 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
   const all = [...updates];
   let samples = 0;
   for (const update of all) {
-    assert(update.delta.length === dimensions, () => `the update of ${update.worker} has ${update.delta.length} coordinates`);
+    assert(
+      update.delta.length === dimensions,
+      () => `the update of ${update.worker} has ${update.delta.length} coordinates`,
+    );
     if (!Number.isSafeInteger(update.samples) || update.samples < 1) {
       throw new UpdateRefused(`update of ${update.worker}: its samples are ${update.samples}, not an integer from 1`);
     }
@@ -82,7 +85,10 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
   return { sums, samples };
 }
 
-/** Coordinates per strip. All updates are added over one strip before the next, so that its 8 kB of sums stay in the cache. */
+/**
+ * Coordinates per strip. All updates are added over one strip before the next, so that its 8 kB of sums stay in the
+ * cache.
+ */
 const stripLength = 1_024;
 
 /** The samples of four updates, and the constants of `addFourInto`. */
@@ -94,7 +100,11 @@ const factors = Float64Array.of(0, 0, 0, 0, scale, coordinateMax);
  * each is exact. floor(x + 1/2) is round(x) for every x derived from a float32, and faster.
  */
 function addFourInto(
-  sums: Float64Array, updates: readonly WeightedUpdate[], first: number, begin: number, end: number,
+  sums: Float64Array,
+  updates: readonly WeightedUpdate[],
+  first: number,
+  begin: number,
+  end: number,
 ): boolean {
   const delta0 = updates[first]!.delta;
   const delta1 = updates[first + 1]?.delta ?? delta0;
@@ -190,7 +200,8 @@ export function meanOf({ sums, samples }: PartialSum): Float64Array {
 /** The largest float32 that a merge accepts. */
 const largestMergeable = coordinateMax * (1 - 1 / 16_777_216);
 
-export const nearestMergeable = (coordinate: number): number => Math.max(-largestMergeable, Math.min(largestMergeable, coordinate));
+export const nearestMergeable = (coordinate: number): number =>
+  Math.max(-largestMergeable, Math.min(largestMergeable, coordinate));
 
 /** `meanOf` as an update. Rounding to float32 could otherwise reach the limit. */
 export const mergeableMean = (sum: PartialSum): Float32Array => new Float32Array(meanOf(sum).map(nearestMergeable));

@@ -1,16 +1,15 @@
 /**
  * Partial sums as bytes, without loss: what aggregators of a committee send one another.
  *
- * Layout, little-endian: a header of four words (format, coordinates, samples, divisor), one byte for the width of each block of 64
- * coordinates, zeros up to a whole word, then the blocks in 32-bit words. Every coordinate is divided by the divisor, the GCD of all
- * coordinates and the sample count, and is in two's complement of its block's width, the least that holds the block. (Binary packing:
- * D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization", 2015.) Each sum has one canonical encoding, and
- * no other is accepted.
+ * Layout, little-endian: a header of four words (format, coordinates, samples, divisor), one byte for the width of each
+ * block of 64 coordinates, zeros up to a whole word, then the blocks in 32-bit words. Every coordinate is divided by
+ * the divisor, the GCD of all coordinates and the sample count, and is in two's complement of its block's width, the
+ * least that holds the block. (Binary packing: D. Lemire, L. Boytsov, "Decoding billions of integers per second through
+ * vectorization", 2015.) Each sum has one canonical encoding, and no other is accepted.
  */
 import { assert, assertInteger } from '../../kernel/assert.ts';
 import { assertLittleEndian } from '../floats.ts';
-import { mergedSamplesMax } from './merge.ts';
-import type { PartialSum } from './merge.ts';
+import { mergedSamplesMax, type PartialSum } from './merge.ts';
 import { blockCoordinates, packingWorkspace, stripCoordinates } from './packing-workspace.ts';
 
 /** The bytes `SUM` and the number of this layout. */
@@ -66,8 +65,9 @@ function writeBlocks(sums: Float64Array, divisor: number, into: Uint8Array): num
 }
 
 /**
- * Decodes a sum from untrusted bytes; `dimensions` is the required number of coordinates. Throws `PackedSumRefused`. Every coordinate of
- * the result is a safe integer. The coordinates are written into `room`, of that length, if it is given.
+ * Decodes a sum from untrusted bytes; `dimensions` is the required number of coordinates. Throws `PackedSumRefused`.
+ * Every coordinate of the result is a safe integer. The coordinates are written into `room`, of that length, if it is
+ * given.
  */
 export function unpackSum(bytes: Uint8Array, dimensions: number, room?: Float64Array): PartialSum {
   const { words, samples, divisor, widths } = readHeader(bytes, dimensions);
@@ -130,7 +130,10 @@ function readHeader(bytes: Uint8Array, dimensions: number): Header {
     () => `a block of a packed sum is wider than ${widthMax} bits`,
   );
   const padding = bytes.subarray(4 * headerWords + widths.length, 4 * bodyStart);
-  requireThat(padding.every((byte) => byte === 0), () => 'the widths of a packed sum end in bytes that are not zero');
+  requireThat(
+    padding.every((byte) => byte === 0),
+    () => 'the widths of a packed sum end in bytes that are not zero',
+  );
   const expectedWords = bodyStart + wordsOfBits(bitsOf(widths, dimensions));
   requireThat(words.length === expectedWords, () => `a packed sum of ${length} bytes, not ${4 * expectedWords}`);
   return { words, samples, divisor, widths };

@@ -46,7 +46,11 @@ export interface StageShapes {
 /** The intermediate shapes for an image whose sides are at least `imageSideMin`. */
 export function stageShapes({ height, width }: ImageShape): StageShapes {
   const conv1 = { channels: filterCounts[0], height: convolved(height), width: convolved(width) };
-  const conv2 = { channels: filterCounts[1], height: convolved(pooled(conv1.height)), width: convolved(pooled(conv1.width)) };
+  const conv2 = {
+    channels: filterCounts[1],
+    height: convolved(pooled(conv1.height)),
+    width: convolved(pooled(conv1.width)),
+  };
   const flattened = { channels: filterCounts[1], height: pooled(conv2.height), width: pooled(conv2.width) };
   return { conv1, conv2, flattened };
 }

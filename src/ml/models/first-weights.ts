@@ -1,17 +1,16 @@
 /**
- * Initial weights, keyed by the training seed: uniform in ±1/sqrt(fan-in), as in PyTorch's `nn.Linear` (Kaiming uniform with a = sqrt(5)
- * comes to this bound, and biases use it as well). Embeddings begin standard normal and normalisations as the identity, also as in
- * PyTorch.
+ * Initial weights, keyed by the training seed: uniform in ±1/sqrt(fan-in), as in PyTorch's `nn.Linear` (Kaiming uniform
+ * with a = sqrt(5) comes to this bound, and biases use it as well). Embeddings begin standard normal and normalisations
+ * as the identity, also as in PyTorch.
  *
  * Each tensor draws from a stream keyed by its name, so adding a layer changes no other layer.
  */
 import { inverseNormal } from '../../kernel/arithmetic.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
-import { firstPosition } from './quadratic.ts';
-import { parameterCount, tensorsOf } from './models.ts';
-import type { Model } from './models.ts';
-import { ownFirstWeights } from './own-model.ts';
 import { between, streamOf } from '../streams.ts';
+import { parameterCount, tensorsOf, type Model } from './models.ts';
+import { ownFirstWeights } from './own-model.ts';
+import { firstPosition } from './quadratic.ts';
 
 /** Half the spacing of a stream's uniform values; adding it avoids 0. */
 const halfStep = 0.5 / 0x1_0000_0000;
@@ -26,7 +25,8 @@ export function firstWeights(model: Model, seed: number): Float32Array {
     const stream = streamOf(childKey(key, name));
     const bound = 1 / Math.sqrt(fanIn);
     for (let index = offset; index < offset + length; index += 1) {
-      parameters[index] = first === 'normal' ? inverseNormal(stream() + halfStep) : (first ?? between(stream, -bound, bound));
+      parameters[index] =
+        first === 'normal' ? inverseNormal(stream() + halfStep) : (first ?? between(stream, -bound, bound));
     }
   }
   return parameters;

@@ -1,4 +1,7 @@
-/** Reads one layer as a scenario writes it: its kind, then its settings by position or by name, as in `conv 16 3 padding=1`. */
+/**
+ * Reads one layer as a scenario writes it: its kind, then its settings by position or by name, as in
+ * `conv 16 3 padding=1`.
+ */
 import { editDistance } from '../../kernel/misspelt.ts';
 import { ModelRefused } from './model-refused.ts';
 
@@ -31,8 +34,14 @@ export const layerKinds = Object.keys(forms) as readonly LayerKind[];
 
 /** PyTorch and Keras names of layer kinds that edit distance would not match, for suggestions. */
 const otherNames: ReadonlyMap<string, LayerKind> = new Map([
-  ['linear', 'dense'], ['convolution', 'conv'], ['maxpooling', 'maxpool'], ['averagepooling', 'avgpool'], ['swish', 'silu'],
-  ['batchnormalization', 'batchnorm'], ['layernormalization', 'layernorm'], ['unflatten', 'reshape'],
+  ['linear', 'dense'],
+  ['convolution', 'conv'],
+  ['maxpooling', 'maxpool'],
+  ['averagepooling', 'avgpool'],
+  ['swish', 'silu'],
+  ['batchnormalization', 'batchnorm'],
+  ['layernormalization', 'layernorm'],
+  ['unflatten', 'reshape'],
 ]);
 
 const countMax = 1_000_000;
@@ -40,8 +49,11 @@ const countMax = 1_000_000;
 function kindOf(word: string): LayerKind {
   if (Object.hasOwn(forms, word)) return word as LayerKind;
   const plain = word.toLowerCase().replaceAll(/[12]d$|[^a-z]/gu, '');
-  if (plain.endsWith('softmax')) throw new ModelRefused('the loss cross-entropy applies softmax itself; leave this layer out');
-  const nearest = layerKinds.reduce((best, kind) => (editDistance(plain, kind) < editDistance(plain, best) ? kind : best));
+  if (plain.endsWith('softmax'))
+    throw new ModelRefused('the loss cross-entropy applies softmax itself; leave this layer out');
+  const nearest = layerKinds.reduce((best, kind) =>
+    editDistance(plain, kind) < editDistance(plain, best) ? kind : best,
+  );
   const meant = otherNames.get(plain) ?? (editDistance(plain, nearest) <= 2 ? nearest : undefined);
   const advice = meant === undefined ? `there are ${layerKinds.join(', ')}` : `did you mean "${meant}"?`;
   throw new ModelRefused(`there is no such layer; ${advice}`);
@@ -53,7 +65,8 @@ export class LayerWords {
   readonly #given = new Map<string, string>();
 
   constructor(text: string) {
-    if (/[:,([{]/u.test(text)) throw new ModelRefused('expected a layer such as "dense 128": words with spaces, and no other marks');
+    if (/[:,([{]/u.test(text))
+      throw new ModelRefused('expected a layer such as "dense 128": words with spaces, and no other marks');
     const [first = '', ...words] = text.trim().split(/\s+/u);
     this.kind = kindOf(first);
     const names = forms[this.kind].at(0)?.split(' ') ?? [];
@@ -81,7 +94,10 @@ export class LayerWords {
     const text = this.#given.get(name);
     if (text === undefined) return usual ?? this.#refuse(`the setting ${name} is missing`);
     const parts = text.split('x');
-    if (parts.length <= most && parts.every((part) => /^\d+$/u.test(part) && Number(part) >= least && Number(part) <= countMax)) {
+    if (
+      parts.length <= most &&
+      parts.every((part) => /^\d+$/u.test(part) && Number(part) >= least && Number(part) <= countMax)
+    ) {
       return parts.map(Number);
     }
     const several = most > 1 ? `, or up to ${most} of them joined by x` : '';

@@ -1,12 +1,11 @@
 /**
  * Models of layers: the output shape and the tensors of each layer.
  *
- * Names and shapes are those of the state dictionary of PyTorch's `nn.Sequential`: the layer at index 3 has `3.weight` and
- * `3.bias`. A sample is a vector [values], a sequence [channels, length] or an image [channels, height, width].
+ * Names and shapes are those of the state dictionary of PyTorch's `nn.Sequential`: the layer at index 3 has `3.weight`
+ * and `3.bias`. A sample is a vector [values], a sequence [channels, length] or an image [channels, height, width].
  */
 import { counted, grouped, printable } from '../../kernel/plain-words.ts';
-import { LayerWords } from './layer-words.ts';
-import type { LayerKind } from './layer-words.ts';
+import { LayerWords, type LayerKind } from './layer-words.ts';
 import { ModelRefused } from './model-refused.ts';
 import type { LayersModel, TensorDefinition } from './models.ts';
 
@@ -38,7 +37,8 @@ export const parametersMax = 16_000_000;
 
 export const sizeOf = (shape: Shape): number => shape.reduce((product, side) => product * side, 1);
 
-const shapeText = (shape: Shape): string => (shape.length === 1 ? counted(shape[0]!, 'value') : `${shape.join(' × ')} values`);
+const shapeText = (shape: Shape): string =>
+  shape.length === 1 ? counted(shape[0]!, 'value') : `${shape.join(' × ')} values`;
 
 function refuse(reason: string): never {
   throw new ModelRefused(reason);
@@ -53,7 +53,9 @@ function weighted(words: LayerWords, shape: Shape, output: Shape): Partial<Layer
 function slidingLayer(words: LayerWords, input: Shape): Partial<Layer> {
   const [channels, sides, pools] = [input[0]!, input.slice(1), words.kind !== 'conv'];
   if (sides.length === 0) {
-    refuse(`it needs an image or a sequence, and gets a vector of ${shapeText(input)}; "reshape 1x${channels}" makes a sequence of it`);
+    refuse(
+      `it needs an image or a sequence, and gets a vector of ${shapeText(input)}; "reshape 1x${channels}" makes a sequence of it`,
+    );
   }
   const bySide = (name: string, usual?: Shape, least?: number): Shape => {
     const given = words.counts(name, sides.length, usual, least);
@@ -62,12 +64,18 @@ function slidingLayer(words: LayerWords, input: Shape): Partial<Layer> {
   const kernel = words.is('kernel', 'all') ? sides : bySide('kernel');
   const stride = bySide('stride', pools ? kernel : [1]);
   const same = words.is('padding', 'same');
-  if (same && (sizeOf(stride) > 1 || sizeOf(kernel) % 2 === 0)) refuse('padding=same needs an odd kernel and stride 1; give a number');
+  if (same && (sizeOf(stride) > 1 || sizeOf(kernel) % 2 === 0))
+    refuse('padding=same needs an odd kernel and stride 1; give a number');
   const padding = same ? kernel.map((side) => (side - 1) / 2) : bySide('padding', [0], 0);
-  if (pools && padding.some((pad, side) => 2 * pad > kernel[side]!)) refuse('the padding of a pooling is at most half of its kernel');
-  const places = sides.map((length, side) => Math.floor((length + 2 * padding[side]! - kernel[side]!) / stride[side]!) + 1);
+  if (pools && padding.some((pad, side) => 2 * pad > kernel[side]!))
+    refuse('the padding of a pooling is at most half of its kernel');
+  const places = sides.map(
+    (length, side) => Math.floor((length + 2 * padding[side]! - kernel[side]!) / stride[side]!) + 1,
+  );
   if (places.some((count) => count < 1)) {
-    refuse(`its kernel of ${kernel.join(' × ')} is larger than the ${sides.join(' × ')} that it gets; use a smaller kernel, or padding`);
+    refuse(
+      `its kernel of ${kernel.join(' × ')} is larger than the ${sides.join(' × ')} that it gets; use a smaller kernel, or padding`,
+    );
   }
   const sliding = { kernel, stride, padding };
   if (pools) return { sliding, output: [channels, ...places], operations: channels * sizeOf(places) * sizeOf(kernel) };
@@ -79,7 +87,13 @@ function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
   const channels = input[0]!;
   const normalised = input.length === 2 ? input.slice(1) : input;
   const shape = words.kind === 'layernorm' ? normalised : [channels];
-  const tensor = (name: string, first: number): TensorDefinition => ({ name, shape, fanIn: 1, first, normalisation: true });
+  const tensor = (name: string, first: number): TensorDefinition => ({
+    name,
+    shape,
+    fanIn: 1,
+    first,
+    normalisation: true,
+  });
   const [tensors, operations] = [[tensor('weight', 1), tensor('bias', 0)], 8 * sizeOf(input)];
   if (words.kind === 'batchnorm') {
     const statistics = [
@@ -89,16 +103,19 @@ function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
     return { groups: channels, tensors: [...tensors, ...statistics], operations };
   }
   const groups = words.kind === 'layernorm' ? sizeOf(input) / sizeOf(shape) : words.count('groups');
-  if (channels % groups !== 0) refuse(`it gets ${counted(channels, 'channel')}, which cannot be divided into ${groups} equal groups`);
+  if (channels % groups !== 0)
+    refuse(`it gets ${counted(channels, 'channel')}, which cannot be divided into ${groups} equal groups`);
   if (groups === sizeOf(input)) refuse('it would normalise each value on its own, which leaves nothing of the input');
   return { groups, tensors, operations };
 }
 
 function embedding(words: LayerWords, input: Shape, index: number, vocabulary: number | undefined): Partial<Layer> {
   if (index > 0) refuse('an embedding reads the tokens of the data, so it must be the first layer');
-  if (vocabulary === undefined) refuse('an embedding needs token ids, and these data have none; set training.features: tokens');
+  if (vocabulary === undefined)
+    refuse('an embedding needs token ids, and these data have none; set training.features: tokens');
   const [size, tokens] = [words.count('size'), words.count('tokens', vocabulary)];
-  if (tokens < vocabulary) refuse(`it has ${counted(tokens, 'token')}, and the data have ids up to ${vocabulary - 1}; leave tokens out`);
+  if (tokens < vocabulary)
+    refuse(`it has ${counted(tokens, 'token')}, and the data have ids up to ${vocabulary - 1}; leave tokens out`);
   return {
     output: words.kind === 'embedding' ? [sizeOf(input), size] : [size],
     tensors: [{ name: 'weight', shape: [tokens, size], fanIn: 1, first: 'normal' }],
@@ -130,7 +147,8 @@ function particulars(words: LayerWords, input: Shape, index: number, model: Laye
       return { output: [sizeOf(input)], operations: 0 };
     case 'reshape': {
       const output = words.counts('shape', 3);
-      if (sizeOf(output) !== sizeOf(input)) refuse(`that shape holds ${counted(sizeOf(output), 'value')}, and it gets ${shapeText(input)}`);
+      if (sizeOf(output) !== sizeOf(input))
+        refuse(`that shape holds ${counted(sizeOf(output), 'value')}, and it gets ${shapeText(input)}`);
       return { output, operations: 0 };
     }
     case 'transpose':
@@ -148,8 +166,11 @@ function layerAt(model: LayersModel, index: number, input: Shape): Layer {
     const plain = { kind: words.kind, input, output: input, tensors: [], operations: sizeOf(input) };
     const layer = { ...plain, ...particulars(words, input, index, model) };
     if (index === model.layers.length - 1 && sizeOf(layer.output) !== model.classes) {
-      const wanted = model.loss === 'cross-entropy' ? `${model.classes} classes` : `${counted(model.classes, 'number')} to predict`;
-      refuse(`the model ends with ${shapeText(layer.output)}, and the data have ${wanted}; end it with "dense ${model.classes}"`);
+      const wanted =
+        model.loss === 'cross-entropy' ? `${model.classes} classes` : `${counted(model.classes, 'number')} to predict`;
+      refuse(
+        `the model ends with ${shapeText(layer.output)}, and the data have ${wanted}; end it with "dense ${model.classes}"`,
+      );
     }
     return layer;
   } catch (error) {
@@ -167,14 +188,20 @@ export function layersOf(model: LayersModel): readonly Layer[] {
   const layers: Layer[] = [];
   for (const index of model.layers.keys()) layers.push(layerAt(model, index, layers.at(-1)?.output ?? model.shape));
   const parameters = layers.flatMap(({ tensors }) => tensors).reduce((sum, { shape }) => sum + sizeOf(shape), 0);
-  if (parameters === 0) throw new ModelRefused(`no layer has weights to learn; add "dense ${model.classes}"`, ['layers']);
+  if (parameters === 0)
+    throw new ModelRefused(`no layer has weights to learn; add "dense ${model.classes}"`, ['layers']);
   if (parameters > parametersMax) {
-    throw new ModelRefused(`the layers have ${grouped(parameters)} parameters; the limit is ${grouped(parametersMax)}`, ['layers']);
+    throw new ModelRefused(
+      `the layers have ${grouped(parameters)} parameters; the limit is ${grouped(parametersMax)}`,
+      ['layers'],
+    );
   }
   known.set(model, layers);
   return layers;
 }
 
 export function tensorsOfLayers(model: LayersModel): TensorDefinition[] {
-  return layersOf(model).flatMap(({ tensors }, index) => tensors.map((tensor) => ({ ...tensor, name: `${index}.${tensor.name}` })));
+  return layersOf(model).flatMap(({ tensors }, index) =>
+    tensors.map((tensor) => ({ ...tensor, name: `${index}.${tensor.name}` })),
+  );
 }

@@ -7,11 +7,9 @@
  */
 import { present } from '../../kernel/assert.ts';
 import { floatsOfBytes } from '../floats.ts';
-import { parameterCount, tensorsOf } from './models.ts';
-import type { Model } from './models.ts';
+import { parameterCount, tensorsOf, type Model } from './models.ts';
 import { quotedName, readSafetensors, SafetensorsRefused } from './safetensors-reader.ts';
-import { writeSafetensors } from './safetensors.ts';
-import type { Metadata } from './safetensors.ts';
+import { writeSafetensors, type Metadata } from './safetensors.ts';
 
 /** The version of the tensor names and shapes, stored in a file's metadata. */
 const modelFormat = 1;
@@ -34,9 +32,13 @@ export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata =
 export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
   const { tensors, metadata } = readSafetensors(file);
   const format = Number(metadata['orrery'] ?? modelFormat);
-  if (format > modelFormat) throw new SafetensorsRefused(`it has format ${format} of Orrery, and this version reads format ${modelFormat}`);
+  if (format > modelFormat)
+    throw new SafetensorsRefused(`it has format ${format} of Orrery, and this version reads format ${modelFormat}`);
   const found = new Map(tensors.map((tensor) => [tensor.name, tensor]));
-  requireSameNames([...found.keys()], tensorsOf(model).map(({ name }) => name));
+  requireSameNames(
+    [...found.keys()],
+    tensorsOf(model).map(({ name }) => name),
+  );
   const parameters = new Float32Array(parameterCount(model));
   for (const { name, shape, offset } of tensorsOf(model)) {
     const tensor = present(found.get(name), `the tensor ${name}`);
@@ -63,14 +65,20 @@ function requireSameNames(inFile: readonly string[], inModel: readonly string[])
     const more = names.length > listedNamesMax ? ` and ${names.length - listedNamesMax} more` : '';
     return `${ordered.slice(0, listedNamesMax).map(quotedName).join(', ') || 'none'}${more}`;
   };
-  throw new SafetensorsRefused(`its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice(inFile, inModel)}`);
+  throw new SafetensorsRefused(
+    `its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice(inFile, inModel)}`,
+  );
 }
 
 function advice(inFile: readonly string[], inModel: readonly string[]): string {
   // DataParallel, torch.compile and Lightning put "module.", "_orig_mod." or "model." before every name.
   const [given, wanted] = [inFile.toSorted(), inModel.toSorted()];
   const prefix = given[0]?.slice(0, -(wanted[0] ?? '').length) ?? '';
-  if (given.length === wanted.length && prefix.endsWith('.') && given.every((name, at) => name === `${prefix}${wanted[at]}`)) {
+  if (
+    given.length === wanted.length &&
+    prefix.endsWith('.') &&
+    given.every((name, at) => name === `${prefix}${wanted[at]}`)
+  ) {
     return `remove ${quotedName(prefix)} from each name, or save the state_dict() of the inner module`;
   }
   return inModel.every((name) => /^\d+\./u.test(name))

@@ -8,7 +8,15 @@
 import * as Schema from 'effect/Schema';
 import { compareText } from '../../kernel/ids.ts';
 import type { Dataset } from '../data/dataset.ts';
-import { convolutionProducts, filterCounts, filterSide, imageSideMax, imageSideMin, stageShapes, valuesOf } from './convolution-shape.ts';
+import {
+  convolutionProducts,
+  filterCounts,
+  filterSide,
+  imageSideMax,
+  imageSideMin,
+  stageShapes,
+  valuesOf,
+} from './convolution-shape.ts';
 import { layersOf, sizeOf, tensorsOfLayers } from './layers.ts';
 
 const size = (max: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: max }));
@@ -61,8 +69,9 @@ export function fittedTo(data: Dataset): typeof Fitted.Type {
 /** Layers as a scenario writes them; layers.ts reads them. */
 export const LayersModel = Schema.Struct({
   name: Schema.Literal('layers'),
-  layers: Schema.Array(Schema.String.annotate({ expected: 'a layer such as "dense 128"' }).check(Schema.isMaxLength(200)))
-    .check(Schema.isMinLength(1), Schema.isMaxLength(256)),
+  layers: Schema.Array(
+    Schema.String.annotate({ expected: 'a layer such as "dense 128"' }).check(Schema.isMaxLength(200)),
+  ).check(Schema.isMinLength(1), Schema.isMaxLength(256)),
   loss: Schema.Literals(['cross-entropy', 'mse', 'mae', 'huber']),
   ...Fitted.fields,
 });
@@ -96,14 +105,31 @@ const listed = {
 } as const;
 
 /** A model in a user's TypeScript file. `module` is its id in kernel/modules. */
-export const FileModel = Schema.Struct({ name: Schema.Literal('file'), module: Schema.String, tensors: listed.tensors, ...Fitted.fields });
+export const FileModel = Schema.Struct({
+  name: Schema.Literal('file'),
+  module: Schema.String,
+  tensors: listed.tensors,
+  ...Fitted.fields,
+});
 export type FileModel = typeof FileModel.Type;
 
 /** A model that a trainer process computes. `trainer` identifies that trainer. */
-export const ProcessModel = Schema.Struct({ name: Schema.Literal('process'), trainer: Schema.optionalKey(Schema.String), ...listed });
+export const ProcessModel = Schema.Struct({
+  name: Schema.Literal('process'),
+  trainer: Schema.optionalKey(Schema.String),
+  ...listed,
+});
 export type ProcessModel = typeof ProcessModel.Type;
 
-export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, QuadraticModel, LayersModel, FileModel, ProcessModel]);
+export const Model = Schema.Union([
+  MlpModel,
+  SoftmaxModel,
+  CnnModel,
+  QuadraticModel,
+  LayersModel,
+  FileModel,
+  ProcessModel,
+]);
 export type Model = typeof Model.Type;
 /** The built-in networks. */
 export type NetworkModel = typeof MlpModel.Type | typeof SoftmaxModel.Type | typeof CnnModel.Type;
@@ -192,7 +218,9 @@ export function inputsOf(model: DataModel): number {
   return model.name === 'cnn' ? valuesOf(model) : model.inputs;
 }
 
-/** Floating-point operations of one sample's forward pass: two per multiply-add. The backward pass takes twice as many. */
+/**
+ * Floating-point operations of one sample's forward pass: two per multiply-add. The backward pass takes twice as many.
+ */
 export function forwardOperations(model: Model): number {
   if (model.name === 'layers') return layersOf(model).reduce((sum, { operations }) => sum + operations, 0);
   if ('operations' in model && model.operations !== undefined) return model.operations;

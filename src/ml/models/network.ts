@@ -1,7 +1,6 @@
 /** A network: a model with the offsets of its tensors in one float32 parameter vector, in the order of models.ts. */
 import { present } from '../../kernel/assert.ts';
-import { parameterCount, tensorsOf } from './models.ts';
-import type { NetworkModel, PlacedTensor } from './models.ts';
+import { parameterCount, tensorsOf, type NetworkModel, type PlacedTensor } from './models.ts';
 
 /** The parameters of one layer. */
 export interface LayerTensors {
@@ -28,8 +27,18 @@ const layerNames: Readonly<Record<NetworkModel['name'], Record<'convolutions' | 
 /** The network that a model describes. */
 export function networkOf(model: NetworkModel): Network {
   const tensors = tensorsOf(model);
-  const tensor = (name: string): PlacedTensor => present(tensors.find((one) => one.name === name), `the tensor ${name}`);
+  const tensor = (name: string): PlacedTensor =>
+    present(
+      tensors.find((one) => one.name === name),
+      `the tensor ${name}`,
+    );
   const layer = (name: string): LayerTensors => ({ weight: tensor(`${name}.weight`), bias: tensor(`${name}.bias`) });
   const { convolutions, dense } = layerNames[model.name];
-  return { model, tensors, parameterCount: parameterCount(model), convolutions: convolutions.map(layer), dense: dense.map(layer) };
+  return {
+    model,
+    tensors,
+    parameterCount: parameterCount(model),
+    convolutions: convolutions.map(layer),
+    dense: dense.map(layer),
+  };
 }

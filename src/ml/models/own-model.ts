@@ -1,21 +1,20 @@
 /**
  * A model in a user's TypeScript file: what the file exports, and how Orrery calls it.
  *
- * Every return value is checked, and a wrong one or an exception becomes `ModelRefused` with the names of the file and the function.
+ * Every return value is checked, and a wrong one or an exception becomes `ModelRefused` with the names of the file and
+ * the function.
  */
 import * as Schema from 'effect/Schema';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { moduleOf, pathOfModule } from '../../kernel/modules.ts';
 import { grouped, printable, truncated } from '../../kernel/plain-words.ts';
-import { normalisedPixels } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { streamOf } from '../streams.ts';
 import type { BatchLoss, Objective } from '../training/objective.ts';
 import { parametersMax, sizeOf } from './layers.ts';
 import { ModelRefused } from './model-refused.ts';
 import { FileModel, ListedTensor, parameterCount, TensorKind, tensorsOf } from './models.ts';
-import type { Range } from './tensor-kinds.ts';
-import { faultOfTensors } from './tensor-kinds.ts';
+import { faultOfTensors, type Range } from './tensor-kinds.ts';
 
 /** The description of the data that a model receives. */
 export interface DataShape {
@@ -80,15 +79,22 @@ export function refuseFile({ module }: Source, reason: string): never {
 }
 
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {});
-const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape =>
-  ({ shape: [...shape], inputs, outputs: classes, vocabulary });
+const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape => ({
+  shape: [...shape],
+  inputs,
+  outputs: classes,
+  vocabulary,
+});
 
 function call<Name extends keyof Trainable>(model: Source, name: Name, ...given: Parameters<Trainable[Name]>): Fields {
   const exported = moduleOf(model.module);
   const owner = fieldsOf(exported['default'] ?? exported);
   const own = owner[name];
   if (typeof own !== 'function') {
-    refuseFile(model, `it exports no function ${name}; write export default defineTrainable({ firstWeights, gradients, evaluate })`);
+    refuseFile(
+      model,
+      `it exports no function ${name}; write export default defineTrainable({ firstWeights, gradients, evaluate })`,
+    );
   }
   let answer: unknown;
   try {
@@ -109,7 +115,8 @@ function numbersOf(model: Source, value: unknown, length: number, what: string):
     refuseFile(model, `${what} must be an array of ${length} numbers, and there is none`);
   }
   const numbers = value as ArrayLike<number>;
-  if (numbers.length !== length) refuseFile(model, `${what} must be ${length} numbers in one flat array, and there are ${numbers.length}`);
+  if (numbers.length !== length)
+    refuseFile(model, `${what} must be ${length} numbers in one flat array, and there are ${numbers.length}`);
   for (let at = 0; at < length; at += 1) {
     if (!Number.isFinite(numbers[at])) {
       refuseFile(model, `${what} must be finite numbers, and that at index ${at} is ${String(numbers[at])}`);
@@ -131,9 +138,12 @@ export function fileModelOf(source: Source, seed: number): FileModel {
       refuseFile(source, `firstWeights: the kind of "${name}" must be one of ${TensorKind.literals.join(', ')}`);
     }
     const tensor: unknown = { name, shape, trainable, normalisation, ...(kind !== undefined && { kind }) };
-    return Schema.is(ListedTensor)(tensor) ? tensor : refuseFile(source, `firstWeights must return tensors, ${form}; "${name}" is none`);
+    return Schema.is(ListedTensor)(tensor)
+      ? tensor
+      : refuseFile(source, `firstWeights must return tensors, ${form}; "${name}" is none`);
   });
-  if (!Schema.is(FileModel.fields.tensors)(tensors)) refuseFile(source, `firstWeights must return 1 to 4,096 tensors, ${form}`);
+  if (!Schema.is(FileModel.fields.tensors)(tensors))
+    refuseFile(source, `firstWeights must return 1 to 4,096 tensors, ${form}`);
   const fault = faultOfTensors(tensors);
   if (fault !== undefined) refuseFile(source, `firstWeights: ${fault}`);
   const parameters = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
@@ -146,7 +156,10 @@ export function fileModelOf(source: Source, seed: number): FileModel {
 export function ownFirstWeights(model: FileModel, seed: number): Float32Array {
   const [given, weights] = [firstTensors(model, seed), new Float32Array(parameterCount(model))];
   for (const { name, offset, length } of tensorsOf(model)) {
-    weights.set(numbersOf(model, fieldsOf(given[name])['values'], length, `firstWeights: the values of "${name}"`), offset);
+    weights.set(
+      numbersOf(model, fieldsOf(given[name])['values'], length, `firstWeights: the values of "${name}"`),
+      offset,
+    );
   }
   return weights;
 }
@@ -156,7 +169,10 @@ function batchOf(model: FileModel, data: Dataset, samples: Uint32Array): Batch {
   const width = data.targets === undefined ? 1 : model.classes;
   const [x, y] = [new Float32Array(samples.length * inputs), new Float32Array(samples.length * width)];
   for (const [row, sample] of samples.entries()) {
-    x.set(('values' in data ? data.values : data.pixels).subarray(sample * inputs, (sample + 1) * inputs), row * inputs);
+    x.set(
+      ('values' in data ? data.values : data.pixels).subarray(sample * inputs, (sample + 1) * inputs),
+      row * inputs,
+    );
     y.set((data.targets ?? data.labels).subarray(sample * width, (sample + 1) * width), row * width);
   }
   if ('pixels' in data) {
@@ -166,7 +182,13 @@ function batchOf(model: FileModel, data: Dataset, samples: Uint32Array): Batch {
   return { ...dataShapeOf(model), size: samples.length, x, y };
 }
 
-function lossOf(model: FileModel, name: string, answer: Fields, { labels, targets, classes }: Dataset, samples: Uint32Array): BatchLoss {
+function lossOf(
+  model: FileModel,
+  name: string,
+  answer: Fields,
+  { labels, targets, classes }: Dataset,
+  samples: Uint32Array,
+): BatchLoss {
   const { loss } = answer;
   if (typeof loss !== 'number' || !Number.isFinite(loss)) {
     refuseFile(model, `${name}: the loss must be a finite number, and is ${String(loss)}`);
@@ -196,14 +218,23 @@ function differ(before: Float32Array, after: Float32Array, { offset, length }: R
 export function ownObjective(model: FileModel, data: Dataset): Objective {
   const tensors = tensorsOf(model);
   // Statistics may be updated in place.
-  const guarded = { evaluate: tensors, gradients: tensors.filter(({ trainable, kind }) => trainable !== false || kind === 'frozen') };
+  const guarded = {
+    evaluate: tensors,
+    gradients: tensors.filter(({ trainable, kind }) => trainable !== false || kind === 'frozen'),
+  };
   const named = (weights: Float32Array): Weights =>
     Object.fromEntries(tensors.map(({ name, offset, length }) => [name, weights.subarray(offset, offset + length)]));
-  const callWith = (name: 'gradients' | 'evaluate', weights: Float32Array, batch: Batch, ...random: [] | [() => number]): Fields => {
+  const callWith = (
+    name: 'gradients' | 'evaluate',
+    weights: Float32Array,
+    batch: Batch,
+    ...random: [] | [() => number]
+  ): Fields => {
     const before = weights.slice();
     const answer = call(model, name, named(weights), batch, ...random);
     const changed = guarded[name].find((tensor) => differ(before, weights, tensor));
-    if (changed !== undefined) refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
+    if (changed !== undefined)
+      refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
     return answer;
   };
   return {
@@ -217,8 +248,10 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
         if (kind === 'frozen' && Object.hasOwn(statistics, name)) {
           refuseFile(model, `gradients returns statistics of "${name}", which is frozen; give it the kind statistic`);
         }
-        if (trainable !== false) into.set(numbersOf(model, gradients[name], length, `the gradients of "${name}"`), offset);
-        else if (name in statistics) weights.set(numbersOf(model, statistics[name], length, `the statistics of "${name}"`), offset);
+        if (trainable !== false)
+          into.set(numbersOf(model, gradients[name], length, `the gradients of "${name}"`), offset);
+        else if (name in statistics)
+          weights.set(numbersOf(model, statistics[name], length, `the statistics of "${name}"`), offset);
       }
       return loss;
     },

@@ -7,8 +7,7 @@
  * dataset. accuracy = 1 − loss / loss of the start, at least 0.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
-import { between, streamOf } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { between, streamOf, type Stream } from '../streams.ts';
 
 /** Samples that a worker of the quadratic model claims: equal weights for all. */
 export const quadraticSamplesPerWorker = 200;
@@ -111,7 +110,10 @@ function responses({ epochs, rate, momentum }: Hyperparameters): Responses {
 }
 
 /** One worker's local steps; gives the change of the position, and its own loss before the last step. */
-export function trainQuadratic(position: Float32Array, options: QuadraticTraining): { update: Float32Array; loss: number } {
+export function trainQuadratic(
+  position: Float32Array,
+  options: QuadraticTraining,
+): { update: Float32Array; loss: number } {
   const { change, lossWeight } = rememberedResponses(options);
   const optimum = drawnVector(position.length, options.seed, options.worker, disagreement);
   const update = new Float32Array(position.length);
@@ -126,7 +128,11 @@ export function trainQuadratic(position: Float32Array, options: QuadraticTrainin
 }
 
 /** Writes the gradient that `trainQuadratic` follows, and returns the worker's own loss. */
-export function quadraticGradient(position: Float32Array, { seed, worker }: QuadraticTraining, into: Float32Array): number {
+export function quadraticGradient(
+  position: Float32Array,
+  { seed, worker }: QuadraticTraining,
+  into: Float32Array,
+): number {
   const optimum = drawnVector(position.length, seed, worker, disagreement);
   let lossSum = 0;
   for (let index = 0; index < position.length; index += 1) {

@@ -2,9 +2,10 @@
  * The safetensors file format, read strictly (huggingface/safetensors, "Format" in its README; limits as
  * in its safetensors/src/tensor.rs).
  *
- * The file is untrusted, so everything is checked: names are unique, tensors fill the data section without holes or overlaps, shapes
- * match the byte counts, and what is not float32 is refused rather than converted, because a conversion would change the model's
- * weights. Only the integer `num_batches_tracked` of PyTorch's batch normalisation is skipped: no result depends on it.
+ * The file is untrusted, so everything is checked: names are unique, tensors fill the data section without holes or
+ * overlaps, shapes match the byte counts, and what is not float32 is refused rather than converted, because a
+ * conversion would change the model's weights. Only the integer `num_batches_tracked` of PyTorch's batch normalisation
+ * is skipped: no result depends on it.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { truncated } from '../../kernel/plain-words.ts';
@@ -64,7 +65,8 @@ export interface TensorTypes {
 }
 
 const float32Types: TensorTypes = {
-  bytesOf: (type, name) => (type === 'I64' && name.endsWith('.num_batches_tracked') ? 8 : type === 'F32' ? 4 : undefined),
+  bytesOf: (type, name) =>
+    type === 'I64' && name.endsWith('.num_batches_tracked') ? 8 : type === 'F32' ? 4 : undefined,
   advice: 'only F32 is read, so convert it first',
 };
 
@@ -88,20 +90,26 @@ export interface Header {
   readonly entries: Readonly<Record<string, unknown>>;
 }
 
-/** `torch.save` writes a zip archive, or formerly a pickle. A header's length may begin with the same bytes, but "{" follows it. */
+/**
+ * `torch.save` writes a zip archive, or formerly a pickle. A header's length may begin with the same bytes, but "{"
+ * follows it.
+ */
 function refusePickled(bytes: Uint8Array): void {
   const isZip = [0x50, 0x4b, 3, 4].every((byte, at) => bytes[at] === byte);
   const isPickle = bytes[0] === 0x80 && [2, 3, 4, 5].includes(bytes[1] ?? 0);
   if (bytes[lengthBytes] === 0x7b || !(isZip || isPickle)) return;
   const convert = 'safetensors.torch.save_file(torch.load("model.pt", weights_only=True), "model.safetensors")';
-  refuse(`this is ${isZip ? 'a zip archive' : 'a pickle'}, as torch.save writes (.pt), not a safetensors file; convert it: ${convert}`);
+  refuse(
+    `this is ${isZip ? 'a zip archive' : 'a pickle'}, as torch.save writes (.pt), not a safetensors file; convert it: ${convert}`,
+  );
 }
 
 export function headerOf(bytes: Uint8Array): Header {
   refusePickled(bytes);
   if (bytes.length < lengthBytes) refuse(`${bytes.length} bytes are fewer than the length of a header`);
   const length = new DataView(bytes.buffer, bytes.byteOffset, lengthBytes).getBigUint64(0, true);
-  if (length > BigInt(headerBytesMax)) refuse(`a header of ${length} bytes is longer than the ${headerBytesMax} of the format`);
+  if (length > BigInt(headerBytesMax))
+    refuse(`a header of ${length} bytes is longer than the ${headerBytesMax} of the format`);
   const headerBytes = Number(length);
   if (headerBytes > bytes.length - lengthBytes) {
     refuse(`the file is cut short: its header has ${headerBytes} bytes, and ${bytes.length - lengthBytes} are there`);
@@ -109,7 +117,8 @@ export function headerOf(bytes: Uint8Array): Header {
   const text = headerText(bytes.subarray(lengthBytes, lengthBytes + headerBytes));
   if (!text.startsWith('{')) refuse('the header does not begin with "{"');
   const json = text.slice(0, text.lastIndexOf('}') + 1);
-  if (json.length + trailingSpaces(text) !== text.length) refuse('the header is padded with something other than spaces');
+  if (json.length + trailingSpaces(text) !== text.length)
+    refuse('the header is padded with something other than spaces');
   const entries = parsedJson(json);
   requireUniqueNames(json);
   return { bytes: headerBytes, entries };
@@ -140,8 +149,9 @@ function parsedJson(json: string): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Rejects duplicate keys, of which JSON.parse silently keeps the last. The input is valid JSON, so a string is a key if a colon follows
- * it. The scan is a plain loop, because a regular expression with an alternation per character overflows the stack on long strings.
+ * Rejects duplicate keys, of which JSON.parse silently keeps the last. The input is valid JSON, so a string is a key if
+ * a colon follows it. The scan is a plain loop, because a regular expression with an alternation per character
+ * overflows the stack on long strings.
  */
 function requireUniqueNames(json: string): void {
   const open: Set<string>[] = [];
@@ -197,7 +207,8 @@ function placedTensor(name: string, entry: unknown, types: TensorTypes): PlacedT
   if (valueBytes === undefined && otherTypes.has(dtype)) refuse(`${called} holds ${dtype}; ${types.advice}`);
   if (valueBytes === undefined) refuse(`${called} has an unknown type ${quotedName(dtype)}`);
   if (!Array.isArray(shape) || !shape.every(isCount)) refuse(`${called} has no shape of whole numbers`);
-  if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount)) refuse(`${called} has no pair of offsets`);
+  if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount))
+    refuse(`${called} has no pair of offsets`);
   const [begin, end] = offsets as [number, number];
   const bytes = (shape as number[]).reduce((product, side) => product * side, valueBytes);
   if (end - begin !== bytes) {
@@ -219,6 +230,7 @@ function requireNoHoles(tensors: readonly PlacedTensor[], dataBytes: number): vo
 
 function metadataOf(entry: unknown): Metadata {
   if (entry === undefined) return {};
-  const isText = typeof entry === 'object' && entry !== null && Object.values(entry).every((value) => typeof value === 'string');
+  const isText =
+    typeof entry === 'object' && entry !== null && Object.values(entry).every((value) => typeof value === 'string');
   return isText ? (entry as Metadata) : refuse(`"${metadataName}" maps names to something other than text`);
 }

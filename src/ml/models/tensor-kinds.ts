@@ -1,11 +1,11 @@
 /**
- * What a training may do to each kind of tensor (docs/learning/models.md). Every way of training ends a step with `settleTensors`.
+ * What a training may do to each kind of tensor (docs/learning/models.md). Every way of training ends a step with
+ * `settleTensors`.
  *
- * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for both: it
- * travels exactly, moves only where workers move it, and is not released under differential privacy.
+ * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for
+ * both: it travels exactly, moves only where workers move it, and is not released under differential privacy.
  */
-import type { ListedTensor, Model, PlacedTensor } from './models.ts';
-import { tensorsOf } from './models.ts';
+import { tensorsOf, type ListedTensor, type Model, type PlacedTensor } from './models.ts';
 
 /** Consecutive coordinates of a vector. */
 export type Range = { readonly offset: number; readonly length: number };
@@ -31,14 +31,19 @@ export const isUndeclared = ({ trainable, kind, sameAs }: ListedTensor): boolean
 /** Whether a name is like `running_var` or `movingVariance`, and unlike `log_var` or `covariance`. */
 export const namesVariance = (name: string): boolean => /(?<![lL]og_?)(?:(?<![a-z])v|V)ar(?:iance)?s?\d*$/u.test(name);
 
-/** The tensors that keep their values under DP-FedAvg: noise would spoil them, and without noise they could betray data. */
+/**
+ * The tensors that keep their values under DP-FedAvg: noise would spoil them, and without noise they could betray data.
+ */
 export function unreleasedRangesOf(model: Model): readonly Range[] {
   const unreleased = untrainedTensorsOf(model).filter((tensor) => !isStatistic(tensor));
   return unreleased.map(({ offset, length }) => ({ offset, length }));
 }
 
 /** Sets some ranges to 0, in place. */
-export function clearRanges<Values extends Float32Array | Float64Array>(vector: Values, ranges: readonly Range[]): Values {
+export function clearRanges<Values extends Float32Array | Float64Array>(
+  vector: Values,
+  ranges: readonly Range[],
+): Values {
   for (const { offset, length } of ranges) vector.fill(0, offset, offset + length);
   return vector;
 }
@@ -56,7 +61,10 @@ export function encodeDifference(untrained: readonly PlacedTensor[], difference:
  * `update` is what was added to `before`. It is left out where `after` is a mix of models.
  */
 export function settleTensors(
-  tensors: readonly PlacedTensor[], before: Float32Array, after: Float32Array, update?: ArrayLike<number>,
+  tensors: readonly PlacedTensor[],
+  before: Float32Array,
+  after: Float32Array,
+  update?: ArrayLike<number>,
 ): Float32Array {
   for (const tensor of tensors) {
     if (tensor.trainable === false) settleTensor(tensor, before, after, update);
@@ -68,7 +76,12 @@ export function settleTensors(
   return after;
 }
 
-function settleTensor(tensor: PlacedTensor, before: Float32Array, after: Float32Array, update?: ArrayLike<number>): void {
+function settleTensor(
+  tensor: PlacedTensor,
+  before: Float32Array,
+  after: Float32Array,
+  update?: ArrayLike<number>,
+): void {
   const { name, kind, offset, length } = tensor;
   const isVariance = kind === 'variance' || (kind === undefined && namesVariance(name));
   for (let at = offset; at < offset + length; at += 1) {
@@ -85,7 +98,12 @@ function settleTensor(tensor: PlacedTensor, before: Float32Array, after: Float32
 }
 
 /** `settleTensors` for a model, which costs nothing where all tensors are trained. */
-export function settleModel(model: Model, before: Float32Array, after: Float32Array, update?: () => ArrayLike<number>): Float32Array {
+export function settleModel(
+  model: Model,
+  before: Float32Array,
+  after: Float32Array,
+  update?: () => ArrayLike<number>,
+): Float32Array {
   return untrainedTensorsOf(model).length === 0 ? after : settleTensors(tensorsOf(model), before, after, update?.());
 }
 

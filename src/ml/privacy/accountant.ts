@@ -1,8 +1,7 @@
 /** The privacy loss of a training, and the noise that keeps it within a budget. */
 import { assert } from '../../kernel/assert.ts';
 import { lossDistributionEpsilon } from './loss-distribution.ts';
-import { accountingRanges } from './mechanism.ts';
-import type { Mechanism } from './mechanism.ts';
+import { accountingRanges, type Mechanism } from './mechanism.ts';
 import { renyiCurve, renyiEpsilon } from './renyi.ts';
 
 export type Accountant = 'pld' | 'rdp';
@@ -26,17 +25,25 @@ export function privacyLoss(mechanism: Mechanism, delta: number, accountant: Acc
   return pld <= rdp ? { epsilon: pld, accountant: 'pld' } : { epsilon: rdp, accountant: 'rdp' };
 }
 
-/** An upper bound on the ε of several mechanisms on the same records. Unequal ones are composed by their Rényi divergences. */
+/**
+ * An upper bound on the ε of several mechanisms on the same records. Unequal ones are composed by their Rényi
+ * divergences.
+ */
 export function composedEpsilon(mechanisms: readonly Mechanism[], delta: number): number {
   if (mechanisms.length <= 1) return mechanisms.length === 0 ? 0 : privacyLoss(mechanisms[0]!, delta, 'pld').epsilon;
-  const curve = mechanisms.map((mechanism) => renyiCurve(mechanism))
-    .reduce((sum, next) => sum.map(({ order, divergence }, index) => ({ order, divergence: divergence + next[index]!.divergence })));
+  const curve = mechanisms
+    .map((mechanism) => renyiCurve(mechanism))
+    .reduce((sum, next) =>
+      sum.map(({ order, divergence }, index) => ({ order, divergence: divergence + next[index]!.divergence })),
+    );
   return renyiEpsilon(curve, delta);
 }
 
 /** The least noise multiplier of four significant digits that keeps the budget; undefined if none in the range does. */
 export function noiseFor(
-  schedule: Omit<Mechanism, 'noiseMultiplier'>, budget: { readonly epsilon: number; readonly delta: number }, accountant: Accountant,
+  schedule: Omit<Mechanism, 'noiseMultiplier'>,
+  budget: { readonly epsilon: number; readonly delta: number },
+  accountant: Accountant,
 ): number | undefined {
   const suffices = (noiseMultiplier: number): boolean =>
     privacyLoss({ ...schedule, noiseMultiplier }, budget.delta, accountant).epsilon <= budget.epsilon;

@@ -1,4 +1,7 @@
-/** The sum of a batch's clipped gradients as integers. Adding or removing one person changes it by at most `sensitivity`. */
+/**
+ * The sum of a batch's clipped gradients as integers. Adding or removing one person changes it by at most
+ * `sensitivity`.
+ */
 import { assert } from '../../kernel/assert.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
@@ -12,8 +15,8 @@ import { sensitivity } from './contribution.ts';
 import { chunkRows, loadExampleGradients } from './example-gradients.ts';
 
 /**
- * The integer that stands for the clipping norm. The float32 results of a row define its gradient; later steps use float64.
- * The margin of 2^16 covers, for two neighbouring batches together:
+ * The integer that stands for the clipping norm. The float32 results of a row define its gradient; later steps use
+ * float64. The margin of 2^16 covers, for two neighbouring batches together:
  * - rounding d sums to integers: √d ≤ 2^15, because 2^30 doubles exceed the memory of the kernels;
  * - adding n rows of p persons: 2 · n · 2^−53 · p · 2^24 ≤ 2^14, because n · p ≤ `rowsTimesPersonsMax`;
  * - the error of a norm and a factor: about d · 2^−53 · 2^24 ≤ 2.
@@ -29,7 +32,10 @@ export interface PersonClipping {
 export interface ClippedSum extends Omit<LoadedModel, 'gradient'> {
   /** Address of the result of `sumOf`. */
   readonly sums: number;
-  /** The sum over these persons at the current parameters, as a view that the next call overwrites. Throws `TaskRefused`. */
+  /**
+   * The sum over these persons at the current parameters, as a view that the next call overwrites. Throws
+   * `TaskRefused`.
+   */
   sumOf(persons: readonly number[], dropout: DrawKey): Float64Array;
 }
 
@@ -42,11 +48,21 @@ function clippingFactor(squaredNorm: number, clip: number): number {
 
 /** The caller frees the memory. */
 export function loadClippedSum(
-  model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions, { clip, rowsOfPersons }: PersonClipping,
+  model: Model,
+  weights: Float32Array,
+  shard: Dataset | null,
+  options: TrainingOptions,
+  { clip, rowsOfPersons }: PersonClipping,
 ): ClippedSum {
   assert(model.name !== 'process', 'a trainer process gives no per-example gradients');
-  assert(clip > 0 && Number.isFinite(clip) && Number.isFinite(clipUnits / clip), `a clipping norm must be positive, and is ${clip}`);
-  assert(rowsOfPersons.length > 0 && rowsOfPersons.every((rows) => Number.isInteger(rows) && rows >= 1), 'each person has rows');
+  assert(
+    clip > 0 && Number.isFinite(clip) && Number.isFinite(clipUnits / clip),
+    `a clipping norm must be positive, and is ${clip}`,
+  );
+  assert(
+    rowsOfPersons.length > 0 && rowsOfPersons.every((rows) => Number.isInteger(rows) && rows >= 1),
+    'each person has rows',
+  );
   if (model.name === 'bowl') return quadraticSum(weights, options, clip);
   const firstRows = [0];
   for (const rows of rowsOfPersons) firstRows.push(firstRows.at(-1)! + rows);
@@ -58,13 +74,15 @@ export function loadClippedSum(
   const { add, ...loaded } = loadExampleGradients(model, weights, shard);
   const sumOf: ClippedSum['sumOf'] = (persons, dropout) => {
     let count = 0;
-    for (const person of persons) for (let row = firstRows[person]!; row < firstRows[person + 1]!; row += 1, count += 1) batch[count] = row;
+    for (const person of persons)
+      for (let row = firstRows[person]!; row < firstRows[person + 1]!; row += 1, count += 1) batch[count] = row;
     if (count * persons.length > rowsTimesPersonsMax) {
       throw new TaskRefused('DP-SGD: a batch has millions of rows, so nothing is released; lower the sampling rate');
     }
     const sums = loaded.memory.doublesAt(loaded.sums, weights.length).fill(0);
     const rows = batch.subarray(0, count);
-    for (let first = 0; first < count; first += chunkRows) add(rows.subarray(first, first + chunkRows), factorOf, dropout);
+    for (let first = 0; first < count; first += chunkRows)
+      add(rows.subarray(first, first + chunkRows), factorOf, dropout);
     loaded.memory.kernels.roundSums(loaded.sums, weights.length);
     return sums;
   };
@@ -75,11 +93,20 @@ export function loadClippedSum(
 function quadraticSum(weights: Float32Array, options: TrainingOptions, clip: number): ClippedSum {
   const memory = new KernelMemory();
   const [{ kernels }, count] = [memory, weights.length];
-  const [parameters, gradients, sums] = [memory.copyOf(weights), memory.allocate(weights.byteLength), memory.allocate(count * doubleBytes)];
+  const [parameters, gradients, sums] = [
+    memory.copyOf(weights),
+    memory.allocate(weights.byteLength),
+    memory.allocate(count * doubleBytes),
+  ];
   const sumOf: ClippedSum['sumOf'] = (persons) => {
     const view = memory.doublesAt(sums, count).fill(0);
     quadraticGradient(memory.floatsAt(parameters, count), options, memory.floatsAt(gradients, count));
-    kernels.addWidened(sums, gradients, count, persons.length * clippingFactor(kernels.squaredNorm(gradients, count), clip));
+    kernels.addWidened(
+      sums,
+      gradients,
+      count,
+      persons.length * clippingFactor(kernels.squaredNorm(gradients, count), clip),
+    );
     kernels.roundSums(sums, count);
     return view;
   };

@@ -1,17 +1,24 @@
 /**
- * What a worker puts into a secure sum, and what the total of such contributions means. Both are integers in a Float64Array:
- * the coordinates of the update, and one more number.
+ * What a worker puts into a secure sum, and what the total of such contributions means. Both are integers in a
+ * Float64Array: the coordinates of the update, and one more number.
  *
  * Without noise they are the integers of ml/merging, followed by the samples, so the model is that of the plain mean.
  *
- * DP-FedAvg (H. B. McMahan et al., "Learning Differentially Private Recurrent Language Models", ICLR 2018) counts in fractions of
- * the clipping norm. So a contribution has the same sensitivity and noise for every norm, and a server gains nothing by lying about it.
- * Each worker adds a part of the noise (P. Kairouz et al., "The Distributed Discrete Gaussian Mechanism for Federated Learning with
- * Secure Aggregation", ICML 2021).
+ * DP-FedAvg (H. B. McMahan et al., "Learning Differentially Private Recurrent Language Models", ICLR 2018) counts in
+ * fractions of the clipping norm. So a contribution has the same sensitivity and noise for every norm, and a server
+ * gains nothing by lying about it. Each worker adds a part of the noise (P. Kairouz et al., "The Distributed Discrete
+ * Gaussian Mechanism for Federated Learning with Secure Aggregation", ICML 2021).
  */
 import { assert } from '../../kernel/assert.ts';
-import { coordinateMax, isReachable, mergedSamplesMax, nearestMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
-import type { PartialSum } from '../merging/merge.ts';
+import {
+  coordinateMax,
+  isReachable,
+  mergedSamplesMax,
+  nearestMergeable,
+  sumUpdates,
+  UpdateRefused,
+  type PartialSum,
+} from '../merging/merge.ts';
 
 /** The numbers of a contribution for an update of so many coordinates. */
 export const contributionLength = (dimensions: number): number => dimensions + 1;
@@ -40,7 +47,9 @@ export function isWeightedTotal(total: Float64Array): boolean {
 /** Throws `UpdateRefused`. */
 export function decodeWeighted(total: Float64Array): PartialSum {
   if (isWeightedTotal(total)) return partialSumOf(total);
-  throw new UpdateRefused(`the unmasked total is no sum of updates within ±${coordinateMax} over 1 to ${mergedSamplesMax - 1} samples`);
+  throw new UpdateRefused(
+    `the unmasked total is no sum of updates within ±${coordinateMax} over 1 to ${mergedSamplesMax - 1} samples`,
+  );
 }
 
 /** No clipped contribution has a larger Euclidean norm. Its square is exact in binary64. */
@@ -49,13 +58,21 @@ export const sensitivity = 16_777_216; // 2^24
 export type Clipping = {
   /** The clipping norm of the round. */
   readonly clip: number;
-  /** With adaptive clipping: the part of the sensitivity that says whether the update was clipped, from `countShareOf`. */
+  /**
+   * With adaptive clipping: the part of the sensitivity that says whether the update was clipped, from `countShareOf`.
+   */
   readonly countShare?: number | undefined;
 };
 
-/** The integers that stand for the clipping norm, and for half a worker in the count. Their squares add up to sensitivity² at most. */
+/**
+ * The integers that stand for the clipping norm, and for half a worker in the count. Their squares add up to
+ * sensitivity² at most.
+ */
 function unitsOf({ clip, countShare }: Clipping): { radius: number; vote: number } {
-  assert(clip > 0 && Number.isFinite(clip) && (countShare ?? 0) < 1, 'a clipping norm is positive, and the count leaves room for it');
+  assert(
+    clip > 0 && Number.isFinite(clip) && (countShare ?? 0) < 1,
+    'a clipping norm is positive, and the count leaves room for it',
+  );
   const vote = countShare === undefined ? 0 : Math.max(1, Math.floor(countShare * sensitivity));
   return { vote, radius: Math.floor(Math.sqrt(sensitivity * sensitivity - vote * vote)) };
 }
@@ -93,7 +110,9 @@ export interface NoisyMean {
   readonly unclipped: number | null;
 }
 
-/** Divides by the `expected` number of updates. The actual number would make the sensitivity depend on who took part. */
+/**
+ * Divides by the `expected` number of updates. The actual number would make the sensitivity depend on who took part.
+ */
 export function decodeClipped(total: Float64Array, clipping: Clipping, expected: number): NoisyMean {
   const { radius, vote } = unitsOf(clipping);
   const unit = clipping.clip / (radius * expected);

@@ -1,12 +1,12 @@
 /**
  * DP-SGD (Abadi et al., "Deep Learning with Differential Privacy", CCS 2016), with the person as the unit of privacy.
  *
- * A step samples persons, clips the gradient of each of their rows, and weights it by 1 / (rows of its person). The sum is rounded to
- * integers and gets discrete Gaussian noise. The optimiser sees only that noisy sum. The number of persons counts as public.
+ * A step samples persons, clips the gradient of each of their rows, and weights it by 1 / (rows of its person). The sum
+ * is rounded to integers and gets discrete Gaussian noise. The optimiser sees only that noisy sum. The number of
+ * persons counts as public.
  */
 import { assert } from '../../kernel/assert.ts';
-import { numberedKey, seedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
+import { numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf } from '../models/layers.ts';
@@ -16,8 +16,7 @@ import { optimizerOf } from '../training/optimizer.ts';
 import type { TrainingOptions, TrainingResult } from '../training/training.ts';
 import { clipUnits, loadClippedSum } from './clipped-sum.ts';
 import { noiseDeviation } from './contribution.ts';
-import { addDiscreteGaussian, poissonSample } from './samplers.ts';
-import type { Entropy } from './samplers.ts';
+import { addDiscreteGaussian, poissonSample, type Entropy } from './samplers.ts';
 
 export interface DpSgdOptions {
   readonly clip: number;
@@ -41,7 +40,10 @@ export function whyNotPrivate(model: Model): string | undefined {
     return 'batchnorm mixes the examples of a batch, and its running statistics get no noise; use layernorm or groupnorm';
   }
   const statistic = untrainedTensorsOf(model).find(isStatistic);
-  return statistic && `dp-sgd adds no noise to running statistics, such as "${statistic.name}"; remove them, or use dp-fedavg`;
+  return (
+    statistic &&
+    `dp-sgd adds no noise to running statistics, such as "${statistic.name}"; remove them, or use dp-fedavg`
+  );
 }
 
 /** Masks are keyed by row, so that one person's presence does not change those of the others. */
@@ -51,16 +53,30 @@ function dropoutKey(entropy: Entropy): DrawKey {
 }
 
 /**
- * Trains from `weights`, which are not modified; `options.epochs` and `options.batch` are not used. Loss and accuracy would not be
- * private, and are 0. Throws `TaskRefused`.
+ * Trains from `weights`, which are not modified; `options.epochs` and `options.batch` are not used. Loss and accuracy
+ * would not be private, and are 0. Throws `TaskRefused`.
  */
 export function trainPrivately(
-  model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions, privacy: DpSgdOptions,
+  model: Model,
+  weights: Float32Array,
+  shard: Dataset | null,
+  options: TrainingOptions,
+  privacy: DpSgdOptions,
 ): TrainingResult {
-  const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons: { length: persons }, entropy } = privacy;
+  const {
+    clip,
+    noiseMultiplier,
+    samplingRate,
+    steps,
+    rowsOfPersons: { length: persons },
+    entropy,
+  } = privacy;
   const reason = whyNotPrivate(model);
   if (reason !== undefined) throw new TaskRefused(`DP-SGD: ${reason}`);
-  assert(samplingRate > 0 && noiseMultiplier >= 0 && Number.isInteger(steps), 'DP-SGD has a sampling rate, a noise multiplier and steps');
+  assert(
+    samplingRate > 0 && noiseMultiplier >= 0 && Number.isInteger(steps),
+    'DP-SGD has a sampling rate, a noise multiplier and steps',
+  );
   const deviation = noiseDeviation(noiseMultiplier, 1);
   // The expected batch: the actual one would tell who was sampled.
   const unit = clip / (clipUnits * samplingRate * persons);
@@ -75,7 +91,13 @@ export function trainPrivately(
       memory.kernels.narrowSums(loaded.sums, weights.length, unit, loaded.gradients);
       move();
     }
-    return { weights: memory.floatsAt(loaded.parameters, weights.length).slice(), loss: 0, lossRms: 0, accuracy: 0, steps };
+    return {
+      weights: memory.floatsAt(loaded.parameters, weights.length).slice(),
+      loss: 0,
+      lossRms: 0,
+      accuracy: 0,
+      steps,
+    };
   } finally {
     memory.free();
   }

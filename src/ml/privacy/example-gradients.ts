@@ -1,16 +1,14 @@
 /**
- * Models that add up per-example gradients, each scaled by a factor that depends on its norm. The gradient of a row never depends on the
- * other rows of its chunk, not even in its rounding.
+ * Models that add up per-example gradients, each scaled by a factor that depends on its norm. The gradient of a row
+ * never depends on the other rows of its chunk, not even in its rounding.
  */
 import { present } from '../../kernel/assert.ts';
-import { numberedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
+import { numberedKey, type DrawKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import type { FileModel, Model, ProcessModel } from '../models/models.ts';
-import { networkOf } from '../models/network.ts';
-import type { Network } from '../models/network.ts';
+import { networkOf, type Network } from '../models/network.ts';
 import { ownObjective } from '../models/own-model.ts';
 import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { streamOf } from '../streams.ts';
@@ -19,8 +17,7 @@ import { doubleBytes, floatBytes } from '../training/kernel-memory.ts';
 import { columnsFor, KernelNetwork } from '../training/kernel-network.ts';
 import { loadLayers } from '../training/layer-network.ts';
 import { batchLoss, defaultLoss } from '../training/losses.ts';
-import { loadObjective } from '../training/objective.ts';
-import type { LoadedModel, Objective } from '../training/objective.ts';
+import { loadObjective, type LoadedModel, type Objective } from '../training/objective.ts';
 
 /** The most rows that are computed at once. */
 export const chunkRows = 128;
@@ -33,21 +30,30 @@ export type FactorOf = (row: number, squaredNorm: number) => number;
 export interface ExampleGradients extends Omit<LoadedModel, 'gradient'> {
   /** Address of a double for each parameter. */
   readonly sums: number;
-  /** Adds the gradients of at most `chunkRows` rows to `sums`. It may overwrite `gradients`. `dropout` is the key of their masks. */
+  /**
+   * Adds the gradients of at most `chunkRows` rows to `sums`. It may overwrite `gradients`. `dropout` is the key of
+   * their masks.
+   */
   add(rows: Uint32Array, factorOf: FactorOf, dropout: DrawKey): void;
 }
 
 /** The caller frees the memory. */
 export function loadExampleGradients(
-  model: Exclude<Model, ProcessModel | { name: 'bowl' }>, weights: Float32Array, shard: Dataset | null,
+  model: Exclude<Model, ProcessModel | { name: 'bowl' }>,
+  weights: Float32Array,
+  shard: Dataset | null,
 ): ExampleGradients {
   const data = present(shard, `the shard of model ${model.name}`);
   if (model.name === 'layers') return rowByRow(loadLayers(model, weights, data, 1), weights.length);
-  if (model.name === 'file') return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length);
+  if (model.name === 'file')
+    return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length);
   return byOuterProducts(networkOf(model), weights, data);
 }
 
-/** Undoes what a row did to untrained tensors. It would otherwise reach the update, and other rows' gradients, without noise. */
+/**
+ * Undoes what a row did to untrained tensors. It would otherwise reach the update, and other rows' gradients, without
+ * noise.
+ */
 function forgetfulObjective(model: FileModel, data: Dataset, start: Float32Array): Objective {
   const [objective, untrained] = [ownObjective(model, data), untrainedTensorsOf(model)];
   return {
@@ -61,7 +67,12 @@ function forgetfulObjective(model: FileModel, data: Dataset, start: Float32Array
 }
 
 function rowByRow(loaded: LoadedModel, count: number): ExampleGradients {
-  const { memory, memory: { kernels }, parameters, gradients } = loaded;
+  const {
+    memory,
+    memory: { kernels },
+    parameters,
+    gradients,
+  } = loaded;
   const sums = memory.allocate(count * doubleBytes);
   const add: ExampleGradients['add'] = (rows, factorOf, dropout) => {
     for (const [index, row] of rows.entries()) {
@@ -80,17 +91,27 @@ function rowByRow(loaded: LoadedModel, count: number): ExampleGradients {
 }
 
 /**
- * An example's gradient by a dense layer is the outer product of its output gradient and its input. So its norm is the product of theirs,
- * and it need not be formed (Goodfellow, "Efficient Per-Example Gradient Computations", 2015).
+ * An example's gradient by a dense layer is the outer product of its output gradient and its input. So its norm is the
+ * product of theirs, and it need not be formed (Goodfellow, "Efficient Per-Example Gradient Computations", 2015).
  */
 function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset): ExampleGradients {
   const batch = columnsFor(Math.min(chunkRows, shard.labels.length));
   const loaded = new KernelNetwork(network, weights, shard, batch);
-  const { memory, memory: { kernels }, parameters } = loaded;
+  const {
+    memory,
+    memory: { kernels },
+    parameters,
+  } = loaded;
   const matrix = (rows: number): number => memory.allocate(rows * batch * floatBytes);
-  const layers = loaded.layers.map((layer, index) =>
-    ({ ...layer, gradient: matrix(layer.outputs), inputRows: index === 0 ? loaded.rows : matrix(layer.inputs) }));
-  const [gradients, sums] = [memory.allocate(weights.byteLength), memory.allocate(weights.length * doubleBytes + stripBytes)];
+  const layers = loaded.layers.map((layer, index) => ({
+    ...layer,
+    gradient: matrix(layer.outputs),
+    inputRows: index === 0 ? loaded.rows : matrix(layer.inputs),
+  }));
+  const [gradients, sums] = [
+    memory.allocate(weights.byteLength),
+    memory.allocate(weights.length * doubleBytes + stripBytes),
+  ];
   const lists = memory.allocate(Math.max(...layers.map(({ outputs }) => outputs)) * (batch + 1) * entryBytes);
   const [strip, factorsAt] = [memory.allocate(batch * stripBytes), memory.allocate(batch * doubleBytes)];
   const convolutions = loaded.stages.length === 0 ? undefined : convolutionGradients(network, loaded, batch, gradients);
@@ -98,7 +119,15 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
 
   const backward = (rows: Uint32Array, columns: number, line: number): void => {
     const scores = loaded.scoresOf(rows);
-    batchLoss(defaultLoss(shard), shard, rows, scores, memory.floatsAt(layers.at(-1)!.gradient, scores.length).fill(0), 1, 1);
+    batchLoss(
+      defaultLoss(shard),
+      shard,
+      rows,
+      scores,
+      memory.floatsAt(layers.at(-1)!.gradient, scores.length).fill(0),
+      1,
+      1,
+    );
     for (let index = layers.length - 1; index >= 0; index -= 1) {
       const [{ weight, gradient, inputRows, inputs, outputs }, before] = [layers[index]!, layers[index - 1]];
       const into = before?.gradient ?? convolutions?.outputGradient;
@@ -125,7 +154,19 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
       if (convolutions !== undefined) kernels.addWidened(sums, gradients, convolutions.count, factors[index]!);
     }
     for (const { gradient, inputRows, outputs, inputs, weight, bias } of layers) {
-      kernels.addOuterProducts(gradient, line, inputRows, count, outputs, inputs, factorsAt, sumsOf(weight), sumsOf(bias), lists, strip);
+      kernels.addOuterProducts(
+        gradient,
+        line,
+        inputRows,
+        count,
+        outputs,
+        inputs,
+        factorsAt,
+        sumsOf(weight),
+        sumsOf(bias),
+        lists,
+        strip,
+      );
     }
   };
   return { memory, parameters, gradients, sums, add };
@@ -142,19 +183,37 @@ interface ConvolutionGradients {
 }
 
 /** The cnn's filters are few, and its kernels backpropagate image by image anyway. So these gradients are formed. */
-function convolutionGradients(network: Network, loaded: KernelNetwork, batch: number, into: number): ConvolutionGradients {
-  const { memory, memory: { kernels }, stages } = loaded;
+function convolutionGradients(
+  network: Network,
+  loaded: KernelNetwork,
+  batch: number,
+  into: number,
+): ConvolutionGradients {
+  const {
+    memory,
+    memory: { kernels },
+    stages,
+  } = loaded;
   const { inputs } = loaded.layers[0]!;
   const count = network.convolutions.reduce((sum, { weight, bias }) => sum + weight.length + bias.length, 0);
-  const [outputGradient, rows] = [memory.allocate(inputs * batch * floatBytes), memory.allocate(inputs * batch * floatBytes)];
+  const [outputGradient, rows] = [
+    memory.allocate(inputs * batch * floatBytes),
+    memory.allocate(inputs * batch * floatBytes),
+  ];
   const inputGradients = stages.map(({ input }, index) => (index === 0 ? 0 : memory.allocate(bytesOf(input.shape))));
   return {
-    count, outputGradient,
+    count,
+    outputGradient,
     begin: (columns) => kernels.turn(outputGradient, inputs, columns, rows),
     write(image) {
       memory.floatsAt(into, count).fill(0);
       for (let index = stages.length - 1; index >= 0; index -= 1) {
-        stages[index]!.backward(image, inputGradients[index + 1] ?? rows + image * inputs * floatBytes, into, inputGradients[index]!);
+        stages[index]!.backward(
+          image,
+          inputGradients[index + 1] ?? rows + image * inputs * floatBytes,
+          into,
+          inputGradients[index]!,
+        );
       }
       return kernels.squaredNorm(into, count);
     },

@@ -1,12 +1,11 @@
 /**
- * Accounting by the privacy loss distribution (PLD): Koskela, Jälkö and Honkela, "Computing Tight Differential Privacy Guarantees
- * Using FFT", 2020. The grid and the truncated tails can only raise ε.
+ * Accounting by the privacy loss distribution (PLD): Koskela, Jälkö and Honkela, "Computing Tight Differential Privacy
+ * Guarantees Using FFT", 2020. The grid and the truncated tails can only raise ε.
  */
 import { exp, log } from '../../kernel/arithmetic.ts';
 import { lnOfUpperTail } from '../../kernel/normal-tail.ts';
 import { cyclicSums } from './convolution.ts';
-import { lossAt, outputAt } from './mechanism.ts';
-import type { Mechanism } from './mechanism.ts';
+import { lossAt, outputAt, type Mechanism } from './mechanism.ts';
 import type { RenyiCurve } from './renyi.ts';
 
 /** `masses[i]` is the probability of the loss `(first + i) × spacing`. */
@@ -25,7 +24,9 @@ interface Grid {
 
 /** The share of δ that each truncated tail may take. */
 const tailShare = 1e-5;
-/** A margin in δ for rounding: a power multiplies the relative error of a Fourier coefficient by the number of steps. */
+/**
+ * A margin in δ for rounding: a power multiplies the relative error of a Fourier coefficient by the number of steps.
+ */
 const roundingPerStep = 1e-15;
 const gridSizeMin = 1 << 15;
 const gridSizeMax = 1 << 20;
@@ -34,7 +35,10 @@ const gridSizeMax = 1 << 20;
 function gridFor(curve: RenyiCurve, steps: number, tail: number): Grid {
   const uppers = curve.map(({ order, divergence }) => divergence - log(tail) / (order - 1));
   const above = Math.min(...uppers);
-  const below = Math.min(...curve.map(({ order, divergence }) => ((order - 1) * divergence - log(tail)) / order), -log(tail));
+  const below = Math.min(
+    ...curve.map(({ order, divergence }) => ((order - 1) * divergence - log(tail)) / order),
+    -log(tail),
+  );
   let size = gridSizeMin;
   // The total spreads with the root of the steps, and the grid must still resolve one step.
   while (size < gridSizeMax && size < 320 * Math.sqrt(steps)) size *= 2;
@@ -42,16 +46,22 @@ function gridFor(curve: RenyiCurve, steps: number, tail: number): Grid {
   return { size, spacing, top: Math.ceil(above / spacing), tilt: curve[uppers.indexOf(above)]!.order - 1 };
 }
 
-/** The mass of a normal distribution between each two edges. It subtracts the smaller tails, so far cells keep their precision. */
+/**
+ * The mass of a normal distribution between each two edges. It subtracts the smaller tails, so far cells keep their
+ * precision.
+ */
 function cellMasses(edges: Float64Array, mean: number, sigma: number): Float64Array {
   const tails = edges.map((x) => (x === -Infinity ? 0 : exp(lnOfUpperTail(Math.abs(x - mean) / sigma))));
-  return tails.subarray(1).map((tail, cell) =>
-    (edges[cell]! < mean && edges[cell + 1]! >= mean ? 1 - tail - tails[cell]! : Math.abs(tail - tails[cell]!)));
+  return tails
+    .subarray(1)
+    .map((tail, cell) =>
+      edges[cell]! < mean && edges[cell + 1]! >= mean ? 1 - tail - tails[cell]! : Math.abs(tail - tails[cell]!),
+    );
 }
 
 /**
- * The losses of one step for a removed and for an added record, without at most `tail` of their mass. Each cell's mass goes to its
- * two ends so that both P and Q keep theirs (Doroshenko et al., "Connect the Dots", 2022).
+ * The losses of one step for a removed and for an added record, without at most `tail` of their mass. Each cell's mass
+ * goes to its two ends so that both P and Q keep theirs (Doroshenko et al., "Connect the Dots", 2022).
  */
 function stepLosses(mechanism: Mechanism, spacing: number, tail: number): readonly StepLosses[] {
   const { samplingRate: q, noiseMultiplier: sigma } = mechanism;
@@ -70,7 +80,10 @@ function stepLosses(mechanism: Mechanism, spacing: number, tail: number): readon
     masses[cell]! += mass - upper;
     masses[cell + 1]! += upper;
   }
-  return [{ first, masses }, { first: -last, masses: masses.map((mass, index) => mass / ratios[index]!).toReversed() }];
+  return [
+    { first, masses },
+    { first: -last, masses: masses.map((mass, index) => mass / ratios[index]!).toReversed() },
+  ];
 }
 
 /** The least ε ≥ 0 with E[max(0, 1 − e^(ε − loss))] ≤ δ. */
@@ -97,15 +110,18 @@ export function lossDistributionEpsilon(mechanism: Mechanism, curve: RenyiCurve,
   const { size, spacing, top, tilt } = grid;
   if (available <= 0 || spacing > 1) return Infinity;
   const sumOf = cyclicSums(size, steps);
-  return Math.max(...stepLosses(mechanism, spacing, tail / steps).map(({ first, masses }) => {
-    const cyclic = new Float64Array(size);
-    let moment = 0;
-    for (let index = 0; index < masses.length; index += 1) {
-      cyclic[(first + index) & (size - 1)]! += masses[index]!;
-      moment += masses[index]! * exp(tilt * (first + index) * spacing);
-    }
-    // Mass below the grid wraps around to large losses, which is safe. Mass above it would be missed, so it is charged to δ.
-    const overflow = exp(steps * log(moment) - tilt * top * spacing);
-    return solve(sumOf(cyclic), grid, available - overflow);
-  }));
+  return Math.max(
+    ...stepLosses(mechanism, spacing, tail / steps).map(({ first, masses }) => {
+      const cyclic = new Float64Array(size);
+      let moment = 0;
+      for (let index = 0; index < masses.length; index += 1) {
+        cyclic[(first + index) & (size - 1)]! += masses[index]!;
+        moment += masses[index]! * exp(tilt * (first + index) * spacing);
+      }
+      // Mass below the grid wraps around to large losses, which is safe. Mass above it would be missed, so it is
+      // charged to δ.
+      const overflow = exp(steps * log(moment) - tilt * top * spacing);
+      return solve(sumOf(cyclic), grid, available - overflow);
+    }),
+  );
 }

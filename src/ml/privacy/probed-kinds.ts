@@ -1,8 +1,10 @@
-/** Finds out which tensors of a model file with only `trainable: false` are statistics, which differential privacy must know. */
+/**
+ * Finds out which tensors of a model file with only `trainable: false` are statistics, which differential privacy must
+ * know.
+ */
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { Dataset } from '../data/dataset.ts';
-import type { FileModel, ListedTensor } from '../models/models.ts';
-import { tensorsOf } from '../models/models.ts';
+import { tensorsOf, type FileModel, type ListedTensor } from '../models/models.ts';
 import { ownFirstWeights, ownObjective } from '../models/own-model.ts';
 import { isUndeclared, namesVariance } from '../models/tensor-kinds.ts';
 import { streamOf } from '../streams.ts';
@@ -19,8 +21,8 @@ function kindOf(name: string, first: Float32Array, previous: Float32Array, last:
 }
 
 /**
- * Gives a kind to each such tensor that a few batches change. Privacy does not rest on the result: a tensor either gets noise or
- * is not released. `data` are those of the scenario, never enrolled rows. Throws `ModelRefused`.
+ * Gives a kind to each such tensor that a few batches change. Privacy does not rest on the result: a tensor either gets
+ * noise or is not released. `data` are those of the scenario, never enrolled rows. Throws `ModelRefused`.
  */
 export function withProbedKinds(model: FileModel, data: Dataset, seed: number): FileModel {
   const undeclared = tensorsOf(model).filter(isUndeclared);
@@ -33,10 +35,12 @@ export function withProbedKinds(model: FileModel, data: Dataset, seed: number): 
     previous.set(last);
     ownObjective(model, data).gradient(last, samples, new Float32Array(last.length), random);
   }
-  const kinds = new Map(undeclared.map(({ name, offset, length }) => {
-    const within = (weights: Float32Array): Float32Array => weights.subarray(offset, offset + length);
-    return [name, kindOf(name, within(first), within(previous), within(last))];
-  }));
+  const kinds = new Map(
+    undeclared.map(({ name, offset, length }) => {
+      const within = (weights: Float32Array): Float32Array => weights.subarray(offset, offset + length);
+      return [name, kindOf(name, within(first), within(previous), within(last))];
+    }),
+  );
   const tensors = model.tensors.map((tensor) => {
     const kind = kinds.get(tensor.name);
     return kind === undefined ? tensor : { ...tensor, kind };

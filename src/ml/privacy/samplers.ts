@@ -1,6 +1,6 @@
 /**
- * Samplers for differential privacy. They use integer arithmetic only, because the gaps between floating-point numbers can reveal the
- * value under the noise (Mironov, CCS 2012). Their running time depends on what they draw.
+ * Samplers for differential privacy. They use integer arithmetic only, because the gaps between floating-point numbers
+ * can reveal the value under the noise (Mironov, CCS 2012). Their running time depends on what they draw.
  */
 import { assert } from '../../kernel/assert.ts';
 
@@ -109,9 +109,9 @@ class SecretDraws {
 }
 
 /**
- * Adds to each element an integer i, drawn with a probability proportional to e^(−i²/2σ²), within a statistical distance of 2^−240.
- * Always |i| < 20σ. As in algorithm D of Karney (ACM TOMS 2016), it draws a strip that begins at b, and accepts a uniform offset j
- * in it with probability e^(−γ), γ = j(2b + j)/2σ². Narrow strips make rejections rare.
+ * Adds to each element an integer i, drawn with a probability proportional to e^(−i²/2σ²), within a statistical
+ * distance of 2^−240. Always |i| < 20σ. As in algorithm D of Karney (ACM TOMS 2016), it draws a strip that begins at b,
+ * and accepts a uniform offset j in it with probability e^(−γ), γ = j(2b + j)/2σ². Narrow strips make rejections rare.
  */
 export function addDiscreteGaussian(target: Float64Array, deviation: number, entropy: Entropy): void {
   const isValid = Number.isInteger(deviation) && deviation >= 1 && deviation <= deviationMax;
@@ -123,7 +123,12 @@ export function addDiscreteGaussian(target: Float64Array, deviation: number, ent
     const offset = draws.uniform(strips.bits);
     // Algorithm 1 of Canonne, Kamath and Steinke (NeurIPS 2020), with γ as a product of two probabilities.
     let count = 1;
-    while (draws.chance(2 * begin + offset, 64 * deviation) && draws.chance(32 * offset, deviation) && draws.chance(1, count)) count += 1;
+    while (
+      draws.chance(2 * begin + offset, 64 * deviation) &&
+      draws.chance(32 * offset, deviation) &&
+      draws.chance(1, count)
+    )
+      count += 1;
     if (count % 2 === 0) continue;
     const sign = (draws.byte() & 2) - 1;
     const magnitude = begin + offset;

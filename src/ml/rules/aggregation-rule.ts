@@ -88,7 +88,12 @@ const RobustRule = Schema.Union([
   // The mean in which each update counts once.
   Schema.Struct({ name: Schema.Literal('average'), ...common }),
   Schema.Struct({
-    name: Schema.Literal('file'), ...common, file: Schema.String, module: Schema.String, options, least: integer(1, limits.nodesMax),
+    name: Schema.Literal('file'),
+    ...common,
+    file: Schema.String,
+    module: Schema.String,
+    options,
+    least: integer(1, limits.nodesMax),
   }),
 ]);
 /** A rule that needs all updates in one place and weighs them alike. */
@@ -100,8 +105,21 @@ export type AggregationRuleName = Exclude<AggregationRule['name'], 'file'>;
 
 /** All names, in display order. */
 export const aggregationRuleNames = [
-  'mean', 'median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping',
-  'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', 'average',
+  'mean',
+  'median',
+  'trimmed-mean',
+  'krum',
+  'multi-krum',
+  'geometric-median',
+  'centered-clipping',
+  'bulyan',
+  'mda',
+  'monna',
+  'meamed',
+  'dnc',
+  'fltrust',
+  'signguard',
+  'average',
 ] as const satisfies readonly AggregationRuleName[];
 
 /** The settings of all rules together. */
@@ -131,7 +149,12 @@ export function aggregationRuleOf(name: AggregationRuleName, settings: Aggregati
       return { name, byzantine: tolerated, clippingRadius: radius, clippingIterations: steps };
     }
     case 'dnc': {
-      const { byzantine: tolerated, dncFilter: filter = 1, dncCoordinates: coordinates = 10_000, dncIterations: steps = 1 } = settings;
+      const {
+        byzantine: tolerated,
+        dncFilter: filter = 1,
+        dncCoordinates: coordinates = 10_000,
+        dncIterations: steps = 1,
+      } = settings;
       return { name, byzantine: tolerated, dncFilter: filter, dncCoordinates: coordinates, dncIterations: steps };
     }
     case 'monna': {
@@ -172,7 +195,10 @@ function needOfLastStep(rule: RobustRule): Need {
       return linear(4, rule.byzantine, 3);
     case 'dnc': {
       const least = droppedBy(rule) + 1;
-      return larger(linear(2, rule.byzantine, 1), { least, arithmetic: `⌊${rule.dncFilter} · ${rule.byzantine}⌋ + 1 = ${least}` });
+      return larger(linear(2, rule.byzantine, 1), {
+        least,
+        arithmetic: `⌊${rule.dncFilter} · ${rule.byzantine}⌋ + 1 = ${least}`,
+      });
     }
     default:
       return linear(2, rule.byzantine, 1);
@@ -219,7 +245,10 @@ export function titleOf(rule: AggregationRule): string {
   return `${title} after ${rule.preAggregate.map(({ name }) => name).join(' and ')}`;
 }
 
-/** A message, with the arithmetic, if a rule has too few updates; otherwise undefined. The default `noun` appears in traces. */
+/**
+ * A message, with the arithmetic, if a rule has too few updates; otherwise undefined. The default `noun` appears in
+ * traces.
+ */
 export function refusalOf(rule: AggregationRule, updates: number, noun: string = 'liar'): string | undefined {
   const { least, arithmetic } = needOf(rule);
   if (updates >= least) return undefined;
@@ -245,13 +274,17 @@ export interface RuleAids {
  * begins at 0 where there is none. The mean is not here: see `sumUpdates` and `applySum` of merge.ts.
  */
 export function aggregateUpdates(
-  rule: RobustRule, given: readonly Float32Array[], lastAggregate: Float32Array | undefined, aids: RuleAids = {},
+  rule: RobustRule,
+  given: readonly Float32Array[],
+  lastAggregate: Float32Array | undefined,
+  aids: RuleAids = {},
 ): Float32Array {
   const stream = (): Stream => present(aids.stream, 'the stream of a rule that draws');
   let updates = given;
   for (const step of rule.preAggregate ?? []) {
     if (step.name === 'bucketing') updates = bucketMeans(updates, step.size, stream());
-    else updates = step.name === 'nnm' ? mixNeighbours(updates, rule.byzantine) : clipAdaptively(updates, rule.byzantine);
+    else
+      updates = step.name === 'nnm' ? mixNeighbours(updates, rule.byzantine) : clipAdaptively(updates, rule.byzantine);
   }
   switch (rule.name) {
     case 'median':

@@ -19,7 +19,9 @@ export interface Clipping {
  * float64 between steps and rounded to float32 at the end. One step moves the centre by at most τ.
  */
 export function centeredClipping(
-  updates: readonly Float32Array[], { clippingRadius, clippingIterations }: Clipping, start?: Float32Array,
+  updates: readonly Float32Array[],
+  { clippingRadius, clippingIterations }: Clipping,
+  start?: Float32Array,
 ): Float32Array {
   let centre: Float64Array = start === undefined ? new Float64Array(updates[0]?.length ?? 0) : Float64Array.from(start);
   for (let iteration = 0; iteration < clippingIterations; iteration += 1) {

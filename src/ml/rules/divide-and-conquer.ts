@@ -1,11 +1,11 @@
 /**
- * Divide and conquer (DnC): drops the updates that lie farthest along the direction of most variance, in a random subset of coordinates.
+ * Divide and conquer (DnC): drops the updates that lie farthest along the direction of most variance, in a random
+ * subset of coordinates.
  *
- * V. Shejwalkar, A. Houmansadr, "Manipulating the Byzantine: Optimizing Model Poisoning Attacks and Defenses for Federated
- * Learning", NDSS 2021, algorithm 2.
+ * V. Shejwalkar, A. Houmansadr, "Manipulating the Byzantine: Optimizing Model Poisoning Attacks and Defenses for
+ * Federated Learning", NDSS 2021, algorithm 2.
  */
-import { permutation } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { permutation, type Stream } from '../streams.ts';
 import { dimensionsOf } from '../vector-arithmetic.ts';
 import { meanAt, outlierScores, ranked } from './geometry.ts';
 
@@ -30,7 +30,10 @@ export function divideAndConquer(updates: readonly Float32Array[], filtering: Fi
     for (const place of ranked(scores).slice(updates.length - droppedBy(filtering))) drops[place]! += 1;
   }
   const fewest = Math.min(...drops);
-  return meanAt(updates, [...updates.keys()].filter((place) => drops[place] === fewest));
+  return meanAt(
+    updates,
+    [...updates.keys()].filter((place) => drops[place] === fewest),
+  );
 }
 
 function sampled(updates: readonly Float32Array[], coordinates: number, stream: Stream): readonly Float32Array[] {

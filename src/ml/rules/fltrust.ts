@@ -1,7 +1,8 @@
 /**
  * FLTrust: updates are weighted by their cosine similarity to one that the server learned from a small root data set.
  *
- * X. Cao, M. Fang, J. Liu, N. Z. Gong, "FLTrust: Byzantine-robust Federated Learning via Trust Bootstrapping", NDSS 2021.
+ * X. Cao, M. Fang, J. Liu, N. Z. Gong, "FLTrust: Byzantine-robust Federated Learning via Trust Bootstrapping", NDSS
+ * 2021.
  */
 import { weightedSum } from '../vector-arithmetic.ts';
 import { dot, normOf, sumOf } from './geometry.ts';
@@ -19,5 +20,10 @@ export function trustScores(updates: readonly Float32Array[], root: Float32Array
 export function flTrust(updates: readonly Float32Array[], root: Float32Array): Float32Array {
   const scores = trustScores(updates, root);
   const scale = normOf(root) / sumOf(scores);
-  return new Float32Array(weightedSum(updates, scores.map((score, place) => (score > 0 ? (scale * score) / normOf(updates[place]!) : 0))));
+  return new Float32Array(
+    weightedSum(
+      updates,
+      scores.map((score, place) => (score > 0 ? (scale * score) / normOf(updates[place]!) : 0)),
+    ),
+  );
 }

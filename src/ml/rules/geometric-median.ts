@@ -22,7 +22,9 @@ export interface Smoothing {
  * coordinate-wise median, which no minority can choose.
  */
 export function geometricMedian(
-  updates: readonly Float32Array[], { smoothing, smoothingIterations }: Smoothing, start?: Float32Array,
+  updates: readonly Float32Array[],
+  { smoothing, smoothingIterations }: Smoothing,
+  start?: Float32Array,
 ): Float32Array {
   let point: Float64Array = start === undefined ? new Float64Array(updates[0]?.length ?? 0) : Float64Array.from(start);
   for (let iteration = 0; iteration < smoothingIterations; iteration += 1) {

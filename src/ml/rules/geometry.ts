@@ -21,12 +21,17 @@ export function ranked(scores: ArrayLike<number>): number[] {
 
 /** The indices of the `chosen` lowest scores, in ascending order. */
 export function lowestScores(scores: ArrayLike<number>, chosen: number): number[] {
-  return ranked(scores).slice(0, chosen).sort((a, b) => a - b);
+  return ranked(scores)
+    .slice(0, chosen)
+    .sort((a, b) => a - b);
 }
 
 /** The mean of the vectors at one or more indices, added in float64 in the order given. */
 export function meanAt(vectors: readonly Float32Array[], places: readonly number[]): Float32Array {
-  const sum = weightedSum(places.map((place) => vectors[place]!), new Float64Array(places.length).fill(1));
+  const sum = weightedSum(
+    places.map((place) => vectors[place]!),
+    new Float64Array(places.length).fill(1),
+  );
   const mean = new Float32Array(sum.length);
   for (let index = 0; index < mean.length; index += 1) mean[index] = sum[index]! / places.length;
   return mean;
@@ -45,8 +50,8 @@ export function sumOf(values: Float64Array): number {
 export const powerStepsMax: number = 500;
 
 /**
- * ⟨xᵢ − μ, v⟩² for the top right singular vector v of the centred vectors, up to a common factor. These projections are the top
- * eigenvector of the n × n Gram matrix, so a step of the power iteration costs n² and not n · d.
+ * ⟨xᵢ − μ, v⟩² for the top right singular vector v of the centred vectors, up to a common factor. These projections are
+ * the top eigenvector of the n × n Gram matrix, so a step of the power iteration costs n² and not n · d.
  */
 export function outlierScores(vectors: readonly Float32Array[], stream: Stream): Float64Array {
   const rows = distanceRows(vectors);

@@ -41,7 +41,9 @@ export function krum(updates: readonly Float32Array[], byzantine: number): Float
  * the order given. 1 ≤ chosen ≤ n.
  */
 export function multiKrum(
-  updates: readonly Float32Array[], byzantine: number, chosen = updates.length - byzantine,
+  updates: readonly Float32Array[],
+  byzantine: number,
+  chosen = updates.length - byzantine,
 ): Float32Array {
   assert(chosen >= 1 && chosen <= updates.length, () => `${chosen} of ${updates.length} updates cannot be chosen`);
   return meanAt(updates, lowestScores(krumScores(updates, byzantine), chosen));

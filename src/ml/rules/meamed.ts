@@ -6,7 +6,10 @@
 import { middleOf } from './coordinate-median.ts';
 import { reduceColumns } from './sorted-columns.ts';
 
-/** For each coordinate, the mean of the `kept` values nearest to its median; of two that are equally near, the lower stays. */
+/**
+ * For each coordinate, the mean of the `kept` values nearest to its median; of two that are equally near, the lower
+ * stays.
+ */
 export function meanAroundMedian(updates: readonly Float32Array[], kept: number): Float32Array {
   return reduceColumns(updates, (ordered) => {
     const median = middleOf(ordered);

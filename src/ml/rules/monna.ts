@@ -1,8 +1,9 @@
 /**
  * The aggregation of MoNNA: the mean of the n − f updates nearest to one that is trusted.
  *
- * S. Farhadkhani et al., "Robust Collaborative Learning with Linear Gradient Overhead", ICML 2023. There each peer trusts its own vector.
- * A committee has none, so without a trusted update it takes the one nearest to the coordinate-wise median.
+ * S. Farhadkhani et al., "Robust Collaborative Learning with Linear Gradient Overhead", ICML 2023. There each peer
+ * trusts its own vector. A committee has none, so without a trusted update it takes the one nearest to the
+ * coordinate-wise median.
  */
 import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { coordinateMedian } from './coordinate-median.ts';

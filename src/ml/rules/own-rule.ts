@@ -25,23 +25,34 @@ export interface OwnRuleContext {
   readonly random: () => number;
 }
 
-/** The export `aggregate` of the file, or its default export: a pure function that merges a round's updates into one. */
+/**
+ * The export `aggregate` of the file, or its default export: a pure function that merges a round's updates into one.
+ */
 export type OwnRule = (updates: Float32Array[], context: OwnRuleContext) => ArrayLike<number>;
 
 /** Calls the rule of a file with copies, which it may change. Throws `TaskRefused` unless it returns a valid update. */
-export function runOwnRule(file: string, exports: ModuleExports, updates: readonly Float32Array[], context: OwnRuleContext): Float32Array {
+export function runOwnRule(
+  file: string,
+  exports: ModuleExports,
+  updates: readonly Float32Array[],
+  context: OwnRuleContext,
+): Float32Array {
   const rule = exports['aggregate'] ?? exports['default'];
   if (typeof rule !== 'function') {
     const found = Object.keys(exports).join(', ') || 'nothing';
     throw new TaskRefused(`${file} exports ${found}: expected "export function aggregate(updates, context)"`);
   }
-  if (rule.constructor.name === 'AsyncFunction') throw new TaskRefused(`the rule of ${file} must return at once: remove "async"`);
+  if (rule.constructor.name === 'AsyncFunction')
+    throw new TaskRefused(`the rule of ${file} must return at once: remove "async"`);
   const { weights, lastAggregate, options, round } = context;
   const copies = { weights: weights.slice(), lastAggregate: lastAggregate?.slice(), options: { ...options } };
   const where = `the rule of ${file}, given ${updates.length} updates in round ${round},`;
   let result: unknown;
   try {
-    result = rule(updates.map((update) => update.slice()), { ...context, ...copies, senders: copyOf(context.senders) });
+    result = rule(
+      updates.map((update) => update.slice()),
+      { ...context, ...copies, senders: copyOf(context.senders) },
+    );
   } catch (error) {
     throw new TaskRefused(`${where} threw ${truncated(printable(String(error)), 200)}`);
   }
@@ -58,7 +69,9 @@ function checkedUpdate(result: unknown, dimensions: number, where: string): Floa
   const unfit = result.findIndex((value: unknown) => typeof value !== 'number' || !isMergeable(Math.fround(value)));
   if (unfit < 0) return new Float32Array(result);
   const found = typeof result[unfit] === 'number' ? result[unfit] : typeof result[unfit];
-  throw new TaskRefused(`${where} returned ${found} at coordinate ${unfit}: expected a number between ±${coordinateMax}`);
+  throw new TaskRefused(
+    `${where} returned ${found} at coordinate ${unfit}: expected a number between ±${coordinateMax}`,
+  );
 }
 
 type Settings = Pick<OwnRuleContext, 'byzantine' | 'options'> & { readonly file: string };
@@ -79,17 +92,29 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
 
 /** Runs a rule twice on the same random updates. Throws `TaskRefused` if it fails, or if the results differ. */
 export function tryOwnRule(
-  { file, byzantine, options }: Settings, exports: ModuleExports, trial: { count: number; dimensions: number; hasSenders: boolean },
+  { file, byzantine, options }: Settings,
+  exports: ModuleExports,
+  trial: { count: number; dimensions: number; hasSenders: boolean },
 ): void {
   const stream = streamOf(seedKey(1, 0));
   const weights = new Float32Array(trial.dimensions).map(() => between(stream, -0.1, 0.1));
   const updates = Array.from({ length: trial.count }, () => weights.map((weight) => weight * stream()));
-  const run = (): Float32Array => runOwnRule(file, exports, updates, {
-    byzantine, options, weights, round: 1, lastAggregate: undefined, random: streamOf(seedKey(2, 0)),
-    senders: trial.hasSenders ? updates.map((_, place) => ({ worker: makeNodeId('worker', place), samples: 100 })) : [],
-  });
+  const run = (): Float32Array =>
+    runOwnRule(file, exports, updates, {
+      byzantine,
+      options,
+      weights,
+      round: 1,
+      lastAggregate: undefined,
+      random: streamOf(seedKey(2, 0)),
+      senders: trial.hasSenders
+        ? updates.map((_, place) => ({ worker: makeNodeId('worker', place), samples: 100 }))
+        : [],
+    });
   const [first, second] = [run(), run()];
   if (first.every((value, index) => value === second[index])) return;
-  throw new TaskRefused(`the rule of ${file} gave two results for the same updates, so the committee could not agree: ` +
-    'keep no state between calls, and draw with context.random()');
+  throw new TaskRefused(
+    `the rule of ${file} gave two results for the same updates, so the committee could not agree: ` +
+      'keep no state between calls, and draw with context.random()',
+  );
 }

@@ -1,11 +1,13 @@
-/** Steps that turn updates into other updates before a rule sees them. They help where honest workers have heterogeneous data. */
-import { permutation } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+/**
+ * Steps that turn updates into other updates before a rule sees them. They help where honest workers have heterogeneous
+ * data.
+ */
+import { permutation, type Stream } from '../streams.ts';
 import { distanceRows, lowestScores, meanAt, normOf } from './geometry.ts';
 
 /**
- * Nearest neighbour mixing (NNM): each update becomes the mean of the n − f nearest to it, itself included. Y. Allouah et al.,
- * "Fixing by Mixing: A Recipe for Optimal Byzantine ML under Heterogeneity", AISTATS 2023.
+ * Nearest neighbour mixing (NNM): each update becomes the mean of the n − f nearest to it, itself included. Y. Allouah
+ * et al., "Fixing by Mixing: A Recipe for Optimal Byzantine ML under Heterogeneity", AISTATS 2023.
  */
 export function mixNeighbours(updates: readonly Float32Array[], byzantine: number): Float32Array[] {
   // Honest updates often have the same neighbours, and then share one mean.
@@ -19,8 +21,8 @@ export function mixNeighbours(updates: readonly Float32Array[], byzantine: numbe
 }
 
 /**
- * Bucketing: the means of ⌈n / size⌉ random groups; the last may be smaller. S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust
- * Learning on Heterogeneous Datasets via Bucketing", ICLR 2022.
+ * Bucketing: the means of ⌈n / size⌉ random groups; the last may be smaller. S. P. Karimireddy, L. He, M. Jaggi,
+ * "Byzantine-Robust Learning on Heterogeneous Datasets via Bucketing", ICLR 2022.
  */
 export function bucketMeans(updates: readonly Float32Array[], size: number, stream: Stream): Float32Array[] {
   const order = [...permutation(updates.length, stream)];
@@ -29,12 +31,14 @@ export function bucketMeans(updates: readonly Float32Array[], size: number, stre
 }
 
 /**
- * Adaptive robust clipping (ARC): the ⌊2f (n − f) / n⌋ longest updates are clipped to the length of the next. Y. Allouah et al.,
- * "Adaptive Gradient Clipping for Robust Federated Learning", ICLR 2025.
+ * Adaptive robust clipping (ARC): the ⌊2f (n − f) / n⌋ longest updates are clipped to the length of the next. Y.
+ * Allouah et al., "Adaptive Gradient Clipping for Robust Federated Learning", ICLR 2025.
  */
 export function clipAdaptively(updates: readonly Float32Array[], byzantine: number): Float32Array[] {
   const count = updates.length;
   const norms = Float64Array.from(updates, normOf);
   const limit = norms.toSorted()[count - Math.floor((2 * byzantine * (count - byzantine)) / count) - 1]!;
-  return updates.map((update, place) => (norms[place]! > limit ? update.map((value) => value * (limit / norms[place]!)) : update));
+  return updates.map((update, place) =>
+    norms[place]! > limit ? update.map((value) => value * (limit / norms[place]!)) : update,
+  );
 }

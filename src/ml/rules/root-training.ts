@@ -1,4 +1,6 @@
-/** How the committee learns the root update of FLTrust, as data: its samples, and the options by which workers train. */
+/**
+ * How the committee learns the root update of FLTrust, as data: its samples, and the options by which workers train.
+ */
 import * as Schema from 'effect/Schema';
 import { Schedule } from '../strategies/schedules.ts';
 import { optimizerNames } from '../training/optimizer.ts';

@@ -1,7 +1,9 @@
-/** What the rules cost: estimates of their operations, which decide virtual time, and the settings that would take too long. */
+/**
+ * What the rules cost: estimates of their operations, which decide virtual time, and the settings that would take too
+ * long.
+ */
 import { grouped } from '../../kernel/plain-words.ts';
-import { titleOf } from './aggregation-rule.ts';
-import type { RobustRule } from './aggregation-rule.ts';
+import { titleOf, type RobustRule } from './aggregation-rule.ts';
 import { powerStepsMax } from './geometry.ts';
 import { shiftsMax } from './sign-guard.ts';
 
@@ -66,20 +68,25 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
 export function excessOf(rule: RobustRule, updates: number, dimensions: number, times: number = 1): string | undefined {
   const { name, byzantine, preAggregate = [] } = rule;
   if (name === 'mda' && byzantine > mdaByzantineMax) {
-    return `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +
-      'lower byzantine, or take multi-krum';
+    return (
+      `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +
+      'lower byzantine, or take multi-krum'
+    );
   }
   const remedy = 'take fewer workers a round, or put bucketing first';
   let count = updates;
   for (const step of [...preAggregate, rule]) {
     if (step.name === 'bucketing') count = Math.ceil(count / step.size);
-    if (count <= comparedMax || !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name)) continue;
+    if (count <= comparedMax || !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name))
+      continue;
     const table = `${grouped(count)}² = ${grouped(count * count)} distances`;
     return `${step.name} of ${grouped(count)} updates keeps ${table}, and the limit is ${grouped(comparedMax)}²: ${remedy}`;
   }
   const work = aggregationWork(rule, updates, dimensions);
   if (times * work <= operationsMax) return undefined;
   const operations = `${times === 1 ? '' : `${times} · `}${work.toExponential(1)} operations a round`;
-  return `${titleOf(rule)} of ${grouped(updates)} updates × ${grouped(dimensions)} weights takes ${operations}, ` +
-    `and the limit is ${operationsMax.toExponential(0)}: ${remedy}`;
+  return (
+    `${titleOf(rule)} of ${grouped(updates)} updates × ${grouped(dimensions)} weights takes ${operations}, ` +
+    `and the limit is ${operationsMax.toExponential(0)}: ${remedy}`
+  );
 }

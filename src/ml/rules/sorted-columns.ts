@@ -8,10 +8,13 @@
 import { dimensionsOf } from '../vector-arithmetic.ts';
 
 /**
- * Applies `reduce` to the sorted column of each coordinate. The column is valid during the call only. Updates: at least one, of finite
- * numbers, all of one length.
+ * Applies `reduce` to the sorted column of each coordinate. The column is valid during the call only. Updates: at least
+ * one, of finite numbers, all of one length.
  */
-export function reduceColumns(updates: readonly Float32Array[], reduce: (ordered: Float32Array) => number): Float32Array {
+export function reduceColumns(
+  updates: readonly Float32Array[],
+  reduce: (ordered: Float32Array) => number,
+): Float32Array {
   const dimensions = dimensionsOf(updates);
   const rows = updates.map(({ buffer, byteOffset, length }) => new Int32Array(buffer, byteOffset, length));
   const reduced = new Float32Array(dimensions);

@@ -9,9 +9,9 @@ import { assert } from '../../kernel/assert.ts';
 import { reduceColumns } from './sorted-columns.ts';
 
 /**
- * The mean of each coordinate without its `byzantine` lowest and highest values, over more than 2 · byzantine updates of finite numbers,
- * all of one length. Values are added in float64 in ascending order, so the order of the updates cannot matter. With at most `byzantine`
- * Byzantine updates, each coordinate stays within the honest ones.
+ * The mean of each coordinate without its `byzantine` lowest and highest values, over more than 2 · byzantine updates
+ * of finite numbers, all of one length. Values are added in float64 in ascending order, so the order of the updates
+ * cannot matter. With at most `byzantine` Byzantine updates, each coordinate stays within the honest ones.
  */
 export function trimmedMean(updates: readonly Float32Array[], byzantine: number): Float32Array {
   const kept = updates.length - 2 * byzantine;

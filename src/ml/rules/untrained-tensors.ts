@@ -1,27 +1,32 @@
 /** How a robust rule treats the tensors that follow no gradient. */
-import type { Range } from '../models/tensor-kinds.ts';
-import { clearRanges } from '../models/tensor-kinds.ts';
+import { clearRanges, type Range } from '../models/tensor-kinds.ts';
 import type { RobustRule } from './aggregation-rule.ts';
 import { coordinateMedian } from './coordinate-median.ts';
 
 type Aggregate = (vectors: readonly Float32Array[]) => Float32Array;
 
 /**
- * Whether a rule scales updates by their norms. It must not see running statistics: they can be far larger than the rest, and
- * point the same way for a worker that learns from wrong labels.
+ * Whether a rule scales updates by their norms. It must not see running statistics: they can be far larger than the
+ * rest, and point the same way for a worker that learns from wrong labels.
  */
 export function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
-  return ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc');
+  return (
+    ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc')
+  );
 }
 
 export const withoutRanges = (vector: Float32Array, hidden: readonly Range[]): Float32Array =>
-  (hidden.length === 0 ? vector : clearRanges(vector.slice(), hidden));
+  hidden.length === 0 ? vector : clearRanges(vector.slice(), hidden);
 
 const within = (vectors: readonly Float32Array[], { offset, length }: Range): Float32Array[] =>
   vectors.map((vector) => vector.subarray(offset, offset + length));
 
 /** The rule sees zeros in the `hidden` ranges, which get the median instead. */
-export function aggregateBeside(hidden: readonly Range[], vectors: readonly Float32Array[], aggregate: Aggregate): Float32Array {
+export function aggregateBeside(
+  hidden: readonly Range[],
+  vectors: readonly Float32Array[],
+  aggregate: Aggregate,
+): Float32Array {
   const result = aggregate(vectors.map((vector) => withoutRanges(vector, hidden)));
   for (const range of hidden) result.set(coordinateMedian(within(vectors, range)), range.offset);
   return result;

@@ -1,11 +1,11 @@
 /**
  * Selection by utility (Lai, Zhu, Madhyastha and Chowdhury, "Oort: Efficient Federated Learning via Guided Participant
- * Selection", OSDI 2021): prefer workers whose data the model fits badly and that answer in time, and keep trying new ones.
+ * Selection", OSDI 2021): prefer workers whose data the model fits badly and that answer in time, and keep trying new
+ * ones.
  */
 import { log, pow } from '../../kernel/arithmetic.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import { sampleWorkers } from './sampling.ts';
 
 /** The last round in which a worker was selected. Its utility is samples × the root mean square of their losses. */
@@ -25,7 +25,10 @@ export const firstHistory: OortHistory = { trials: [], percentile: 30, gained: 0
 
 /** The share of a selection that goes to untried workers. */
 const exploration = { first: 0.9, decay: 0.98, least: 0.3 } as const;
-/** At this interval of rounds the percentile rises by a step if utility changed by at most `flat`, and falls if by at least `sharp`. */
+/**
+ * At this interval of rounds the percentile rises by a step if utility changed by at most `flat`, and falls if by at
+ * least `sharp`.
+ */
 const pacer = { rounds: 20, step: 5, flat: 0.1, sharp: 5 } as const;
 const clippingPercentile = 90;
 const stalenessWeight = 0.1;
@@ -38,22 +41,45 @@ function percentileOf(values: readonly number[], percentile: number): number {
   return Float64Array.from(values).sort()[Math.floor(((values.length - 1) * percentile) / 100)] ?? 0;
 }
 
-/** The score of each tried worker. Utilities are scaled after clipping, so that one huge claim cannot flatten the others. */
-export function oortScores({ trials, percentile }: OortHistory, round: number, penalty: number): ReadonlyMap<NodeId, number> {
+/**
+ * The score of each tried worker. Utilities are scaled after clipping, so that one huge claim cannot flatten the
+ * others.
+ */
+export function oortScores(
+  { trials, percentile }: OortHistory,
+  round: number,
+  penalty: number,
+): ReadonlyMap<NodeId, number> {
   const utilities = trials.map(([, , utility]) => utility).filter((utility) => utility > 0);
   const [lowest, highest] = [percentileOf(utilities, 0), percentileOf(utilities, clippingPercentile)];
-  const preferredUs = Math.max(1, percentileOf(trials.map(([, , , tookUs]) => tookUs), percentile));
-  return new Map(trials.map(([worker, last, utility, tookUs]) => {
-    const statistical = Math.max(0, Math.min(utility, highest) - lowest) / Math.max(tiny, highest - lowest);
-    const staleness = Math.sqrt((stalenessWeight * log(round)) / last);
-    const speed = tookUs > preferredUs ? pow(preferredUs / tookUs, penalty) : 1;
-    return [worker, Math.max(tiny, (statistical + staleness) * speed)];
-  }));
+  const preferredUs = Math.max(
+    1,
+    percentileOf(
+      trials.map(([, , , tookUs]) => tookUs),
+      percentile,
+    ),
+  );
+  return new Map(
+    trials.map(([worker, last, utility, tookUs]) => {
+      const statistical = Math.max(0, Math.min(utility, highest) - lowest) / Math.max(tiny, highest - lowest);
+      const staleness = Math.sqrt((stalenessWeight * log(round)) / last);
+      const speed = tookUs > preferredUs ? pow(preferredUs / tookUs, penalty) : 1;
+      return [worker, Math.max(tiny, (statistical + staleness) * speed)];
+    }),
+  );
 }
 
-/** Up to `count` of the candidates. `penalty` is the paper's α. `weightOf` multiplies a score, or an untried worker's chance. */
+/**
+ * Up to `count` of the candidates. `penalty` is the paper's α. `weightOf` multiplies a score, or an untried worker's
+ * chance.
+ */
 export function selectByUtility(
-  candidates: readonly NodeId[], count: number, key: DrawKey, history: OortHistory, round: number, penalty: number,
+  candidates: readonly NodeId[],
+  count: number,
+  key: DrawKey,
+  history: OortHistory,
+  round: number,
+  penalty: number,
   weightOf: (worker: NodeId) => number = () => 1,
 ): NodeId[] {
   const scores = oortScores(history, round, penalty);
@@ -64,7 +90,15 @@ export function selectByUtility(
   const explored = sampleWorkers(untried, Math.max(Math.ceil(share * count), count - tried.length), key, weightOf);
   const places = count - explored.length;
   const threshold = cutOff * (tried.map(scoreOf).sort((a, b) => b - a)[places] ?? 0);
-  return [...explored, ...sampleWorkers(tried.filter((worker) => scoreOf(worker) >= threshold), places, key, scoreOf)];
+  return [
+    ...explored,
+    ...sampleWorkers(
+      tried.filter((worker) => scoreOf(worker) >= threshold),
+      places,
+      key,
+      scoreOf,
+    ),
+  ];
 }
 
 /** The history after a round with these trials. */

@@ -1,6 +1,5 @@
 /** The built-in strategies, written as a user would write them (definition.ts). */
-import { defineStrategy } from './definition.ts';
-import type { StrategyDefinition, StrategyOption } from './definition.ts';
+import { defineStrategy, type StrategyDefinition, type StrategyOption } from './definition.ts';
 
 const fraction = (value: number): StrategyOption => ({ default: value, min: 0, max: 1 });
 
@@ -13,7 +12,10 @@ const fedprox = defineStrategy({
   beforeTraining: ({ options }) => ({ proximal: options.mu }),
 });
 
-/** T.-M. H. Hsu, H. Qi, M. Brown, "Measuring the Effects of Non-Identical Data Distribution for Federated Visual Classification", 2019. */
+/**
+ * T.-M. H. Hsu, H. Qi, M. Brown, "Measuring the Effects of Non-Identical Data Distribution for Federated Visual
+ * Classification", 2019.
+ */
 const fedavgm = defineStrategy({
   options: { momentum: fraction(0.9) },
   serverState: ['velocity'],
@@ -24,8 +26,8 @@ const fedavgm = defineStrategy({
 });
 
 /**
- * S. Reddi et al., "Adaptive Federated Optimization", ICLR 2021, algorithm 2, which has no bias correction. Both moments start at 0.
- * Its three optimisers differ in how the square of an update changes the second moment.
+ * S. Reddi et al., "Adaptive Federated Optimization", ICLR 2021, algorithm 2, which has no bias correction. Both
+ * moments start at 0. Its three optimisers differ in how the square of an update changes the second moment.
  */
 function adaptive<Beta extends string>(
   betas: Readonly<Record<Beta | 'beta1', StrategyOption>>,
@@ -40,7 +42,10 @@ function adaptive<Beta extends string>(
       const { beta1, tau } = options;
       const m = update.map((change, index) => beta1 * state.m[index]! + (1 - beta1) * change);
       const v = update.map((change, index) => nextMoment(state.v[index]!, change * change, options));
-      return { weights: weights.map((weight, index) => weight + (rate * m[index]!) / (Math.sqrt(v[index]!) + tau)), state: { m, v } };
+      return {
+        weights: weights.map((weight, index) => weight + (rate * m[index]!) / (Math.sqrt(v[index]!) + tau)),
+        state: { m, v },
+      };
     },
   });
 }
@@ -51,8 +56,8 @@ const fedyogi = adaptive(usualBetas, 0.01, (v, square, { beta2 }) => v - (1 - be
 const fedadagrad = adaptive({ beta1: fraction(0) }, 0.03, (v, square) => v + square);
 
 /**
- * The effective number of gradient steps under momentum; it equals `steps` without momentum. It is ‖a‖₁ of J. Wang et al., "Tackling the
- * Objective Inconsistency Problem in Heterogeneous Federated Optimization", NeurIPS 2020.
+ * The effective number of gradient steps under momentum; it equals `steps` without momentum. It is ‖a‖₁ of J. Wang et
+ * al., "Tackling the Objective Inconsistency Problem in Heterogeneous Federated Optimization", NeurIPS 2020.
  */
 function effectiveSteps(steps: number, momentum: number): number {
   let [velocity, sum] = [0, 0];
@@ -64,12 +69,14 @@ function effectiveSteps(steps: number, momentum: number): number {
 }
 
 /**
- * S. P. Karimireddy et al., "SCAFFOLD: Stochastic Controlled Averaging for Federated Learning", ICML 2020, algorithm 1, option II.
+ * S. P. Karimireddy et al., "SCAFFOLD: Stochastic Controlled Averaging for Federated Learning", ICML 2020, algorithm 1,
+ * option II.
  *
- * The paper's server adds up the changes of the workers' control variates c_i, and so keeps c their mean only if no change is
- * ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the optimum permanently. So a
- * report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right, and pulls c back when it is not.
- * Over a sample of the workers it is not 0, so it is off unless a scenario asks for it.
+ * The paper's server adds up the changes of the workers' control variates c_i, and so keeps c their mean only if no
+ * change is ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the
+ * optimum permanently. So a report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right,
+ * and pulls c back when it is not. Over a sample of the workers it is not 0, so it is off unless a scenario asks for
+ * it.
  */
 const scaffold = defineStrategy({
   options: { repair: fraction(0) },
@@ -78,7 +85,9 @@ const scaffold = defineStrategy({
   broadcast: 'control',
   workerState: ['control'],
   reports: true,
-  beforeTraining: ({ broadcast, state }) => ({ correction: broadcast.map((common, index) => common - state.control[index]!) }),
+  beforeTraining: ({ broadcast, state }) => ({
+    correction: broadcast.map((common, index) => common - state.control[index]!),
+  }),
   afterTraining({ update, broadcast, state, rate, steps, momentum, options }) {
     const reach = rate * effectiveSteps(steps, momentum);
     // A worker that did not move has learned nothing about its gradient.

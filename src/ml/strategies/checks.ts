@@ -1,4 +1,7 @@
-/** Checks a strategy's definition and all that its functions return. Each mistake becomes one `TaskRefused` that names its place. */
+/**
+ * Checks a strategy's definition and all that its functions return. Each mistake becomes one `TaskRefused` that names
+ * its place.
+ */
 import { printable } from '../../kernel/plain-words.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
@@ -30,16 +33,27 @@ type Part = readonly [expected: string, accepts: (value: unknown, definition: Fi
 const aFunction: Part = ['a function', (value) => typeof value === 'function'];
 const names: Part = [
   `a list of at most ${stateVectorsMax} different names`,
-  (value) => Array.isArray(value) && value.length <= stateVectorsMax &&
+  (value) =>
+    Array.isArray(value) &&
+    value.length <= stateVectorsMax &&
     value.every((name, place) => typeof name === 'string' && value.indexOf(name) === place),
 ];
 const parts: Readonly<Record<keyof StrategyDefinition, Part>> = {
-  options: ['a number or { default, min, max } under each name', (value) => isMap(value) && Object.values(value).every(isOption)],
+  options: [
+    'a number or { default, min, max } under each name',
+    (value) => isMap(value) && Object.values(value).every(isOption),
+  ],
   serverRate: ['a number from 0', isFromZero],
   serverState: names,
-  broadcast: ['one of the names in serverState', (value, { serverState }) => Array.isArray(serverState) && serverState.includes(value)],
+  broadcast: [
+    'one of the names in serverState',
+    (value, { serverState }) => Array.isArray(serverState) && serverState.includes(value),
+  ],
   workerState: names,
-  reports: ['false, or true beside afterTraining', (value, { afterTraining }) => value === false || (value === true && !!afterTraining)],
+  reports: [
+    'false, or true beside afterTraining',
+    (value, { afterTraining }) => value === false || (value === true && !!afterTraining),
+  ],
   optimizer: [optimizerNames.join(', '), (value) => optimizerNames.some((name) => name === value)],
   personal: aFunction,
   beforeTraining: aFunction,
@@ -51,11 +65,15 @@ const parts: Readonly<Record<keyof StrategyDefinition, Part>> = {
 export function definitionIn(name: string, exports: Fields): StrategyDefinition {
   const definition = exports['default'];
   if (!isMap(definition)) {
-    throw new TaskRefused(`strategy ${name}: its default export is ${described(definition)}; write "export default defineStrategy({ … })"`);
+    throw new TaskRefused(
+      `strategy ${name}: its default export is ${described(definition)}; write "export default defineStrategy({ … })"`,
+    );
   }
   for (const [key, value] of Object.entries(definition)) {
     if (!Object.hasOwn(parts, key)) {
-      throw new TaskRefused(`strategy ${name}: ${described(key)} is not part of a strategy; expected ${Object.keys(parts).join(', ')}`);
+      throw new TaskRefused(
+        `strategy ${name}: ${described(key)} is not part of a strategy; expected ${Object.keys(parts).join(', ')}`,
+      );
     }
     const [expected, accepts] = parts[key as keyof StrategyDefinition];
     if (value === undefined || accepts(value, definition)) continue;
@@ -70,7 +88,9 @@ export function guarded<Result>(place: string, call: () => Result): Result {
   try {
     result = call();
   } catch (error) {
-    throw new TaskRefused(`${place} threw ${error instanceof Error ? printable(`${error.name}: ${error.message}`) : described(error)}`);
+    throw new TaskRefused(
+      `${place} threw ${error instanceof Error ? printable(`${error.name}: ${error.message}`) : described(error)}`,
+    );
   }
   if (isPromise(result)) throw new TaskRefused(asyncMistake(place).message);
   return result;
@@ -133,7 +153,9 @@ export class Answer {
   #refuseNumber(number: unknown, what: string, index: number, bound: number): never {
     const { name } = this.#tensors.findLast(({ offset }) => offset <= index)!;
     const isTooLarge = Number.isFinite(number) && bound < Infinity;
-    const expected = isTooLarge ? `a number within ±${bound}: lower the learning rate, or scale the vector` : 'a finite float32 number';
+    const expected = isTooLarge
+      ? `a number within ±${bound}: lower the learning rate, or scale the vector`
+      : 'a finite float32 number';
     return this.#refuse(`${described(number)} in ${what}[${index}] (${name})`, expected);
   }
 

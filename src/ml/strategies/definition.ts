@@ -1,8 +1,9 @@
 /**
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
- * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The built-in
- * strategies (built-in.ts) and those of a user's file have this one form; docs/learning/strategies.md is its manual.
+ * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The
+ * built-in strategies (built-in.ts) and those of a user's file have this one form; docs/learning/strategies.md is its
+ * manual.
  */
 import type { optimizerNames } from '../training/optimizer.ts';
 
@@ -34,13 +35,19 @@ export interface StrategyInput<Option extends string = string, State extends str
   readonly rate: number;
 }
 
-export interface BeforeTraining<Option extends string = string, State extends string = string> extends StrategyInput<Option, State> {
+export interface BeforeTraining<Option extends string = string, State extends string = string> extends StrategyInput<
+  Option,
+  State
+> {
   readonly worker: string;
   /** The vector of the server's state that the strategy broadcasts; zeros at first. */
   readonly broadcast: Float32Array;
 }
 
-export interface AfterTraining<Option extends string = string, State extends string = string> extends BeforeTraining<Option, State> {
+export interface AfterTraining<Option extends string = string, State extends string = string> extends BeforeTraining<
+  Option,
+  State
+> {
   /** The trained weights minus `weights`. */
   readonly update: Float32Array;
   readonly steps: number;
@@ -49,7 +56,10 @@ export interface AfterTraining<Option extends string = string, State extends str
   readonly loss: number;
 }
 
-export interface ServerStep<Option extends string = string, State extends string = string> extends StrategyInput<Option, State> {
+export interface ServerStep<Option extends string = string, State extends string = string> extends StrategyInput<
+  Option,
+  State
+> {
   /** The result of the aggregation rule. */
   readonly update: Float64Array;
   /** The mean of the workers' reports; zeros where the strategy has none. */
@@ -72,7 +82,11 @@ type NewState<State extends string> = { readonly state?: Readonly<Partial<Record
 export type StrategyOption = number | { readonly default: number; readonly min?: number; readonly max?: number };
 
 /** Every part is optional: `{}` is FedAvg. */
-export interface StrategyDefinition<Option extends string = string, Server extends string = string, Worker extends string = string> {
+export interface StrategyDefinition<
+  Option extends string = string,
+  Server extends string = string,
+  Worker extends string = string,
+> {
   readonly options?: Readonly<Record<Option, StrategyOption>>;
   /** The default of `training.serverRate`; 1 where it is left out. */
   readonly serverRate?: number;
@@ -89,14 +103,18 @@ export interface StrategyDefinition<Option extends string = string, Server exten
   /** Whether each worker keeps this tensor to itself. */
   personal?(tensor: StrategyTensor): boolean;
   beforeTraining?(input: BeforeTraining<Option, Worker>): LocalObjective;
-  afterTraining?(input: AfterTraining<Option, Worker>): NewState<Worker> & { readonly update?: Vector; readonly report?: Vector };
+  afterTraining?(
+    input: AfterTraining<Option, Worker>,
+  ): NewState<Worker> & { readonly update?: Vector; readonly report?: Vector };
   /** Where it is left out, the next model is weights + rate · update. */
   serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: Vector };
 }
 
 /** Infers the types of a strategy's options and state for its functions. */
-export function defineStrategy<Option extends string = never, const Server extends string = never, const Worker extends string = never>(
-  definition: StrategyDefinition<Option, Server, Worker>,
-): StrategyDefinition<Option, Server, Worker> {
+export function defineStrategy<
+  Option extends string = never,
+  const Server extends string = never,
+  const Worker extends string = never,
+>(definition: StrategyDefinition<Option, Server, Worker>): StrategyDefinition<Option, Server, Worker> {
   return definition;
 }

@@ -11,16 +11,25 @@ const Name = Schema.Literals(['constant', 'exponential', 'step', 'inverse-sqrt',
 
 const WithKeys = Schema.Struct({
   name: Name.annotateKey({ description: 'The shape of the schedule.' }),
-  warmup: Schema.optionalKey(Rounds).annotateKey({ description: 'Rounds in which the rate rises evenly before the schedule begins.' }),
-  factor: Schema.optionalKey(Factor).annotateKey({ description: 'Exponential and step: what the rate is multiplied by each time.' }),
+  warmup: Schema.optionalKey(Rounds).annotateKey({
+    description: 'Rounds in which the rate rises evenly before the schedule begins.',
+  }),
+  factor: Schema.optionalKey(Factor).annotateKey({
+    description: 'Exponential and step: what the rate is multiplied by each time.',
+  }),
   every: Schema.optionalKey(Rounds).annotateKey({ description: 'Step: rounds between two changes.' }),
-  to: Schema.optionalKey(Factor).annotateKey({ description: 'Cosine and linear: the factor at the end; by default 0.' }),
-  rounds: Schema.optionalKey(Rounds).annotateKey({ description: 'Cosine and linear: the length with warm-up; by default all rounds.' }),
+  to: Schema.optionalKey(Factor).annotateKey({
+    description: 'Cosine and linear: the factor at the end; by default 0.',
+  }),
+  rounds: Schema.optionalKey(Rounds).annotateKey({
+    description: 'Cosine and linear: the length with warm-up; by default all rounds.',
+  }),
 });
 export const Schedule = Schema.Union([Name, WithKeys]);
 export type Schedule = typeof Schedule.Type;
 
-const withKeys = (schedule: Schedule): typeof WithKeys.Type => (typeof schedule === 'string' ? { name: schedule } : schedule);
+const withKeys = (schedule: Schedule): typeof WithKeys.Type =>
+  typeof schedule === 'string' ? { name: schedule } : schedule;
 
 const neededKeys: Readonly<Record<string, readonly string[]>> = { exponential: ['factor'], step: ['factor', 'every'] };
 
@@ -73,11 +82,20 @@ export interface LocalOptions {
   readonly weightDecay?: number;
 }
 
-export type Hyperparameters = Pick<LocalOptions, 'batch' | 'rate' | 'momentum' | 'optimizer' | 'weightDecay'> & { readonly epochs: number };
+export type Hyperparameters = Pick<LocalOptions, 'batch' | 'rate' | 'momentum' | 'optimizer' | 'weightDecay'> & {
+  readonly epochs: number;
+};
 
 /** A worker's hyperparameters for a round, as passed to `learning/train`. */
 export function hyperparametersOf(options: LocalOptions, round: number): Hyperparameters {
   const { localEpochs: epochs, batch, momentum, optimizer, weightDecay } = options;
   const rate = options.rate * factorOf(options.rateSchedule, round, options.rounds);
-  return { epochs, batch, rate, momentum, ...(optimizer && { optimizer }), ...(weightDecay !== undefined && { weightDecay }) };
+  return {
+    epochs,
+    batch,
+    rate,
+    momentum,
+    ...(optimizer && { optimizer }),
+    ...(weightDecay !== undefined && { weightDecay }),
+  };
 }

@@ -2,8 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { moduleOf } from '../../kernel/modules.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
-import { tensorsOf } from '../models/models.ts';
-import type { Model } from '../models/models.ts';
+import { tensorsOf, type Model } from '../models/models.ts';
 import { builtInStrategies } from './built-in.ts';
 import { definitionIn, stateVectorsMax } from './checks.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
@@ -15,7 +14,9 @@ export const Strategy = Schema.Struct({
   options: Schema.Record(Schema.String, Schema.Finite),
   /** The number of vectors in an update: the weight change, and an optional report. */
   updateVectors: Schema.Literals([1, 2]),
-  /** The number of vectors in the server's state: those of the definition and, under a robust rule, the last aggregate. */
+  /**
+   * The number of vectors in the server's state: those of the definition and, under a robust rule, the last aggregate.
+   */
   stateVectors: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: stateVectorsMax + 1 })),
   /** Names of the tensors of which each worker has its own values. */
   personal: Schema.Array(Schema.String),
@@ -36,8 +37,14 @@ export function definitionOf({ name, module }: Strategy): StrategyDefinition {
 
 /** The tensors of a model as a strategy sees them. */
 export function strategyTensorsOf(model: Model): readonly StrategyTensor[] {
-  return tensorsOf(model).map(({ name, shape, offset, length, normalisation = false, trainable = true }) =>
-    ({ name, shape: [...shape], offset, length, normalisation, trainable }));
+  return tensorsOf(model).map(({ name, shape, offset, length, normalisation = false, trainable = true }) => ({
+    name,
+    shape: [...shape],
+    offset,
+    length,
+    normalisation,
+    trainable,
+  }));
 }
 
 export function personalTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
@@ -50,7 +57,10 @@ export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly 
 }
 
 /** Sets the values of some tensors to 0, in place. */
-export function clearTensors<Values extends Float32Array | Float64Array>(vector: Values, tensors: readonly StrategyTensor[]): Values {
+export function clearTensors<Values extends Float32Array | Float64Array>(
+  vector: Values,
+  tensors: readonly StrategyTensor[],
+): Values {
   for (const { offset, length } of tensors) vector.fill(0, offset, offset + length);
   return vector;
 }

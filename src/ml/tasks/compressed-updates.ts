@@ -1,18 +1,18 @@
 /**
- * Compressed updates: which coordinates travel in which form, the task that compresses one, and how its receiver reads it.
+ * Compressed updates: which coordinates travel in which form, the task that compresses one, and how its receiver reads
+ * it.
  *
- * Each vector of an update is its trainable tensors, compressed as one vector, and then its running statistics as float32: a
- * quantised variance could turn negative. Frozen tensors, and personal ones that are not averaged, are left out and stay 0.
+ * Each vector of an update is its trainable tensors, compressed as one vector, and then its running statistics as
+ * float32: a quantised variance could turn negative. Frozen tensors, and personal ones that are not averaged, are left
+ * out and stay 0.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { compress, Compression, CompressionRefused, compressWithFeedback } from '../compression/compression.ts';
-import type { Piece } from '../compression/pieces.ts';
-import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter } from '../compression/pieces.ts';
+import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter, type Piece } from '../compression/pieces.ts';
 import { Model, parameterCount, tensorsOf } from '../models/models.ts';
 import { isNeverSent } from '../models/tensor-kinds.ts';
 import { Strategy } from '../strategies/strategy.ts';
@@ -37,8 +37,14 @@ function piecesOf({ model, strategy }: UpdateForm, compression: Compression): [t
   const withheld = strategy === undefined || strategy.averagePersonal ? [] : strategy.personal;
   const sent = tensorsOf(model).filter((tensor) => !withheld.includes(tensor.name) && !isNeverSent(tensor));
   return [
-    pieceOf(compression, sent.filter(({ trainable }) => trainable !== false)),
-    pieceOf(null, sent.filter(({ trainable }) => trainable === false)),
+    pieceOf(
+      compression,
+      sent.filter(({ trainable }) => trainable !== false),
+    ),
+    pieceOf(
+      null,
+      sent.filter(({ trainable }) => trainable === false),
+    ),
   ];
 }
 
@@ -50,7 +56,12 @@ export function updateBytes(form: UpdateForm): number {
 }
 
 /** The vectors of an update as one, which must not be changed; or what is wrong with the bytes of a compressed one. */
-export function updateOrFault(form: UpdateForm, ref: BlobRef, what: string, context: TaskContext): Float32Array | string {
+export function updateOrFault(
+  form: UpdateForm,
+  ref: BlobRef,
+  what: string,
+  context: TaskContext,
+): Float32Array | string {
   const { model, compression } = form;
   if (compression === undefined) return readJoined(model, ref, vectorsOf(form), what, context);
   if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but a compressed update has ${updateBytes(form)}`;
@@ -86,23 +97,35 @@ const CompressInput = Schema.Struct({
   residual: Schema.NullOr(Blob),
 });
 
-/** The result of `learning/compress-update`. With error feedback, `residual` has as many float32 as the plain update. */
+/**
+ * The result of `learning/compress-update`. With error feedback, `residual` has as many float32 as the plain update.
+ */
 export type CompressedUpdate = { readonly update: BlobRef; readonly residual?: BlobRef };
 
 function compressUpdate(input: typeof CompressInput.Type, context: TaskContext): CompressedUpdate {
   const { model, compression } = input;
   const [trainable, statistics] = piecesOf(input, compression);
   const before = readVectors(model, input.residual, vectorsOf(input), 'residual', context);
-  const stream = streamOf(numberedKey(childKey(childKey(seedKey(input.seed, 0), 'compression'), input.worker), input.round));
+  const stream = streamOf(
+    numberedKey(childKey(childKey(seedKey(input.seed, 0), 'compression'), input.worker), input.round),
+  );
   const parts: Uint8Array[] = [];
   const residuals: Float32Array[] = [];
   for (const [place, vector] of readVectors(model, input.update, vectorsOf(input), 'update', context).entries()) {
     const seed = Math.floor(stream() * 0x1_0000_0000);
-    const { bytes, residual } = compressWithFeedback(compression, gather(trainable, vector), gather(trainable, before[place]!), seed);
+    const { bytes, residual } = compressWithFeedback(
+      compression,
+      gather(trainable, vector),
+      gather(trainable, before[place]!),
+      seed,
+    );
     parts.push(bytes, compress(null, gather(statistics, vector), seed));
     if (residual !== null) residuals.push(scatter(trainable, residual, new Float32Array(vector.length)));
   }
-  return { update: context.write(concatBytes(...parts)), ...(residuals.length > 0 && { residual: writeVectors(residuals, context) }) };
+  return {
+    update: context.write(concatBytes(...parts)),
+    ...(residuals.length > 0 && { residual: writeVectors(residuals, context) }),
+  };
 }
 
 export const compressUpdateTask = defineLearningTask({
@@ -114,7 +137,9 @@ export const compressUpdateTask = defineLearningTask({
     try {
       return compressUpdate(input, context);
     } catch (error) {
-      throw error instanceof CompressionRefused ? new TaskRefused(`the update cannot be compressed: ${error.message}`) : error;
+      throw error instanceof CompressionRefused
+        ? new TaskRefused(`the update cannot be compressed: ${error.message}`)
+        : error;
     }
   },
 });

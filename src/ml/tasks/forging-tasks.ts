@@ -8,17 +8,13 @@ import * as Schema from 'effect/Schema';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { notesKey } from '../../kernel/notes.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { Attack } from '../attacks/attack.ts';
-import { forgeUpdate } from '../attacks/forge.ts';
-import type { Forged } from '../attacks/forge.ts';
-import { smallFactors } from '../attacks/optimised.ts';
-import type { Rehearsal } from '../attacks/optimised.ts';
+import { forgeUpdate, type Forged } from '../attacks/forge.ts';
+import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
 import { Compression } from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
-import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
-import type { RobustRule } from '../rules/aggregation-rule.ts';
+import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
 import { Strategy } from '../strategies/strategy.ts';
 import { readUpdate } from './compressed-updates.ts';
@@ -27,7 +23,10 @@ import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
-/** `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs is in attacks/attack.ts. */
+/**
+ * `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs is in
+ * attacks/attack.ts.
+ */
 const ForgeInput = Schema.Struct({
   model: Model,
   seed: Seed,
@@ -46,18 +45,20 @@ const ForgeInput = Schema.Struct({
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
   /** For attacks that simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
-  defence: Schema.optionalKey(Schema.Struct({
-    rule: AggregationRule,
-    weights: Blob,
-    before: Schema.NullOr(Blob),
-    senders: Schema.Array(Schema.String).check(Schema.isMaxLength(limits.nodesMax)),
-  })),
+  defence: Schema.optionalKey(
+    Schema.Struct({
+      rule: AggregationRule,
+      weights: Blob,
+      before: Schema.NullOr(Blob),
+      senders: Schema.Array(Schema.String).check(Schema.isMaxLength(limits.nodesMax)),
+    }),
+  ),
 });
 type ForgeInput = typeof ForgeInput.Type;
 
 /**
- * Estimated floating-point operations for each coordinate, given `honest` visible updates. Searches take no virtual time: the
- * adversary of the papers has unbounded computing power, and does not miss a round.
+ * Estimated floating-point operations for each coordinate, given `honest` visible updates. Searches take no virtual
+ * time: the adversary of the papers has unbounded computing power, and does not miss a round.
  */
 function operationsOf({ name }: Attack, honest: number): number {
   switch (name) {
@@ -90,7 +91,8 @@ export const forgeTask = defineLearningTask({
     const vectors = input.compression === undefined ? plainVectors : (input.strategy?.updateVectors ?? 1);
     const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
     const honestParts = honest.map((update, place) => {
-      if (input.compression === undefined) return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
+      if (input.compression === undefined)
+        return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
       const joined = readUpdate(input, update, `honest update ${place + 1}`, context);
       return [joined.subarray(0, dimensions), joined.subarray(dimensions)];
     });
@@ -102,17 +104,26 @@ export const forgeTask = defineLearningTask({
       parts.push(forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse }));
     }
     const { victim } = parts[0]!;
-    const notes = parts.flatMap(({ weakenings }) => weakenings)
+    const notes = parts
+      .flatMap(({ weakenings }) => weakenings)
       .filter((note, place, all) => all.findIndex(({ cause }) => cause === note.cause) === place);
     return {
-      update: writeVectors(parts.map(({ update }) => update), context),
+      update: writeVectors(
+        parts.map(({ update }) => update),
+        context,
+      ),
       ...(victim !== undefined && { victim }),
       ...(notes.length > 0 && { [notesKey]: notes }),
     };
   },
 });
 
-function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], isReport: boolean, context: TaskContext): Rehearsal | undefined {
+function rehearsalOf(
+  input: ForgeInput,
+  honest: readonly Float32Array[],
+  isReport: boolean,
+  context: TaskContext,
+): Rehearsal | undefined {
   const { model, round, attack, defence } = input;
   if (defence === undefined || !('evaluations' in attack)) return undefined;
   const { senders } = defence;
@@ -120,9 +131,17 @@ function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], isRepor
   const times = attack.evaluations + smallFactors.length;
   const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
-  if (isReport) return (forged) => aggregateReports(rule, senders.map((_, place) => honest[place] ?? forged));
+  if (isReport)
+    return (forged) =>
+      aggregateReports(
+        rule,
+        senders.map((_, place) => honest[place] ?? forged),
+      );
   const aggregate = ruleOfRound(rule, { ...defence, model, round }, context, 'adversary');
-  return (forged) => aggregate(senders
-    .map((worker, place) => ({ worker, samples: 1, delta: honest[place] ?? forged }))
-    .sort((a, b) => compareNodeIds(a.worker, b.worker)));
+  return (forged) =>
+    aggregate(
+      senders
+        .map((worker, place) => ({ worker, samples: 1, delta: honest[place] ?? forged }))
+        .sort((a, b) => compareNodeIds(a.worker, b.worker)),
+    );
 }

@@ -1,19 +1,19 @@
-/** `learning/measure-leakage`: what the updates and totals that an aggregator received reveal of workers' rows. Gives a `Leakage`. */
+/**
+ * `learning/measure-leakage`: what the updates and totals that an aggregator received reveal of workers' rows. Gives a
+ * `Leakage`.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { Compression } from '../compression/compression.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { measureLeakage } from '../leakage/leakage.ts';
 import { MlpModel, SoftmaxModel } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
 import { Strategy } from '../strategies/strategy.ts';
-import { updateOrFault } from './compressed-updates.ts';
-import type { UpdateForm } from './compressed-updates.ts';
+import { updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { readDataset, readVector } from './task-blobs.ts';
-import { defineLearningTask } from './task-definition.ts';
-import type { LearningTaskDefinition } from './task-definition.ts';
+import { defineLearningTask, type LearningTaskDefinition } from './task-definition.ts';
 import { Blob } from './task-inputs.ts';
 
 export const victimsMax = 16;
@@ -30,18 +30,27 @@ const LeakageInput = Schema.Struct({
   strategy: Schema.optionalKey(Strategy),
   test: Blob,
   victims: Schema.Array(
-    Schema.Struct({ shard: Blob, views: Schema.Array(ViewInput).check(Schema.isMinLength(1), Schema.isMaxLength(viewsMax)) }),
+    Schema.Struct({
+      shard: Blob,
+      views: Schema.Array(ViewInput).check(Schema.isMinLength(1), Schema.isMaxLength(viewsMax)),
+    }),
   ).check(Schema.isMaxLength(victimsMax)),
 });
 
 /** The change of the model comes first; a strategy's report or a count may follow it. */
-function readUpdate(form: UpdateForm, { update, isTotal }: typeof ViewInput.Type, parameters: number, context: TaskContext): Float64Array {
+function readUpdate(
+  form: UpdateForm,
+  { update, isTotal }: typeof ViewInput.Type,
+  parameters: number,
+  context: TaskContext,
+): Float64Array {
   if (form.compression !== undefined) {
     const read = updateOrFault(form, update, 'update', context);
     return typeof read === 'string' ? new Float64Array(parameters) : new Float64Array(read.subarray(0, parameters));
   }
   const expected = parameters * (isTotal ? 8 : 4);
-  if (update.bytes < expected) throw new TaskRefused(`an update has ${update.bytes} bytes, but one of this model has ${expected}`);
+  if (update.bytes < expected)
+    throw new TaskRefused(`an update has ${update.bytes} bytes, but one of this model has ${expected}`);
   const bytes = new Uint8Array(context.read(update).subarray(0, expected));
   const values = isTotal ? new Float64Array(bytes.buffer) : new Float64Array(floatsOfBytes(bytes));
   // A Byzantine worker may send anything. Its view then tells nothing.
@@ -71,7 +80,8 @@ export const leakageTask: LearningTaskDefinition = defineLearningTask({
       })),
     }));
     const leakage = measureLeakage(network, read, readDataset(model, test, 'test set', context));
-    if (leakage === null) throw new TaskRefused('no row of a victim has a row of the same label in the test set to be compared with');
+    if (leakage === null)
+      throw new TaskRefused('no row of a victim has a row of the same label in the test set to be compared with');
     return leakage;
   },
 });

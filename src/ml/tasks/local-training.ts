@@ -1,17 +1,17 @@
 /**
- * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers, held-out data.
+ * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers,
+ * held-out data.
  *
- * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer process too.
+ * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer
+ * process too.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { differenceOf, greatestMagnitudeOf } from '../compression/workspace.ts';
-import { encodeDataset, featuresPerSample, selectSamples } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
@@ -20,14 +20,19 @@ import { encodeDifference, untrainedTensorsOf } from '../models/tensor-kinds.ts'
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
-import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
-import type { Strategy } from '../strategies/strategy.ts';
+import {
+  clearTensors,
+  definitionOf,
+  exemptTensorsOf,
+  namedState,
+  personalTensorsOf,
+  strategyTensorsOf,
+  type Strategy,
+} from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
-import { momentsOf } from '../training/optimizer.ts';
-import type { OptimizerOptions } from '../training/optimizer.ts';
-import { limitStatistics, samplesOfSteps } from '../training/training.ts';
-import type { TrainingResult } from '../training/training.ts';
+import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
+import { limitStatistics, samplesOfSteps, type TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -43,10 +48,16 @@ export interface BegunTraining {
   readonly heldOut: Dataset | null;
   /** The update's weight in a merge: the size of the whole shard, including held-out samples. */
   readonly samples: number;
-  readonly options: Hyperparameters & Objective & Pick<OptimizerOptions, 'carried'> & Pick<Input, 'seed' | 'worker' | 'round'>;
+  readonly options: Hyperparameters &
+    Objective &
+    Pick<OptimizerOptions, 'carried'> &
+    Pick<Input, 'seed' | 'worker' | 'round'>;
 }
 
-/** What a worker carries from one of its rounds to the next: the vectors of its strategy, and the values of its personal tensors. */
+/**
+ * What a worker carries from one of its rounds to the next: the vectors of its strategy, and the values of its personal
+ * tensors.
+ */
 export type Kept = NonNullable<Input['kept']>;
 
 /** The result of `learning/train`. */
@@ -70,7 +81,13 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
   const shared = readVector(model, input.weights, 'weights', context);
   const weights = strategy === undefined ? shared : personalised(strategy, input, shared, context);
   const options = {
-    seed, worker, round, epochs, batch, rate, momentum,
+    seed,
+    worker,
+    round,
+    epochs,
+    batch,
+    rate,
+    momentum,
     ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
     ...(strategy && objectiveOf(strategy, input, weights, context)),
@@ -117,16 +134,27 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
   const tested = input.heldOut ? Math.min(samples - 1, Math.max(1, Math.round(input.heldOut * samples))) : 0;
   if (tested === 0) return { data, heldOut: null, samples };
   const order = [...permutation(samples, streamOf(childKey(seedKey(input.seed, 0), 'held out')))];
-  return { data: selectSamples(data, order.slice(tested)), heldOut: selectSamples(data, order.slice(0, tested)), samples };
+  return {
+    data: selectSamples(data, order.slice(tested)),
+    heldOut: selectSamples(data, order.slice(0, tested)),
+    samples,
+  };
 }
 
 /** The shared model with the personal tensors that the worker kept. */
-function personalised(strategy: Strategy, { model, kept }: Input, shared: Float32Array, context: TaskContext): Float32Array {
+function personalised(
+  strategy: Strategy,
+  { model, kept }: Input,
+  shared: Float32Array,
+  context: TaskContext,
+): Float32Array {
   if (kept?.personal === undefined || strategy.personal.length === 0) return shared;
   const tensors = personalTensorsOf(strategy, model);
   const expected = tensors.reduce((sum, { length }) => sum + 4 * length, 0);
   if (kept.personal.bytes !== expected) {
-    throw new TaskRefused(`personal layers: ${kept.personal.bytes} bytes were kept, but ${strategy.personal.join(', ')} have ${expected}`);
+    throw new TaskRefused(
+      `personal layers: ${kept.personal.bytes} bytes were kept, but ${strategy.personal.join(', ')} have ${expected}`,
+    );
   }
   const [weights, values] = [shared.slice(), floatsOfBytes(context.read(kept.personal))];
   let first = 0;
@@ -139,12 +167,19 @@ function personalised(strategy: Strategy, { model, kept }: Input, shared: Float3
 
 /** The input common to `beforeTraining` and `afterTraining`, as copies. */
 function workerView(
-  strategy: Strategy, names: readonly string[], input: Input, weights: Float32Array, context: TaskContext,
+  strategy: Strategy,
+  names: readonly string[],
+  input: Input,
+  weights: Float32Array,
+  context: TaskContext,
 ): BeforeTraining {
   const { model, round, rate, worker, kept, broadcast = null } = input;
-  const state = names.length === 0 ? [] : readVectors(model, kept?.state ?? null, names.length, 'state of the worker', context);
+  const state =
+    names.length === 0 ? [] : readVectors(model, kept?.state ?? null, names.length, 'state of the worker', context);
   return {
-    round, rate, worker,
+    round,
+    rate,
+    worker,
     options: { ...strategy.options },
     tensors: strategyTensorsOf(model),
     weights: weights.slice(),
@@ -157,22 +192,40 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
   const definition = definitionOf(strategy);
   if (definition.beforeTraining === undefined) return {};
   const view = workerView(strategy, definition.workerState ?? [], input, weights, context);
-  const answer = new Answer(`strategy ${strategy.name}: beforeTraining`, strategyTensorsOf(input.model), ['proximal', 'correction'], () =>
-    definition.beforeTraining!(view));
+  const answer = new Answer(
+    `strategy ${strategy.name}: beforeTraining`,
+    strategyTensorsOf(input.model),
+    ['proximal', 'correction'],
+    () => definition.beforeTraining!(view),
+  );
   return {
     ...(answer.has('proximal') && { proximal: answer.numberFromZero('proximal') }),
-    ...(answer.has('correction') && { correction: clearTensors(answer.vector('correction'), exemptTensorsOf(strategy, input.model)) }),
+    ...(answer.has('correction') && {
+      correction: clearTensors(answer.vector('correction'), exemptTensorsOf(strategy, input.model)),
+    }),
   };
 }
 
-export function finishTraining(input: Input, begun: BegunTraining, trained: TrainingResult, context: TaskContext): TrainResult {
+export function finishTraining(
+  input: Input,
+  begun: BegunTraining,
+  trained: TrainingResult,
+  context: TaskContext,
+): TrainResult {
   const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
-  const sent = strategy === undefined
-    ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
-    : updateByStrategy(strategy, input, begun, trained, context);
-  const optimizerState = carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
-  const result = { samples: begun.samples, loss, ...sent, ...(input.optimizerState !== undefined && { optimizerState }) };
+  const sent =
+    strategy === undefined
+      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
+      : updateByStrategy(strategy, input, begun, trained, context);
+  const optimizerState =
+    carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
+  const result = {
+    samples: begun.samples,
+    loss,
+    ...sent,
+    ...(input.optimizerState !== undefined && { optimizerState }),
+  };
   if (measure === undefined) return result;
   const metrics = { steps, lossRms, accuracy };
   // A shard of one sample has none to hold out, and training data must not be reported as test data.
@@ -191,11 +244,17 @@ function changeSince({ model }: Input, before: Float32Array, after: Float32Array
   if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
   if (index < 0) return update;
-  throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`);
+  throw new TaskRefused(
+    `training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`,
+  );
 }
 
 function updateByStrategy(
-  strategy: Strategy, input: Input, begun: BegunTraining, trained: TrainingResult, context: TaskContext,
+  strategy: Strategy,
+  input: Input,
+  begun: BegunTraining,
+  trained: TrainingResult,
+  context: TaskContext,
 ): Pick<TrainResult, 'update' | 'kept'> {
   const personal = personalTensorsOf(strategy, input.model);
   // The server adds the update to the shared values, from which a worker's personal ones have moved away.
@@ -203,10 +262,18 @@ function updateByStrategy(
   const after = trained.weights.slice();
   if (strategy.averagePersonal) limitStatistics(tensorsOf(input.model), shared, after);
   else for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
-  const { sent, state } = afterTraining(strategy, input, begun, { ...trained, change: changeSince(input, shared, after) }, context);
+  const { sent, state } = afterTraining(
+    strategy,
+    input,
+    begun,
+    { ...trained, change: changeSince(input, shared, after) },
+    context,
+  );
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));
   if (!own.every((values) => values.every(Number.isFinite))) {
-    throw new TaskRefused('training diverged: personal layers hold numbers that are not finite; lower the learning rate');
+    throw new TaskRefused(
+      'training diverged: personal layers hold numbers that are not finite; lower the learning rate',
+    );
   }
   const kept = {
     ...(state.length > 0 && { state: writeVectors(state, context) }),
@@ -216,7 +283,10 @@ function updateByStrategy(
 }
 
 function afterTraining(
-  strategy: Strategy, input: Input, begun: BegunTraining, { change, steps, loss }: TrainingResult & { change: Float32Array },
+  strategy: Strategy,
+  input: Input,
+  begun: BegunTraining,
+  { change, steps, loss }: TrainingResult & { change: Float32Array },
   context: TaskContext,
 ): { sent: Float32Array[]; state: Float32Array[] } {
   const definition = definitionOf(strategy);
@@ -227,7 +297,15 @@ function afterTraining(
   const given = clearTensors(change.slice(), exempt);
   const keys = reports ? ['update', 'report', 'state'] : ['update', 'state'];
   const answer = new Answer(`strategy ${strategy.name}: afterTraining`, strategyTensorsOf(input.model), keys, () =>
-    definition.afterTraining!({ ...view, update: given, steps, loss, momentum: input.momentum, samples: begun.samples }));
+    definition.afterTraining!({
+      ...view,
+      update: given,
+      steps,
+      loss,
+      momentum: input.momentum,
+      samples: begun.samples,
+    }),
+  );
   const update = answer.vector('update', given, coordinateMax);
   for (const { offset, length } of exempt) update.set(change.subarray(offset, offset + length), offset);
   const sent = reports ? [update, clearTensors(answer.vector('report', undefined, coordinateMax), exempt)] : [update];

@@ -8,22 +8,27 @@
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
-import { fingerprintOf } from '../merging/fingerprint.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats } from '../floats.ts';
-import { addInPlace, applySum, faultOfDelta, meanOf, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
-import type { DeltaFault, PartialSum, WeightedUpdate } from '../merging/merge.ts';
-import { parameterCount } from '../models/models.ts';
-import type { Model } from '../models/models.ts';
+import { fingerprintOf } from '../merging/fingerprint.ts';
+import {
+  addInPlace,
+  applySum,
+  faultOfDelta,
+  meanOf,
+  requireMergeable,
+  sumUpdates,
+  UpdateRefused,
+  type DeltaFault,
+  type PartialSum,
+  type WeightedUpdate,
+} from '../merging/merge.ts';
+import { parameterCount, type Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
-import { refusalOf } from '../rules/aggregation-rule.ts';
-import type { RobustRule } from '../rules/aggregation-rule.ts';
-import { operationsOfCoding, readUpdate, updateOrFault } from './compressed-updates.ts';
-import type { UpdateForm } from './compressed-updates.ts';
+import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
+import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
-import { lastAggregateOf, stepServer } from './server-step.ts';
-import type { NextModel, StepInput } from './server-step.ts';
+import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
@@ -65,11 +70,16 @@ const workOfStep = ({ model, strategy }: Shape): number =>
 type WithUpdates = UpdateForm & { readonly updates: readonly NamedUpdate[] };
 
 const workOfReading = (input: WithUpdates): number =>
-  (input.compression === undefined ? 0 : operationsOfCoding.decompress * lengthOf(input) * input.updates.length);
+  input.compression === undefined ? 0 : operationsOfCoding.decompress * lengthOf(input) * input.updates.length;
 
-const byWorker = ({ updates }: WithUpdates): NamedUpdate[] => [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
+const byWorker = ({ updates }: WithUpdates): NamedUpdate[] =>
+  [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
 
-type RefusedUpdate = { readonly worker: string; readonly reason: DeltaFault | 'unreadableUpdate'; readonly detail?: string };
+type RefusedUpdate = {
+  readonly worker: string;
+  readonly reason: DeltaFault | 'unreadableUpdate';
+  readonly detail?: string;
+};
 
 /** Reads the updates of an input in id order, but for compressed ones whose bytes stand for no update. */
 function readSome(input: WithUpdates, context: TaskContext): { read: WeightedUpdate[]; unreadable: RefusedUpdate[] } {
@@ -95,8 +105,14 @@ function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpda
   return { fit, refused };
 }
 
-/** Sums the mergeable updates. Summing detects an invalid update anyway, so they are inspected one by one only if it fails. */
-function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
+/**
+ * Sums the mergeable updates. Summing detects an invalid update anyway, so they are inspected one by one only if it
+ * fails.
+ */
+function sumOfFit(
+  updates: WeightedUpdate[],
+  dimensions: number,
+): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
   try {
     return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions) };
   } catch (error) {
@@ -116,7 +132,10 @@ export function applyMean(input: StepInput, sum: PartialSum, context: TaskContex
 
 /** Applies a robust rule's aggregate to the model. Throws `UpdateRefused` for an unmergeable update. */
 export function applyRule(
-  rule: RobustRule, input: Omit<typeof MergeInput.Type, 'updates'>, updates: readonly WeightedUpdate[], context: TaskContext,
+  rule: RobustRule,
+  input: Omit<typeof MergeInput.Type, 'updates'>,
+  updates: readonly WeightedUpdate[],
+  context: TaskContext,
 ): NextModel {
   const { model, strategy } = input;
   const weights = readVector(model, input.weights, 'weights', context);
@@ -131,9 +150,21 @@ export function applyRule(
   aggregate.set(aggregateByRule(rule, ruleInput, changes, context));
   if (strategy.updateVectors === 2) {
     for (const update of updates) requireMergeable(update);
-    aggregate.set(aggregateReports(rule, updates.map(({ delta }) => delta.subarray(weights.length))), weights.length);
+    aggregate.set(
+      aggregateReports(
+        rule,
+        updates.map(({ delta }) => delta.subarray(weights.length)),
+      ),
+      weights.length,
+    );
   }
-  return stepServer(strategy, input, aggregate, updates.reduce((sum, { samples }) => sum + samples, 0), context);
+  return stepServer(
+    strategy,
+    input,
+    aggregate,
+    updates.reduce((sum, { samples }) => sum + samples, 0),
+    context,
+  );
 }
 
 export const mergeTask = defineLearningTask({
@@ -141,7 +172,10 @@ export const mergeTask = defineLearningTask({
   version: 2,
   input: MergeInput,
   work(input) {
-    const { rule, updates: { length: count } } = input;
+    const {
+      rule,
+      updates: { length: count },
+    } = input;
     const merging = rule.name === 'mean' ? lengthOf(input) * operations.add * count : workOfRule(rule, input, count);
     return workOfStep(input) + merging + workOfReading(input);
   },
@@ -149,8 +183,11 @@ export const mergeTask = defineLearningTask({
     const { rule } = input;
     const refusal = refusalOf(rule, input.updates.length);
     if (refusal !== undefined) throw new TaskRefused(refusal);
-    const updates = byWorker(input)
-      .map(({ update, samples, worker }) => ({ worker, samples, delta: readUpdate(input, update, `update of ${worker}`, context) }));
+    const updates = byWorker(input).map(({ update, samples, worker }) => ({
+      worker,
+      samples,
+      delta: readUpdate(input, update, `update of ${worker}`, context),
+    }));
     if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input)), context);
     return applyRule(rule, input, updates, context);
   },
@@ -162,7 +199,10 @@ export const sumUpdatesTask = defineLearningTask({
   input: UpdatesInput,
   work(input) {
     const eachUpdate = operations.inspect + operations.add;
-    return lengthOf(input) * (eachUpdate * input.updates.length + operations.pack + operations.fingerprint) + workOfReading(input);
+    return (
+      lengthOf(input) * (eachUpdate * input.updates.length + operations.pack + operations.fingerprint) +
+      workOfReading(input)
+    );
   },
   run(input, context) {
     const { read, unreadable } = readSome(input, context);

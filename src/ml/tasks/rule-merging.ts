@@ -1,23 +1,21 @@
-/** The part of `learning/merge` that a robust rule does: it reads what the rule needs beside the updates, and runs the rule. */
+/**
+ * The part of `learning/merge` that a robust rule does: it reads what the rule needs beside the updates, and runs the
+ * rule.
+ */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { moduleOf } from '../../kernel/modules.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
-import { faultOfDelta, requireMergeable } from '../merging/merge.ts';
-import type { WeightedUpdate } from '../merging/merge.ts';
-import { forwardOperations, parameterCount } from '../models/models.ts';
-import type { Model } from '../models/models.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { faultOfDelta, requireMergeable, type WeightedUpdate } from '../merging/merge.ts';
+import { forwardOperations, parameterCount, type Model } from '../models/models.ts';
 import { clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';
-import { aggregateUpdates, hasBuckets } from '../rules/aggregation-rule.ts';
-import type { RobustRule, RuleAids } from '../rules/aggregation-rule.ts';
+import { aggregateUpdates, hasBuckets, type RobustRule, type RuleAids } from '../rules/aggregation-rule.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
 import { aggregationWork } from '../rules/rule-work.ts';
 import { trimmedMean } from '../rules/trimmed-mean.ts';
 import { aggregateBeside, scalesUpdates, unmovedRanges, withoutRanges } from '../rules/untrained-tensors.ts';
 import { hyperparametersOf } from '../strategies/schedules.ts';
-import { clearTensors, personalTensorsOf } from '../strategies/strategy.ts';
-import type { Strategy } from '../strategies/strategy.ts';
+import { clearTensors, personalTensorsOf, type Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { trainLocally } from '../training/local-training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
@@ -44,15 +42,19 @@ export function workOfRule(rule: RobustRule, { model }: Pick<RuleInput, 'model'>
 
 /** Aggregates updates, which must be in id order and enough for the rule. Throws `UpdateRefused` or `TaskRefused`. */
 export function aggregateByRule(
-  rule: RobustRule, input: RuleInput, updates: readonly WeightedUpdate[], context: TaskContext,
+  rule: RobustRule,
+  input: RuleInput,
+  updates: readonly WeightedUpdate[],
+  context: TaskContext,
 ): Float32Array {
   for (const update of updates) requireMergeable(update);
   return ruleOfRound(rule, input, context, 'committee')(updates);
 }
 
 /**
- * Merges the reports of a strategy. A rule's radius or trusted update fits changes of weights only, while the trimmed mean holds for
- * vectors of any meaning. FLTrust and SignGuard work without `byzantine`, and then trim down to the median.
+ * Merges the reports of a strategy. A rule's radius or trusted update fits changes of weights only, while the trimmed
+ * mean holds for vectors of any meaning. FLTrust and SignGuard work without `byzantine`, and then trim down to the
+ * median.
  */
 export function aggregateReports({ name, byzantine }: RobustRule, reports: readonly Float32Array[]): Float32Array {
   const most = Math.floor((reports.length - 1) / 2);
@@ -60,9 +62,15 @@ export function aggregateReports({ name, byzantine }: RobustRule, reports: reado
   return trimmedMean(reports, isUntold ? most : Math.min(byzantine, most));
 }
 
-/** Binds a rule to one round's inputs. An adversary that simulates the rule uses its own random numbers, not the committee's. */
+/**
+ * Binds a rule to one round's inputs. An adversary that simulates the rule uses its own random numbers, not the
+ * committee's.
+ */
 export function ruleOfRound(
-  rule: RobustRule, input: RuleInput, context: TaskContext, user: 'committee' | 'adversary',
+  rule: RobustRule,
+  input: RuleInput,
+  context: TaskContext,
+  user: 'committee' | 'adversary',
 ): (updates: readonly WeightedUpdate[]) => Float32Array {
   const { model, round = 1 } = input;
   const weights = readVector(model, input.weights, 'weights', context);
@@ -75,10 +83,19 @@ export function ruleOfRound(
   return (updates) => {
     const stream = streamOf(key);
     const trusted = rule.name === 'monna' ? updates.findIndex(({ worker }) => worker === rule.trustedWorker) : -1;
-    const own: RuleAids['own'] = rule.name !== 'file' ? undefined : (vectors) => runOwnRule(rule.file, moduleOf(rule.module), vectors, {
-      round, weights, lastAggregate, byzantine: rule.byzantine, options: rule.options, random: stream,
-      senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
-    });
+    const own: RuleAids['own'] =
+      rule.name !== 'file'
+        ? undefined
+        : (vectors) =>
+            runOwnRule(rule.file, moduleOf(rule.module), vectors, {
+              round,
+              weights,
+              lastAggregate,
+              byzantine: rule.byzantine,
+              options: rule.options,
+              random: stream,
+              senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
+            });
     const aids = { stream, root, own, trusted: trusted < 0 ? undefined : trusted };
     const deltas = updates.map(({ delta }) => delta);
     const centre = lastAggregate && withoutRanges(lastAggregate, hidden);
@@ -88,13 +105,27 @@ export function ruleOfRound(
 }
 
 function rootUpdateOf(
-  { root, seed = 0 }: Extract<RobustRule, { name: 'fltrust' }>, input: RuleInput, weights: Float32Array, context: TaskContext,
+  { root, seed = 0 }: Extract<RobustRule, { name: 'fltrust' }>,
+  input: RuleInput,
+  weights: Float32Array,
+  context: TaskContext,
 ): Float32Array {
   if (root === undefined) throw new TaskRefused('FLTrust needs a root data set, and has none');
   const { model, strategy, round = 1 } = input;
   const data = model.name === 'bowl' ? null : readDataset(model, root.data, 'root data set', context);
-  const trained = trainLocally(model, weights, data, { ...hyperparametersOf(root, round), seed, round, worker: 'root' });
-  const update = clearRanges(trained.weights.map((weight, index) => weight - weights[index]!), untrainedTensorsOf(model));
-  if (faultOfDelta(update) !== undefined) throw new TaskRefused('FLTrust: training on the root data set diverged; lower the learning rate');
-  return strategy === undefined || strategy.averagePersonal ? update : clearTensors(update, personalTensorsOf(strategy, model));
+  const trained = trainLocally(model, weights, data, {
+    ...hyperparametersOf(root, round),
+    seed,
+    round,
+    worker: 'root',
+  });
+  const update = clearRanges(
+    trained.weights.map((weight, index) => weight - weights[index]!),
+    untrainedTensorsOf(model),
+  );
+  if (faultOfDelta(update) !== undefined)
+    throw new TaskRefused('FLTrust: training on the root data set diverged; lower the learning rate');
+  return strategy === undefined || strategy.averagePersonal
+    ? update
+    : clearTensors(update, personalTensorsOf(strategy, model));
 }

@@ -1,14 +1,20 @@
 /** The server's side of a strategy: from the aggregate of a round to the next model, state and broadcast. */
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats } from '../floats.ts';
 import type { Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { ServerStep } from '../strategies/definition.ts';
-import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
-import type { Strategy } from '../strategies/strategy.ts';
+import {
+  clearTensors,
+  definitionOf,
+  exemptTensorsOf,
+  namedState,
+  personalTensorsOf,
+  strategyTensorsOf,
+  type Strategy,
+} from '../strategies/strategy.ts';
 import { readVector } from './task-blobs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
@@ -24,39 +30,57 @@ export interface StepInput {
 
 export type NextModel = { readonly weights: BlobRef; readonly state?: BlobRef; readonly broadcast?: BlobRef };
 
-const plainStep = ({ weights, update, rate }: ServerStep): { weights: Float32Array } =>
-  ({ weights: weights.map((weight, index) => weight + rate * update[index]!) });
+const plainStep = ({ weights, update, rate }: ServerStep): { weights: Float32Array } => ({
+  weights: weights.map((weight, index) => weight + rate * update[index]!),
+});
 
 const readState = (strategy: Strategy, { model, state = null }: StepInput, context: TaskContext): Float32Array[] =>
   readVectors(model, state, strategy.stateVectors, `state of strategy ${strategy.name}`, context);
 
-/** A robust rule's aggregate of the previous round. With a server optimiser it cannot be derived from the difference of two models. */
+/**
+ * A robust rule's aggregate of the previous round. With a server optimiser it cannot be derived from the difference of
+ * two models.
+ */
 export function lastAggregateOf(strategy: Strategy, input: StepInput, context: TaskContext): Float32Array | undefined {
   return input.state ? readState(strategy, input, context).at(-1) : undefined;
 }
 
 /** `aggregate` is the merged update of this many samples, followed by the merged report if there is one. */
 export function stepServer(
-  strategy: Strategy, input: StepInput, aggregate: Float64Array, samples: number, context: TaskContext,
+  strategy: Strategy,
+  input: StepInput,
+  aggregate: Float64Array,
+  samples: number,
+  context: TaskContext,
 ): NextModel {
   const { model, round = 1, serverRate: rate = 1 } = input;
   const definition = definitionOf(strategy);
   const { serverState: names = [], broadcast } = definition;
-  if (strategy.stateVectors < names.length) throw new TaskRefused(`strategy ${strategy.name} keeps ${names.length} vectors`);
+  if (strategy.stateVectors < names.length)
+    throw new TaskRefused(`strategy ${strategy.name} keeps ${names.length} vectors`);
   const before = readVector(model, input.weights, 'weights', context);
   const exempt = exemptTensorsOf(strategy, model);
   const state = namedState(names, readState(strategy, input, context));
   const step: ServerStep = {
-    round, rate, state,
+    round,
+    rate,
+    state,
     options: { ...strategy.options },
     tensors: strategyTensorsOf(model),
     weights: before.slice(),
     update: clearTensors(aggregate.slice(0, before.length), exempt),
-    report: strategy.updateVectors === 1 ? new Float64Array(before.length) : clearTensors(aggregate.slice(before.length), exempt),
+    report:
+      strategy.updateVectors === 1
+        ? new Float64Array(before.length)
+        : clearTensors(aggregate.slice(before.length), exempt),
     share: strategy.share ?? Math.min(1, samples / strategy.samples),
   };
-  const answer = new Answer(`strategy ${strategy.name}: serverStep`, strategyTensorsOf(model), ['weights', 'state'], () =>
-    (definition.serverStep ?? plainStep).call(definition, step));
+  const answer = new Answer(
+    `strategy ${strategy.name}: serverStep`,
+    strategyTensorsOf(model),
+    ['weights', 'state'],
+    () => (definition.serverStep ?? plainStep).call(definition, step),
+  );
   const weights = answer.vector('weights');
   // Exempt tensors are averaged or left alone: momentum on a running variance could make it negative.
   const withheld = strategy.averagePersonal ? [] : personalTensorsOf(strategy, model);

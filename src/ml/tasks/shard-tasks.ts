@@ -3,8 +3,7 @@ import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { encodeDataset, selectSamples } from '../data/dataset.ts';
 import { Partition, samplesOfShares } from '../data/partitions.ts';
 import { Model } from '../models/models.ts';
@@ -13,7 +12,10 @@ import { readDataset } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Seed } from './task-inputs.ts';
 
-/** `learning/cut-shard`: gives `{ shard, samples }`; the shard is null for the quadratic model, or where it would be empty. */
+/**
+ * `learning/cut-shard`: gives `{ shard, samples }`; the shard is null for the quadratic model, or where it would be
+ * empty.
+ */
 const CutShardInput = Schema.Struct({
   model: Model,
   /** The training set; null for the quadratic model. */
@@ -27,8 +29,13 @@ const CutShardInput = Schema.Struct({
 
 const { worker: oneWorker, ...division } = CutShardInput.fields;
 
-/** `learning/cut-shards`: the same for several owners, so that a long list of workers is named once. Gives `{ shares }`. */
-const CutShardsInput = Schema.Struct({ ...division, owners: Schema.Array(oneWorker).check(Schema.isMaxLength(limits.nodesMax)) });
+/**
+ * `learning/cut-shards`: the same for several owners, so that a long list of workers is named once. Gives `{ shares }`.
+ */
+const CutShardsInput = Schema.Struct({
+  ...division,
+  owners: Schema.Array(oneWorker).check(Schema.isMaxLength(limits.nodesMax)),
+});
 
 export const cutShardTask = defineLearningTask({
   name: 'cut-shard',
@@ -43,12 +50,15 @@ export const cutShardsTask = defineLearningTask({
   version: 1,
   input: CutShardsInput,
   work: ({ train, owners }) => (train?.bytes ?? 0) + owners.length,
-  run: (input, context) =>
-    ({ shares: sharesOf(input, input.owners, context).map((share, place) => ({ worker: input.owners[place]!, ...share })) }),
+  run: (input, context) => ({
+    shares: sharesOf(input, input.owners, context).map((share, place) => ({ worker: input.owners[place]!, ...share })),
+  }),
 });
 
 function sharesOf(
-  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>, owners: readonly string[], context: TaskContext,
+  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>,
+  owners: readonly string[],
+  context: TaskContext,
 ): readonly { shard: BlobRef | null; samples: number }[] {
   const named = new Set(workers);
   const unfit = owners.find((owner) => !named.has(owner) || named.size !== workers.length);
@@ -58,6 +68,9 @@ function sharesOf(
   const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);
   return owners.map((owner) => {
     const indices = shares.get(owner)!;
-    return { shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))), samples: indices.length };
+    return {
+      shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))),
+      samples: indices.length,
+    };
   });
 }

@@ -5,16 +5,12 @@
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
-import { decodeDataset, featuresPerSample } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { decodeDataset, featuresPerSample, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
-import { isReachable } from '../merging/merge.ts';
-import type { PartialSum } from '../merging/merge.ts';
-import { inputsOf, parameterCount } from '../models/models.ts';
-import type { DataModel, Model } from '../models/models.ts';
+import { isReachable, type PartialSum } from '../merging/merge.ts';
 import { packSum, PackedSumRefused, unpackSum } from '../merging/packed-sums.ts';
+import { inputsOf, parameterCount, type DataModel, type Model } from '../models/models.ts';
 
 /** The float32 vector of a blob, which must have one number for each parameter of the model. */
 export function readVector(model: Model, ref: BlobRef, what: string, context: TaskContext): Float32Array {
@@ -44,7 +40,12 @@ export function readDataset(model: DataModel, ref: BlobRef | null, what: string,
 
 /** Reads a packed sum, and checks that it has the claimed sample count and that valid updates could add up to it. */
 export function readSum(
-  model: Model, ref: BlobRef, samples: number, what: string, context: TaskContext, room?: Float64Array,
+  model: Model,
+  ref: BlobRef,
+  samples: number,
+  what: string,
+  context: TaskContext,
+  room?: Float64Array,
 ): PartialSum {
   const sum = unpacked(context.read(ref), parameterCount(model), what, room);
   if (sum.samples !== samples) throw new TaskRefused(`${what}: it is of ${sum.samples} samples, not of ${samples}`);
@@ -53,8 +54,8 @@ export function readSum(
 }
 
 /**
- * Small sums that this thread packed lately, by their bytes. In a simulation other members read the very same bytes a moment
- * later, and unpacking them was 1.5 % of a run with the quadratic model.
+ * Small sums that this thread packed lately, by their bytes. In a simulation other members read the very same bytes a
+ * moment later, and unpacking them was 1.5 % of a run with the quadratic model.
  */
 const packedHere = new Map<Uint8Array, PartialSum>();
 const packedHereMax = 32;

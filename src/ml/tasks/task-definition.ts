@@ -7,8 +7,7 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
 import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -18,8 +17,9 @@ type InputSchema = Schema.Struct<Schema.Struct.Fields>;
 
 export interface LearningTaskDefinition extends TaskDefinition {
   /**
-   * The same task with a faster check of its schema. An input that passes is taken as it is; the Effect library decodes the others, to
-   * apply defaults or produce an error message. Decoding all took 4.4 % of a run with the quadratic model.
+   * The same task with a faster check of its schema. An input that passes is taken as it is; the Effect library decodes
+   * the others, to apply defaults or produce an error message. Decoding all took 4.4 % of a run with the quadratic
+   * model.
    */
   checkedBy(acceptanceOf: (schema: InputSchema) => (value: unknown) => boolean): TaskDefinition;
 }
@@ -44,7 +44,9 @@ function wordsOf(error: Schema.SchemaError): string {
 }
 
 /** Ties a task to its schema, and turns refusals of src/ml into `TaskRefused`. */
-export function defineLearningTask<Input extends { readonly model: Model }>(task: LearningTask<Input>): LearningTaskDefinition {
+export function defineLearningTask<Input extends { readonly model: Model }>(
+  task: LearningTask<Input>,
+): LearningTaskDefinition {
   const decode = decodedOnce(Schema.decodeUnknownResult<Schema.Codec<Input, unknown>>(task.input));
   return {
     ...definitionOf(task, decode),
@@ -75,7 +77,9 @@ function definitionOf<Input extends { readonly model: Model }>(
       return (value as { model?: { name?: unknown } } | null)?.model?.name === 'bowl';
     },
     asksProgram(value) {
-      return tasksOfTrainers.has(task.name) && (value as { model?: { name?: unknown } } | null)?.model?.name === 'process';
+      return (
+        tasksOfTrainers.has(task.name) && (value as { model?: { name?: unknown } } | null)?.model?.name === 'process'
+      );
     },
     run(value, context) {
       const decoded = decode(value);
@@ -95,7 +99,10 @@ export function asTaskRefusal(error: unknown): unknown {
   return isRefusal ? new TaskRefused(error.message) : error;
 }
 
-/** Memoises decoding, because `work` and then `run` receive the same input object. The faster check is cheaper to repeat. */
+/**
+ * Memoises decoding, because `work` and then `run` receive the same input object. The faster check is cheaper to
+ * repeat.
+ */
 function decodedOnce<Output>(decode: (value: unknown) => Output): (value: unknown) => Output {
   const known = new WeakMap<object, Output>();
   return (value) => {

@@ -46,7 +46,10 @@ export const TrainInput = Schema.Struct({
   worker: Schema.String,
   round: Round,
   epochs: integer(1, 1_000),
-  /** Replaces `epochs`: so many full batches, which follow those of the worker's earlier rounds in its passes over the shard. */
+  /**
+   * Replaces `epochs`: so many full batches, which follow those of the worker's earlier rounds in its passes over the
+   * shard.
+   */
   steps: Schema.optionalKey(integer(1, localStepsMax)),
   /** Asks for the optimiser's state after the training. It is that of the previous result, or null at first. */
   optimizerState: Schema.optionalKey(Schema.NullOr(Schema.Struct({ moments: Blob, steps: Round }))),
@@ -68,7 +71,10 @@ export const TrainInput = Schema.Struct({
   measure: Schema.optionalKey(Schema.Literals(['training', 'models'])),
 });
 
-/** With these, a task that makes a model takes the strategy's step, and also gives its `state` and `broadcast`, if it has them. */
+/**
+ * With these, a task that makes a model takes the strategy's step, and also gives its `state` and `broadcast`, if it
+ * has them.
+ */
 const serverFields = {
   strategy: Schema.optionalKey(Strategy),
   serverRate: Schema.optionalKey(Schema.Finite),
@@ -77,16 +83,22 @@ const serverFields = {
 } as const;
 
 /** Updates of one round, each of one worker; their order cannot matter. */
-const Updates = Schema.Array(
-  Schema.Struct({ update: Blob, samples: Samples, worker: Schema.String }),
-).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax));
+const Updates = Schema.Array(Schema.Struct({ update: Blob, samples: Samples, worker: Schema.String })).check(
+  Schema.isMinLength(1),
+  Schema.isMaxLength(limits.nodesMax),
+);
 
-/** `learning/merge`: gives `{ weights }`. It is refused if any update is unmergeable, or if there are too few for the rule. */
+/**
+ * `learning/merge`: gives `{ weights }`. It is refused if any update is unmergeable, or if there are too few for the
+ * rule.
+ */
 export const MergeInput = Schema.Struct({
   ...serverFields,
   model: Model,
   weights: Blob,
-  /** The model before `weights`, from which centered clipping derives the previous aggregate; null in the first round. */
+  /**
+   * The model before `weights`, from which centered clipping derives the previous aggregate; null in the first round.
+   */
   before: Schema.NullOr(Blob),
   updates: Updates,
   compression: Schema.optionalKey(Compression),
@@ -101,7 +113,12 @@ export const MergeInput = Schema.Struct({
  * `learning/inspect-updates`: gives `{ counted, refused }`.
  */
 export const UpdatesInput = Schema.Struct({
-  model: Model, seed: Seed, round: Round, updates: Updates, strategy: serverFields.strategy, compression: MergeInput.fields.compression,
+  model: Model,
+  seed: Seed,
+  round: Round,
+  updates: Updates,
+  strategy: serverFields.strategy,
+  compression: MergeInput.fields.compression,
 });
 
 /** `learning/merge-sums`: gives `{ weights, total, samples, fingerprint }`. The order of the parts cannot matter. */
@@ -111,9 +128,10 @@ export const MergeSumsInput = Schema.Struct({
   weights: Blob,
   seed: Seed,
   round: Round,
-  parts: Schema.Array(
-    Schema.Struct({ member: Schema.String, sum: Blob, samples: Samples }),
-  ).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax)),
+  parts: Schema.Array(Schema.Struct({ member: Schema.String, sum: Blob, samples: Samples })).check(
+    Schema.isMinLength(1),
+    Schema.isMaxLength(limits.nodesMax),
+  ),
 });
 
 /** `learning/apply-sum`: gives `{ weights, fingerprint }`. */

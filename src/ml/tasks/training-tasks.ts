@@ -7,18 +7,17 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
-import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { samplesInBytes } from '../data/dataset.ts';
-import { firstWeights } from '../models/first-weights.ts';
 import { bytesOfFloats } from '../floats.ts';
-import { forwardOperations, inputsOf, parameterCount } from '../models/models.ts';
-import type { Model } from '../models/models.ts';
+import { firstWeights } from '../models/first-weights.ts';
+import { forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
+import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
+import { evaluateLocally, trainLocally } from '../training/local-training.ts';
+import { isPlainSgd } from '../training/optimizer.ts';
 import { beginTraining, finishTraining } from './local-training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
-import { evaluateLocally, trainLocally } from '../training/local-training.ts';
-import { isPlainSgd } from '../training/optimizer.ts';
 
 /** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
 function samplesOf(model: Model, ref: BlobRef | null): number {
@@ -35,7 +34,8 @@ export const firstWeightsTask = defineLearningTask({
     if (4 * parameters > limits.blobBytesMax) {
       throw new TaskRefused(`${parameters} parameters are larger than a blob of ${limits.blobBytesMax} bytes`);
     }
-    const weights = start === null ? firstWeights(model, seed) : readVector(model, start, 'weights to start from', context);
+    const weights =
+      start === null ? firstWeights(model, seed) : readVector(model, start, 'weights to start from', context);
     return { weights: context.write(bytesOfFloats(weights)) };
   },
 });
@@ -47,7 +47,9 @@ export const trainTask = defineLearningTask({
   // The backward pass has two multiplications per forward one: for the weight gradient and for the input gradient.
   work({ model, shard, epochs, steps, batch }) {
     const samples = samplesOf(model, shard);
-    return 3 * forwardOperations(model) * (steps === undefined ? samples : Math.min(batch, samples)) * (steps ?? epochs);
+    return (
+      3 * forwardOperations(model) * (steps === undefined ? samples : Math.min(batch, samples)) * (steps ?? epochs)
+    );
   },
   run(input, context) {
     const { model } = input;

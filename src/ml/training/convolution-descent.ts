@@ -2,8 +2,7 @@
 import type { Network } from '../models/network.ts';
 import { bytesOf } from './convolution-stage.ts';
 import { floatBytes } from './kernel-memory.ts';
-import { columnsFor } from './kernel-network.ts';
-import type { KernelNetwork } from './kernel-network.ts';
+import { columnsFor, type KernelNetwork } from './kernel-network.ts';
 
 export class ConvolutionDescent {
   /** Address where the dense layer writes its input gradient, one column per sample. */
@@ -30,7 +29,11 @@ export class ConvolutionDescent {
 
   /** Backpropagates `outputGradient` through the stages, image by image, and then updates their parameters. */
   step(samples: number, parameters: number, velocities: number, momentum: number): void {
-    const { memory: { kernels }, stages, layers } = this.#loaded;
+    const {
+      memory: { kernels },
+      stages,
+      layers,
+    } = this.#loaded;
     const { inputs } = layers[0]!;
     kernels.turn(this.outputGradient, inputs, columnsFor(samples), this.#rows);
     for (let image = 0; image < samples; image += 1) {

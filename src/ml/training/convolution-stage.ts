@@ -1,9 +1,10 @@
-/** One convolution of the cnn with its pooling and ReLU, set up in the memory of the kernels (tools/assembly/convolution.ts). */
-import { filterSide, stageOutput, valuesOf } from '../models/convolution-shape.ts';
-import type { ImageShape } from '../models/convolution-shape.ts';
+/**
+ * One convolution of the cnn with its pooling and ReLU, set up in the memory of the kernels
+ * (tools/assembly/convolution.ts).
+ */
+import { filterSide, stageOutput, valuesOf, type ImageShape } from '../models/convolution-shape.ts';
 import type { LayerTensors } from '../models/network.ts';
-import { entryBytes, floatBytes } from './kernel-memory.ts';
-import type { KernelMemory } from './kernel-memory.ts';
+import { entryBytes, floatBytes, type KernelMemory } from './kernel-memory.ts';
 
 /** Images stored consecutively in kernel memory. */
 export interface Images {
@@ -52,15 +53,24 @@ export class ConvolutionStage {
     for (let image = 0; image < count; image += 1) {
       const at = image * bytesOf(output.shape);
       kernels.convolve(
-        input.at + image * bytesOf(input.shape), input.shape.width * floatBytes, this.#offsets, this.#taps,
-        this.#turned, this.#parameters + bias.offset * floatBytes, filters, output.at + at, this.#winners + at, height, width,
+        input.at + image * bytesOf(input.shape),
+        input.shape.width * floatBytes,
+        this.#offsets,
+        this.#taps,
+        this.#turned,
+        this.#parameters + bias.offset * floatBytes,
+        filters,
+        output.at + at,
+        this.#winners + at,
+        height,
+        width,
       );
     }
   }
 
   /**
-   * Backpropagates the output gradient of one image of the last forward pass. Adds to `gradients`, which are in the order
-   * of the parameters, and writes the input gradient unless `inputGradient` is 0.
+   * Backpropagates the output gradient of one image of the last forward pass. Adds to `gradients`, which are in the
+   * order of the parameters, and writes the input gradient unless `inputGradient` is 0.
    */
   backward(image: number, outputGradient: number, gradients: number, inputGradient: number): void {
     const { input, output } = this;
@@ -68,10 +78,20 @@ export class ConvolutionStage {
     const line = input.shape.width * floatBytes;
     const at = image * bytesOf(output.shape);
     this.#memory.kernels.convolveBack(
-      input.at + image * bytesOf(input.shape), line, input.shape.height * line, input.shape.channels,
-      this.#parameters + weight.offset * floatBytes, output.shape.channels,
-      output.at + at, this.#winners + at, outputGradient, output.shape.height * output.shape.width, this.#list,
-      gradients + weight.offset * floatBytes, gradients + bias.offset * floatBytes, inputGradient,
+      input.at + image * bytesOf(input.shape),
+      line,
+      input.shape.height * line,
+      input.shape.channels,
+      this.#parameters + weight.offset * floatBytes,
+      output.shape.channels,
+      output.at + at,
+      this.#winners + at,
+      outputGradient,
+      output.shape.height * output.shape.width,
+      this.#list,
+      gradients + weight.offset * floatBytes,
+      gradients + bias.offset * floatBytes,
+      inputGradient,
     );
   }
 }

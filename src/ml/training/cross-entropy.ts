@@ -9,9 +9,9 @@ import { exp, log } from '../../kernel/arithmetic.ts';
 import type { BatchLoss } from './objective.ts';
 
 /**
- * The loss of a batch, in nats; on a tie the first class is the prediction. When `gradient` is given, it receives the gradient of the
- * mean loss with respect to the scores, times `scale`: (probability − 1[right class]) · scale / batch. Rows of both may be longer than
- * the batch: `line` is their length. `divisor` replaces the batch in the division.
+ * The loss of a batch, in nats; on a tie the first class is the prediction. When `gradient` is given, it receives the
+ * gradient of the mean loss with respect to the scores, times `scale`: (probability − 1[right class]) · scale / batch.
+ * Rows of both may be longer than the batch: `line` is their length. `divisor` replaces the batch in the division.
  */
 export function crossEntropy(
   scores: Float32Array,

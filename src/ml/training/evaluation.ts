@@ -1,9 +1,9 @@
 /** Evaluation of a model on a data set: its accuracy and its mean loss. */
 import { assertInteger } from '../../kernel/assert.ts';
-import { batchLoss, defaultLoss, explainedShare } from './losses.ts';
-import { KernelNetwork } from './kernel-network.ts';
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
+import { KernelNetwork } from './kernel-network.ts';
+import { batchLoss, defaultLoss, explainedShare } from './losses.ts';
 import type { BatchLoss } from './objective.ts';
 
 /** Samples of one forward pass: large enough for the kernels, small enough for the caches. */
@@ -21,7 +21,12 @@ export interface PassResult extends Evaluation {
 }
 
 /** One pass over all samples in the given order. The last batch holds the rest. */
-export function passOver(data: Dataset, order: Uint32Array, batch: number, lossOf: (samples: Uint32Array) => BatchLoss): PassResult {
+export function passOver(
+  data: Dataset,
+  order: Uint32Array,
+  batch: number,
+  lossOf: (samples: Uint32Array) => BatchLoss,
+): PassResult {
   const count = data.labels.length;
   let [lossSum, lossSquares, correct] = [0, 0, 0];
   let squaredError: number | undefined;
@@ -34,14 +39,26 @@ export function passOver(data: Dataset, order: Uint32Array, batch: number, lossO
     if (result.squaredError !== undefined) squaredError = (squaredError ?? 0) + result.squaredError;
   }
   const { targets, classes } = data;
-  const accuracy = targets === undefined || squaredError === undefined ? correct / count : explainedShare(targets, classes, squaredError);
+  const accuracy =
+    targets === undefined || squaredError === undefined
+      ? correct / count
+      : explainedShare(targets, classes, squaredError);
   return { accuracy, loss: lossSum / count, lossRms: Math.sqrt(lossSquares / count) };
 }
 
 /** The test set must not be empty. */
-export function evaluateBatches(test: Dataset, lossOf: (samples: Uint32Array) => BatchLoss, batch: number = batchSize): Evaluation {
+export function evaluateBatches(
+  test: Dataset,
+  lossOf: (samples: Uint32Array) => BatchLoss,
+  batch: number = batchSize,
+): Evaluation {
   const length = assertInteger(test.labels.length, 'samples of a test set', 1, 0xffff_ffff);
-  const { accuracy, loss } = passOver(test, Uint32Array.from({ length }, (_, index) => index), batch, lossOf);
+  const { accuracy, loss } = passOver(
+    test,
+    Uint32Array.from({ length }, (_, index) => index),
+    batch,
+    lossOf,
+  );
   return { accuracy, loss };
 }
 

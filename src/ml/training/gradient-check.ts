@@ -1,16 +1,15 @@
 /**
  * Checks a user's model before it is trained: its functions must be pure, and its gradients those of its loss.
  *
- * Gradients are compared with central differences. A kink, such as that of a ReLU, spoils long steps, and rounding spoils short
- * ones. So a direction passes if any step agrees, and a tensor is wrong only if it fails at each of three points.
+ * Gradients are compared with central differences. A kink, such as that of a ReLU, spoils long steps, and rounding
+ * spoils short ones. So a direction passes if any step agrees, and a tensor is wrong only if it fails at each of three
+ * points.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { Dataset } from '../data/dataset.ts';
-import { tensorsOf } from '../models/models.ts';
-import type { FileModel, PlacedTensor } from '../models/models.ts';
+import { tensorsOf, type FileModel, type PlacedTensor } from '../models/models.ts';
 import { ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
-import { between, streamOf } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { between, streamOf, type Stream } from '../streams.ts';
 import type { Objective } from './objective.ts';
 
 const steps = [1e-3, 1e-2, 1e-4, 1e-5];
@@ -20,7 +19,8 @@ const relativeTolerance = 0.02;
 const roundingTolerance = 1e-5;
 
 const streamFor = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
-const drawBatch = (count: number, random: Stream): Uint32Array => Uint32Array.from({ length: batchSize }, () => random() * count);
+const drawBatch = (count: number, random: Stream): Uint32Array =>
+  Uint32Array.from({ length: batchSize }, () => random() * count);
 const areEqual = (one: Float32Array, other: Float32Array): boolean => one.every((value, at) => value === other[at]);
 
 interface Point {
@@ -30,9 +30,16 @@ interface Point {
   lossAt(weights: Float32Array): number;
 }
 
-/** A random point near `start`. Initial weights are often 0, where many incorrect gradient formulas give the correct value. */
+/**
+ * A random point near `start`. Initial weights are often 0, where many incorrect gradient formulas give the correct
+ * value.
+ */
 function pointNear(
-  objective: Pick<Objective, 'gradient'>, trained: readonly PlacedTensor[], start: Float32Array, count: number, random: Stream,
+  objective: Pick<Objective, 'gradient'>,
+  trained: readonly PlacedTensor[],
+  start: Float32Array,
+  count: number,
+  random: Stream,
 ): Point {
   const [samples, weights] = [drawBatch(count, random), start.slice()];
   for (const { offset, length } of trained) {
@@ -44,8 +51,15 @@ function pointNear(
   return { weights, loss: lossAt(weights, gradient), gradient, lossAt };
 }
 
-/** Compares analytic and numerical derivatives along a unit vector that begins at `offset`; returns a message if they differ. */
-function disagreement({ weights, loss, gradient, lossAt }: Point, offset: number, direction: Float32Array): string | undefined {
+/**
+ * Compares analytic and numerical derivatives along a unit vector that begins at `offset`; returns a message if they
+ * differ.
+ */
+function disagreement(
+  { weights, loss, gradient, lossAt }: Point,
+  offset: number,
+  direction: Float32Array,
+): string | undefined {
   const claimed = direction.reduce((sum, part, at) => sum + part * gradient[offset + at]!, 0);
   const lossAfter = (step: number): number => {
     const moved = weights.slice();
@@ -57,7 +71,8 @@ function disagreement({ weights, loss, gradient, lossAt }: Point, offset: number
     const measured = (lossAfter(step) - lossAfter(-step)) / (2 * step);
     // A short step that changes nothing was lost in rounding, and does not confirm a gradient of 0.
     if (measured === 0 && step < steps[0]!) break;
-    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss)) return undefined;
+    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss))
+      return undefined;
     first ??= measured;
   }
   return `it is ${claimed.toPrecision(4)}, and finite differences of the loss give ${first!.toPrecision(4)}`;
@@ -71,13 +86,23 @@ function wrongAt(point: Point, { name, offset, length }: PlacedTensor, random: S
     const found = disagreement(point, offset + at, Float32Array.of(1));
     if (found !== undefined) return `the gradient of "${name}" is wrong: at index ${at} ${found}`;
   }
-  const found = disagreement(point, offset, own.map(() => (random() < 0.5 ? -1 : 1) / Math.sqrt(length)));
+  const found = disagreement(
+    point,
+    offset,
+    own.map(() => (random() < 0.5 ? -1 : 1) / Math.sqrt(length)),
+  );
   return found === undefined ? undefined : `the gradient of "${name}" is wrong: along a random direction ${found}`;
 }
 
-/** A message naming the gradients that do not match the loss, on batches drawn from `count` samples; undefined if all match. */
+/**
+ * A message naming the gradients that do not match the loss, on batches drawn from `count` samples; undefined if all
+ * match.
+ */
 export function wrongGradient(
-  objective: Pick<Objective, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, count: number,
+  objective: Pick<Objective, 'gradient'>,
+  tensors: readonly PlacedTensor[],
+  start: Float32Array,
+  count: number,
 ): string | undefined {
   const random = streamFor('points');
   const trained = tensors.filter(({ trainable }) => trainable !== false);
@@ -103,16 +128,20 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
   const key = JSON.stringify([model, data.targets === undefined]);
   if (passed.has(key)) return;
   const impure = (name: string): never =>
-    refuseFile(model, `${name} gives two answers to the same arguments; keep no state, and draw only from the argument random`);
+    refuseFile(
+      model,
+      `${name} gives two answers to the same arguments; keep no state, and draw only from the argument random`,
+    );
   const [start, objective, tensors] = [ownFirstWeights(model, seed), ownObjective(model, data), tensorsOf(model)];
   if (!areEqual(start, ownFirstWeights(model, seed))) impure('firstWeights');
   const samples = drawBatch(data.labels.length, streamFor('purity'));
   for (const name of ['gradients', 'evaluate']) {
     const answer = (): { readonly loss: string; readonly gradient: Float32Array } => {
       const [weights, gradient] = [start.slice(), new Float32Array(start.length)];
-      const loss = name === 'evaluate'
-        ? objective.evaluate(weights, samples)
-        : objective.gradient(weights, samples, gradient, streamFor(name));
+      const loss =
+        name === 'evaluate'
+          ? objective.evaluate(weights, samples)
+          : objective.gradient(weights, samples, gradient, streamFor(name));
       return { loss: JSON.stringify(loss), gradient };
     };
     const [one, other] = [answer(), answer()];

@@ -1,8 +1,8 @@
 /**
  * Gradient descent on a network in the memory of the kernels.
  *
- * test/ml/reference/tensor-descent.ts defines a step in tensor operations. Dense layers match it bit for bit, because every
- * element is summed up in the same order; convolutions agree up to rounding. Gradients of dense weights are never
+ * test/ml/reference/tensor-descent.ts defines a step in tensor operations. Dense layers match it bit for bit, because
+ * every element is summed up in the same order; convolutions agree up to rounding. Gradients of dense weights are never
  * stored: velocity and weight are updated as soon as the gradient of a tile is summed up.
  */
 import type { Dataset } from '../data/dataset.ts';
@@ -33,8 +33,8 @@ export class KernelDescent implements Descent {
   #moved: number;
 
   /**
-   * Loads the network for another optimiser. At rate 1 without momentum the velocities equal the gradients; the built-in update goes to
-   * a scratch vector.
+   * Loads the network for another optimiser. At rate 1 without momentum the velocities equal the gradients; the
+   * built-in update goes to a scratch vector.
    */
   static load(network: Network, weights: Float32Array, shard: Dataset, batch: number): LoadedModel {
     const descent = new KernelDescent(network, weights, shard, { batch, rate: 1, momentum: 0 });
@@ -59,9 +59,13 @@ export class KernelDescent implements Descent {
     this.#rows = layers.map(({ inputs }, index) => (index === 0 ? loaded.rows : matrix(inputs)));
     this.#ones = matrix(1);
     memory.floatsAt(this.#ones, columns).fill(1);
-    this.#sparse = layers.length > 1
-      ? { lists: memory.allocate(layers[0]!.outputs * (batch + 1) * entryBytes), strip: memory.allocate(stripBytesFor(batch)) }
-      : undefined;
+    this.#sparse =
+      layers.length > 1
+        ? {
+            lists: memory.allocate(layers[0]!.outputs * (batch + 1) * entryBytes),
+            strip: memory.allocate(stripBytesFor(batch)),
+          }
+        : undefined;
     this.#convolutions = loaded.stages.length > 0 ? new ConvolutionDescent(network, loaded, batch) : undefined;
   }
 
@@ -81,9 +85,15 @@ export class KernelDescent implements Descent {
     return loss;
   }
 
-  /** Backpropagates to the previous layer using the weights before the update, and then updates this layer's parameters. */
+  /**
+   * Backpropagates to the previous layer using the weights before the update, and then updates this layer's parameters.
+   */
   #backward(index: number, samples: number, columns: number): void {
-    const { memory: { kernels }, layers, parameters } = this.#loaded;
+    const {
+      memory: { kernels },
+      layers,
+      parameters,
+    } = this.#loaded;
     const { weight, bias, inputs, outputs } = layers[index]!;
     const gradient = this.#gradients[index]!;
     const rows = this.#rows[index]!;
@@ -101,11 +111,33 @@ export class KernelDescent implements Descent {
     const [weights, velocities] = [this.#moved + weight, this.#velocities + weight];
     if (index === 0 && this.#sparse !== undefined) {
       const { lists, strip } = this.#sparse;
-      kernels.descendSparse(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum, lists, strip);
+      kernels.descendSparse(
+        gradient,
+        line,
+        rows,
+        samples,
+        weights,
+        velocities,
+        outputs,
+        inputs,
+        momentum,
+        lists,
+        strip,
+      );
     } else {
       kernels.descend(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum);
     }
-    kernels.descend(gradient, line, this.#ones, samples, this.#moved + bias, this.#velocities + bias, outputs, 1, momentum);
+    kernels.descend(
+      gradient,
+      line,
+      this.#ones,
+      samples,
+      this.#moved + bias,
+      this.#velocities + bias,
+      outputs,
+      1,
+      momentum,
+    );
   }
 
   weights(): Float32Array {

@@ -1,9 +1,9 @@
 /**
  * The kernels of networks, and the memory that they work in.
  *
- * One WebAssembly memory per thread, created on first use. A computation takes the whole memory, allocates buffers one after the other,
- * and frees them together. Results are bit-identical on every engine: there is no relaxed SIMD, and no operation whose result
- * WebAssembly leaves unspecified.
+ * One WebAssembly memory per thread, created on first use. A computation takes the whole memory, allocates buffers one
+ * after the other, and frees them together. Results are bit-identical on every engine: there is no relaxed SIMD, and no
+ * operation whose result WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
 import { clippingKernels } from './clipping-kernels.ts';
@@ -30,11 +30,33 @@ interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tan
   measure(input: number, rows: number, line: number, pooled: number, moments: number): void;
   standardise(input: number, rows: number, line: number, moments: number, into: number): void;
   standardiseBack(
-    gradient: number, standard: number, rows: number, line: number, pooled: number, measured: boolean, moments: number, sums: number,
+    gradient: number,
+    standard: number,
+    rows: number,
+    line: number,
+    pooled: number,
+    measured: boolean,
+    moments: number,
+    sums: number,
   ): void;
-  rescale(input: number, bytes: number, span: number, count: number, weights: number, biases: number, output: number): void;
+  rescale(
+    input: number,
+    bytes: number,
+    span: number,
+    count: number,
+    weights: number,
+    biases: number,
+    output: number,
+  ): void;
   rescaleBack(
-    input: number, bytes: number, span: number, count: number, weights: number, gradient: number, byWeights: number, byBiases: number,
+    input: number,
+    bytes: number,
+    span: number,
+    count: number,
+    weights: number,
+    gradient: number,
+    byWeights: number,
+    byBiases: number,
   ): void;
 }
 
@@ -44,7 +66,9 @@ type DenseGradient = [gradient: number, line: number, samples: number, count: nu
 interface ClippingKernels {
   squaredNorm(vector: number, count: number): number;
   addDenseSquares(...given: [...DenseGradient, squares: number]): void;
-  addOuterProducts(...given: [...DenseGradient, factors: number, weightSums: number, biasSums: number, lists: number, strip: number]): void;
+  addOuterProducts(
+    ...given: [...DenseGradient, factors: number, weightSums: number, biasSums: number, lists: number, strip: number]
+  ): void;
   addWidened(sums: number, vector: number, count: number, factor: number): void;
   roundSums(sums: number, count: number): void;
   narrowSums(sums: number, count: number, factor: number, into: number): void;
@@ -52,36 +76,96 @@ interface ClippingKernels {
 
 /** The functions of tools/assembly/. Addresses and lengths are in bytes; the other sizes are element counts. */
 export interface Kernels extends LayerKernels, ClippingKernels {
-  multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
-  multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
+  multiply(
+    left: number,
+    leftRow: number,
+    leftStep: number,
+    right: number,
+    into: number,
+    rows: number,
+    inner: number,
+    line: number,
+  ): void;
+  multiplyRows(
+    weights: number,
+    samples: number,
+    panel: number,
+    into: number,
+    outputs: number,
+    inputs: number,
+    line: number,
+  ): void;
   activate(matrix: number, additions: number, rows: number, line: number, least: number): void;
   passBack(gradient: number, output: number, bytes: number): void;
   descend(
-    gradient: number, line: number, samples: number, count: number,
-    weights: number, velocities: number, outputs: number, inputs: number, momentum: number,
+    gradient: number,
+    line: number,
+    samples: number,
+    count: number,
+    weights: number,
+    velocities: number,
+    outputs: number,
+    inputs: number,
+    momentum: number,
   ): void;
   descendSparse(
-    gradient: number, line: number, samples: number, count: number,
-    weights: number, velocities: number, outputs: number, inputs: number, momentum: number, lists: number, strip: number,
+    gradient: number,
+    line: number,
+    samples: number,
+    count: number,
+    weights: number,
+    velocities: number,
+    outputs: number,
+    inputs: number,
+    momentum: number,
+    lists: number,
+    strip: number,
   ): void;
   turn(matrix: number, rows: number, columns: number, into: number): void;
   look(bytes: number, count: number, table: number, into: number): void;
   convolve(
-    image: number, line: number, offsets: number, taps: number, weights: number, biases: number, filters: number,
-    output: number, winners: number, rows: number, columns: number,
+    image: number,
+    line: number,
+    offsets: number,
+    taps: number,
+    weights: number,
+    biases: number,
+    filters: number,
+    output: number,
+    winners: number,
+    rows: number,
+    columns: number,
   ): void;
   convolveBack(
-    image: number, line: number, plane: number, channels: number, weights: number, filters: number,
-    output: number, winners: number, gradient: number, squares: number, list: number,
-    weightGradient: number, biasGradient: number, imageGradient: number,
+    image: number,
+    line: number,
+    plane: number,
+    channels: number,
+    weights: number,
+    filters: number,
+    output: number,
+    winners: number,
+    gradient: number,
+    squares: number,
+    list: number,
+    weightGradient: number,
+    biasGradient: number,
+    imageGradient: number,
   ): void;
   applyGradient(gradient: number, parameters: number, velocities: number, count: number, momentum: number): void;
   addScaled(into: number, vector: number, bytes: number, factor: number): void;
   addDistance(into: number, vector: number, origin: number, bytes: number, factor: number): void;
   stepSgd(weights: number, gradients: number, velocities: number, bytes: number, rate: number, momentum: number): void;
   stepAdam(
-    weights: number, gradients: number, means: number, squares: number, bytes: number,
-    rate: number, gain1: number, gain2: number, epsilon: number,
+    weights: number,
+    gradients: number,
+    means: number,
+    squares: number,
+    bytes: number,
+    rate: number,
+    gain1: number,
+    gain2: number,
+    epsilon: number,
   ): void;
 }
 
@@ -99,7 +183,8 @@ let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory }
 let taken = false;
 let denseModule: WebAssembly.Module | undefined;
 
-const decode = (base64: string): Uint8Array<ArrayBuffer> => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+const decode = (base64: string): Uint8Array<ArrayBuffer> =>
+  Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
 
 /** Whether this engine supports the WebAssembly SIMD instructions that the kernels need. */
 export function kernelsRunHere(): boolean {
@@ -115,8 +200,9 @@ function start(): NonNullable<typeof instance> {
   const memory = new WebAssembly.Memory({ initial: 1 });
   const compile = (code: string): WebAssembly.Module => new WebAssembly.Module(decode(code));
   const others = [convolutionKernels, optimizerKernels, layerKernels, clippingKernels].map(compile);
-  const parts = [denseModule ?? compile(denseKernels), ...others]
-    .map((module) => new WebAssembly.Instance(module, { env: { memory } }).exports);
+  const parts = [denseModule ?? compile(denseKernels), ...others].map(
+    (module) => new WebAssembly.Instance(module, { env: { memory } }).exports,
+  );
   return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }
 

@@ -2,8 +2,7 @@
 import type { Dataset } from '../data/dataset.ts';
 import { inputsOf } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
-import { ConvolutionStage } from './convolution-stage.ts';
-import type { Images } from './convolution-stage.ts';
+import { ConvolutionStage, type Images } from './convolution-stage.ts';
 import { alignment, floatBytes, KernelMemory } from './kernel-memory.ts';
 import { SampleRows } from './sample-rows.ts';
 
@@ -56,7 +55,13 @@ export class KernelNetwork {
     this.rows = this.stages.at(-1)?.output.at ?? this.#sampleRows;
     this.layers = network.dense.map(({ weight, bias }) => {
       const [outputs, inputs] = weight.shape as [number, number];
-      return { outputs, inputs, weight: weight.offset * floatBytes, bias: bias.offset * floatBytes, output: matrix(outputs) };
+      return {
+        outputs,
+        inputs,
+        weight: weight.offset * floatBytes,
+        bias: bias.offset * floatBytes,
+        output: matrix(outputs),
+      };
     });
     this.#panel = memory.allocate(this.layers[0]!.inputs * panelColumns * floatBytes);
   }
@@ -71,16 +76,32 @@ export class KernelNetwork {
     });
   }
 
-  /** The scores of these samples, one row of `columnsFor(samples.length)` values per class. Valid until the next call. */
+  /**
+   * The scores of these samples, one row of `columnsFor(samples.length)` values per class. Valid until the next call.
+   */
   scoresOf(samples: Uint32Array): Float32Array {
-    const { memory: { kernels }, layers, parameters } = this;
+    const {
+      memory: { kernels },
+      layers,
+      parameters,
+    } = this;
     const columns = columnsFor(samples.length);
     const line = columns * floatBytes;
     this.#samples.write(samples, this.#sampleRows);
     for (const stage of this.stages) stage.forward(samples.length);
     for (const [index, { outputs, inputs, weight, bias, output }] of layers.entries()) {
       if (index === 0) kernels.multiplyRows(parameters + weight, this.rows, this.#panel, output, outputs, inputs, line);
-      else kernels.multiply(parameters + weight, inputs * floatBytes, floatBytes, layers[index - 1]!.output, output, outputs, inputs, line);
+      else
+        kernels.multiply(
+          parameters + weight,
+          inputs * floatBytes,
+          floatBytes,
+          layers[index - 1]!.output,
+          output,
+          outputs,
+          inputs,
+          line,
+        );
       // ReLU follows every layer except the last.
       kernels.activate(output, parameters + bias, outputs, line, index === layers.length - 1 ? -Infinity : 0);
     }

@@ -3,13 +3,11 @@ import { grouped } from '../../kernel/plain-words.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf, sizeOf } from '../models/layers.ts';
 import { ModelRefused } from '../models/model-refused.ts';
-import { tensorsOf } from '../models/models.ts';
-import type { LayersModel } from '../models/models.ts';
+import { tensorsOf, type LayersModel } from '../models/models.ts';
 import type { Stream } from '../streams.ts';
 import { floatBytes, KernelMemory } from './kernel-memory.ts';
 import { columnsFor } from './kernel-network.ts';
-import { stageMakers } from './layer-stages.ts';
-import type { Pass, Site, Stage } from './layer-stages.ts';
+import { stageMakers, type Pass, type Site, type Stage } from './layer-stages.ts';
 import { batchLoss } from './losses.ts';
 import type { BatchLoss, LoadedModel } from './objective.ts';
 import { SampleRows } from './sample-rows.ts';
@@ -22,7 +20,9 @@ export interface LayerNetwork extends LoadedModel {
 export const evaluationBatch = 16;
 const batchMebibytesMax = 1_024;
 
-/** Throws `ModelRefused` for data of another kind than the model's, and for a batch that would not fit into the memory. */
+/**
+ * Throws `ModelRefused` for data of another kind than the model's, and for a batch that would not fit into the memory.
+ */
 export function requireFit(model: LayersModel, data: Dataset, batch: number): void {
   if ((model.loss === 'cross-entropy') !== (data.targets === undefined)) {
     const [own, other] = data.targets === undefined ? ['numbers', 'classes'] : ['classes', 'numbers'];
@@ -36,7 +36,8 @@ export function requireFit(model: LayersModel, data: Dataset, batch: number): vo
   let floats = 3 * model.inputs * columnsFor(samples);
   for (const { input, output, sliding } of layersOf(model)) {
     const area = sliding === undefined ? 0 : sizeOf(sliding.kernel);
-    floats += (sizeOf(input) + 3 * sizeOf(output) + area * input[0]!) * columnsFor(samples) + area * sizeOf(output.slice(1));
+    floats +=
+      (sizeOf(input) + 3 * sizeOf(output) + area * input[0]!) * columnsFor(samples) + area * sizeOf(output.slice(1));
   }
   const mebibytes = Math.ceil((floats * floatBytes) / 1_048_576);
   if (mebibytes <= batchMebibytesMax) return;
@@ -57,7 +58,10 @@ function sitesOf(model: LayersModel, loaded: Omit<LoadedModel, 'gradient'>, colu
     if (stageMakers[layer.kind] === null) continue;
     const before = sites.at(-1);
     sites.push({
-      memory, layer, columnsMax, matrix,
+      memory,
+      layer,
+      columnsMax,
+      matrix,
       input: before?.output ?? matrix(model.inputs),
       sampleRows: before === undefined ? matrix(model.inputs) : undefined,
       output: matrix(sizeOf(layer.output)),
@@ -100,7 +104,13 @@ export function loadLayers(model: LayersModel, weights: Float32Array, data: Data
     evaluate: (samples) => batchLoss(model.loss, data, samples, outputsAt(last.output, forward(samples))),
     gradient(samples, random) {
       const pass = forward(samples, random);
-      const loss = batchLoss(model.loss, data, samples, outputsAt(last.output, pass), outputsAt(last.gradient, pass).fill(0));
+      const loss = batchLoss(
+        model.loss,
+        data,
+        samples,
+        outputsAt(last.output, pass),
+        outputsAt(last.gradient, pass).fill(0),
+      );
       memory.bytesAt(loaded.gradients, weights.byteLength).fill(0);
       for (const stage of backwards) stage.backward(pass);
       return loss;

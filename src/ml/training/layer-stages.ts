@@ -1,11 +1,12 @@
-/** The forward and backward pass of each kind of layer, over the kernels. tools/assembly/layers.ts says how a batch is laid out. */
+/**
+ * The forward and backward pass of each kind of layer, over the kernels. tools/assembly/layers.ts says how a batch is
+ * laid out.
+ */
 import { present } from '../../kernel/assert.ts';
 import type { LayerKind } from '../models/layer-words.ts';
-import { sizeOf } from '../models/layers.ts';
-import type { Layer, Shape } from '../models/layers.ts';
+import { sizeOf, type Layer, type Shape } from '../models/layers.ts';
 import type { Stream } from '../streams.ts';
-import { entryBytes, floatBytes, stripBytesFor } from './kernel-memory.ts';
-import type { KernelMemory, Windows } from './kernel-memory.ts';
+import { entryBytes, floatBytes, stripBytesFor, type KernelMemory, type Windows } from './kernel-memory.ts';
 import { columnsFor, panelColumns } from './kernel-network.ts';
 
 /** The forward and backward pass of one batch. */
@@ -33,7 +34,10 @@ export interface Site {
   readonly inputGradient: number;
   /** Whether an earlier layer has weights, and so needs `inputGradient`. */
   readonly passesBack: boolean;
-  /** Addresses of a tensor and of its gradient, which is zeroed before the backward pass. Both are 0 if the layer has no such tensor. */
+  /**
+   * Addresses of a tensor and of its gradient, which is zeroed before the backward pass. Both are 0 if the layer has no
+   * such tensor.
+   */
   tensor(name: string): readonly [values: number, gradient: number];
   /** Allocates a matrix with this many rows. */
   matrix(rows: number): number;
@@ -62,12 +66,24 @@ function withBias({ memory: { kernels }, layer, output, gradient, tensor }: Site
 }
 
 function dense(site: Site): Stage {
-  const { memory, memory: { kernels }, layer, gradient, columnsMax } = site;
+  const {
+    memory,
+    memory: { kernels },
+    layer,
+    gradient,
+    columnsMax,
+  } = site;
   const [inputs, outputs] = [sizeOf(layer.input), sizeOf(layer.output)];
   const [weight, byWeight] = site.tensor('weight');
   const rows = site.sampleRows ?? site.matrix(inputs);
-  const [panel, spare] = [memory.allocate(inputs * panelColumns * floatBytes), memory.allocate(inputs * outputs * floatBytes)];
-  const [lists, strip] = [memory.allocate(outputs * (columnsMax + 1) * entryBytes), memory.allocate(stripBytesFor(columnsMax))];
+  const [panel, spare] = [
+    memory.allocate(inputs * panelColumns * floatBytes),
+    memory.allocate(inputs * outputs * floatBytes),
+  ];
+  const [lists, strip] = [
+    memory.allocate(outputs * (columnsMax + 1) * entryBytes),
+    memory.allocate(stripBytesFor(columnsMax)),
+  ];
   return withBias(site, {
     forward({ columns, line }) {
       if (site.sampleRows === undefined) kernels.turn(site.input, inputs, columns, rows);
@@ -76,15 +92,22 @@ function dense(site: Site): Stage {
     backward({ samples, line }) {
       // Without momentum the velocity is the gradient; the weight update goes to a scratch buffer.
       kernels.descendSparse(gradient, line, rows, samples, spare, byWeight, outputs, inputs, 0, lists, strip);
-      if (site.passesBack) kernels.multiply(weight, floatBytes, inputs * floatBytes, gradient, site.inputGradient, inputs, outputs, line);
+      if (site.passesBack)
+        kernels.multiply(weight, floatBytes, inputs * floatBytes, gradient, site.inputGradient, inputs, outputs, line);
     },
   });
 }
 
 /** Height and width, where a sequence is an image of one row. */
-export const planar = (sides: Shape, height: number): readonly [number, number] => [sides.at(-2) ?? height, sides.at(-1)!];
+export const planar = (sides: Shape, height: number): readonly [number, number] => [
+  sides.at(-2) ?? height,
+  sides.at(-1)!,
+];
 
-/** Builds the table of input rows in each output position's window. Returns a function that gives the kernel arguments for it. */
+/**
+ * Builds the table of input rows in each output position's window. Returns a function that gives the kernel arguments
+ * for it.
+ */
 function windowsOf({ memory, layer }: Site): (line: number) => Windows {
   const sliding = present(layer.sliding, `the kernel of ${layer.kind}`);
   const [[height, width], [rows, columns]] = [planar(layer.input.slice(1), 1), planar(layer.output.slice(1), 1)];
@@ -92,9 +115,13 @@ function windowsOf({ memory, layer }: Site): (line: number) => Windows {
   const [places, area] = [rows * columns, sizeOf(kernel)];
   const seen = new Int32Array(places * area);
   for (let place = 0, at = 0; place < places; place += 1) {
-    const [top, left] = [Math.floor(place / columns) * stride[0] - padding[0], (place % columns) * stride[1] - padding[1]];
+    const [top, left] = [
+      Math.floor(place / columns) * stride[0] - padding[0],
+      (place % columns) * stride[1] - padding[1],
+    ];
     for (let y = top; y < top + kernel[0]; y += 1) {
-      for (let x = left; x < left + kernel[1]; x += 1, at += 1) seen[at] = y >= 0 && y < height && x >= 0 && x < width ? y * width + x : -1;
+      for (let x = left; x < left + kernel[1]; x += 1, at += 1)
+        seen[at] = y >= 0 && y < height && x >= 0 && x < width ? y * width + x : -1;
     }
   }
   const table = memory.copyOf(seen);
@@ -102,7 +129,13 @@ function windowsOf({ memory, layer }: Site): (line: number) => Windows {
 }
 
 function convolution(site: Site): Stage {
-  const { memory, memory: { kernels }, layer, input, matrix } = site;
+  const {
+    memory,
+    memory: { kernels },
+    layer,
+    input,
+    matrix,
+  } = site;
   const [filters, taps] = [layer.output[0]!, layer.tensors[0]!.fanIn];
   const [weight, byWeight] = site.tensor('weight');
   const [windows, padded] = [windowsOf(site), columnsFor(filters)];
@@ -112,7 +145,18 @@ function convolution(site: Site): Stage {
   return withBias(site, {
     forward: ({ line }) => kernels.filter(input, ...windows(line), weight, filters, patch, slice, site.output),
     backward({ line }) {
-      kernels.filterBack(input, ...windows(line), weight, filters, patch, slice, site.gradient, turned, sums, inputGradient);
+      kernels.filterBack(
+        input,
+        ...windows(line),
+        weight,
+        filters,
+        patch,
+        slice,
+        site.gradient,
+        turned,
+        sums,
+        inputGradient,
+      );
       kernels.turn(sums, taps, padded, turnedSums);
       memory.copy(turnedSums, byWeight, filters * taps * floatBytes);
     },
@@ -120,7 +164,10 @@ function convolution(site: Site): Stage {
 }
 
 function pooling(site: Site): Stage {
-  const { memory: { kernels }, layer } = site;
+  const {
+    memory: { kernels },
+    layer,
+  } = site;
   const windows = windowsOf(site);
   const winners = layer.kind === 'maxpool' ? site.matrix(sizeOf(layer.output)) : 0;
   return {
@@ -134,9 +181,21 @@ export const statisticsMomentum = 0.1;
 
 /** Batch (Ioffe and Szegedy, ICML 2015), layer (Ba et al., 2016) and group normalisation (Wu and He, ECCV 2018). */
 function normalisation(site: Site): Stage {
-  const { memory, memory: { kernels }, layer, input, gradient, matrix, tensor } = site;
+  const {
+    memory,
+    memory: { kernels },
+    layer,
+    input,
+    gradient,
+    matrix,
+    tensor,
+  } = site;
   const [size, groups, count] = [sizeOf(layer.input), layer.groups ?? 1, sizeOf(layer.tensors[0]!.shape)];
-  const [rows, span, overBatch] = [size / groups, layer.kind === 'layernorm' ? 1 : size / count, layer.kind === 'batchnorm'];
+  const [rows, span, overBatch] = [
+    size / groups,
+    layer.kind === 'layernorm' ? 1 : size / count,
+    layer.kind === 'batchnorm',
+  ];
   const [[weight, byWeight], [bias, byBias]] = [tensor('weight'), tensor('bias')];
   const [[runningMean], [runningVariance]] = [tensor('running_mean'), tensor('running_var')];
   const [standard, moments, sums] = [matrix(size), matrix(2 * groups), matrix(2)];
@@ -149,10 +208,13 @@ function normalisation(site: Site): Stage {
     for (let group = 0, at = 0; group < groups; group += 1, at += 2 * columns) {
       if (measures(pass)) {
         means[group]! += statisticsMomentum * (found[at]! - means[group]!);
-        variances[group]! += statisticsMomentum * ((found[at + columns]! * samples * rows) / (samples * rows - 1) - variances[group]!);
+        variances[group]! +=
+          statisticsMomentum * ((found[at + columns]! * samples * rows) / (samples * rows - 1) - variances[group]!);
       } else {
         // Forged updates can make a variance negative.
-        found.fill(means[group]!, at, at + columns).fill(Math.max(0, variances[group]!), at + columns, at + 2 * columns);
+        found
+          .fill(means[group]!, at, at + columns)
+          .fill(Math.max(0, variances[group]!), at + columns, at + 2 * columns);
       }
     }
   };
@@ -170,7 +232,9 @@ function normalisation(site: Site): Stage {
     backward(pass) {
       const [{ line }, pooled] = [pass, overBatch ? pass.samples : 0];
       kernels.rescaleBack(standard, size * line, span * line, count, weight, gradient, byWeight, byBias);
-      eachGroup(line, (at, own) => kernels.standardiseBack(gradient + at, standard + at, rows, line, pooled, measures(pass), own, sums));
+      eachGroup(line, (at, own) =>
+        kernels.standardiseBack(gradient + at, standard + at, rows, line, pooled, measures(pass), own, sums),
+      );
       memory.copy(gradient, site.inputGradient, size * line);
     },
   };
@@ -184,11 +248,15 @@ function embedding({ memory, layer, input, output, gradient, tensor }: Site): St
   const [weight, byWeight] = tensor('weight');
   const eachToken = (columns: number, act: (inTable: number, inBatch: number) => void): void => {
     const ids = memory.floatsAt(input, length * columns);
-    for (let at = 0; at < ids.length; at += 1) act(ids[at]! * size, Math.floor(at / columns) * step * columns + (at % columns));
+    for (let at = 0; at < ids.length; at += 1)
+      act(ids[at]! * size, Math.floor(at / columns) * step * columns + (at % columns));
   };
   return {
     forward({ columns }) {
-      const [table, batch] = [memory.floatsAt(weight, tokens * size), memory.floatsAt(output, outputs * columns).fill(0)];
+      const [table, batch] = [
+        memory.floatsAt(weight, tokens * size),
+        memory.floatsAt(output, outputs * columns).fill(0),
+      ];
       eachToken(columns, (inTable, inBatch) => {
         for (let at = 0; at < size; at += 1) batch[inBatch + at * columns]! += share * table[inTable + at]!;
       });
@@ -220,8 +288,10 @@ function elementwise(site: Site, forward: (slopes: number, bytes: number, pass: 
   };
 }
 
-const smooth = (kind: 'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tanh') => (site: Site): Stage =>
-  elementwise(site, (slopes, bytes) => site.memory.kernels[kind](site.input, site.output, slopes, bytes));
+const smooth =
+  (kind: 'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tanh') =>
+  (site: Site): Stage =>
+    elementwise(site, (slopes, bytes) => site.memory.kernels[kind](site.input, site.output, slopes, bytes));
 
 /** Srivastava et al., JMLR 2014, scaled in training as PyTorch does. */
 function dropout(site: Site): Stage {
@@ -251,9 +321,24 @@ function transposition({ memory, layer, input, output, gradient, inputGradient }
 
 /** Null for layers that only change the shape. */
 export const stageMakers: Readonly<Record<LayerKind, ((site: Site) => Stage) | null>> = {
-  dense, conv: convolution, maxpool: pooling, avgpool: pooling,
-  batchnorm: normalisation, layernorm: normalisation, groupnorm: normalisation,
-  embedding, embeddingbag: embedding, dropout, relu: rectifier, leakyrelu: rectifier,
-  elu: smooth('elu'), gelu: smooth('gelu'), silu: smooth('silu'), sigmoid: smooth('sigmoid'), tanh: smooth('tanh'),
-  flatten: null, reshape: null, transpose: transposition,
+  dense,
+  conv: convolution,
+  maxpool: pooling,
+  avgpool: pooling,
+  batchnorm: normalisation,
+  layernorm: normalisation,
+  groupnorm: normalisation,
+  embedding,
+  embeddingbag: embedding,
+  dropout,
+  relu: rectifier,
+  leakyrelu: rectifier,
+  elu: smooth('elu'),
+  gelu: smooth('gelu'),
+  silu: smooth('silu'),
+  sigmoid: smooth('sigmoid'),
+  tanh: smooth('tanh'),
+  flatten: null,
+  reshape: null,
+  transpose: transposition,
 };

@@ -1,23 +1,25 @@
 /** Trains and evaluates any model: it chooses how the model is computed. */
 import { present } from '../../kernel/assert.ts';
 import type { Dataset } from '../data/dataset.ts';
-import { tensorsOf } from '../models/models.ts';
-import type { DataModel, Model } from '../models/models.ts';
+import { tensorsOf, type DataModel, type Model } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
 import { ownObjective } from '../models/own-model.ts';
 import { evaluateQuadratic, quadraticGradient } from '../models/quadratic.ts';
-import { evaluateBatches, evaluateNetwork } from './evaluation.ts';
-import type { Evaluation } from './evaluation.ts';
+import { evaluateBatches, evaluateNetwork, type Evaluation } from './evaluation.ts';
 import { KernelMemory } from './kernel-memory.ts';
 import { evaluationBatch, loadLayers } from './layer-network.ts';
 import { loadObjective } from './objective.ts';
 import { optimizerOf } from './optimizer.ts';
-import { trainLoaded, trainNetwork } from './training.ts';
-import type { TrainingOptions, TrainingResult } from './training.ts';
 import { evaluateByProcess, trainByProcess } from './trainer-calls.ts';
+import { trainLoaded, trainNetwork, type TrainingOptions, type TrainingResult } from './training.ts';
 
 /** Trains from `weights`, which are not modified. The shard must not be empty; the quadratic model has none. */
-export function trainLocally(model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions): TrainingResult {
+export function trainLocally(
+  model: Model,
+  weights: Float32Array,
+  shard: Dataset | null,
+  options: TrainingOptions,
+): TrainingResult {
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   const data = present(shard, `the shard of model ${model.name}`);
   if (model.name === 'process') return trainByProcess(model, weights, data, options);

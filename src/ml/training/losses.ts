@@ -9,7 +9,9 @@ type LossName = LayersModel['loss'];
 
 type OfError = (error: number) => number;
 
-const ofNumbers: Readonly<Record<Exclude<LossName, 'cross-entropy'>, { readonly value: OfError; readonly slope: OfError }>> = {
+const ofNumbers: Readonly<
+  Record<Exclude<LossName, 'cross-entropy'>, { readonly value: OfError; readonly slope: OfError }>
+> = {
   mse: { value: (error) => error * error, slope: (error) => 2 * error },
   mae: { value: (error) => Math.abs(error), slope: (error) => Math.sign(error) },
   huber: {
@@ -24,16 +26,30 @@ export function defaultLoss({ targets }: Dataset): LossName {
 
 /**
  * The loss of a batch. `outputs` has a row for each output and a column for each sample, and may have spare columns.
- * `gradient`, of the same form, receives the gradient of the mean loss times `scale`; with a `divisor` of 1, of each sample's loss.
+ * `gradient`, of the same form, receives the gradient of the mean loss times `scale`; with a `divisor` of 1, of each
+ * sample's loss.
  */
 export function batchLoss(
-  name: LossName, data: Dataset, samples: Uint32Array, outputs: Float32Array, gradient?: Float32Array, scale: number = 1,
+  name: LossName,
+  data: Dataset,
+  samples: Uint32Array,
+  outputs: Float32Array,
+  gradient?: Float32Array,
+  scale: number = 1,
   divisor: number = samples.length,
 ): BatchLoss {
   const { classes: rows, labels } = data;
   const line = outputs.length / rows;
   if (name === 'cross-entropy') {
-    return crossEntropy(outputs, samples.map((sample) => labels[sample]!), rows, gradient, scale, line, divisor);
+    return crossEntropy(
+      outputs,
+      samples.map((sample) => labels[sample]!),
+      rows,
+      gradient,
+      scale,
+      line,
+      divisor,
+    );
   }
   const targets = present(data.targets, `the targets of the loss ${name}`);
   const { value, slope } = ofNumbers[name];
@@ -52,7 +68,10 @@ export function batchLoss(
   return { lossSum, lossSquares, squaredError, correct: 0 };
 }
 
-/** R² = 1 − squared error / squared distance of the targets from their means, over all outputs; 0 where it would be less. */
+/**
+ * R² = 1 − squared error / squared distance of the targets from their means, over all outputs; 0 where it would be
+ * less.
+ */
 export function explainedShare(targets: Float32Array, outputs: number, squaredError: number): number {
   const sums = new Float64Array(outputs);
   for (let at = 0; at < targets.length; at += 1) sums[at % outputs]! += targets[at]!;

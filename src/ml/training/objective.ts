@@ -15,7 +15,10 @@ export interface BatchLoss {
 
 /** A model over one data set, in plain arrays. `samples` are indices into that data set. */
 export interface Objective {
-  /** Writes the gradient of the batch's mean loss into `into`, which holds zeros. It may change weights that are not trainable. */
+  /**
+   * Writes the gradient of the batch's mean loss into `into`, which holds zeros. It may change weights that are not
+   * trainable.
+   */
   gradient(weights: Float32Array, samples: Uint32Array, into: Float32Array, random: Stream): BatchLoss;
   evaluate(weights: Float32Array, samples: Uint32Array): BatchLoss;
 }
@@ -35,7 +38,9 @@ export function loadObjective(objective: Objective, weights: Float32Array): Load
   const gradients = memory.allocate(weights.length * floatBytes);
   const vector = (at: number): Float32Array => memory.floatsAt(at, weights.length);
   return {
-    memory, parameters, gradients,
+    memory,
+    parameters,
+    gradients,
     gradient: (samples, random) => objective.gradient(vector(parameters), samples, vector(gradients).fill(0), random),
   };
 }

@@ -1,9 +1,9 @@
 /**
- * Local optimisers, as torch.optim has them: SGD with momentum, Adam (Kingma and Ba, ICLR 2015) and AdamW (Loshchilov and
- * Hutter, ICLR 2019). Their state starts at 0, unless it is carried over from an earlier training.
+ * Local optimisers, as torch.optim has them: SGD with momentum, Adam (Kingma and Ba, ICLR 2015) and AdamW (Loshchilov
+ * and Hutter, ICLR 2019). Their state starts at 0, unless it is carried over from an earlier training.
  *
- * They follow gradient + weightDecay · w + proximal · (w − w at the start) + correction. The third term is that of FedProx
- * (Li et al., MLSys 2020), and the fourth that of SCAFFOLD (Karimireddy et al., ICML 2020).
+ * They follow gradient + weightDecay · w + proximal · (w − w at the start) + correction. The third term is that of
+ * FedProx (Li et al., MLSys 2020), and the fourth that of SCAFFOLD (Karimireddy et al., ICML 2020).
  */
 import { assert } from '../../kernel/assert.ts';
 import type { PlacedTensor } from '../models/models.ts';
@@ -37,14 +37,26 @@ const epsilon = 1e-8;
 /** From this step on, both of Adam's bias corrections are exactly 1 in float64. */
 const correctedStepsMax = 40_000;
 
-export const momentsOf = ({ optimizer = 'sgd' }: Pick<OptimizerOptions, 'optimizer'>): number => (optimizer === 'sgd' ? 1 : 2);
+export const momentsOf = ({ optimizer = 'sgd' }: Pick<OptimizerOptions, 'optimizer'>): number =>
+  optimizer === 'sgd' ? 1 : 2;
 
-export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, correction, carried }: OptimizerOptions): boolean {
-  return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined && carried === undefined;
+export function isPlainSgd({
+  optimizer = 'sgd',
+  weightDecay = 0,
+  proximal = 0,
+  correction,
+  carried,
+}: OptimizerOptions): boolean {
+  return (
+    optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined && carried === undefined
+  );
 }
 
 /** Each call gives the rate and ε of Adam's next step, with both bias corrections folded into them. */
-export function adamSchedule({ rate, carried }: OptimizerOptions): () => { readonly rate: number; readonly epsilon: number } {
+export function adamSchedule({
+  rate,
+  carried,
+}: OptimizerOptions): () => { readonly rate: number; readonly epsilon: number } {
   let [power1, power2] = [1, 1];
   const taken = Math.min(carried?.steps ?? 0, correctedStepsMax);
   for (let step = taken; step > 0; step -= 1) [power1, power2] = [power1 * beta1, power2 * beta2];
@@ -63,18 +75,30 @@ export interface Optimizer {
 }
 
 export function optimizerOf(
-  loaded: Omit<LoadedModel, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, options: OptimizerOptions,
+  loaded: Omit<LoadedModel, 'gradient'>,
+  tensors: readonly PlacedTensor[],
+  start: Float32Array,
+  options: OptimizerOptions,
 ): Optimizer {
-  const { memory, memory: { kernels }, parameters, gradients } = loaded;
+  const {
+    memory,
+    memory: { kernels },
+    parameters,
+    gradients,
+  } = loaded;
   const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0, correction, carried } = options;
-  assert(correction === undefined || correction.length === start.length, 'a correction has one number for each parameter');
+  assert(
+    correction === undefined || correction.length === start.length,
+    'a correction has one number for each parameter',
+  );
   const bytes = start.byteLength;
   const means = memory.allocate(bytes);
   const squares = optimizer === 'sgd' ? 0 : memory.allocate(bytes);
   const origin = proximal === 0 ? 0 : memory.copyOf(start);
   const corrections = correction === undefined ? 0 : memory.copyOf(correction);
   const fixed = tensors.filter(({ trainable }) => trainable === false);
-  const moments = (): Float32Array[] => [means, squares].slice(0, momentsOf(options)).map((at) => memory.floatsAt(at, start.length));
+  const moments = (): Float32Array[] =>
+    [means, squares].slice(0, momentsOf(options)).map((at) => memory.floatsAt(at, start.length));
   if (carried !== undefined) for (const [place, moment] of moments().entries()) moment.set(carried.moments[place]!);
   const nextOfAdam = adamSchedule(options);
   let steps = carried?.steps ?? 0;
@@ -84,7 +108,8 @@ export function optimizerOf(
     const kept = fixed.map(({ offset, length }) => weights.slice(offset, offset + length));
     if (origin !== 0) kernels.addDistance(gradients, parameters, origin, bytes, proximal);
     if (corrections !== 0) kernels.addScaled(gradients, corrections, bytes, 1);
-    if (weightDecay !== 0 && optimizer === 'adamw') kernels.addScaled(parameters, parameters, bytes, -rate * weightDecay);
+    if (weightDecay !== 0 && optimizer === 'adamw')
+      kernels.addScaled(parameters, parameters, bytes, -rate * weightDecay);
     else if (weightDecay !== 0) kernels.addScaled(gradients, parameters, bytes, weightDecay);
     if (optimizer === 'sgd') {
       kernels.stepSgd(parameters, gradients, means, bytes, rate, momentum);

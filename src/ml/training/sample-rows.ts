@@ -1,8 +1,6 @@
 /** Writes samples into kernel memory as normalised network inputs, one row each. */
-import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
-import { floatBytes } from './kernel-memory.ts';
-import type { KernelMemory } from './kernel-memory.ts';
+import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
+import { floatBytes, type KernelMemory } from './kernel-memory.ts';
 
 export class SampleRows {
   readonly #memory: KernelMemory;

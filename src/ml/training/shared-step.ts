@@ -1,9 +1,11 @@
-/** The step that all peers of a swarm take from the mean of their updates. It is deterministic, so they keep the same weights. */
+/**
+ * The step that all peers of a swarm take from the mean of their updates. It is deterministic, so they keep the same
+ * weights.
+ */
 import type { PlacedTensor } from '../models/models.ts';
 import { settleTensors } from '../models/tensor-kinds.ts';
 import { KernelMemory } from './kernel-memory.ts';
-import { optimizerOf } from './optimizer.ts';
-import type { OptimizerOptions, OptimizerState } from './optimizer.ts';
+import { optimizerOf, type OptimizerOptions, type OptimizerState } from './optimizer.ts';
 
 export type SharedOptimizer =
   | { readonly optimizer: 'nesterov'; readonly rate: number; readonly momentum: number }
@@ -14,16 +16,22 @@ export interface SharedState extends OptimizerState {
 }
 
 /**
- * `update` is the mean change of the weights, so its negative serves as the gradient. Running statistics follow no gradient: they
- * change by the mean itself.
+ * `update` is the mean change of the weights, so its negative serves as the gradient. Running statistics follow no
+ * gradient: they change by the mean itself.
  */
 export function takeSharedStep(
-  before: SharedState, update: Float32Array, tensors: readonly PlacedTensor[], options: SharedOptimizer,
+  before: SharedState,
+  update: Float32Array,
+  tensors: readonly PlacedTensor[],
+  options: SharedOptimizer,
 ): SharedState {
   const gradient = update.map((change) => -change);
   const statistics = tensors.filter(({ trainable }) => trainable === false);
   for (const { offset, length } of statistics) gradient.fill(0, offset, offset + length);
-  const after = options.optimizer === 'nesterov' ? stepNesterov(before, gradient, options) : stepOptimizer(before, gradient, options);
+  const after =
+    options.optimizer === 'nesterov'
+      ? stepNesterov(before, gradient, options)
+      : stepOptimizer(before, gradient, options);
   for (const { offset, length } of statistics) {
     for (let at = offset; at < offset + length; at += 1) after.weights[at] = before.weights[at]! + update[at]!;
   }
@@ -32,7 +40,11 @@ export function takeSharedStep(
 }
 
 /** DiLoCo's outer optimiser (Douillard et al. 2023, algorithm 1), in the form of torch.optim.SGD with nesterov=True. */
-function stepNesterov(before: SharedState, gradient: Float32Array, { rate, momentum }: { rate: number; momentum: number }): SharedState {
+function stepNesterov(
+  before: SharedState,
+  gradient: Float32Array,
+  { rate, momentum }: { rate: number; momentum: number },
+): SharedState {
   const velocity = before.moments[0]!.map((earlier, at) => momentum * earlier + gradient[at]!);
   const weights = before.weights.map((weight, at) => weight - rate * (gradient[at]! + momentum * velocity[at]!));
   return { weights, moments: [velocity], steps: before.steps + 1 };

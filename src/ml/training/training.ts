@@ -1,27 +1,24 @@
 /**
  * Local training: epochs of an optimiser (optimizer.ts) over one shard.
  *
- * Plain SGD of the built-in networks takes a fast path that does not store the gradients of dense weights:
- * velocity ← momentum · velocity + rate · gradient; weight ← weight − velocity.
- * With a constant rate this is PyTorch's SGD, whose velocity lacks the factor rate.
- * The rate is folded into the gradient of the scores, because backpropagation is linear in it. The velocity starts at 0 at each
- * call. The order of samples is keyed by (seed, worker, round, epoch), and the last batch of an epoch holds the rest.
+ * Plain SGD of the built-in networks takes a fast path that does not store the gradients of dense weights: velocity ←
+ * momentum · velocity + rate · gradient; weight ← weight − velocity. With a constant rate this is PyTorch's SGD, whose
+ * velocity lacks the factor rate. The rate is folded into the gradient of the scores, because backpropagation is linear
+ * in it. The velocity starts at 0 at each call. The order of samples is keyed by (seed, worker, round, epoch), and the
+ * last batch of an epoch holds the rest.
  */
 import { assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import type { DescentOptions } from './descent.ts';
-import { KernelDescent } from './kernel-descent.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { coordinateMax } from '../merging/merge.ts';
-import type { Network } from '../models/network.ts';
 import type { PlacedTensor } from '../models/models.ts';
-import { passOver } from './evaluation.ts';
-import type { PassResult } from './evaluation.ts';
+import type { Network } from '../models/network.ts';
+import { permutation, streamOf, type Stream } from '../streams.ts';
+import type { DescentOptions } from './descent.ts';
+import { passOver, type PassResult } from './evaluation.ts';
+import { KernelDescent } from './kernel-descent.ts';
 import type { BatchLoss, LoadedModel } from './objective.ts';
-import { isPlainSgd, optimizerOf } from './optimizer.ts';
-import type { OptimizerOptions, OptimizerState } from './optimizer.ts';
-import { permutation, streamOf } from '../streams.ts';
-import type { Stream } from '../streams.ts';
+import { isPlainSgd, optimizerOf, type OptimizerOptions, type OptimizerState } from './optimizer.ts';
 
 export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly seed: number;
@@ -48,7 +45,13 @@ export function trainNetwork(
   options: TrainingOptions,
 ): TrainingResult {
   if (!isPlainSgd(options)) {
-    return trainLoaded(KernelDescent.load(network, weights, shard, options.batch), network.tensors, weights, shard, options);
+    return trainLoaded(
+      KernelDescent.load(network, weights, shard, options.batch),
+      network.tensors,
+      weights,
+      shard,
+      options,
+    );
   }
   const descent = new KernelDescent(network, weights, shard, options);
   try {
@@ -60,7 +63,11 @@ export function trainNetwork(
 
 /** Trains a model that was loaded with the weights `start`, and frees its memory. */
 export function trainLoaded(
-  loaded: LoadedModel, tensors: readonly PlacedTensor[], start: Float32Array, shard: Dataset, options: TrainingOptions,
+  loaded: LoadedModel,
+  tensors: readonly PlacedTensor[],
+  start: Float32Array,
+  shard: Dataset,
+  options: TrainingOptions,
 ): TrainingResult {
   try {
     const move = optimizerOf(loaded, tensors, start, options);
@@ -78,7 +85,10 @@ export function trainLoaded(
   }
 }
 
-/** Clamps the change of running statistics to what a merge accepts. A variance may validly change more, and then takes several rounds. */
+/**
+ * Clamps the change of running statistics to what a merge accepts. A variance may validly change more, and then takes
+ * several rounds.
+ */
 export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
   const reach = coordinateMax - 1;
   for (const { offset, length } of tensors.filter(({ trainable, kind }) => trainable === false && kind !== 'counter')) {
@@ -88,18 +98,24 @@ export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32
   }
 }
 
-function runEpochs(shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss): Omit<TrainingResult, 'weights'> {
+function runEpochs(
+  shard: Dataset,
+  options: TrainingOptions,
+  step: (samples: Uint32Array) => BatchLoss,
+): Omit<TrainingResult, 'weights'> {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
   let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
-  for (let epoch = 0; epoch < options.epochs; epoch += 1) last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
+  for (let epoch = 0; epoch < options.epochs; epoch += 1)
+    last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
   return { ...last, steps: options.epochs * Math.ceil(samples / options.batch) };
 }
 
 type OrderKey = Pick<TrainingOptions, 'seed' | 'worker' | 'round'>;
 
 /**
- * The samples of a round (from 1) of `steps` full batches. A worker goes through its shard pass after pass, and each round continues
- * where the one before it ended. So 500 rounds of one step see the same samples as one round of 500 steps.
+ * The samples of a round (from 1) of `steps` full batches. A worker goes through its shard pass after pass, and each
+ * round continues where the one before it ended. So 500 rounds of one step see the same samples as one round of 500
+ * steps.
  */
 export function samplesOfSteps(samples: number, batch: number, steps: number, key: OrderKey): Uint32Array {
   const chosen = new Uint32Array(steps * batch);

@@ -1,4 +1,7 @@
-/** The keys and values of one sequence in one block, in pages that sequences hand on to each other (Kwon et al. 2023, PagedAttention). */
+/**
+ * The keys and values of one sequence in one block, in pages that sequences hand on to each other (Kwon et al. 2023,
+ * PagedAttention).
+ */
 import { assert } from '../../kernel/assert.ts';
 
 /** As in `remember` and `attend` of tools/assembly/transformer.ts. */

@@ -1,11 +1,34 @@
-/** The WebAssembly memory of one layer: its weights, room to compute, and then pages of caches. It is freed with the layer. */
+/**
+ * The WebAssembly memory of one layer: its weights, room to compute, and then pages of caches. It is freed with the
+ * layer.
+ */
 import { assert, present } from '../../kernel/assert.ts';
 import { ModelRefused } from '../models/model-refused.ts';
-import { layerMemoryBytesMax, padded, partBytes, pieceLengths, sectionsOf } from './shape.ts';
-import type { MatrixName, MatrixPart, NormName, Part, Precision, TransformerShape } from './shape.ts';
+import {
+  layerMemoryBytesMax,
+  padded,
+  partBytes,
+  pieceLengths,
+  sectionsOf,
+  type MatrixName,
+  type MatrixPart,
+  type NormName,
+  type Part,
+  type Precision,
+  type TransformerShape,
+} from './shape.ts';
 import { transformerKernels } from './transformer-kernels.ts';
 
-type Product = (w: number, rows: number, columns: number, x: number, notes: number, tokens: number, y: number, spread: number) => void;
+type Product = (
+  w: number,
+  rows: number,
+  columns: number,
+  x: number,
+  notes: number,
+  tokens: number,
+  y: number,
+  spread: number,
+) => void;
 
 /** The exports of tools/assembly/transformer.ts. Addresses and lines count bytes. */
 type Kernels = {
@@ -13,18 +36,36 @@ type Kernels = {
   multiplyFloats: Product;
   multiplyInt8: Product;
   multiplyTernary: Product;
-  normalise(x: number, width: number, line: number, tokens: number, w: number, epsilon: number, isCentred: boolean, y: number): void;
+  normalise(
+    x: number,
+    width: number,
+    line: number,
+    tokens: number,
+    w: number,
+    epsilon: number,
+    isCentred: boolean,
+    y: number,
+  ): void;
   gelu(x: number, count: number): void;
   swiglu(x: number, gate: number, count: number): void;
   add(x: number, y: number, count: number): void;
   rotate(x: number, heads: number, headWidth: number, turns: number): void;
   remember(keys: number, values: number, heads: number, headWidth: number, page: number, slot: number): void;
-  attend(query: number, heads: number, perKey: number, headWidth: number, pages: number, count: number, scores: number, y: number): void;
+  attend(
+    query: number,
+    heads: number,
+    perKey: number,
+    headWidth: number,
+    pages: number,
+    count: number,
+    scores: number,
+    y: number,
+  ): void;
 };
 
 /**
- * Inputs of int8 weights keep 16 bits, which cost the kernel nothing and keep the outliers of trained models (Dettmers et al. 2022).
- * Inputs of ternary weights have 8 bits, as in BitNet b1.58.
+ * Inputs of int8 weights keep 16 bits, which cost the kernel nothing and keep the outliers of trained models (Dettmers
+ * et al. 2022). Inputs of ternary weights have 8 bits, as in BitNet b1.58.
  */
 const products = {
   float32: { kernel: 'multiplyFloats', inputLevels: 0 },
@@ -36,9 +77,18 @@ const wasmPageBytes = 65_536;
 let compiled: WebAssembly.Module | undefined;
 
 /** Throws `ModelRefused` unless the pieces have the lengths of this layer. */
-export function requirePieces(shape: TransformerShape, precision: Precision, layer: number, pieces: readonly Uint8Array[]): void {
-  const [wanted, given] = [pieceLengths(shape, precision, layer).join(' + '), pieces.map(({ length }) => length).join(' + ')];
-  if (wanted !== given) throw new ModelRefused(`the weights of a layer have ${given || 0} bytes, and should have ${wanted}`);
+export function requirePieces(
+  shape: TransformerShape,
+  precision: Precision,
+  layer: number,
+  pieces: readonly Uint8Array[],
+): void {
+  const [wanted, given] = [
+    pieceLengths(shape, precision, layer).join(' + '),
+    pieces.map(({ length }) => length).join(' + '),
+  ];
+  if (wanted !== given)
+    throw new ModelRefused(`the weights of a layer have ${given || 0} bytes, and should have ${wanted}`);
 }
 
 export class LayerMemory {
@@ -55,10 +105,19 @@ export class LayerMemory {
   #end = 0;
 
   /** `tokensMax`, a multiple of 4, is how many tokens a product takes at once. */
-  constructor(shape: TransformerShape, precision: Precision, layer: number, pieces: readonly Uint8Array[], tokensMax: number) {
+  constructor(
+    shape: TransformerShape,
+    precision: Precision,
+    layer: number,
+    pieces: readonly Uint8Array[],
+    tokensMax: number,
+  ) {
     requirePieces(shape, precision, layer, pieces);
     this.#shape = shape;
-    this.#memory = orRefused(wasmPageBytes, () => new WebAssembly.Memory({ initial: 1, maximum: layerMemoryBytesMax / wasmPageBytes }));
+    this.#memory = orRefused(
+      wasmPageBytes,
+      () => new WebAssembly.Memory({ initial: 1, maximum: layerMemoryBytesMax / wasmPageBytes }),
+    );
     this.floats = new Float32Array(this.#memory.buffer);
     this.words = new Uint32Array(this.#memory.buffer);
     compiled ??= new WebAssembly.Module(Uint8Array.from(atob(transformerKernels), (letter) => letter.charCodeAt(0)));
@@ -83,12 +142,15 @@ export class LayerMemory {
     return this.#end;
   }
 
-  /** The address of zeroed room that begins at a cache line. Throws `ModelRefused` when the machine has no memory left. */
+  /**
+   * The address of zeroed room that begins at a cache line. Throws `ModelRefused` when the machine has no memory left.
+   */
   allocate(bytes: number): number {
     const address = this.#end;
     const end = address + Math.ceil(bytes / 64) * 64;
     if (end > this.floats.byteLength) {
-      // V8 counts each growth as an allocation of the whole memory, and soon collects all garbage. Untouched pages cost nothing.
+      // V8 counts each growth as an allocation of the whole memory, and soon collects all garbage. Untouched pages cost
+      // nothing.
       const wanted = Math.max(end, Math.min(1.5 * end, layerMemoryBytesMax));
       orRefused(end, () => this.#memory.grow(Math.ceil((wanted - this.floats.byteLength) / wasmPageBytes)));
       this.floats = new Float32Array(this.#memory.buffer);
@@ -101,7 +163,16 @@ export class LayerMemory {
   /** Tokens lie in lines of the padded width. */
   normalise(name: NormName, x: number, tokens: number, y: number): void {
     const { width, normEpsilon, family } = this.#shape;
-    this.kernels.normalise(x, width, 4 * padded(width), tokens, this.#placed(name).address, normEpsilon, family === 'gpt2', y);
+    this.kernels.normalise(
+      x,
+      width,
+      4 * padded(width),
+      tokens,
+      this.#placed(name).address,
+      normEpsilon,
+      family === 'gpt2',
+      y,
+    );
   }
 
   /** Multiplies the tokens at `x` by matrices that have the same columns, each into its own address. */
@@ -111,7 +182,16 @@ export class LayerMemory {
       const { rows, columns, precision } = part as MatrixPart;
       const { kernel, inputLevels } = products[precision];
       if (at === 0) this.kernels.prepare(x, padded(columns), tokens, inputLevels, this.#prepared, this.#notes);
-      this.kernels[kernel](address, padded(rows), padded(columns), this.#prepared, this.#notes, tokens, y, this.#spread);
+      this.kernels[kernel](
+        address,
+        padded(rows),
+        padded(columns),
+        this.#prepared,
+        this.#notes,
+        tokens,
+        y,
+        this.#spread,
+      );
     }
   }
 

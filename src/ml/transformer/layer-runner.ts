@@ -1,8 +1,9 @@
 /**
  * Computes the steps of `inference/forward`, and keeps layers and key-value caches between them.
  *
- * A cache is kept under the digest of its token prefix, together with the digests of the weights and of all its inputs. The prefix alone
- * would not do: an upstream node could name an honest prefix with forged activations, and later requests would get their keys and values.
+ * A cache is kept under the digest of its token prefix, together with the digests of the weights and of all its inputs.
+ * The prefix alone would not do: an upstream node could name an honest prefix with forged activations, and later
+ * requests would get their keys and values.
  */
 import { present } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -10,23 +11,33 @@ import type { TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { pageTokens } from './key-value-cache.ts';
 import { Block, Embedding, Head } from './layers.ts';
-import { LoadedLayers } from './loaded-layers.ts';
-import type { LayerLimits, LoadedLayer } from './loaded-layers.ts';
+import { LoadedLayers, type LayerLimits, type LoadedLayer } from './loaded-layers.ts';
 import type { SpanWeights } from './manifest.ts';
-import { copyRows, withRows } from './past.ts';
-import type { Rows } from './past.ts';
+import { copyRows, withRows, type Rows } from './past.ts';
 import { sampleToken } from './sampling.ts';
-import { Sequence, Sequences } from './sequences.ts';
-import type { SequenceLimits } from './sequences.ts';
+import { Sequence, Sequences, type SequenceLimits } from './sequences.ts';
 import { cacheBytesPerToken, pieceLengths } from './shape.ts';
 import { activationsOf, addedRowsOf, earlierRowsOf, isFiniteRow, notFinite, refusalOf } from './step-rows.ts';
-import type { ForwardInput, ForwardResult, LoadInput, MeasureInput, Past, StepRefusal, StepRequest, StepResult } from './task-inputs.ts';
+import type {
+  ForwardInput,
+  ForwardResult,
+  LoadInput,
+  MeasureInput,
+  Past,
+  StepRefusal,
+  StepRequest,
+  StepResult,
+} from './task-inputs.ts';
 
 export type RunnerLimits = LayerLimits & SequenceLimits;
 
 /** What is loaded may exceed these by one span, and by the caches of one batch. */
 const defaultLimits: RunnerLimits = {
-  layerBytesMax: 4 * 1024 * 1024 * 1024, layersMax: 512, cacheBytesMax: 256 * 1024 * 1024, sequencesMax: 256, pagesPerBlockMax: Infinity,
+  layerBytesMax: 4 * 1024 * 1024 * 1024,
+  layersMax: 512,
+  cacheBytesMax: 256 * 1024 * 1024,
+  sequencesMax: 256,
+  pagesPerBlockMax: Infinity,
 };
 
 /** Rows whose logits exist at one time. One row's take up to 4 MiB. */
@@ -63,14 +74,24 @@ export class LayerRunner {
     const steps = begun.filter((step): step is Step => 'request' in step);
     this.#advance(span, head === undefined ? loaded : loaded.slice(0, -1), steps, context);
     const failed = new Set(steps.filter(({ rows }) => !rows.every(isFiniteRow)));
-    if (head !== undefined) drawTokens(head, steps.filter((step) => !failed.has(step)), failed);
+    if (head !== undefined)
+      drawTokens(
+        head,
+        steps.filter((step) => !failed.has(step)),
+        failed,
+      );
     return {
       steps: begun.map((step): StepResult | StepRefusal => {
         if (!('request' in step)) return step;
         if (failed.has(step)) return notFinite;
         const { request, past, rows, tokens } = step;
         const digests = request.digests === true ? rows.map((row) => digestOf(row, context)) : [];
-        return { past, tokens, digests, activations: head === undefined ? activationsOf(joined(rows), inlineBytesMax, context) : [] };
+        return {
+          past,
+          tokens,
+          digests,
+          activations: head === undefined ? activationsOf(joined(rows), inlineBytesMax, context) : [],
+        };
       }),
     };
   }
@@ -78,7 +99,8 @@ export class LayerRunner {
   /** Fills in the rows of the steps. */
   #advance(span: SpanWeights, layers: readonly LoadedLayer[], steps: readonly Step[], context: TaskContext): void {
     const ids = layers.map(({ id }) => id).join(' ');
-    const keyOf = ({ prefix, inputs }: Past): string => `${span.shape.width} ${ids}/${inputs.map(({ blob }) => blob).join('')}/${prefix}`;
+    const keyOf = ({ prefix, inputs }: Past): string =>
+      `${span.shape.width} ${ids}/${inputs.map(({ blob }) => blob).join('')}/${prefix}`;
     const takeKnown = (step: Step): boolean => {
       const known = this.sequences.find(keyOf(step.past));
       if (known !== undefined) step.rows = known.rows.slice(step.request.position, step.past.tokens);
@@ -143,11 +165,18 @@ function begin(span: SpanWeights, request: StepRequest, context: TaskContext): S
   const added = addedRowsOf(request, context);
   if (!(added instanceof Uint8Array)) return added;
   const inputs = withRows(earlierRowsOf(span, request), request.position, added, context);
-  const past = { prefix: request.prefix, tokens: inputs.count, inputs: inputs.blobs, from: span.from, to: span.from + span.layers.length };
+  const past = {
+    prefix: request.prefix,
+    tokens: inputs.count,
+    inputs: inputs.blobs,
+    from: span.from,
+    to: span.from + span.layers.length,
+  };
   return { request, added, inputs, past, rows: [], tokens: [] };
 }
 
-const blocksOf = (layers: readonly LoadedLayer[]): Block[] => layers.map(({ layer }) => layer).filter((layer) => layer instanceof Block);
+const blocksOf = (layers: readonly LoadedLayer[]): Block[] =>
+  layers.map(({ layer }) => layer).filter((layer) => layer instanceof Block);
 
 function newSequence({ shape }: SpanWeights, layers: readonly LoadedLayer[]): Sequence {
   const caches = blocksOf(layers).map((block) => block.newCache());
@@ -155,7 +184,8 @@ function newSequence({ shape }: SpanWeights, layers: readonly LoadedLayer[]): Se
 }
 
 /** Keys and values, the row that comes out, and the key of the step. */
-const bytesPerToken = (shape: SpanWeights['shape'], blocks: number): number => blocks * cacheBytesPerToken(shape) + 4 * shape.width + 512;
+const bytesPerToken = (shape: SpanWeights['shape'], blocks: number): number =>
+  blocks * cacheBytesPerToken(shape) + 4 * shape.width + 512;
 
 /** Beyond the promised tokens, because a sequence leaves half of its last page empty on average. */
 const sparePages = 16;
@@ -175,23 +205,37 @@ function inputsFrom(first: number, { request, added, inputs }: Step, context: Ta
 }
 
 /** Each block takes the whole batch at once, so that its weights are read from memory once. */
-function throughLayers(layers: readonly LoadedLayer[], sequences: readonly Sequence[], inputs: readonly Uint8Array[]): Float32Array[] {
+function throughLayers(
+  layers: readonly LoadedLayer[],
+  sequences: readonly Sequence[],
+  inputs: readonly Uint8Array[],
+): Float32Array[] {
   if (sequences.length === 0) return [];
   const first = layers[0]?.layer;
   const entering = inputs.map((bytes, at) =>
-    (first instanceof Embedding ? first.embed([...new Int32Array(bytes.buffer)], sequences[at]!.rows.length) : floatsOfBytes(bytes)));
+    first instanceof Embedding
+      ? first.embed([...new Int32Array(bytes.buffer)], sequences[at]!.rows.length)
+      : floatsOfBytes(bytes),
+  );
   return blocksOf(layers).reduce(
-    (batch, block, index) => block.forward(batch.map((activations, at) => ({ cache: sequences[at]!.caches[index]!, activations }))),
+    (batch, block, index) =>
+      block.forward(batch.map((activations, at) => ({ cache: sequences[at]!.caches[index]!, activations }))),
     entering,
   );
 }
 
 function drawTokens(head: Head, steps: readonly Step[], failed: Set<Step>): void {
   const draws = steps.flatMap((step) => {
-    const { request: { draw }, rows, past } = step;
+    const {
+      request: { draw },
+      rows,
+      past,
+    } = step;
     if (draw === undefined) return [];
     const firstDrawn = past.tokens - draw.last + 1;
-    return rows.slice(rows.length - draw.last).map((row, at) => ({ step, row, sampling: draw.sampling, position: firstDrawn + at }));
+    return rows
+      .slice(rows.length - draw.last)
+      .map((row, at) => ({ step, row, sampling: draw.sampling, position: firstDrawn + at }));
   });
   for (let first = 0; first < draws.length; first += headRowsMax) {
     const some = draws.slice(first, first + headRowsMax);

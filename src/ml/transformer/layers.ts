@@ -1,20 +1,28 @@
 /**
  * The three kinds of layer, loaded from their blobs. Activations are float32, `width` for each token.
  *
- * A token's result has the same bits on every machine, whichever other tokens are computed with it. All throw `ModelRefused`.
+ * A token's result has the same bits on every machine, whichever other tokens are computed with it. All throw
+ * `ModelRefused`.
  */
 import { cos, sin } from '../../kernel/arithmetic.ts';
 import { assert } from '../../kernel/assert.ts';
 import { ModelRefused } from '../models/model-refused.ts';
-import { KeyValueCache, pageTokens } from './key-value-cache.ts';
-import type { PagePool } from './key-value-cache.ts';
+import { KeyValueCache, pageTokens, type PagePool } from './key-value-cache.ts';
 import { LayerMemory, requirePieces } from './layer-memory.ts';
 import { addRow } from './packing.ts';
-import { cacheBytesPerToken, padded, pieceLengths, sectionsOf } from './shape.ts';
-import type { MatrixPart, Precision, TransformerShape } from './shape.ts';
+import {
+  cacheBytesPerToken,
+  padded,
+  pieceLengths,
+  sectionsOf,
+  type MatrixPart,
+  type Precision,
+  type TransformerShape,
+} from './shape.ts';
 
 function requireContext({ contextTokens }: TransformerShape, tokens: number): void {
-  if (tokens > contextTokens) throw new ModelRefused(`${tokens} tokens are more than the model's context of ${contextTokens}`);
+  if (tokens > contextTokens)
+    throw new ModelRefused(`${tokens} tokens are more than the model's context of ${contextTokens}`);
 }
 
 export class Embedding {
@@ -65,7 +73,18 @@ interface Token {
 const blockTokensMax = 64;
 const headTokensMax = 8;
 
-type Room = 'stream' | 'narrow' | 'queries' | 'keys' | 'values' | 'attended' | 'hidden' | 'gate' | 'turns' | 'pages' | 'scores';
+type Room =
+  | 'stream'
+  | 'narrow'
+  | 'queries'
+  | 'keys'
+  | 'values'
+  | 'attended'
+  | 'hidden'
+  | 'gate'
+  | 'turns'
+  | 'pages'
+  | 'scores';
 
 export class Block {
   readonly #shape: TransformerShape;
@@ -80,10 +99,17 @@ export class Block {
     this.#shape = shape;
     this.#memory = memory;
     this.#at = {
-      stream: lines(width), narrow: lines(width), queries: lines(heads * headWidth), attended: lines(heads * headWidth),
-      keys: lines(keyValueHeads * headWidth), values: lines(keyValueHeads * headWidth), hidden: lines(hiddenWidth),
-      gate: lines(shape.family === 'llama' ? hiddenWidth : 0), turns: memory.allocate(4 * headWidth),
-      pages: memory.allocate((4 * padded(contextTokens)) / pageTokens), scores: memory.allocate(4 * padded(contextTokens)),
+      stream: lines(width),
+      narrow: lines(width),
+      queries: lines(heads * headWidth),
+      attended: lines(heads * headWidth),
+      keys: lines(keyValueHeads * headWidth),
+      values: lines(keyValueHeads * headWidth),
+      hidden: lines(hiddenWidth),
+      gate: lines(shape.family === 'llama' ? hiddenWidth : 0),
+      turns: memory.allocate(4 * headWidth),
+      pages: memory.allocate((4 * padded(contextTokens)) / pageTokens),
+      scores: memory.allocate(4 * padded(contextTokens)),
     };
     const free: number[] = [];
     this.#pool = {
@@ -107,14 +133,20 @@ export class Block {
     assert(new Set(steps.map(({ cache }) => cache)).size === steps.length, 'each step of a batch has its own cache');
     for (const { cache, activations } of steps) {
       assert(cache.pool === this.#pool, 'a cache belongs to one block');
-      if (activations.length % width !== 0) throw new ModelRefused(`${activations.length} activations are no whole tokens of ${width}`);
+      if (activations.length % width !== 0)
+        throw new ModelRefused(`${activations.length} activations are no whole tokens of ${width}`);
       requireContext(this.#shape, cache.length + activations.length / width);
       cache.reserve(activations.length / width);
     }
     const outputs = steps.map(({ activations }) => activations.slice());
-    const tokens = outputs.flatMap((output, step) => Array.from({ length: output.length / width }, (_, at): Token => (
-      { cache: steps[step]!.cache, activations: output.subarray(at * width, (at + 1) * width) })));
-    for (let first = 0; first < tokens.length; first += blockTokensMax) this.#pass(tokens.slice(first, first + blockTokensMax));
+    const tokens = outputs.flatMap((output, step) =>
+      Array.from({ length: output.length / width }, (_, at): Token => ({
+        cache: steps[step]!.cache,
+        activations: output.subarray(at * width, (at + 1) * width),
+      })),
+    );
+    for (let first = 0; first < tokens.length; first += blockTokensMax)
+      this.#pass(tokens.slice(first, first + blockTokensMax));
     return outputs;
   }
 
@@ -171,7 +203,16 @@ export class Block {
     const page = cache.pages[Math.floor(position / pageTokens)]!;
     kernels.remember(at.keys + narrow, at.values + narrow, keyValueHeads, headWidth, page, position % pageTokens);
     words.set(cache.pages, at.pages / 4);
-    kernels.attend(at.queries + wide, heads, heads / keyValueHeads, headWidth, at.pages, position + 1, at.scores, at.attended + wide);
+    kernels.attend(
+      at.queries + wide,
+      heads,
+      heads / keyValueHeads,
+      headWidth,
+      at.pages,
+      position + 1,
+      at.scores,
+      at.attended + wide,
+    );
   }
 }
 

@@ -1,8 +1,9 @@
-/** The layers that one thread has loaded, found by the digests of their weights. The least recently used ones go first. */
+/**
+ * The layers that one thread has loaded, found by the digests of their weights. The least recently used ones go first.
+ */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { grouped } from '../../kernel/plain-words.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { Block, Embedding, Head } from './layers.ts';
 import type { SpanWeights } from './manifest.ts';
 import { layerCount, pieceLengths, shapeProblem } from './shape.ts';
@@ -53,8 +54,10 @@ export class LoadedLayers {
     for (const key of this.#byKey.keys()) if (isFull() && !keys.includes(key)) this.#forget(key);
     const available = context.ownThread?.availableBytes() ?? Infinity;
     if (bytes > available) {
-      throw new TaskRefused(`not enough memory: ${nameOf(span)} need ${mebibytes(bytes)} more, and ${mebibytes(available)} are free; `
-        + 'give this node fewer layers, or use a lower precision');
+      throw new TaskRefused(
+        `not enough memory: ${nameOf(span)} need ${mebibytes(bytes)} more, and ${mebibytes(available)} are free; ` +
+          'give this node fewer layers, or use a lower precision',
+      );
     }
     return keys.map((key, at) => this.#byKey.get(key) ?? this.#load(key, span, at, context));
   }
@@ -73,9 +76,18 @@ export class LoadedLayers {
     return loaded;
   }
 
-  #load(key: string, { shape, precision, from, layers }: SpanWeights, at: number, context: Pick<TaskContext, 'read'>): LoadedLayer {
+  #load(
+    key: string,
+    { shape, precision, from, layers }: SpanWeights,
+    at: number,
+    context: Pick<TaskContext, 'read'>,
+  ): LoadedLayer {
     const Layer = from + at === 0 ? Embedding : from + at > shape.blocks ? Head : Block;
-    const layer = new Layer(shape, precision, layers[at]!.map((ref) => context.read(ref)));
+    const layer = new Layer(
+      shape,
+      precision,
+      layers[at]!.map((ref) => context.read(ref)),
+    );
     const loaded = { id: (this.loads += 1), layer, bytes: bytesOf(layers[at]!) };
     this.#byKey.set(key, loaded);
     this.#bytes += loaded.bytes;
@@ -109,7 +121,11 @@ function requireFitting(span: SpanWeights): void {
     throw new TaskRefused(`the model has layers 0 to ${layerCount(shape) - 1}, not ${nameOf(span)}`);
   }
   layers.forEach((pieces, at) => {
-    const [found, wanted] = [pieces.map(({ bytes }) => bytes).join(' + '), pieceLengths(shape, precision, from + at).join(' + ')];
-    if (found !== wanted) throw new TaskRefused(`the weights of layer ${from + at} have ${found || 0} bytes, and should have ${wanted}`);
+    const [found, wanted] = [
+      pieces.map(({ bytes }) => bytes).join(' + '),
+      pieceLengths(shape, precision, from + at).join(' + '),
+    ];
+    if (found !== wanted)
+      throw new TaskRefused(`the weights of layer ${from + at} have ${found || 0} bytes, and should have ${wanted}`);
   });
 }

@@ -4,17 +4,14 @@
  * The file is canonical CBOR. A scenario's model reaches its section in this form too, with the weights attached.
  */
 import * as Schema from 'effect/Schema';
-import { attachBlobs } from '../../kernel/attached-blobs.ts';
-import type { AttachedBlob } from '../../kernel/attached-blobs.ts';
+import { attachBlobs, type AttachedBlob } from '../../kernel/attached-blobs.ts';
 import type { BlobRef, Sha256 } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { decode, encode } from '../../kernel/codec.ts';
 import type { TokenizerFiles } from '../language/tokenizer.ts';
 import { ModelRefused } from '../models/model-refused.ts';
-import { blobOfPiece } from './manifest.ts';
-import type { Manifest, WeightPiece } from './manifest.ts';
-import { layerCount, pieceLengths, precisions, shapeProblem } from './shape.ts';
-import type { Precision, TransformerShape } from './shape.ts';
+import { blobOfPiece, type Manifest, type WeightPiece } from './manifest.ts';
+import { layerCount, pieceLengths, precisions, shapeProblem, type Precision, type TransformerShape } from './shape.ts';
 
 export interface ModelParts {
   readonly shape: TransformerShape;
@@ -30,27 +27,45 @@ const format = 'orrery-model-manifest';
 export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = true): Uint8Array {
   const { shape, precision, endTokens, tokenizer, piecesOf } = parts;
   const blobs = new Map<string, AttachedBlob>();
-  const layers = Array.from({ length: layerCount(shape) }, (_, layer) => piecesOf(layer).map((bytes): WeightPiece => {
-    const piece = { sha256: toHex(sha256(bytes)), bytes: bytes.length };
-    if (attachesWeights && !blobs.has(piece.sha256)) blobs.set(piece.sha256, [blobOfPiece(piece), bytes]);
-    return piece;
-  }));
+  const layers = Array.from({ length: layerCount(shape) }, (_, layer) =>
+    piecesOf(layer).map((bytes): WeightPiece => {
+      const piece = { sha256: toHex(sha256(bytes)), bytes: bytes.length };
+      if (attachesWeights && !blobs.has(piece.sha256)) blobs.set(piece.sha256, [blobOfPiece(piece), bytes]);
+      return piece;
+    }),
+  );
   const file = encode({ format, version: 1, shape, precision, layers, endTokens, tokenizer });
   attachBlobs(file, [...blobs.values()]);
   return file;
 }
 
 const { Int, Finite } = Schema;
-const Tokenizer = Schema.Struct({ tokenizer: Schema.String, settings: Schema.String, chatTemplate: Schema.NullOr(Schema.String) });
+const Tokenizer = Schema.Struct({
+  tokenizer: Schema.String,
+  settings: Schema.String,
+  chatTemplate: Schema.NullOr(Schema.String),
+});
 const Content = Schema.Struct({
   format: Schema.Literal(format),
   version: Schema.Literal(1),
   shape: Schema.Struct({
-    family: Schema.Literals(['gpt2', 'llama']), blocks: Int, width: Int, heads: Int, keyValueHeads: Int, headWidth: Int, hiddenWidth: Int,
-    vocabulary: Int, contextTokens: Int, normEpsilon: Finite, rotaryFrequencies: Schema.Array(Finite), isHeadTied: Schema.Boolean,
+    family: Schema.Literals(['gpt2', 'llama']),
+    blocks: Int,
+    width: Int,
+    heads: Int,
+    keyValueHeads: Int,
+    headWidth: Int,
+    hiddenWidth: Int,
+    vocabulary: Int,
+    contextTokens: Int,
+    normEpsilon: Finite,
+    rotaryFrequencies: Schema.Array(Finite),
+    isHeadTied: Schema.Boolean,
   }),
   precision: Schema.Literals(precisions),
-  layers: Schema.Array(Schema.Array(Schema.Struct({ sha256: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)), bytes: Int }))),
+  layers: Schema.Array(
+    Schema.Array(Schema.Struct({ sha256: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)), bytes: Int })),
+  ),
   endTokens: Schema.Array(Int),
   tokenizer: Tokenizer,
 });
@@ -70,19 +85,27 @@ const parsed = new WeakMap<Uint8Array, Parsed>();
 
 function parse(file: Uint8Array): Parsed {
   const content: unknown = decode(file);
-  if (Schema.is(Later)(content)) throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads format 1`);
+  if (Schema.is(Later)(content))
+    throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads format 1`);
   if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest of a model');
   const { shape, precision, layers, endTokens, tokenizer } = content;
   const problem = shapeProblem(shape, precision);
   if (problem !== null) throw new ModelRefused(`its model cannot be computed: ${problem}`);
   const fits = (pieces: readonly WeightPiece[], layer: number): boolean =>
     String(pieces.map(({ bytes }) => bytes)) === String(pieceLengths(shape, precision, layer));
-  if (layers.length !== layerCount(shape) || !layers.every(fits)) throw new ModelRefused('its weights do not fit its shape');
-  return { fields: { shape, precision, layers, endTokens }, tokenizer: encode({ files: tokenizer, vocabulary: shape.vocabulary }) };
+  if (layers.length !== layerCount(shape) || !layers.every(fits))
+    throw new ModelRefused('its weights do not fit its shape');
+  return {
+    fields: { shape, precision, layers, endTokens },
+    tokenizer: encode({ files: tokenizer, vocabulary: shape.vocabulary }),
+  };
 }
 
 /** Reads a manifest file, and writes its tokenizer as a blob. Throws `ModelRefused`. */
-export function readManifestFile(file: Uint8Array, write: (bytes: Uint8Array) => BlobRef): { manifest: Manifest; tokenizer: BlobRef } {
+export function readManifestFile(
+  file: Uint8Array,
+  write: (bytes: Uint8Array) => BlobRef,
+): { manifest: Manifest; tokenizer: BlobRef } {
   let content = parsed.get(file);
   if (content === undefined) parsed.set(file, (content = parse(file)));
   const tokenizer = write(content.tokenizer);

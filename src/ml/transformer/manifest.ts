@@ -1,8 +1,8 @@
 /**
  * The manifest of a language model: what a node must know to fetch, check and run any of its layers.
  *
- * It names pieces of weights by digest, but not as blob references. A value that holds a reference carries its bytes in a message
- * and keeps them in memory, whereas every node has the manifest.
+ * It names pieces of weights by digest, but not as blob references. A value that holds a reference carries its bytes in
+ * a message and keeps them in memory, whereas every node has the manifest.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Precision, TransformerShape } from './shape.ts';
@@ -20,7 +20,10 @@ export type Manifest = {
   readonly endTokens: readonly number[];
 };
 
-/** The layers `[from, to)` of a model with their weights. It keeps these blobs in the store of a node whose state holds it. */
+/**
+ * The layers `[from, to)` of a model with their weights. It keeps these blobs in the store of a node whose state holds
+ * it.
+ */
 export type SpanWeights = {
   readonly shape: TransformerShape;
   readonly precision: Precision;
@@ -37,5 +40,12 @@ export function spanWeights({ shape, precision, layers }: Manifest, from: number
 
 /** The blobs of the layers `[from, to)`, each once. */
 export function weightBlobs({ layers }: Manifest, from: number, to: number): BlobRef[] {
-  return [...new Map(layers.slice(from, to).flat().map((piece) => [piece.sha256, blobOfPiece(piece)])).values()];
+  return [
+    ...new Map(
+      layers
+        .slice(from, to)
+        .flat()
+        .map((piece) => [piece.sha256, blobOfPiece(piece)]),
+    ).values(),
+  ];
 }

@@ -1,6 +1,5 @@
 /** How a section asks for a language model among its data files. */
-import { precisions } from './shape.ts';
-import type { Precision } from './shape.ts';
+import { precisions, type Precision } from './shape.ts';
 
 /** No path under a data folder begins with a slash. */
 export const modelFileName = (model: string, precision: Precision): string => `/language-model/${precision}/${model}`;

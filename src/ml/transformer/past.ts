@@ -1,8 +1,8 @@
 /**
  * The earlier inputs of a request, as blobs.
  *
- * They are cut like the binary digits of their number: 11 tokens lie in blobs of 8, 2 and 1. So a step names O(log n) blobs, copies
- * O(log n) rows on average, and the names do not depend on how the tokens were divided into steps.
+ * They are cut like the binary digits of their number: 11 tokens lie in blobs of 8, 2 and 1. So a step names O(log n)
+ * blobs, copies O(log n) rows on average, and the names do not depend on how the tokens were divided into steps.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
@@ -37,7 +37,13 @@ export function isWellCut({ blobs, count, rowBytes }: Rows): boolean {
 }
 
 /** Copies the rows `[from, to)` to the start of `into`. It reads only the blobs that hold them. */
-export function copyRows({ blobs, rowBytes }: Rows, from: number, to: number, into: Uint8Array, context: TaskContext): void {
+export function copyRows(
+  { blobs, rowBytes }: Rows,
+  from: number,
+  to: number,
+  into: Uint8Array,
+  context: TaskContext,
+): void {
   const [start, end] = [from * rowBytes, to * rowBytes];
   let offset = 0;
   for (const ref of blobs) {
@@ -58,7 +64,10 @@ export function withRows(earlier: Rows, kept: number, added: Uint8Array, context
     const firstAdded = Math.min(Math.max(first, kept), first + rows);
     copyRows(earlier, first, firstAdded, bytes, context);
     if (firstAdded < first + rows) {
-      bytes.set(added.subarray((firstAdded - kept) * rowBytes, (first + rows - kept) * rowBytes), (firstAdded - first) * rowBytes);
+      bytes.set(
+        added.subarray((firstAdded - kept) * rowBytes, (first + rows - kept) * rowBytes),
+        (firstAdded - first) * rowBytes,
+      );
     }
     return context.write(bytes);
   });

@@ -1,4 +1,7 @@
-/** Chooses the next token. The draw is keyed by seed and position, so every node that computes a step chooses the same token. */
+/**
+ * Chooses the next token. The draw is keyed by seed and position, so every node that computes a step chooses the same
+ * token.
+ */
 import { exp } from '../../kernel/arithmetic.ts';
 import { drawUniform, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -20,7 +23,11 @@ export const greedy: Sampling = { temperature: 0, topK: 0, topP: 1, seed: 0 };
 const leastLogWeight = -30;
 
 /** Of equal logits, the lower token counts as the more likely. Throws `ModelRefused` if a logit is not finite. */
-export function sampleToken(logits: Float32Array, { temperature, topK, topP, seed }: Sampling, position: number): number {
+export function sampleToken(
+  logits: Float32Array,
+  { temperature, topK, topP, seed }: Sampling,
+  position: number,
+): number {
   const best = mostLikely(logits);
   if (temperature === 0) return best;
   const weights = new Float64Array(logits.length);
@@ -52,8 +59,15 @@ function mostLikely(logits: Float32Array): number {
   return best;
 }
 
-/** The most likely tokens, until they are enough. It sorts those above a falling bound, as sorting all takes as long as a small model. */
-function leading(tokens: readonly number[], weights: Float64Array, isEnough: (count: number, sum: number) => boolean): number[] {
+/**
+ * The most likely tokens, until they are enough. It sorts those above a falling bound, as sorting all takes as long as
+ * a small model.
+ */
+function leading(
+  tokens: readonly number[],
+  weights: Float64Array,
+  isEnough: (count: number, sum: number) => boolean,
+): number[] {
   const taken: number[] = [];
   let sum = 0;
   for (let above = Infinity, bound = 1 / 64; taken.length < tokens.length; above = bound, bound /= 8) {

@@ -1,11 +1,11 @@
 /**
  * The key-value caches of one thread. Losing one costs time and changes no result.
  *
- * A sequence holds the caches of one request in the blocks of one span, and the rows that came out. It is found under a key for each
- * step that it has taken, so simulated nodes that compute the same tokens one after another share it, and only the first does the work.
+ * A sequence holds the caches of one request in the blocks of one span, and the rows that came out. It is found under a
+ * key for each step that it has taken, so simulated nodes that compute the same tokens one after another share it, and
+ * only the first does the work.
  */
-import { pageTokens } from './key-value-cache.ts';
-import type { KeyValueCache } from './key-value-cache.ts';
+import { pageTokens, type KeyValueCache } from './key-value-cache.ts';
 import type { LoadedLayer } from './loaded-layers.ts';
 
 export class Sequence {
@@ -93,10 +93,16 @@ export class Sequences {
     for (const sequence of this.#all) if (sequence.layers.includes(layer)) this.drop(sequence);
   }
 
-  /** Drops the least recently used other sequences until these, which are of one span, can grow to the given numbers of tokens. */
+  /**
+   * Drops the least recently used other sequences until these, which are of one span, can grow to the given numbers of
+   * tokens.
+   */
   makeRoom(growing: ReadonlyMap<Sequence, number>): void {
     const { cacheBytesMax, sequencesMax } = this.limits;
-    const comingBytes = [...growing].reduce((sum, [{ rows, bytesPerToken }, tokens]) => sum + (tokens - rows.length) * bytesPerToken, 0);
+    const comingBytes = [...growing].reduce(
+      (sum, [{ rows, bytesPerToken }, tokens]) => sum + (tokens - rows.length) * bytesPerToken,
+      0,
+    );
     for (const sequence of this.#all) {
       if (this.#bytes + comingBytes <= cacheBytesMax && this.#all.size <= sequencesMax) break;
       if (!growing.has(sequence)) this.drop(sequence);

@@ -1,7 +1,8 @@
 /**
  * The dimensions of a decoder-only transformer, and what follows from them: its tensors, bytes and operations.
  *
- * A model is a row of layers. Layer 0 is the embedding, layers 1 to `blocks` are the blocks, and the last one is the head.
+ * A model is a row of layers. Layer 0 is the embedding, layers 1 to `blocks` are the blocks, and the last one is the
+ * head.
  */
 
 export const precisions = ['float32', 'int8', 'ternary'] as const;
@@ -36,14 +37,27 @@ export const pieceBytesMax = 64 * 1024 * 1024;
 /** One layer with its caches lies in one WebAssembly memory, of which the kernels address this much. */
 export const layerMemoryBytesMax = 0xffff_0000;
 
-/** The kernels take matrices whose sides are padded with zeros to a multiple of this. It is also the group of an int8 scale. */
+/**
+ * The kernels take matrices whose sides are padded with zeros to a multiple of this. It is also the group of an int8
+ * scale.
+ */
 export const sideMultiple = 64;
 
 export const padded = (side: number): number => Math.ceil(side / sideMultiple) * sideMultiple;
 
 export const layerCount = (shape: TransformerShape): number => shape.blocks + 2;
 
-export type MatrixName = 'embedding' | 'positions' | 'head' | 'query' | 'key' | 'value' | 'output' | 'gate' | 'up' | 'down';
+export type MatrixName =
+  | 'embedding'
+  | 'positions'
+  | 'head'
+  | 'query'
+  | 'key'
+  | 'value'
+  | 'output'
+  | 'gate'
+  | 'up'
+  | 'down';
 export type NormName = 'attentionNorm' | 'feedForwardNorm' | 'finalNorm';
 
 /** A matrix has a row for each output, and a bias. A norm has a weight and a bias. */
@@ -54,23 +68,38 @@ export type Part =
 export type MatrixPart = Extract<Part, { readonly columns: number }>;
 
 /**
- * The parts of a layer in the order of their bytes, in sections that never share a blob. As in BitNet b1.58 (Ma et al. 2024), only the
- * blocks of a ternary model are ternary; its tables are int8.
+ * The parts of a layer in the order of their bytes, in sections that never share a blob. As in BitNet b1.58 (Ma et al.
+ * 2024), only the blocks of a ternary model are ternary; its tables are int8.
  */
 export function sectionsOf(shape: TransformerShape, precision: Precision, layer: number): readonly (readonly Part[])[] {
   const { width, hiddenWidth, headWidth, family } = shape;
-  const matrix = (name: MatrixName, rows: number, columns: number, kept = precision): Part => ({ name, rows, columns, precision: kept });
+  const matrix = (name: MatrixName, rows: number, columns: number, kept = precision): Part => ({
+    name,
+    rows,
+    columns,
+    precision: kept,
+  });
   const norm = (name: NormName): Part => ({ name, rows: width, columns: null });
-  const table = (name: MatrixName): Part[] => [matrix(name, shape.vocabulary, width, precision === 'ternary' ? 'int8' : precision)];
+  const table = (name: MatrixName): Part[] => [
+    matrix(name, shape.vocabulary, width, precision === 'ternary' ? 'int8' : precision),
+  ];
   const positions = family === 'gpt2' ? [[matrix('positions', shape.contextTokens, width, 'float32')]] : [];
   if (layer === 0) return [table('embedding'), ...positions];
   if (layer > shape.blocks) return [table(shape.isHeadTied ? 'embedding' : 'head'), [norm('finalNorm')]];
   const [queryWidth, keyWidth] = [shape.heads * headWidth, shape.keyValueHeads * headWidth];
-  return [[
-    norm('attentionNorm'), matrix('query', queryWidth, width), matrix('key', keyWidth, width), matrix('value', keyWidth, width),
-    matrix('output', width, queryWidth), norm('feedForwardNorm'), ...(family === 'llama' ? [matrix('gate', hiddenWidth, width)] : []),
-    matrix('up', hiddenWidth, width), matrix('down', width, hiddenWidth),
-  ]];
+  return [
+    [
+      norm('attentionNorm'),
+      matrix('query', queryWidth, width),
+      matrix('key', keyWidth, width),
+      matrix('value', keyWidth, width),
+      matrix('output', width, queryWidth),
+      norm('feedForwardNorm'),
+      ...(family === 'llama' ? [matrix('gate', hiddenWidth, width)] : []),
+      matrix('up', hiddenWidth, width),
+      matrix('down', width, hiddenWidth),
+    ],
+  ];
 }
 
 /** An int8 group has a float32 scale. A ternary matrix has one scale, padded to a cache line. */
@@ -90,11 +119,15 @@ const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b
 export function pieceLengths(shape: TransformerShape, precision: Precision, layer: number): number[] {
   return sectionsOf(shape, precision, layer).flatMap((section) => {
     const bytes = sum(section.map(partBytes));
-    return Array.from({ length: Math.ceil(bytes / pieceBytesMax) }, (_, at) => Math.min(pieceBytesMax, bytes - at * pieceBytesMax));
+    return Array.from({ length: Math.ceil(bytes / pieceBytesMax) }, (_, at) =>
+      Math.min(pieceBytesMax, bytes - at * pieceBytesMax),
+    );
   });
 }
 
-/** The blobs of a layer together. A loaded block or head holds a second copy; the embedding reads its blobs in place. */
+/**
+ * The blobs of a layer together. A loaded block or head holds a second copy; the embedding reads its blobs in place.
+ */
 export function layerBytes(shape: TransformerShape, precision: Precision, layer: number): number {
   return sum(pieceLengths(shape, precision, layer));
 }
@@ -102,7 +135,11 @@ export function layerBytes(shape: TransformerShape, precision: Precision, layer:
 /** Operations for one token that attends to `position` earlier ones. */
 export function layerFlops(shape: TransformerShape, layer: number, position = 0): number {
   if (layer === 0) return shape.width;
-  const products = sum(sectionsOf(shape, 'float32', layer).flat().map(({ rows, columns }) => 2 * rows * (columns ?? 1)));
+  const products = sum(
+    sectionsOf(shape, 'float32', layer)
+      .flat()
+      .map(({ rows, columns }) => 2 * rows * (columns ?? 1)),
+  );
   return products + (layer > shape.blocks ? 0 : 4 * (position + 1) * shape.heads * shape.headWidth);
 }
 
@@ -110,7 +147,13 @@ export function layerFlops(shape: TransformerShape, layer: number, position = 0)
 export const cacheBytesPerToken = (shape: TransformerShape): number => 2 * 4 * shape.keyValueHeads * shape.headWidth;
 
 const greatest = {
-  blocks: 256, width: 32_768, heads: 256, keyValueHeads: 256, headWidth: 512, hiddenWidth: 131_072, vocabulary: 1_048_576,
+  blocks: 256,
+  width: 32_768,
+  heads: 256,
+  keyValueHeads: 256,
+  headWidth: 512,
+  hiddenWidth: 131_072,
+  vocabulary: 1_048_576,
   contextTokens: 1_048_576,
 } as const;
 
@@ -118,12 +161,15 @@ const greatest = {
 export function shapeProblem(shape: TransformerShape, precision: Precision): string | null {
   for (const [name, most] of Object.entries(greatest)) {
     const value = shape[name as keyof typeof greatest];
-    if (!Number.isInteger(value) || value < 1 || value > most) return `its ${name} is ${value}, not a whole number from 1 to ${most}`;
+    if (!Number.isInteger(value) || value < 1 || value > most)
+      return `its ${name} is ${value}, not a whole number from 1 to ${most}`;
   }
   const { width, headWidth, heads, keyValueHeads, rotaryFrequencies } = shape;
-  if (width % 4 !== 0 || headWidth % 4 !== 0) return `its width (${width}) and that of its heads (${headWidth}) must be multiples of 4`;
+  if (width % 4 !== 0 || headWidth % 4 !== 0)
+    return `its width (${width}) and that of its heads (${headWidth}) must be multiples of 4`;
   if (heads % keyValueHeads !== 0) return `its ${heads} heads cannot be divided among ${keyValueHeads} key-value heads`;
-  if (!(shape.normEpsilon > 0 && shape.normEpsilon < 1)) return `the epsilon of its norms is ${shape.normEpsilon}, not between 0 and 1`;
+  if (!(shape.normEpsilon > 0 && shape.normEpsilon < 1))
+    return `the epsilon of its norms is ${shape.normEpsilon}, not between 0 and 1`;
   const wanted = shape.family === 'llama' ? headWidth / 2 : 0;
   if (rotaryFrequencies.length !== wanted || !rotaryFrequencies.every((one) => one >= 0 && one <= 16)) {
     return `it needs ${wanted} rotary frequencies from 0 to 16`;

@@ -1,12 +1,13 @@
-/** The rows that enter and leave a step of `inference/forward`. Those that enter come from other nodes, and are checked. */
+/**
+ * The rows that enter and leave a step of `inference/forward`. Those that enter come from other nodes, and are checked.
+ */
 import { concatBytes } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { grouped } from '../../kernel/plain-words.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { SpanWeights } from './manifest.ts';
-import { isWellCut } from './past.ts';
-import type { Rows } from './past.ts';
+import { isWellCut, type Rows } from './past.ts';
 import { pieceBytesMax } from './shape.ts';
 import type { Activations, StepRefusal, StepRequest } from './task-inputs.ts';
 
@@ -16,7 +17,10 @@ const rowBytesOf = ({ from, shape }: SpanWeights): number => (from === 0 ? 4 : 4
 /** The number of new tokens, which is a fraction if the activations end inside a row. */
 export function newTokensOf({ shape }: SpanWeights, { input }: StepRequest): number {
   if ('tokens' in input) return input.tokens.length;
-  return input.activations.reduce((sum, part) => sum + (part instanceof Uint8Array ? part.length : part.bytes), 0) / (4 * shape.width);
+  return (
+    input.activations.reduce((sum, part) => sum + (part instanceof Uint8Array ? part.length : part.bytes), 0) /
+    (4 * shape.width)
+  );
 }
 
 export function earlierRowsOf(span: SpanWeights, { past }: StepRequest): Rows {
@@ -33,7 +37,8 @@ export function refusalOf(span: SpanWeights, request: StepRequest): StepRefusal 
   if (from === 0) {
     if (!('tokens' in input) || count === 0) return refusal('badToken', 'layer 0 needs at least one token');
     const unknown = input.tokens.find((token) => !Number.isInteger(token) || token < 0 || token >= shape.vocabulary);
-    if (unknown !== undefined) return refusal('badToken', `the model has ${grouped(shape.vocabulary)} tokens, and ${unknown} is not one`);
+    if (unknown !== undefined)
+      return refusal('badToken', `the model has ${grouped(shape.vocabulary)} tokens, and ${unknown} is not one`);
   } else if ('tokens' in input || count === 0 || !Number.isInteger(count)) {
     return refusal('badActivations', `layer ${from} needs whole rows of ${shape.width} numbers, and at least one`);
   }
@@ -42,7 +47,10 @@ export function refusalOf(span: SpanWeights, request: StepRequest): StepRefusal 
     return refusal('badPosition', `the step begins at token ${position}, but ${earlier.count} came before it`);
   }
   if (position + count > shape.contextTokens) {
-    return refusal('contextTooLong', `${grouped(position + count)} tokens exceed the model's context of ${grouped(shape.contextTokens)}`);
+    return refusal(
+      'contextTooLong',
+      `${grouped(position + count)} tokens exceed the model's context of ${grouped(shape.contextTokens)}`,
+    );
   }
   if (past !== null && (past.from !== from || !isWellCut(earlier))) {
     return refusal('badPosition', `the earlier inputs are not those of layer ${from}`);
@@ -64,7 +72,9 @@ export const notFinite = refusal('badActivations', 'the activations are not fini
 /** The new rows of a request that `refusalOf` has passed. */
 export function addedRowsOf({ input }: StepRequest, context: TaskContext): Uint8Array | StepRefusal {
   if ('tokens' in input) return new Uint8Array(Int32Array.from(input.tokens).buffer);
-  const bytes = concatBytes(...input.activations.map((part) => (part instanceof Uint8Array ? part : context.read(part))));
+  const bytes = concatBytes(
+    ...input.activations.map((part) => (part instanceof Uint8Array ? part : context.read(part))),
+  );
   return isFiniteRow(floatsOfBytes(bytes)) ? bytes : notFinite;
 }
 

@@ -7,7 +7,9 @@ import type { Precision, TransformerShape } from './shape.ts';
 /** Rows of `shape.width` float32 numbers, one for each token, cut anywhere into inline byte strings and blobs. */
 export type Activations = readonly (Uint8Array | BlobRef)[];
 
-/** What a span has been given for one request so far. A role keeps it between steps, and does not look into `inputs`. */
+/**
+ * What a span has been given for one request so far. A role keeps it between steps, and does not look into `inputs`.
+ */
 export type Past = {
   /** The digest of the tokens. */
   readonly prefix: string;
@@ -28,7 +30,10 @@ export type StepRequest = {
   readonly prefix: string;
   /** Tokens if the span begins with the embedding, and activations otherwise. */
   readonly input: { readonly tokens: readonly number[] } | { readonly activations: Activations };
-  /** For a span that ends with the head: draw the token that follows each of the `last` new positions. Without it, none is drawn. */
+  /**
+   * For a span that ends with the head: draw the token that follows each of the `last` new positions. Without it, none
+   * is drawn.
+   */
   readonly draw?: { readonly sampling: Sampling; readonly last: number };
   /** Whether the result has `digests`. */
   readonly digests?: boolean;
@@ -61,17 +66,26 @@ export type StepRefusal = {
 /** In the order of the requests. The task as a whole fails only for bad weights or lack of memory. */
 export type ForwardResult = { readonly steps: readonly (StepResult | StepRefusal)[] };
 
-/** `inference/load`: loads the layers that a server now holds, and frees its others; an empty span frees all. The result is null. */
+/**
+ * `inference/load`: loads the layers that a server now holds, and frees its others; an empty span frees all. The result
+ * is null.
+ */
 export type LoadInput = {
   readonly span: SpanWeights;
   /** The tokens, of all requests together, whose keys and values a live server keeps in each block. */
   readonly cacheTokens?: number;
 };
 
-/** `inference/measure`: takes `tokens` steps through one block of zeros. The caller times it; the first call also starts the thread. */
+/**
+ * `inference/measure`: takes `tokens` steps through one block of zeros. The caller times it; the first call also starts
+ * the thread.
+ */
 export type MeasureInput = { readonly shape: TransformerShape; readonly precision: Precision; readonly tokens: number };
 export type MeasureResult = { readonly flops: number };
 
-/** `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds none. */
+/**
+ * `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds
+ * none.
+ */
 export type DecodeInput = { readonly tokenizer: BlobRef; readonly tokens: readonly number[]; readonly from: number };
 export type DecodeResult = { readonly texts: readonly string[] };

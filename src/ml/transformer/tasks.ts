@@ -1,20 +1,24 @@
 /** The tasks of inference. task-inputs.ts describes their inputs and results. */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { decode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
-import { tokenizerOf } from '../language/tokenizer.ts';
-import type { Tokenizer } from '../language/tokenizer.ts';
+import { decode, type Value } from '../../kernel/codec.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import { tokenizerOf, type Tokenizer } from '../language/tokenizer.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import { LayerRunner } from './layer-runner.ts';
 import { TokenizerBlob } from './manifest-file.ts';
 import type { SpanWeights } from './manifest.ts';
-import { layerFlops } from './shape.ts';
-import type { TransformerShape } from './shape.ts';
+import { layerFlops, type TransformerShape } from './shape.ts';
 import { newTokensOf, refusalOf } from './step-rows.ts';
-import type { DecodeInput, DecodeResult, ForwardInput, LoadInput, MeasureInput, MeasureResult, StepRequest } from './task-inputs.ts';
+import type {
+  DecodeInput,
+  DecodeResult,
+  ForwardInput,
+  LoadInput,
+  MeasureInput,
+  MeasureResult,
+  StepRequest,
+} from './task-inputs.ts';
 
 interface InferenceTask<Input extends Value> {
   work(input: Input): number;
@@ -38,9 +42,13 @@ function defineTask<Input extends Value>(verb: string, task: InferenceTask<Input
         return task.run(input as Input, context);
       } catch (error) {
         if (isOutOfMemory(error)) {
-          if (context.ownThread !== undefined) throw new TaskRefused('not enough memory: give this node fewer layers or requests');
-          // An answer that depends on the machine, or on what earlier runs left in the runner, would change a simulated run.
-          throw new Error('not enough memory on this machine: use a lower precision or a smaller model', { cause: error });
+          if (context.ownThread !== undefined)
+            throw new TaskRefused('not enough memory: give this node fewer layers or requests');
+          // An answer that depends on the machine, or on what earlier runs left in the runner, would change a simulated
+          // run.
+          throw new Error('not enough memory on this machine: use a lower precision or a smaller model', {
+            cause: error,
+          });
         }
         throw error instanceof ModelRefused ? new TaskRefused(error.message) : error;
       }
@@ -123,7 +131,12 @@ const decodeTask = defineTask<DecodeInput>('decode', {
   run({ tokenizer, tokens, from }, context): DecodeResult {
     const start = Math.max(0, from - leadingTokens);
     const stream = tokenizerIn(tokenizer, context).newStream(tokens.slice(0, start));
-    return { texts: tokens.slice(start).map((token) => stream.push(token)).slice(from - start) };
+    return {
+      texts: tokens
+        .slice(start)
+        .map((token) => stream.push(token))
+        .slice(from - start),
+    };
   },
 });
 

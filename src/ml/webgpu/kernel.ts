@@ -4,17 +4,24 @@
  * One invocation computes one value, and none waits for another. All kernels have the same bindings.
  */
 
-/** The body runs once for each `at` below `count`; with `perSample`, once more for each `sample` of the step's batch. */
+/**
+ * The body runs once for each `at` below `count`; with `perSample`, once more for each `sample` of the step's batch.
+ */
 export interface Kernel {
   readonly count: number;
   readonly perSample: boolean;
   readonly body: string;
 }
 
-/** The WGSL expression for an element, given that for its index. An element of a batch belongs to the variable `sample`. */
+/**
+ * The WGSL expression for an element, given that for its index. An element of a batch belongs to the variable `sample`.
+ */
 export type Values = (index: string | number) => string;
 
-/** The buffers that kernels may write, in the order of their bindings. The record of the step has the binding after them. */
+/**
+ * The buffers that kernels may write, in the order of their bindings. The record of the step has the binding after
+ * them.
+ */
 export const bufferNames = ['weights', 'gradients', 'moments', 'terms', 'batch', 'losses'] as const;
 export type BufferName = (typeof bufferNames)[number];
 
@@ -40,7 +47,7 @@ export const forEach = (count: number, body: string): Kernel => ({ count, perSam
 
 /** Runs `body` for each `name` below `count`. */
 export const loop = (name: string, count: number | string, body: string): string =>
-  (count === 1 ? `{ let ${name} = 0u; ${body} }` : `for (var ${name} = 0u; ${name} < ${count}; ${name}++) { ${body} }`);
+  count === 1 ? `{ let ${name} = 0u; ${body} }` : `for (var ${name} = 0u; ${name} < ${count}; ${name}++) { ${body} }`;
 
 export const overSamples = (body: string): string => loop('sample', 'now.samples', body);
 

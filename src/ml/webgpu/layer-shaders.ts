@@ -1,12 +1,10 @@
 /** The kernels of each kind of layer. They compute what training/layer-stages.ts computes, with the same draws. */
 import { present } from '../../kernel/assert.ts';
 import type { LayerKind } from '../models/layer-words.ts';
-import { sizeOf } from '../models/layers.ts';
-import type { Layer } from '../models/layers.ts';
+import { sizeOf, type Layer } from '../models/layers.ts';
 import { columnsAtOnce } from '../training/kernel-network.ts';
 import { planar, statisticsMomentum } from '../training/layer-stages.ts';
-import { forEach, forEachValue, loop, overSamples } from './kernel.ts';
-import type { Kernel, Values } from './kernel.ts';
+import { forEach, forEachValue, loop, overSamples, type Kernel, type Values } from './kernel.ts';
 
 /** Where a layer's values are on the device. */
 export interface Site {
@@ -45,7 +43,10 @@ function sumOverBatch(site: Site, into: Values, count: number, terms: number, ad
 
 /** The bias of each output channel: the expression for that of the output `at`, and the kernels of its gradient. */
 function biasOf(site: Site): { readonly bias: string; readonly learnBias: Kernel[] } {
-  const { layer: { tensors, output }, gradient } = site;
+  const {
+    layer: { tensors, output },
+    gradient,
+  } = site;
   if (tensors.length === 1) return { bias: '0.0', learnBias: [] };
   const [[bias, byBias], places] = [site.tensor('bias'), sizeOf(output.slice(1))];
   const add = loop('place', places, `sum += ${gradient(`at * ${places} + place`)};`);
@@ -67,15 +68,17 @@ function dense(site: Site): Stage {
 }
 
 /**
- * How the windows of a layer relate a `place` of an output channel, a `tap` of its window and a `pixel` of an input channel.
- * A coordinate in the padding wraps around to a large unsigned number, so one comparison finds both borders.
+ * How the windows of a layer relate a `place` of an output channel, a `tap` of its window and a `pixel` of an input
+ * channel. A coordinate in the padding wraps around to a large unsigned number, so one comparison finds both borders.
  */
 function windowsOf({ input, output, sliding, kind }: Layer) {
   const { kernel, stride, padding } = present(sliding, `the kernel of ${kind}`);
   const [[height, width], [rows, columns]] = [planar(input.slice(1), 1), planar(output.slice(1), 1)];
   const [[, side], [down, across], [top, left]] = [planar(kernel, 1), planar(stride, 1), planar(padding, 0)];
   return {
-    pixels: height * width, places: rows * columns, area: sizeOf(kernel),
+    pixels: height * width,
+    places: rows * columns,
+    area: sizeOf(kernel),
     /** Runs `body` if `place` sees a `pixel` at `tap`. */
     withPixel: (body: string): string => `
       let y = place / ${columns} * ${down} + tap / ${side} - ${top}; let x = place % ${columns} * ${across} + tap % ${side} - ${left};
@@ -90,7 +93,8 @@ function windowsOf({ input, output, sliding, kind }: Layer) {
 }
 
 /** Declares the quotient and the remainder of `at`. */
-const split = (outer: string, inner: string, size: number): string => `let ${outer} = at / ${size}; let ${inner} = at % ${size};`;
+const split = (outer: string, inner: string, size: number): string =>
+  `let ${outer} = at / ${size}; let ${inner} = at % ${size};`;
 
 function convolution(site: Site): Stage {
   const { layer } = site;
@@ -100,13 +104,32 @@ function convolution(site: Site): Stage {
   const weight = weights(`(map * ${channels} + channel) * ${area} + tap`);
   const [input, gradient] = [site.input(`channel * ${pixels} + pixel`), site.gradient(`map * ${places} + place`)];
   return {
-    forward: [forEachValue(maps * places, `${split('map', 'place', places)} var sum = 0.0;
-      ${loop('tap', area, withPixel(loop('channel', channels, `sum += ${weight} * ${input};`)))} ${site.output('at')} = sum + ${bias};`)],
-    learn: [...learnBias, ...sumOverBatch(site, byWeight, maps * channels * area, places, `
+    forward: [
+      forEachValue(
+        maps * places,
+        `${split('map', 'place', places)} var sum = 0.0;
+      ${loop('tap', area, withPixel(loop('channel', channels, `sum += ${weight} * ${input};`)))} ${site.output('at')} = sum + ${bias};`,
+      ),
+    ],
+    learn: [
+      ...learnBias,
+      ...sumOverBatch(
+        site,
+        byWeight,
+        maps * channels * area,
+        places,
+        `
       let map = at / ${channels * area}; let channel = at / ${area} % ${channels}; let tap = at % ${area};
-      ${loop('place', places, withPixel(`sum += ${gradient} * ${input};`))}`)],
-    passBack: [forEachValue(channels * pixels, `${split('channel', 'pixel', pixels)} var sum = 0.0;
-      ${loop('tap', area, withPlace(loop('map', maps, `sum += ${weight} * ${gradient};`)))} ${site.inputGradient('at')} = sum;`)],
+      ${loop('place', places, withPixel(`sum += ${gradient} * ${input};`))}`,
+      ),
+    ],
+    passBack: [
+      forEachValue(
+        channels * pixels,
+        `${split('channel', 'pixel', pixels)} var sum = 0.0;
+      ${loop('tap', area, withPlace(loop('map', maps, `sum += ${weight} * ${gradient};`)))} ${site.inputGradient('at')} = sum;`,
+      ),
+    ],
   };
 }
 
@@ -119,11 +142,19 @@ function pooling(site: Site): Stage {
   const stage = (pool: string, add: string): Stage => ({
     forward: [forEachValue(sizeOf(layer.output), `${split('channel', 'place', places)} ${pool}`)],
     learn: [],
-    passBack: [forEachValue(sizeOf(layer.input), `${split('channel', 'pixel', pixels)} var sum = 0.0;
-      ${loop('tap', area, withPlace(add))} ${inputGradient('at')} = sum;`)],
+    passBack: [
+      forEachValue(
+        sizeOf(layer.input),
+        `${split('channel', 'pixel', pixels)} var sum = 0.0;
+      ${loop('tap', area, withPlace(add))} ${inputGradient('at')} = sum;`,
+      ),
+    ],
   });
   if (layer.kind === 'avgpool') {
-    return stage(`var sum = 0.0; ${overWindow(`sum += ${input};`)} ${output('at')} = sum / ${area};`, `sum += ${gradient} / ${area};`);
+    return stage(
+      `var sum = 0.0; ${overWindow(`sum += ${input};`)} ${output('at')} = sum / ${area};`,
+      `sum += ${gradient} / ${area};`,
+    );
   }
   const winners = site.allocate(sizeOf(layer.output));
   return stage(
@@ -145,27 +176,49 @@ function runningStatistics(site: Site): string {
 function normalisation(site: Site): Stage {
   const { layer, input, output, gradient, inputGradient } = site;
   const [size, groups, scales] = [sizeOf(layer.input), layer.groups ?? 1, sizeOf(layer.tensors[0]!.shape)];
-  const [rows, span, overBatch] = [size / groups, layer.kind === 'layernorm' ? 1 : size / scales, layer.kind === 'batchnorm'];
+  const [rows, span, overBatch] = [
+    size / groups,
+    layer.kind === 'layernorm' ? 1 : size / scales,
+    layer.kind === 'batchnorm',
+  ];
   const [[weight, byWeight], [bias, byBias]] = [site.tensor('weight'), site.tensor('bias')];
   const standard = site.allocate(size);
-  const [means, factors, sums, products] = [site.allocate(groups), site.allocate(groups), site.allocate(groups), site.allocate(groups)];
+  const [means, factors, sums, products] = [
+    site.allocate(groups),
+    site.allocate(groups),
+    site.allocate(groups),
+    site.allocate(groups),
+  ];
   const ofValue = (tensor: Values, value: string): string => tensor(`${value} / ${span} % ${scales}`);
-  const [ofGroup, scaled] = [`at / ${rows}`, (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`];
+  const [ofGroup, scaled] = [
+    `at / ${rows}`,
+    (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`,
+  ];
   // Batch normalisation measures a group in all samples together, and stores the result with each.
   const inSamples = overBatch ? overSamples : (body: string): string => body;
   const forEachGroup = (body: string): Kernel =>
-    (overBatch ? forEach : forEachValue)(groups, `let count = f32(${rows}${overBatch ? ' * now.samples' : ''}); ${body}`);
+    (overBatch ? forEach : forEachValue)(
+      groups,
+      `let count = f32(${rows}${overBatch ? ' * now.samples' : ''}); ${body}`,
+    );
   const overGroup = (body: string): string => inSamples(loop('row', rows, `let value = at * ${rows} + row; ${body}`));
   const overScaled = (term: string): string =>
-    loop('row', size / scales, `let value = (row / ${span} * ${scales} + at) * ${span} + row % ${span}; sum += ${term};`);
+    loop(
+      'row',
+      size / scales,
+      `let value = (row / ${span} * ${scales} + at) * ${span} + row % ${span}; sum += ${term};`,
+    );
   return {
     forward: [
       forEachGroup(`var mean = 0.0; ${overGroup(`mean += ${input('value')};`)} mean /= count;
         var variance = 0.0; ${overGroup(`let apart = ${input('value')} - mean; variance += apart * apart;`)} variance /= count;
         ${overBatch ? runningStatistics(site) : ''}
         ${inSamples(`${means('at')} = mean; ${factors('at')} = 1.0 / sqrt(variance + 1e-5);`)}`),
-      forEachValue(size, `let x = (${input('at')} - ${means(ofGroup)}) * ${factors(ofGroup)};
-        ${standard('at')} = x; ${output('at')} = x * ${ofValue(weight, 'at')} + ${ofValue(bias, 'at')};`),
+      forEachValue(
+        size,
+        `let x = (${input('at')} - ${means(ofGroup)}) * ${factors(ofGroup)};
+        ${standard('at')} = x; ${output('at')} = x * ${ofValue(weight, 'at')} + ${ofValue(bias, 'at')};`,
+      ),
     ],
     learn: [
       ...sumOverBatch(site, byWeight, scales, size / scales, overScaled(`${gradient('value')} * ${standard('value')}`)),
@@ -175,13 +228,19 @@ function normalisation(site: Site): Stage {
       forEachGroup(`var sum = 0.0; var product = 0.0;
         if (count > 1) { ${overGroup(`let given = ${scaled('value')}; sum += given; product += given * ${standard('value')};`)} }
         ${inSamples(`${sums('at')} = sum / count; ${products('at')} = product / count;`)}`),
-      forEachValue(size, `${inputGradient('at')} =
-        (${scaled('at')} - ${sums(ofGroup)} - ${products(ofGroup)} * ${standard('at')}) * ${factors(ofGroup)};`),
+      forEachValue(
+        size,
+        `${inputGradient('at')} =
+        (${scaled('at')} - ${sums(ofGroup)} - ${products(ofGroup)} * ${standard('at')}) * ${factors(ofGroup)};`,
+      ),
     ],
   };
 }
 
-/** Tokens may repeat, so one invocation adds up a whole column of the table's gradient. An embedding is always the first layer. */
+/**
+ * Tokens may repeat, so one invocation adds up a whole column of the table's gradient. An embedding is always the first
+ * layer.
+ */
 function embedding({ layer, input, output, gradient, tensor }: Site): Stage {
   const [tokens, size] = layer.tensors[0]!.shape as [number, number];
   const [length, isBag] = [sizeOf(layer.input), layer.kind === 'embeddingbag'];
@@ -202,30 +261,41 @@ function embedding({ layer, input, output, gradient, tensor }: Site): Stage {
 }
 
 /** A layer of single values. From the input `x`, the statements of `formula` declare the output `y` and its `slope`. */
-const elementwise = (formula: (site: Site) => string) => (site: Site): Stage => {
-  const { layer, input, output, gradient, inputGradient } = site;
-  const [size, declared] = [sizeOf(layer.input), `let x = ${input('at')}; ${formula(site)}`];
-  return {
-    forward: [forEachValue(size, `${declared} ${output('at')} = y;`)],
-    learn: [],
-    passBack: [forEachValue(size, `${declared} ${inputGradient('at')} = ${gradient('at')} * slope;`)],
+const elementwise =
+  (formula: (site: Site) => string) =>
+  (site: Site): Stage => {
+    const { layer, input, output, gradient, inputGradient } = site;
+    const [size, declared] = [sizeOf(layer.input), `let x = ${input('at')}; ${formula(site)}`];
+    return {
+      forward: [forEachValue(size, `${declared} ${output('at')} = y;`)],
+      learn: [],
+      passBack: [forEachValue(size, `${declared} ${inputGradient('at')} = ${gradient('at')} * slope;`)],
+    };
   };
-};
 
-const rectifier = elementwise(({ layer }) => `let slope = select(f32(${layer.fraction ?? 0}), 1.0, x > 0); let y = x * slope;`);
+const rectifier = elementwise(
+  ({ layer }) => `let slope = select(f32(${layer.fraction ?? 0}), 1.0, x > 0); let y = x * slope;`,
+);
 
 /** x · Φ(x), with Φ by formula 26.2.17 of Abramowitz and Stegun. */
-const gelu = elementwise(() => `
+const gelu = elementwise(
+  () => `
   let density = 0.39894228 * power(-0.5 * x * x); let t = 1.0 / (1.0 + 0.2316419 * abs(x));
   let tail = density * t * (0.31938153 + t * (-0.356563782 + t * (1.781477937 + t * (-1.821255978 + t * 1.330274429))));
-  let below = select(tail, 1.0 - tail, x > 0); let y = x * below; let slope = below + x * density;`);
+  let below = select(tail, 1.0 - tail, x > 0); let y = x * below; let slope = below + x * density;`,
+);
 
-/** The mask of `drawMask` in tools/assembly/layers.ts, whose counter runs through the samples of each value, padding included. */
-const dropout = elementwise(({ layer: { fraction = 0 }, draw }) => `
+/**
+ * The mask of `drawMask` in tools/assembly/layers.ts, whose counter runs through the samples of each value, padding
+ * included.
+ */
+const dropout = elementwise(
+  ({ layer: { fraction = 0 }, draw }) => `
   let columns = (now.samples + ${columnsAtOnce - 1}) / ${columnsAtOnce} * ${columnsAtOnce};
   var bits = (${draw()} + at * columns + sample) * 0x9e3779b9u;
   bits = (bits ^ (bits >> 16)) * 0x85ebca6bu; bits = (bits ^ (bits >> 13)) * 0xc2b2ae35u; bits ^= bits >> 16;
-  let slope = select(0.0, f32(${1 / (1 - fraction)}), bits >= ${Math.floor(fraction * 0x1_0000_0000)}u); let y = x * slope;`);
+  let slope = select(0.0, f32(${1 / (1 - fraction)}), bits >= ${Math.floor(fraction * 0x1_0000_0000)}u); let y = x * slope;`,
+);
 
 function transposition({ layer, input, output, gradient, inputGradient }: Site): Stage {
   const [rows, length] = planar(layer.input, 1);
@@ -239,12 +309,24 @@ function transposition({ layer, input, output, gradient, inputGradient }: Site):
 
 /** Null for layers that only change the shape. */
 export const stageMakers: Readonly<Record<LayerKind, ((site: Site) => Stage) | null>> = {
-  dense, conv: convolution, maxpool: pooling, avgpool: pooling,
-  batchnorm: normalisation, layernorm: normalisation, groupnorm: normalisation,
-  embedding, embeddingbag: embedding, dropout, relu: rectifier, leakyrelu: rectifier, gelu,
+  dense,
+  conv: convolution,
+  maxpool: pooling,
+  avgpool: pooling,
+  batchnorm: normalisation,
+  layernorm: normalisation,
+  groupnorm: normalisation,
+  embedding,
+  embeddingbag: embedding,
+  dropout,
+  relu: rectifier,
+  leakyrelu: rectifier,
+  gelu,
   elu: elementwise(() => 'let slope = select(power(x), 1.0, x > 0); let y = select(slope - 1, x, x > 0);'),
   silu: elementwise(() => 'let gate = logistic(x); let y = x * gate; let slope = gate * (1 + x * (1 - gate));'),
   sigmoid: elementwise(() => 'let y = logistic(x); let slope = y * (1 - y);'),
   tanh: elementwise(() => 'let y = 2 * logistic(2 * x) - 1; let slope = 1 - y * y;'),
-  flatten: null, reshape: null, transpose: transposition,
+  flatten: null,
+  reshape: null,
+  transpose: transposition,
 };

@@ -2,15 +2,19 @@
 import { present } from '../../kernel/assert.ts';
 import { filterCounts, filterSide, poolSide } from '../models/convolution-shape.ts';
 import { layersOf, sizeOf } from '../models/layers.ts';
-import { inputsOf, parameterCount, tensorsOf } from '../models/models.ts';
-import type { LayersModel, Model, NetworkModel, PlacedTensor } from '../models/models.ts';
+import {
+  inputsOf,
+  parameterCount,
+  tensorsOf,
+  type LayersModel,
+  type Model,
+  type NetworkModel,
+  type PlacedTensor,
+} from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
-import { beta1, beta2 } from '../training/optimizer.ts';
-import type { OptimizerOptions } from '../training/optimizer.ts';
-import { forEach, forEachValue, loop } from './kernel.ts';
-import type { Kernel, Values } from './kernel.ts';
-import { stageMakers } from './layer-shaders.ts';
-import type { Stage } from './layer-shaders.ts';
+import { beta1, beta2, type OptimizerOptions } from '../training/optimizer.ts';
+import { forEach, forEachValue, loop, type Kernel, type Values } from './kernel.ts';
+import { stageMakers, type Stage } from './layer-shaders.ts';
 
 export type DeviceModel = NetworkModel | LayersModel;
 type LossName = LayersModel['loss'];
@@ -25,7 +29,9 @@ export const runsOnDevice = (model: Model): model is DeviceModel => !(model.name
 
 /** Why WebGPU cannot train a model; undefined if it can. */
 export function whyNotOnDevice(model: Model): string | undefined {
-  return runsOnDevice(model) ? undefined : `${whyNot[model.name]}; WebGPU trains softmax, mlp, cnn and models of layers`;
+  return runsOnDevice(model)
+    ? undefined
+    : `${whyNot[model.name]}; WebGPU trains softmax, mlp, cnn and models of layers`;
 }
 
 export interface StepPlan {
@@ -38,15 +44,25 @@ export interface StepPlan {
   readonly draws: number;
 }
 
-/** For each sample of an epoch, `losses` has its loss, and whether it was classified correctly or else its squared error. */
+/**
+ * For each sample of an epoch, `losses` has its loss, and whether it was classified correctly or else its squared
+ * error.
+ */
 export const floatsPerLoss = 2;
 
 /** A model as layers, and the tensor of a layer by that layer's index. */
-function asLayers(model: DeviceModel, loss: LossName): readonly [LayersModel, (index: number, name: string) => PlacedTensor | undefined] {
-  if (model.name === 'layers') return [model, (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`)];
+function asLayers(
+  model: DeviceModel,
+  loss: LossName,
+): readonly [LayersModel, (index: number, name: string) => PlacedTensor | undefined] {
+  if (model.name === 'layers')
+    return [model, (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`)];
   const [inputs, { classes }, { convolutions, dense }] = [inputsOf(model), model, networkOf(model)];
   const stages = filterCounts.flatMap((filters) => [`conv ${filters} ${filterSide}`, `maxpool ${poolSide}`, 'relu']);
-  const layers = [...(model.name === 'cnn' ? stages : model.name === 'mlp' ? [`dense ${model.hidden}`, 'relu'] : []), `dense ${classes}`];
+  const layers = [
+    ...(model.name === 'cnn' ? stages : model.name === 'mlp' ? [`dense ${model.hidden}`, 'relu'] : []),
+    `dense ${classes}`,
+  ];
   const shape = model.name === 'cnn' ? [model.channels, model.height, model.width] : [inputs];
   const weighted = [...layers.keys()].filter((index) => /^(?:conv|dense)/u.test(layers[index]!));
   return [
@@ -60,7 +76,10 @@ export function planStep(given: DeviceModel, loss: LossName, batch: number, opti
   const [model, tensorAt] = asLayers(given, loss);
   const targets = loss === 'cross-entropy' ? 1 : model.classes;
   const [targetsAt, drawsAt] = [batch * model.inputs, batch * (model.inputs + targets)];
-  const inRecord = (first: number, size: number): Values => (index) => `bitcast<f32>(now.words[${first} + sample * ${size} + ${index}])`;
+  const inRecord =
+    (first: number, size: number): Values =>
+    (index) =>
+      `bitcast<f32>(now.words[${first} + sample * ${size} + ${index}])`;
   let [batchFloats, draws] = [0, 0];
   const allocate = (size: number): Values => {
     const first = batchFloats;
@@ -108,30 +127,46 @@ function lossKernel(name: LossName, outputs: number, output: Values, gradient: V
     `let place = ${floatsPerLoss} * (now.firstLoss + sample); losses[place] = ${loss}; losses[place + 1] = ${score};`;
   if (name === 'cross-entropy') {
     const exponential = `exp(${output('row')} - largest)`;
-    return forEachValue(1, `let label = u32(${targets(0)}); var best = 0u;
+    return forEachValue(
+      1,
+      `let label = u32(${targets(0)}); var best = 0u;
       ${overRows(`if (${output('row')} > ${output('best')}) { best = row; }`)}
       let largest = ${output('best')}; var sum = 0.0; ${overRows(`sum += ${exponential};`)}
       ${overRows(`${gradient('row')} = (${exponential} / sum - f32(row == label)) / f32(now.samples);`)}
-      ${keep(`log(sum) - (${output('label')} - largest)`, 'f32(best == label)')}`);
+      ${keep(`log(sum) - (${output('label')} - largest)`, 'f32(best == label)')}`,
+    );
   }
   const [value, slope] = ofNumbers[name];
-  return forEachValue(1, `var sum = 0.0; var squares = 0.0;
+  return forEachValue(
+    1,
+    `var sum = 0.0; var squares = 0.0;
     ${overRows(`let error = ${output('row')} - ${targets('row')}; sum += ${value}; squares += error * error;
       ${gradient('row')} = ${slope} / f32(${outputs} * now.samples);`)}
-    ${keep(`sum / ${outputs}`, 'squares')}`);
+    ${keep(`sum / ${outputs}`, 'squares')}`,
+  );
 }
 
-/** The optimisers of training/optimizer.ts. `terms` has the weights at the start and then the correction, where either is needed. */
-function optimizerKernel(model: DeviceModel, { optimizer = 'sgd', proximal = 0, correction }: OptimizerOptions): Kernel {
+/**
+ * The optimisers of training/optimizer.ts. `terms` has the weights at the start and then the correction, where either
+ * is needed.
+ */
+function optimizerKernel(
+  model: DeviceModel,
+  { optimizer = 'sgd', proximal = 0, correction }: OptimizerOptions,
+): Kernel {
   const count = parameterCount(model);
   const terms = `${proximal === 0 ? '' : ' + now.proximal * (weight - terms[at])'}${correction ? ` + terms[${count} + at]` : ''}`;
-  const direction = optimizer === 'sgd'
-    ? 'let direction = now.momentum * moments[at] + slope; moments[at] = direction;'
-    : `let mean = moments[at] + ${1 - beta1} * (slope - moments[at]); moments[at] = mean;
+  const direction =
+    optimizer === 'sgd'
+      ? 'let direction = now.momentum * moments[at] + slope; moments[at] = direction;'
+      : `let mean = moments[at] + ${1 - beta1} * (slope - moments[at]); moments[at] = mean;
        let square = moments[${count} + at] + ${1 - beta2} * (slope * slope - moments[${count} + at]); moments[${count} + at] = square;
        let direction = mean / (sqrt(square) + now.epsilon);`;
   const fixed = tensorsOf(model).filter(({ trainable }) => trainable === false);
-  return forEach(count, `let weight = weights[at]; let slope = gradients[at]${terms} + now.decay * weight; ${direction}
+  return forEach(
+    count,
+    `let weight = weights[at]; let slope = gradients[at]${terms} + now.decay * weight; ${direction}
     ${fixed.map(({ offset, length }) => `if (at - ${offset} < ${length}) { return; }`).join(' ')}
-    weights[at] = weight - now.shrink * weight - now.rate * direction;`);
+    weights[at] = weight - now.shrink * weight - now.rate * direction;`,
+  );
 }

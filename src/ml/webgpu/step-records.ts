@@ -1,9 +1,10 @@
-/** What the device is told about each step: its samples, its draws and the factors of the optimiser. kernel.ts declares the record. */
-import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+/**
+ * What the device is told about each step: its samples, its draws and the factors of the optimiser. kernel.ts declares
+ * the record.
+ */
+import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { adamSchedule } from '../training/optimizer.ts';
-import { dropoutDraws, sampleOrder } from '../training/training.ts';
-import type { TrainingOptions } from '../training/training.ts';
+import { dropoutDraws, sampleOrder, type TrainingOptions } from '../training/training.ts';
 import { stepCounts, stepFactors } from './kernel.ts';
 import type { StepPlan } from './step-plan.ts';
 
@@ -18,7 +19,12 @@ export const recordWordsOf = ({ drawsAt, draws }: StepPlan): number =>
  * Writes the records of a training into `records`, as many at a time as fit, and yields the batch sizes of those steps.
  * The caller must have copied them before it asks for more.
  */
-export function* stepRecords(plan: StepPlan, data: Dataset, options: TrainingOptions, records: Uint32Array): Generator<readonly number[]> {
+export function* stepRecords(
+  plan: StepPlan,
+  data: Dataset,
+  options: TrainingOptions,
+  records: Uint32Array,
+): Generator<readonly number[]> {
   const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0 } = options;
   const [decay, shrink] = optimizer === 'adamw' ? [0, rate * weightDecay] : [weightDecay, 0];
   const [recordWords, floats] = [recordWordsOf(plan), new Float32Array(records.buffer)];
@@ -30,10 +36,17 @@ export function* stepRecords(plan: StepPlan, data: Dataset, options: TrainingOpt
       const [samples, at] = [order.subarray(firstLoss, firstLoss + options.batch), sizes.length * recordWords];
       const counts = { samples: samples.length, firstLoss };
       const factors = { rate, momentum, epsilon: 0, decay, shrink, proximal, ...(optimizer !== 'sgd' && nextOfAdam()) };
-      records.set(stepCounts.map((name) => counts[name]), at);
-      floats.set(stepFactors.map((name) => factors[name]), at + stepCounts.length);
+      records.set(
+        stepCounts.map((name) => counts[name]),
+        at,
+      );
+      floats.set(
+        stepFactors.map((name) => factors[name]),
+        at + stepCounts.length,
+      );
       writeSamples(samples, floats.subarray(at + headWords));
-      for (let draw = 0; draw < plan.draws; draw += 1) records[at + headWords + plan.drawsAt + draw] = random() * 0x1_0000_0000;
+      for (let draw = 0; draw < plan.draws; draw += 1)
+        records[at + headWords + plan.drawsAt + draw] = random() * 0x1_0000_0000;
       if (sizes.push(samples.length) * recordWords < records.length) continue;
       yield sizes;
       sizes = [];

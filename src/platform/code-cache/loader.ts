@@ -6,8 +6,7 @@
  */
 import { storeMissingBytecode } from './scripts.ts';
 import { hasStore } from './store.ts';
-import { libraries, translatedModule } from './translations.ts';
-import type { Exports, TranslatedModule } from './translations.ts';
+import { libraries, translatedModule, type Exports, type TranslatedModule } from './translations.ts';
 
 const nodeModule = process.getBuiltinModule('node:module');
 const { dirname } = process.getBuiltinModule('node:path');
@@ -36,7 +35,9 @@ const cachedFolders: readonly string[] = [
   folderOf('../../', import.meta.url),
   ...libraries.map((name) => folderOf('./', import.meta.resolve(name))),
 ];
-const exemptFolders = ['./', '../../examples/', '../../compiled-examples/'].map((path) => folderOf(path, import.meta.url));
+const exemptFolders = ['./', '../../examples/', '../../compiled-examples/'].map((path) =>
+  folderOf(path, import.meta.url),
+);
 
 function isCached(url: string): boolean {
   const holds = (folder: string): boolean => url.startsWith(folder);
@@ -73,7 +74,13 @@ function link(url: string): LinkedModule {
   const imports = requests.map(({ specifier }) => link(resolve(specifier, url)));
   const reachesCycle = imports.some((imported) => imported.reachesCycle);
   const needsNode = reachesCycle || !imports.every((imported, index) => canCopy(requests[index]!.names, imported));
-  return Object.assign(module, { exportNames, exportsVariables, imports, reachesCycle, body: needsNode ? undefined : body });
+  return Object.assign(module, {
+    exportNames,
+    exportsVariables,
+    imports,
+    reachesCycle,
+    body: needsNode ? undefined : body,
+  });
 }
 
 /** A copy would miss the assignments to a variable, and hide that a name is not exported. */
@@ -148,7 +155,9 @@ if (hasStore) {
   nodeModule.registerHooks({
     load(url, context, next) {
       const module = isCached(url) ? link(url) : undefined;
-      return module?.body === undefined ? next(url, context) : { format: 'module', source: facadeOf(module), shortCircuit: true };
+      return module?.body === undefined
+        ? next(url, context)
+        : { format: 'module', source: facadeOf(module), shortCircuit: true };
     },
   });
 }

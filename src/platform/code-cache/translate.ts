@@ -4,8 +4,7 @@
  * The script is one function from the imported modules to the exports. Import and export statements become spaces,
  * so that lines and columns in stack traces, profiles and debuggers are those of the file.
  */
-import { parse } from 'es-module-lexer';
-import type { Export, Import, StaticImport } from 'es-module-lexer';
+import { parse, type Export, type Import, type StaticImport } from 'es-module-lexer';
 
 export interface ModuleRequest {
   readonly specifier: string;
@@ -37,10 +36,12 @@ const importName = '$mport';
 
 const name = String.raw`[\w$]+`;
 const importClause = new RegExp(
-  String.raw`^import\s*(?:(?<main>${name})?[\s,]*(?:\*\s*as\s+(?<all>${name})|\{(?<list>[\w$\s,]*)\})?\s*from\s*)?$`, 'u',
+  String.raw`^import\s*(?:(?<main>${name})?[\s,]*(?:\*\s*as\s+(?<all>${name})|\{(?<list>[\w$\s,]*)\})?\s*from\s*)?$`,
+  'u',
 );
 /** A whole list of exports, which may have comments, or the keyword before a declaration. */
-const exportKeyword = /export(?:\s*\{(?:[\w$\s,]|\/\*(?:[^*]|\*(?!\/))*\*\/)*\}|(?=\s+(?:const|class|function|async)\b))/uy;
+const exportKeyword =
+  /export(?:\s*\{(?:[\w$\s,]|\/\*(?:[^*]|\*(?!\/))*\*\/)*\}|(?=\s+(?:const|class|function|async)\b))/uy;
 const listedName = /(?<=[{,]\s*)[\w$]+/gu;
 const variableExport = /export\s+(?:let|var)\b/uy;
 
@@ -57,8 +58,13 @@ export function translate(source: string): Translation {
     exportsVariables: exports.some(({ exportStart }) => matchAt(variableExport, source, exportStart) !== undefined),
   };
   const bindings = statements.map((statement, index) => bindingsOf(source, statement, `$mports[${index}]`));
-  const fields = exports.map((exported) => fieldOf(exported, (index) => statements.indexOf(imports[index] as StaticImport)));
-  const edits = [...imports.map((imported) => importEdit(source, imported)), ...exportEdits(source, exports, statements)];
+  const fields = exports.map((exported) =>
+    fieldOf(exported, (index) => statements.indexOf(imports[index] as StaticImport)),
+  );
+  const edits = [
+    ...imports.map((imported) => importEdit(source, imported)),
+    ...exportEdits(source, exports, statements),
+  ];
   if ([...bindings, ...fields, ...edits].includes(undefined)) return { outline, script: '' };
   const head = `(function (${importName}, $mports) { 'use strict'; ${bindings.join('')}`;
   const tail = `;return { __proto__: null, ${fields.sort().join(', ')} }; })`;
@@ -104,7 +110,9 @@ function fieldOf(exported: Export, requestOf: (importIndex: number) => number): 
   const key = JSON.stringify(exported.name);
   if (exported.type === 'direct') return `${key}: ${exported.localName}`;
   const module = `$mports[${requestOf(exported.importIndex)}]`;
-  return exported.importName === null ? `${key}: ${module}` : `${key}: ${module}[${JSON.stringify(exported.importName)}]`;
+  return exported.importName === null
+    ? `${key}: ${module}`
+    : `${key}: ${module}[${JSON.stringify(exported.importName)}]`;
 }
 
 function importEdit(source: string, imported: Import): Edit {
@@ -113,7 +121,11 @@ function importEdit(source: string, imported: Import): Edit {
 }
 
 /** Removes the keyword of each exported declaration, and each list of exports that names no other module. */
-function exportEdits(source: string, exports: readonly Export[], statements: readonly StaticImport[]): (Edit | undefined)[] {
+function exportEdits(
+  source: string,
+  exports: readonly Export[],
+  statements: readonly StaticImport[],
+): (Edit | undefined)[] {
   const starts = new Set(exports.map(({ exportStart }) => exportStart));
   for (const { importStart } of statements) starts.delete(importStart);
   return Array.from(starts, (start) => {

@@ -29,7 +29,10 @@ export function translatedModule(url: string): TranslatedModule {
     const entry = remembered(`script ${url}`, stamp, () => entryOf(path));
     const lineEnd = entry.indexOf(0x0a);
     outline = JSON.parse(entry.toString('utf8', 0, lineEnd)) as Translator.ModuleOutline;
-    return { ...outline, body: evaluateScript(entry.toString('utf8', lineEnd + 1), url, stamp) as TranslatedModule['body'] };
+    return {
+      ...outline,
+      body: evaluateScript(entry.toString('utf8', lineEnd + 1), url, stamp) as TranslatedModule['body'],
+    };
   } catch {
     // The module awaits at its top level, which Node can run; or it is missing or wrong, which Node will report.
     return { ...outline, body: undefined };

@@ -1,7 +1,9 @@
 /**
- * The open connections of an HTTP server. Past their limit, a new one takes the place of the one that deserves it least.
+ * The open connections of an HTTP server. Past their limit, a new one takes the place of the one that deserves it
+ * least.
  *
- * Node's `maxConnections` turns the new one away instead, so callers that send slowly or not at all keep all others out.
+ * Node's `maxConnections` turns the new one away instead, so callers that send slowly or not at all keep all others
+ * out.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -15,7 +17,10 @@ export interface Connection {
   isUpgraded: boolean;
   /** The last request whose headers have arrived. */
   latest: IncomingMessage | undefined;
-  /** Ends each request that has no complete answer. Node does not report the end of a pipelined one whose connection closes. */
+  /**
+   * Ends each request that has no complete answer. Node does not report the end of a pipelined one whose connection
+   * closes.
+   */
   readonly endings: Set<() => void>;
   /** The last request that passed the gate, until it is answered. */
   served: { readonly request: IncomingMessage; readonly response: ServerResponse } | undefined;
@@ -24,7 +29,10 @@ export interface Connection {
 /** An address with more than this share of the connections loses its own first. */
 const fairShare = 1 / 8;
 
-/** Lower ranks are closed first, and Infinity never. The server works only between the end of a request and the end of its answer. */
+/**
+ * Lower ranks are closed first, and Infinity never. The server works only between the end of a request and the end of
+ * its answer.
+ */
 function rankOf({ isOwners, isUpgraded, served }: Connection, isGreedy: boolean): number {
   if (isOwners) return isUpgraded || served !== undefined ? Infinity : 2;
   if (served !== undefined && served.request.complete && !served.response.writableEnded) return 3;
@@ -43,7 +51,13 @@ export class Connections {
   add(socket: Socket): Connection {
     const address = addressPrefixOf(socket.remoteAddress ?? '');
     const connection: Connection = {
-      socket, address, isOwners: false, isUpgraded: false, latest: undefined, endings: new Set(), served: undefined,
+      socket,
+      address,
+      isOwners: false,
+      isUpgraded: false,
+      latest: undefined,
+      endings: new Set(),
+      served: undefined,
     };
     this.#open.set(socket, connection);
     this.#ofAddress.set(address, (this.#ofAddress.get(address) ?? 0) + 1);

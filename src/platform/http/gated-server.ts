@@ -1,30 +1,44 @@
 /**
- * An HTTP server behind a gate: limits on connections, sizes, time and rates, with refusals that are counted and sparsely logged.
+ * An HTTP server behind a gate: limits on connections, sizes, time and rates, with refusals that are counted and
+ * sparsely logged.
  *
- * Each kind of caller has its own budget, so an abuser cannot use up that of the token's holder or of a probe at the same address.
+ * Each kind of caller has its own budget, so an abuser cannot use up that of the token's holder or of a probe at the
+ * same address.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
-import { STATUS_CODES, createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { STATUS_CODES, createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { Gate, refusalStatuses } from '../../kernel/admission.ts';
-import type { Admitted, GateReason, Pressure, RefusalCode, Refused } from '../../kernel/admission.ts';
-import { TokenBucket } from '../../kernel/token-bucket.ts';
-import type { Clock } from '../../kernel/token-bucket.ts';
+import {
+  Gate,
+  refusalStatuses,
+  type Admitted,
+  type GateReason,
+  type Pressure,
+  type RefusalCode,
+  type Refused,
+} from '../../kernel/admission.ts';
+import { TokenBucket, type Clock } from '../../kernel/token-bucket.ts';
 import { pressureGauge } from '../pressure.ts';
-import { Connections } from './connections.ts';
-import type { Connection } from './connections.ts';
-import { standardLimits } from './limits.ts';
-import type { HttpLimits, HttpSettings } from './limits.ts';
+import { Connections, type Connection } from './connections.ts';
+import { standardLimits, type HttpLimits, type HttpSettings } from './limits.ts';
 
 /**
- * An `owner` shows the token, and a `guest` needs none. Where one is needed, an `impostor` shows a wrong one, and a `tokenless` caller
- * none: it always gets its 401, because clients send their token only then. A `probe` always gets its answer.
+ * An `owner` shows the token, and a `guest` needs none. Where one is needed, an `impostor` shows a wrong one, and a
+ * `tokenless` caller none: it always gets its 401, because clients send their token only then. A `probe` always gets
+ * its answer.
  */
 export type Caller = 'owner' | 'guest' | 'impostor' | 'tokenless' | 'probe';
 
 export type HttpReason =
-  | GateReason | 'wrongToken' | 'noToken' | 'connections' | 'pipelining' | 'slow' | 'malformed' | 'headerSize' | 'bodySize';
+  | GateReason
+  | 'wrongToken'
+  | 'noToken'
+  | 'connections'
+  | 'pipelining'
+  | 'slow'
+  | 'malformed'
+  | 'headerSize'
+  | 'bodySize';
 
 export interface HttpRefusal {
   readonly status: number;
@@ -55,7 +69,8 @@ export interface HttpService {
 const messages: Readonly<Record<GateReason, string>> = {
   addressRate: 'Too many requests come from this address.',
   identityRate: 'Too many requests come with this token.',
-  greylisted: 'This address is on the greylist for wrong tokens or too many requests. Requests with the right token are served.',
+  greylisted:
+    'This address is on the greylist for wrong tokens or too many requests. Requests with the right token are served.',
   banned: 'This address is banned for wrong tokens or too many requests. Requests with the right token are served.',
   jobs: 'Too many jobs of this caller are under way.',
   processor: 'The server is short of processor time.',
@@ -65,14 +80,17 @@ const messages: Readonly<Record<GateReason, string>> = {
 /** A listed caller waits this long for its refusal: answering at once would cost as much as serving it. */
 const listedWaitMs = 1_000;
 
-/** Callers that are never refused wait `waitMs` once their kind exceeds this rate. Kubernetes gives a probe one second. */
+/**
+ * Callers that are never refused wait `waitMs` once their kind exceeds this rate. Kubernetes gives a probe one second.
+ */
 const neverRefused = { perSecond: 200, burst: 400, waitMs: 250 } as const;
 
 const pipelinedMax = 32;
 const loggedEveryMs = 60_000;
 
 const clientErrors: Readonly<Record<string, readonly [HttpReason, status: number]>> = {
-  HPE_HEADER_OVERFLOW: ['headerSize', 431], HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
+  HPE_HEADER_OVERFLOW: ['headerSize', 431],
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
 };
 
 /** The token of `Authorization: Bearer TOKEN` (RFC 6750, 2.1), or the empty text. */
@@ -86,10 +104,15 @@ export function callerByToken(shown: string, token: string | undefined): 'owner'
 }
 
 /** The value of WWW-Authenticate for a 401. A request without a token gets no error code (RFC 6750, 3.1). */
-export const challengeFor = (shown: string): string => `Bearer realm="orrery"${shown === '' ? '' : ', error="invalid_token"'}`;
+export const challengeFor = (shown: string): string =>
+  `Bearer realm="orrery"${shown === '' ? '' : ', error="invalid_token"'}`;
 
 function refuseInJson(response: ServerResponse, { status, code, message }: HttpRefusal): void {
-  const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+  const headers = {
+    'Content-Type': 'application/json',
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+  };
   response.writeHead(status, headers).end(JSON.stringify({ code, message }));
 }
 
@@ -97,8 +120,8 @@ const bareAnswer = (status: number, headers = ''): string =>
   `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}Connection: close\r\nContent-Length: 0\r\n\r\n`;
 
 /**
- * Node parses all that it has read from a closed socket, which may be thousands of pipelined requests. No public interface stops that.
- * The parser ends when this callback answers 2, which means that the protocol changes.
+ * Node parses all that it has read from a closed socket, which may be thousands of pipelined requests. No public
+ * interface stops that. The parser ends when this callback answers 2, which means that the protocol changes.
  */
 function stopParsing({ parser }: Socket & { readonly parser?: { onIncoming: () => number } | null }): void {
   if (parser !== undefined && parser !== null) parser.onIncoming = () => 2;
@@ -126,9 +149,16 @@ export class GatedServer {
     this.#gate = new Gate(this.#limits);
     this.#now = options.now ?? (() => performance.now());
     this.#pressure = options.pressure ?? pressureGauge(this.#limits);
-    this.#neverRefused = { probe: new TokenBucket(neverRefused, this.#now), tokenless: new TokenBucket(neverRefused, this.#now) };
+    this.#neverRefused = {
+      probe: new TokenBucket(neverRefused, this.#now),
+      tokenless: new TokenBucket(neverRefused, this.#now),
+    };
     const { receiveMs, headerBytes: maxHeaderSize } = this.#limits;
-    const timeouts = { requestTimeout: receiveMs, headersTimeout: receiveMs, connectionsCheckingInterval: Math.ceil(receiveMs / 10) };
+    const timeouts = {
+      requestTimeout: receiveMs,
+      headersTimeout: receiveMs,
+      connectionsCheckingInterval: Math.ceil(receiveMs / 10),
+    };
     // Node would itself answer requests without Host or with an unknown Expect, at any rate.
     this.server = createServer({ ...timeouts, maxHeaderSize, requireHostHeader: false })
       .on('request', (request, response) => this.#take(request, response))
@@ -191,7 +221,8 @@ export class GatedServer {
     const connection = this.#connections.use(request.socket);
     if (connection === undefined) return stopParsing(request.socket);
     if (connection.endings.size >= pipelinedMax) return this.#drop(connection, 'pipelining');
-    if (request.httpVersion === '1.1' && request.headers.host === undefined) return this.#reject(request.socket, 'malformed', 400);
+    if (request.httpVersion === '1.1' && request.headers.host === undefined)
+      return this.#reject(request.socket, 'malformed', 400);
     const caller = this.#service.callerOf(request);
     connection.isOwners = caller === 'owner';
     const isFirst = connection.latest === undefined;
@@ -199,7 +230,9 @@ export class GatedServer {
     const isListed = decision.kind === 'refused' && (decision.reason === 'greylisted' || decision.reason === 'banned');
     const waitMs = decision.kind === 'admitted' ? decision.waitMs : Number(isListed) * listedWaitMs;
     const go = (): void =>
-      (decision.kind === 'admitted' ? this.#serve(request, response, connection) : this.#refuse(decision, response, connection));
+      decision.kind === 'admitted'
+        ? this.#serve(request, response, connection)
+        : this.#refuse(decision, response, connection);
     connection.latest = request;
     const begin = isFirst || caller === 'owner' || !this.#limits.favoursNewcomers ? go : () => this.#takeTurn(go);
     const timer = waitMs > 0 ? setTimeout(begin, waitMs) : undefined;
@@ -218,8 +251,8 @@ export class GatedServer {
   }
 
   /**
-   * Runs one waiting request in each turn of the event loop. Node accepts one connection in each turn, so a turn that served all open
-   * connections would leave new callers in the kernel's backlog.
+   * Runs one waiting request in each turn of the event loop. Node accepts one connection in each turn, so a turn that
+   * served all open connections would leave new callers in the kernel's backlog.
    */
   #takeTurn(go: () => void): void {
     this.#turns.add(go);
@@ -238,7 +271,8 @@ export class GatedServer {
   #decide(caller: Caller, request: IncomingMessage, address: string, isFirst: boolean): Admitted | Refused {
     if (caller === 'probe' || caller === 'tokenless') {
       // A connection that waits may lose its place, so a flood of probes must not delay the only request of a real one.
-      const isInTime = this.#limits.perAddress === null || (caller === 'probe' && isFirst) || this.#neverRefused[caller].take();
+      const isInTime =
+        this.#limits.perAddress === null || (caller === 'probe' && isFirst) || this.#neverRefused[caller].take();
       return { kind: 'admitted', waitMs: isInTime ? 0 : neverRefused.waitMs, release: () => {} };
     }
     const nowMs = this.#now();
@@ -247,7 +281,10 @@ export class GatedServer {
       return this.#gate.offend(asked, nowMs) ?? this.#gate.admit(asked, nowMs);
     }
     const asked = { address, isJob: this.#service.isJob?.(request) === true, pressure: this.#pressure() };
-    const who = caller === 'owner' ? { identity: 'owner', isTrusted: true, isForgiven: true } : { isForgiven: !this.#limits.listsGuests };
+    const who =
+      caller === 'owner'
+        ? { identity: 'owner', isTrusted: true, isForgiven: true }
+        : { isForgiven: !this.#limits.listsGuests };
     return this.#gate.admit({ ...asked, ...who }, nowMs);
   }
 
@@ -260,7 +297,11 @@ export class GatedServer {
     const fits = bodyBytes >= (limits?.bodyBytes ?? Infinity) || (chunked === undefined && Number(length) <= bodyBytes);
     if (fits) return answer(request, response);
     response.setHeader('Connection', 'close');
-    refuse(response, { status: 413, code: undefined, message: `Send a body of at most ${bodyBytes} bytes, with Content-Length.` });
+    refuse(response, {
+      status: 413,
+      code: undefined,
+      message: `Send a body of at most ${bodyBytes} bytes, with Content-Length.`,
+    });
   }
 
   #refuse({ reason, code, retryAfterMs }: Refused, response: ServerResponse, connection: Connection): void {
@@ -273,7 +314,11 @@ export class GatedServer {
       response.setHeader('Connection', 'close');
     }
     const { refuse = refuseInJson } = this.#service;
-    refuse(response, { status: refusalStatuses[code], code, message: `${messages[reason]} Try again in ${seconds} s.` });
+    refuse(response, {
+      status: refusalStatuses[code],
+      code,
+      message: `${messages[reason]} Try again in ${seconds} s.`,
+    });
   }
 
   /** Logs the first refusal of each reason, and then one line a minute at most. */
@@ -284,6 +329,8 @@ export class GatedServer {
     const { atMs, since } = this.#logged.get(reason) ?? { atMs: -Infinity, since: 0 };
     if (this.#now() - atMs < loggedEveryMs) return void this.#logged.set(reason, { atMs, since: since + 1 });
     this.#logged.set(reason, { atMs: this.#now(), since: 0 });
-    log(`refused an HTTP caller at ${address}: ${reason}${since === 0 ? '' : ` (and ${since} more since the last such line)`}`);
+    log(
+      `refused an HTTP caller at ${address}: ${reason}${since === 0 ? '' : ` (and ${since} more since the last such line)`}`,
+    );
   }
 }

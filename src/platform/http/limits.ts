@@ -1,6 +1,7 @@
-/** The limits of an HTTP server, and the text in which an operator sets them: `published, perAddress=20/s, greylist=1m`. */
-import { publishedLimits } from '../../kernel/admission.ts';
-import type { GateLimits } from '../../kernel/admission.ts';
+/**
+ * The limits of an HTTP server, and the text in which an operator sets them: `published, perAddress=20/s, greylist=1m`.
+ */
+import { publishedLimits, type GateLimits } from '../../kernel/admission.ts';
 import type { Rate } from '../../kernel/token-bucket.ts';
 import { dimensions, readPercentage, readQuantity } from '../../kernel/units.ts';
 
@@ -20,11 +21,24 @@ export interface HttpLimits extends GateLimits {
   readonly memory: number;
 }
 
-/** Even under pressure, one request of each connection gets its turn within `waitMs`. So guests are slowed, and not refused. */
+/**
+ * Even under pressure, one request of each connection gets its turn within `waitMs`. So guests are slowed, and not
+ * refused.
+ */
 export const standardLimits: HttpLimits = {
-  ...publishedLimits, processor: 0.9, memory: 0.9,
-  perAddress: { perSecond: 1_000, burst: 2_000 }, perIdentity: null, underPressure: { perSecond: 200, burst: 400 }, waitMs: 2_000,
-  jobs: null, listsGuests: false, connections: 128, favoursNewcomers: true, headerBytes: 16_384, bodyBytes: 1_048_576,
+  ...publishedLimits,
+  processor: 0.9,
+  memory: 0.9,
+  perAddress: { perSecond: 1_000, burst: 2_000 },
+  perIdentity: null,
+  underPressure: { perSecond: 200, burst: 400 },
+  waitMs: 2_000,
+  jobs: null,
+  listsGuests: false,
+  connections: 128,
+  favoursNewcomers: true,
+  headerBytes: 16_384,
+  bodyBytes: 1_048_576,
   receiveMs: 10_000,
 };
 
@@ -44,12 +58,19 @@ interface Form<Value> {
 }
 
 const within = (value: number | undefined, min: number, max: number): number | undefined =>
-  (value !== undefined && value >= min && value <= max ? value : undefined);
+  value !== undefined && value >= min && value <= max ? value : undefined;
 
-const count: Form<number> = { words: 'a number from 1 to 9999', read: (text) => (/^[1-9]\d{0,3}$/u.test(text) ? Number(text) : undefined) };
-const share: Form<number> = { words: 'a percentage from 20% to 100%', read: (text) => within(readPercentage(text), 0.2, 1) };
+const count: Form<number> = {
+  words: 'a number from 1 to 9999',
+  read: (text) => (/^[1-9]\d{0,3}$/u.test(text) ? Number(text) : undefined),
+};
+const share: Form<number> = {
+  words: 'a percentage from 20% to 100%',
+  read: (text) => within(readPercentage(text), 0.2, 1),
+};
 const size: Form<number> = {
-  words: 'a size from 1 KiB to 1 GiB', read: (text) => within(readQuantity(text, dimensions.size), 1_024, 1_073_741_824),
+  words: 'a size from 1 KiB to 1 GiB',
+  read: (text) => within(readQuantity(text, dimensions.size), 1_024, 1_073_741_824),
 };
 const durationFrom = (minMs: number): Form<number> => ({
   words: `a duration from ${minMs}ms to 24h`,
@@ -60,22 +81,36 @@ const rate: Form<Rate> = {
   read: (text) => {
     const [, number, burst] = /^(\d{1,6}(?:\.\d{1,3})?)\/s(?: +burst +([1-9]\d{0,5}))?$/u.exec(text) ?? [];
     const perSecond = Number(number);
-    return perSecond > 0 ? { perSecond, burst: burst === undefined ? Math.ceil(2 * perSecond) : Number(burst) } : undefined;
+    return perSecond > 0
+      ? { perSecond, burst: burst === undefined ? Math.ceil(2 * perSecond) : Number(burst) }
+      : undefined;
   },
 };
-const orOff = <Value>({ words, read }: Form<Value>): Form<Value | null> =>
-  ({ words: `${words}, or off`, read: (text) => (text === 'off' ? null : read(text)) });
+const orOff = <Value>({ words, read }: Form<Value>): Form<Value | null> => ({
+  words: `${words}, or off`,
+  read: (text) => (text === 'off' ? null : read(text)),
+});
 
 const setting = <Key extends keyof HttpLimits>(key: Key, form: Form<HttpLimits[Key]>) => ({ key, ...form });
 
-const settings = new Map(Object.entries({
-  perAddress: setting('perAddress', orOff(rate)), perIdentity: setting('perIdentity', orOff(rate)),
-  wait: setting('waitMs', durationFrom(0)), jobs: setting('jobs', orOff(count)),
-  offences: setting('offences', orOff(rate)), greylist: setting('greylistMs', durationFrom(1)), ban: setting('banMs', durationFrom(1)),
-  underPressure: setting('underPressure', orOff(rate)), processor: setting('processor', share), memory: setting('memory', share),
-  connections: setting('connections', count), header: setting('headerBytes', size), body: setting('bodyBytes', size),
-  receive: setting('receiveMs', durationFrom(100)),
-}));
+const settings = new Map(
+  Object.entries({
+    perAddress: setting('perAddress', orOff(rate)),
+    perIdentity: setting('perIdentity', orOff(rate)),
+    wait: setting('waitMs', durationFrom(0)),
+    jobs: setting('jobs', orOff(count)),
+    offences: setting('offences', orOff(rate)),
+    greylist: setting('greylistMs', durationFrom(1)),
+    ban: setting('banMs', durationFrom(1)),
+    underPressure: setting('underPressure', orOff(rate)),
+    processor: setting('processor', share),
+    memory: setting('memory', share),
+    connections: setting('connections', count),
+    header: setting('headerBytes', size),
+    body: setting('bodyBytes', size),
+    receive: setting('receiveMs', durationFrom(100)),
+  }),
+);
 
 /** The settings, or what is wrong with the text. */
 export function readHttpSettings(text: string): HttpSettings | string {

@@ -9,8 +9,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import { headLine, parseReply } from '../../kernel/programs.ts';
-import type { ProgramAnswer, ProgramReply } from '../../kernel/programs.ts';
+import { headLine, parseReply, type ProgramAnswer, type ProgramReply } from '../../kernel/programs.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
 
 export const answersFolder = 'answers';
@@ -43,11 +42,15 @@ export class AnswersInFolder implements Answers {
     const kept = isReadable ? parseReply(orRefuse('read', path, () => readFileSync(path))) : undefined;
     const { format, fault, reply, bytes, crc32: checksum } = kept?.head ?? {};
     if (typeof format === 'number' && format > answersFormat) {
-      throw new FolderRefused(`${path} was written by a later Orrery, in format ${format}; this one reads format ${answersFormat}`, path);
+      throw new FolderRefused(
+        `${path} was written by a later Orrery, in format ${format}; this one reads format ${answersFormat}`,
+        path,
+      );
     }
     if (kept !== undefined && format === answersFormat) {
       if (typeof fault === 'string') return { fault: printable(fault) };
-      const isWhole = typeof reply === 'object' && reply !== null && bytes === kept.body.length && checksum === crc32(kept.body);
+      const isWhole =
+        typeof reply === 'object' && reply !== null && bytes === kept.body.length && checksum === crc32(kept.body);
       if (isWhole) return { head: reply as ProgramReply['head'], body: kept.body };
     }
     throw new FolderRefused(`the kept answer ${path} is damaged, so the run cannot be repeated`, path);
@@ -55,7 +58,8 @@ export class AnswersInFolder implements Answers {
 
   set(key: string, answer: ProgramAnswer): void {
     const path = join(this.#path, key);
-    const head = 'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
+    const head =
+      'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
     orRefuse('write', path, () => {
       mkdirSync(this.#path, { recursive: true });
       writeFileSync(path, headLine({ format: answersFormat, ...head }), { mode: 0o600 });

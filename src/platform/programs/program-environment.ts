@@ -9,7 +9,9 @@ const withheld: readonly RegExp[] = [
   /^OTEL_EXPORTER_OTLP_.*HEADERS$/u,
 ];
 
-/** The user's own variables stay, such as PATH, CUDA_VISIBLE_DEVICES and HF_TOKEN. A command can set any other itself. */
+/**
+ * The user's own variables stay, such as PATH, CUDA_VISIBLE_DEVICES and HF_TOKEN. A command can set any other itself.
+ */
 export function programEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const isInherited = (name: string): boolean => !withheld.some((pattern) => pattern.test(name));
   return Object.fromEntries(Object.entries(environment).filter(([name]) => isInherited(name)));

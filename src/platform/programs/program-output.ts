@@ -5,15 +5,29 @@ import { printable } from '../../kernel/plain-words.ts';
 const lineLengthMax = 300;
 
 /** The distributions of common Python modules that are named otherwise. */
-const distributions: ReadonlyMap<string, string> = new Map(Object.entries({
-  PIL: 'pillow', sklearn: 'scikit-learn', skimage: 'scikit-image', cv2: 'opencv-python', yaml: 'pyyaml',
-  bs4: 'beautifulsoup4', dateutil: 'python-dateutil', dotenv: 'python-dotenv', hydra: 'hydra-core', pkg_resources: 'setuptools',
-}));
+const distributions: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    PIL: 'pillow',
+    sklearn: 'scikit-learn',
+    skimage: 'scikit-image',
+    cv2: 'opencv-python',
+    yaml: 'pyyaml',
+    bs4: 'beautifulsoup4',
+    dateutil: 'python-dateutil',
+    dotenv: 'python-dotenv',
+    hydra: 'hydra-core',
+    pkg_resources: 'setuptools',
+  }),
+);
 
 /** The lines that are not blank, without colours and of a bounded length. */
 export function linesOf(output: string): string[] {
-  const lines = stripVTControlCharacters(output).replaceAll('\t', '    ').split(/[\r\n]+/u);
-  return lines.filter((line) => line.trim() !== '').map((line) => printable(line.trimEnd().slice(0, lineLengthMax)).toWellFormed());
+  const lines = stripVTControlCharacters(output)
+    .replaceAll('\t', '    ')
+    .split(/[\r\n]+/u);
+  return lines
+    .filter((line) => line.trim() !== '')
+    .map((line) => printable(line.trimEnd().slice(0, lineLengthMax)).toWellFormed());
 }
 
 /** The end of a message, which says how to get the module that `output` misses. It is empty if none is missed. */
@@ -25,7 +39,8 @@ export function adviceOnModule(output: string): string {
     return name === undefined ? '' : `. Install it: npm install ${name}`;
   }
   const [, module = '', dot] = python;
-  if (module === 'orrery_trainer') return '. Keep the PYTHONPATH that Orrery sets, or install its folder sdk/python with pip';
+  if (module === 'orrery_trainer')
+    return '. Keep the PYTHONPATH that Orrery sets, or install its folder sdk/python with pip';
   // A missing submodule belongs to a package that is there, in another version.
   const command = `pip install ${dot === '' ? '' : '--upgrade '}${distributions.get(module) ?? module}`;
   return `. Unless it is a file of yours, install it for the Python of this command: ${command}`;

@@ -1,12 +1,12 @@
 /**
- * The processes of users' programs. A call takes an idle process or starts one; a process that failed is not used again.
+ * The processes of users' programs. A call takes an idle process or starts one; a process that failed is not used
+ * again.
  *
- * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle processes
- * are therefore shared by the runs of a hunt or study, which spares each run a start of seconds.
+ * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle
+ * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds.
  */
 import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
-import { ProgramProcess } from './program-process.ts';
-import type { CallOptions } from './program-process.ts';
+import { ProgramProcess, type CallOptions } from './program-process.ts';
 
 export interface PoolOptions {
   readonly command: string;

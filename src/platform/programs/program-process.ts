@@ -1,17 +1,22 @@
 /**
  * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
  *
- * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the answer of
- * the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
+ * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the
+ * answer of the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
  */
-import { spawn } from 'node:child_process';
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { delimiter } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { limits } from '../../kernel/limits.ts';
-import { headLine, lineEnd, parseHead } from '../../kernel/programs.ts';
-import type { ProgramAnswer, ProgramReply, ProgramRequest } from '../../kernel/programs.ts';
+import {
+  headLine,
+  lineEnd,
+  parseHead,
+  type ProgramAnswer,
+  type ProgramReply,
+  type ProgramRequest,
+} from '../../kernel/programs.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf } from './program-output.ts';
@@ -39,7 +44,12 @@ export interface CallOptions {
   readonly log?: ((text: string) => void) | undefined;
 }
 
-const quoted = (text: string): string => linesOf(text).map((line) => line.trim()).join(' ').slice(0, quotedMax).toWellFormed();
+const quoted = (text: string): string =>
+  linesOf(text)
+    .map((line) => line.trim())
+    .join(' ')
+    .slice(0, quotedMax)
+    .toWellFormed();
 
 export class ProgramProcess {
   readonly #files: SharedFiles = new SharedFiles();
@@ -61,7 +71,12 @@ export class ProgramProcess {
     // Python would add compiled files to the installed package, which `orrery verify` must report.
     // Without a fixed hash seed, each Python process would go through a set in another order.
     const defaults = { OMP_NUM_THREADS: '1', PYTHONDONTWRITEBYTECODE: '1', PYTHONHASHSEED: '0' };
-    const env = { ...defaults, ...programEnvironment(process.env), PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
+    const env = {
+      ...defaults,
+      ...programEnvironment(process.env),
+      PYTHONPATH,
+      ORRERY_TRAINER_SHARED: this.#files.folder,
+    };
     const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
     this.#child = child;
     const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
@@ -76,12 +91,16 @@ export class ProgramProcess {
       // A descendant that has left the group may hold the pipes forever.
       setTimeout(() => child.stdio.forEach((pipe) => pipe?.destroy()), graceMs).unref();
     });
-    this.#ended = new Promise((resolve) => child.on('close', (code, signal) => {
-      const last = quoted(linesOf(this.#output).at(-1) ?? '') + adviceOnModule(this.#output.slice(-lastWordsMax));
-      this.#fail(`${signal === null ? `ended with code ${code}` : `was ended by ${signal}`}${last === '' ? '' : `: ${last}`}`);
-      this.#files.remove();
-      resolve();
-    }));
+    this.#ended = new Promise((resolve) =>
+      child.on('close', (code, signal) => {
+        const last = quoted(linesOf(this.#output).at(-1) ?? '') + adviceOnModule(this.#output.slice(-lastWordsMax));
+        this.#fail(
+          `${signal === null ? `ended with code ${code}` : `was ended by ${signal}`}${last === '' ? '' : `: ${last}`}`,
+        );
+        this.#files.remove();
+        resolve();
+      }),
+    );
     // An idle process does not keep this one alive; during a call its timer does.
     for (const handle of [child, ...(child.stdio as unknown as Socket[])]) handle.unref();
   }
@@ -103,7 +122,8 @@ export class ProgramProcess {
     const shared = bytes > pipedBytesMax && this.#hello?.['shared'] === true && this.#files.write(body, bytes);
     const { stdin } = this.#child;
     stdin.cork();
-    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)]) stdin.write(part);
+    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)])
+      stdin.write(part);
     stdin.uncork();
     const answer = await this.#next(options, 'gave no answer');
     const error = 'head' in answer ? answer.head['error'] : undefined;
@@ -172,7 +192,9 @@ export class ProgramProcess {
     const head = parseHead(line);
     if (typeof head?.['orrery'] !== 'number') return line.length > 1 ? this.#printed(line.toString()) : undefined;
     if (head['orrery'] !== protocolVersion) {
-      return this.#fail(`speaks version ${head['orrery']} of the protocol, and this Orrery speaks version ${protocolVersion}`);
+      return this.#fail(
+        `speaks version ${head['orrery']} of the protocol, and this Orrery speaks version ${protocolVersion}`,
+      );
     }
     this.#hello = head;
     this.#waiting?.({ head, body: new Uint8Array() });
@@ -216,5 +238,9 @@ export class ProgramProcess {
 
 /** JSON of any depth can be parsed, but not be written again. */
 function isShallow(value: unknown, depth: number): boolean {
-  return typeof value !== 'object' || value === null || (depth > 0 && Object.values(value).every((part) => isShallow(part, depth - 1)));
+  return (
+    typeof value !== 'object' ||
+    value === null ||
+    (depth > 0 && Object.values(value).every((part) => isShallow(part, depth - 1)))
+  );
 }

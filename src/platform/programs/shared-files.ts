@@ -1,8 +1,10 @@
-/** The two files in shared memory through which large bodies go to and from one process: a pipe takes several times as long. */
+/**
+ * The two files in shared memory through which large bodies go to and from one process: a pipe takes several times as
+ * long.
+ */
 import { closeSync, openSync, readSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryPlace } from '../guard.ts';
-import type { TemporaryPlace } from '../guard.ts';
+import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
 
 /** Larger bodies go through the files. */
 export const pipedBytesMax: number = 1024 * 1024;

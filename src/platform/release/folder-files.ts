@@ -9,8 +9,8 @@ const entriesMax = 100_000;
 const smallBytesMax = 16 * 1024 * 1024;
 
 /**
- * All that is below a folder by its path with slashes, in order, with whether it is a regular file. Links are not followed.
- * The folder's own node_modules is left out, because npm puts other packages there.
+ * All that is below a folder by its path with slashes, in order, with whether it is a regular file. Links are not
+ * followed. The folder's own node_modules is left out, because npm puts other packages there.
  */
 export function entriesIn(root: string): Map<string, boolean> {
   const entries: [string, boolean][] = [];
@@ -23,7 +23,8 @@ export function entriesIn(root: string): Map<string, boolean> {
         if (path === 'node_modules') continue;
         if (entry.isDirectory()) folders.push(`${path}/`);
         else entries.push([path, entry.isFile()]);
-        if (entries.length + folders.length > entriesMax) throw new FolderRefused(`${root} has more than ${entriesMax} files.`, root);
+        if (entries.length + folders.length > entriesMax)
+          throw new FolderRefused(`${root} has more than ${entriesMax} files.`, root);
       }
     } finally {
       listing.closeSync();
@@ -39,7 +40,8 @@ export function sha256OfFile(path: string): string {
     const digest = createHash('sha256');
     const file = openSync(path, 'r');
     try {
-      for (let count = readSync(file, piece); count > 0; count = readSync(file, piece)) digest.update(piece.subarray(0, count));
+      for (let count = readSync(file, piece); count > 0; count = readSync(file, piece))
+        digest.update(piece.subarray(0, count));
     } finally {
       closeSync(file);
     }
@@ -51,7 +53,8 @@ export function sha256OfFile(path: string): string {
 export function readSmallFile(path: string): Buffer {
   return orRefuse('read', path, () => {
     const status = statSync(path);
-    if (!status.isFile() || status.size > smallBytesMax) throw new FolderRefused(`${path} is not a file of at most 16 MiB.`, path);
+    if (!status.isFile() || status.size > smallBytesMax)
+      throw new FolderRefused(`${path} is not a file of at most 16 MiB.`, path);
     return readFileSync(path);
   });
 }

@@ -11,7 +11,9 @@ const NeedsSchema = Schema.Struct({
   dependencies: Ranges,
   optionalDependencies: Ranges,
   peerDependencies: Ranges,
-  peerDependenciesMeta: Schema.optionalKey(Schema.Record(Schema.String, Schema.Struct({ optional: Schema.optionalKey(Schema.Boolean) }))),
+  peerDependenciesMeta: Schema.optionalKey(
+    Schema.Record(Schema.String, Schema.Struct({ optional: Schema.optionalKey(Schema.Boolean) })),
+  ),
 });
 export type Needs = typeof NeedsSchema.Type;
 const decodePackage = Schema.decodeUnknownOption(
@@ -20,7 +22,9 @@ const decodePackage = Schema.decodeUnknownOption(
 
 /** The names that npm installs for a package, each with whether it may be absent. npm installs no optional peer. */
 export function neededBy(needs: Needs): Map<string, { readonly isOptional: boolean }> {
-  const peers = Object.keys(needs.peerDependencies ?? {}).filter((name) => needs.peerDependenciesMeta?.[name]?.optional !== true);
+  const peers = Object.keys(needs.peerDependencies ?? {}).filter(
+    (name) => needs.peerDependenciesMeta?.[name]?.optional !== true,
+  );
   const optional = Object.keys(needs.optionalDependencies ?? {});
   const names = [...Object.keys(needs.dependencies ?? {}), ...peers, ...optional];
   return new Map(names.map((name) => [name, { isOptional: optional.includes(name) }]));
@@ -32,7 +36,9 @@ function folderOf(name: string, from: string): string | undefined {
   return dirname(from) === from ? undefined : folderOf(name, dirname(from));
 }
 
-/** Direct and transitive dependencies as `name@version`, and as `name (absent)` where a required one is not installed. */
+/**
+ * Direct and transitive dependencies as `name@version`, and as `name (absent)` where a required one is not installed.
+ */
 export function installedDependencies(root: string): string[] {
   const found = new Set<string>();
   const start = realpathSync(root);
@@ -40,7 +46,8 @@ export function installedDependencies(root: string): string[] {
   for (const folder of folders) {
     const file = join(folder, 'package.json');
     const described = decodePackage(readSmallFile(file).toString());
-    if (Option.isNone(described)) throw new FolderRefused(`${file} does not describe a package: install it again.`, file);
+    if (Option.isNone(described))
+      throw new FolderRefused(`${file} does not describe a package: install it again.`, file);
     if (folder !== start) found.add(`${described.value.name}@${described.value.version}`);
     for (const [name, { isOptional }] of neededBy(described.value)) {
       const next = folderOf(name, folder);

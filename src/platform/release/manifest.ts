@@ -1,4 +1,7 @@
-/** The manifest of a release: an in-toto Statement (in-toto Attestation Framework, v1), with an OpenSSH signature beside it. */
+/**
+ * The manifest of a release: an in-toto Statement (in-toto Attestation Framework, v1), with an OpenSSH signature beside
+ * it.
+ */
 import * as Schema from 'effect/Schema';
 
 export const manifestFile = 'manifest.json';

@@ -1,4 +1,7 @@
-/** Verifies a release folder, or an installed package, against the signed manifest and a public key that the user trusts. */
+/**
+ * Verifies a release folder, or an installed package, against the signed manifest and a public key that the user
+ * trusts.
+ */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as Option from 'effect/Option';
@@ -6,8 +9,15 @@ import * as Schema from 'effect/Schema';
 import { FolderRefused } from '../refused.ts';
 import { entriesIn, readSmallFile, sha256OfFile } from './folder-files.ts';
 import { installedDependencies } from './installed-dependencies.ts';
-import { ManifestSchema, manifestFile, predicateType, signatureFile, signatureNamespace } from './manifest.ts';
-import type { ListedFile, Manifest } from './manifest.ts';
+import {
+  ManifestSchema,
+  manifestFile,
+  predicateType,
+  signatureFile,
+  signatureNamespace,
+  type ListedFile,
+  type Manifest,
+} from './manifest.ts';
 import { fingerprintOf, isSignedBy, publicKeyIn } from './ssh-signature.ts';
 
 /** The folder of the copy of Orrery that is running. */
@@ -22,16 +32,19 @@ export interface Difference {
 export type Verification =
   | { readonly verdict: 'not-signed'; readonly key: string }
   | {
-    readonly verdict: 'intact' | 'altered';
-    readonly key: string;
-    readonly version: string;
-    readonly commit: string;
-    /** How many files the manifest lists. */
-    readonly files: number;
-    readonly differences: readonly Difference[];
-    /** Installed dependencies that the release does not list. They leave the verdict as it is; an altered package has none. */
-    readonly unlisted: readonly string[];
-  };
+      readonly verdict: 'intact' | 'altered';
+      readonly key: string;
+      readonly version: string;
+      readonly commit: string;
+      /** How many files the manifest lists. */
+      readonly files: number;
+      readonly differences: readonly Difference[];
+      /**
+       * Installed dependencies that the release does not list. They leave the verdict as it is; an altered package has
+       * none.
+       */
+      readonly unlisted: readonly string[];
+    };
 
 export interface VerifyOptions {
   /** A folder with manifest.json and manifest.json.sig. */
@@ -46,7 +59,10 @@ export interface VerifyOptions {
 export function verifyRelease({ release, keyFile, installed }: VerifyOptions): Verification {
   const publicKey = publicKeyIn(readSmallFile(keyFile).toString());
   if (publicKey === undefined) {
-    throw new FolderRefused(`${keyFile} is not a public key: expected a .pub file with one line "ssh-ed25519 AAAA…".`, keyFile);
+    throw new FolderRefused(
+      `${keyFile} is not a public key: expected a .pub file with one line "ssh-ed25519 AAAA…".`,
+      keyFile,
+    );
   }
   const key = fingerprintOf(publicKey);
   const bytes = readSmallFile(join(release, manifestFile));
@@ -55,11 +71,20 @@ export function verifyRelease({ release, keyFile, installed }: VerifyOptions): V
 
   const { subject, predicate } = manifestIn(bytes, join(release, manifestFile));
   const listed = installed === undefined ? subject : predicate.files;
-  const differences = compare(installed ?? release, listed, installed === undefined ? [manifestFile, signatureFile] : []);
+  const differences = compare(
+    installed ?? release,
+    listed,
+    installed === undefined ? [manifestFile, signatureFile] : [],
+  );
   const isIntact = differences.length === 0;
   const dependencies = installed !== undefined && isIntact ? installedDependencies(installed) : [];
   return {
-    verdict: isIntact ? 'intact' : 'altered', key, version: predicate.version, commit: predicate.commit, files: listed.length, differences,
+    verdict: isIntact ? 'intact' : 'altered',
+    key,
+    version: predicate.version,
+    commit: predicate.commit,
+    files: listed.length,
+    differences,
     unlisted: dependencies.filter((dependency) => !predicate.dependencies.includes(dependency)),
   };
 }
@@ -67,7 +92,10 @@ export function verifyRelease({ release, keyFile, installed }: VerifyOptions): V
 function manifestIn(bytes: Buffer, path: string): Manifest {
   const manifest = Schema.decodeUnknownOption(Schema.fromJsonString(ManifestSchema))(bytes.toString());
   if (Option.isSome(manifest)) return manifest.value;
-  throw new FolderRefused(`${path} is signed, but is not of the format ${predicateType}: verify it with a later Orrery.`, path);
+  throw new FolderRefused(
+    `${path} is signed, but is not of the format ${predicateType}: verify it with a later Orrery.`,
+    path,
+  );
 }
 
 /** Opens only regular files that it has found in the folder, so a name in a manifest cannot lead out of it. */

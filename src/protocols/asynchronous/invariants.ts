@@ -1,7 +1,6 @@
 /** What holds in every training without rounds, and what its scenarios may ask for. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
-import type { Property } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
 
 /** The data of `buffer-applied`. Each update names the version that it was trained on. */
@@ -36,7 +35,12 @@ const countsOnce: Property<LastCounted> = {
       if (earlier === undefined || earlier.assignment < assignment) continue;
       return violated(
         `assignment ${assignment} of ${worker} was counted again, or after a later one`,
-        { sequence: earlier.sequence, at: earlier.at, node, words: `round ${earlier.round} counted assignment ${earlier.assignment}` },
+        {
+          sequence: earlier.sequence,
+          at: earlier.at,
+          node,
+          words: `round ${earlier.round} counted assignment ${earlier.assignment}`,
+        },
         factOf(observation, `round ${round} counted assignment ${assignment}`),
       );
     }
@@ -47,23 +51,33 @@ const countsOnce: Property<LastCounted> = {
 /** A property of each buffer alone; `faultOf` says what is wrong with one. */
 function ofEveryBuffer(name: string, faultOf: (applied: BufferApplied) => string | undefined): Property<null> {
   return {
-    name, kind: 'always', watches: ['buffer-applied'], start: () => null,
+    name,
+    kind: 'always',
+    watches: ['buffer-applied'],
+    start: () => null,
     observe(_, observation) {
       const applied = appliedIn(observation.data);
       const fault = faultOf(applied);
-      return fault === undefined ? satisfied : violated(fault, factOf(observation, `round ${applied.round} applied its buffer`));
+      return fault === undefined
+        ? satisfied
+        : violated(fault, factOf(observation, `round ${applied.round} applied its buffer`));
     },
   };
 }
 
-const withinStaleness = ofEveryBuffer('counted updates are within the bound on staleness', ({ round, updates, stalenessMax }) => {
-  const beyond = updates.find(({ version }) => version >= round || round - 1 - version > stalenessMax);
-  return beyond && `an update of ${beyond.worker} for version ${beyond.version} was added to version ${round - 1}`;
-});
+const withinStaleness = ofEveryBuffer(
+  'counted updates are within the bound on staleness',
+  ({ round, updates, stalenessMax }) => {
+    const beyond = updates.find(({ version }) => version >= round || round - 1 - version > stalenessMax);
+    return beyond && `an update of ${beyond.worker} for version ${beyond.version} was added to version ${round - 1}`;
+  },
+);
 
 const oneEach = ofEveryBuffer('a robust rule gets one update of each worker', ({ round, updates, takesOneEach }) => {
   const senders = new Set(updates.map(({ worker }) => worker)).size;
-  return takesOneEach && senders < updates.length ? `the ${updates.length} updates of round ${round} came from ${senders}` : undefined;
+  return takesOneEach && senders < updates.length
+    ? `the ${updates.length} updates of round ${round} came from ${senders}`
+    : undefined;
 });
 
 type Acknowledged = { version: number; buffered: number; sequence: number; at: number };
@@ -86,7 +100,12 @@ const keepsAcknowledged: Property<{ last: Acknowledged | null }> = {
     if (version > last.version || (version === last.version && buffered >= last.buffered)) return satisfied;
     return violated(
       `${node} lost updates that it had acknowledged`,
-      { sequence: last.sequence, at: last.at, node, words: `it had version ${last.version} and ${last.buffered} in its buffer` },
+      {
+        sequence: last.sequence,
+        at: last.at,
+        node,
+        words: `it had version ${last.version} and ${last.buffered} in its buffer`,
+      },
       factOf(observation, `it came back with version ${version} and ${buffered} in its buffer`),
     );
   },
@@ -98,5 +117,9 @@ export const asynchronousPhrases: readonly Property[] = [
   { ...sometimes('the last buffer was applied', 'parameter-server-finished'), kind: 'eventually' },
   sometimes('a stale update counted', 'buffer-applied', (data) => appliedIn(data).staleness > 0),
   sometimes('an update was too stale', 'result-discarded', ({ reason }) => reason === 'tooStale'),
-  sometimes('the parameter server resumed', 'parameter-server-started', ({ version, buffered }) => version !== 0 || buffered !== 0),
+  sometimes(
+    'the parameter server resumed',
+    'parameter-server-started',
+    ({ version, buffered }) => version !== 0 || buffered !== 0,
+  ),
 ];

@@ -1,15 +1,14 @@
 /**
  * Messages between a parameter server and its workers. Version 0 is the first model, and round N makes version N.
  *
- * Only workers repeat themselves, and only small questions. A stream keeps its order, so the answer to a question shows whether a model
- * or an update before it was lost. No blob is sent again because a slow link is still carrying it.
+ * Only workers repeat themselves, and only small questions. A stream keeps its order, so the answer to a question shows
+ * whether a model or an update before it was lost. No blob is sent again because a slow link is still carrying it.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
-import { BlobRefSchema, CountSchema, defineMessage } from '../define.ts';
-import type { MessageDefinition } from '../define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, type MessageDefinition } from '../define.ts';
 import { lengthOf } from '../learning/learner/options.ts';
 import { asynchronousOptionsOf, formOf } from './options.ts';
 
@@ -32,8 +31,15 @@ export type ResultJudged = { kind: 'ResultJudged'; assignment: number; isCounted
 export type AssignmentsEnded = { kind: 'AssignmentsEnded' };
 
 export type AsynchronousMessage =
-  | AssignmentRequested | AssignmentGiven | AssignmentPending | AssignmentReturned | ResultSubmitted | ResultQueried | ResultMissed
-  | ResultJudged | AssignmentsEnded;
+  | AssignmentRequested
+  | AssignmentGiven
+  | AssignmentPending
+  | AssignmentReturned
+  | ResultSubmitted
+  | ResultQueried
+  | ResultMissed
+  | ResultJudged
+  | AssignmentsEnded;
 
 const [assignment, version, copies] = [CountSchema, CountSchema, CountSchema];
 const largestModel = (config: ValueMap): number => 4 * lengthOf(asynchronousOptionsOf(config));
@@ -42,12 +48,14 @@ const largestUpdate = (config: ValueMap): number => updateBytes(formOf(asynchron
 export const asynchronousMessages: readonly MessageDefinition[] = [
   defineMessage('AssignmentRequested', { after: assignment }, ['after']),
   defineMessage('AssignmentGiven', { assignment, version, weights: BlobRefSchema }, ['assignment'], {
-    largestBlob: largestModel, exact: true,
+    largestBlob: largestModel,
+    exact: true,
   }),
   defineMessage('AssignmentPending', { assignment }, ['assignment']),
   defineMessage('AssignmentReturned', { assignment }, ['assignment']),
   defineMessage('ResultSubmitted', { assignment, version, update: BlobRefSchema }, ['assignment'], {
-    largestBlob: largestUpdate, exact: true,
+    largestBlob: largestUpdate,
+    exact: true,
   }),
   defineMessage('ResultQueried', { assignment, copies }, ['assignment']),
   defineMessage('ResultMissed', { assignment, copies }, ['assignment']),

@@ -1,22 +1,33 @@
-/** What a scenario may set under `asynchronous`: the keys of every learner, the buffer, and the rules and strategies of `training`. */
+/**
+ * What a scenario may set under `asynchronous`: the keys of every learner, the buffer, and the rules and strategies of
+ * `training`.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { counted } from '../../kernel/plain-words.ts';
-import { leastUpdates, refusalOf } from '../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
+import { leastUpdates, refusalOf, type AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
-import { between, SectionRefused } from '../define.ts';
-import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
 import { notWith } from '../idle-keys.ts';
-import { learnerOptionsOf, learnerSection, learnerWords } from '../learning/learner/options.ts';
-import type { LearnerOptions } from '../learning/learner/options.ts';
-import { described, DurationUs, withDefault } from '../quantities.ts';
-import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, ruleOf } from '../learning/training/aggregation.ts';
+import { learnerOptionsOf, learnerSection, learnerWords, type LearnerOptions } from '../learning/learner/options.ts';
+import {
+  aggregationAdvice,
+  aggregationModules,
+  aggregationWords,
+  prepareAggregation,
+  ruleOf,
+} from '../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
-import { prepareStrategy, strategyAdvice, strategyModules, strategyWords } from '../learning/training/strategy.ts';
-import type { StrategyOptions } from '../learning/training/strategy.ts';
+import {
+  prepareStrategy,
+  strategyAdvice,
+  strategyModules,
+  strategyWords,
+  type StrategyOptions,
+} from '../learning/training/strategy.ts';
+import { described, DurationUs, withDefault } from '../quantities.ts';
 
 /** Each update of a buffer has a record on the server's disk. */
 export const bufferMax = 1_000;
@@ -27,38 +38,66 @@ const { strategy, strategies, serverRate, serverRateSchedule } = strategyWords;
 
 const AsynchronousWords = Schema.Struct({
   ...learnerWords,
-  rounds: described(withDefault(between(1, 1_000_000), 20), 'How many buffers the server applies. Workers do not wait for them.'),
+  rounds: described(
+    withDefault(between(1, 1_000_000), 20),
+    'How many buffers the server applies. Workers do not wait for them.',
+  ),
   momentum: described(
     withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0),
     'Momentum of sgd. Staleness acts like momentum too, and the two together often diverge.',
   ),
-  buffer: described(withDefault(between(1, bufferMax), 10), 'K: updates that make one step of the server; 1 applies each as it comes.'),
-  stalenessMax: described(withDefault(between(0, 1_000_000), 20), 'By how many versions an update may lag before it is discarded.'),
+  buffer: described(
+    withDefault(between(1, bufferMax), 10),
+    'K: updates that make one step of the server; 1 applies each as it comes.',
+  ),
+  stalenessMax: described(
+    withDefault(between(0, 1_000_000), 20),
+    'By how many versions an update may lag before it is discarded.',
+  ),
   stalenessExponent: described(
     withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 4 })), 0.5),
     'An update that lags by τ versions is divided by (1 + τ) to this power.',
   ),
-  concurrency: described(Schema.optionalKey(between(1, 1_000_000)), 'How many workers train at a time; all where it is left out.'),
-  patience: described(withDefault(DurationUs, '30s'), 'After this time a worker no longer counts against concurrency; its update does.'),
-  retryAfter: described(withDefault(DurationUs, '1s'), 'First wait before a worker asks again, or a failed task or save is repeated.'),
+  concurrency: described(
+    Schema.optionalKey(between(1, 1_000_000)),
+    'How many workers train at a time; all where it is left out.',
+  ),
+  patience: described(
+    withDefault(DurationUs, '30s'),
+    'After this time a worker no longer counts against concurrency; its update does.',
+  ),
+  retryAfter: described(
+    withDefault(DurationUs, '1s'),
+    'First wait before a worker asks again, or a failed task or save is repeated.',
+  ),
   ...ruleWords,
-  strategy, strategies, serverRate, serverRateSchedule,
+  strategy,
+  strategies,
+  serverRate,
+  serverRateSchedule,
 });
 type Words = typeof AsynchronousWords.Type;
 
 type Prepared = StrategyOptions & { readonly aggregate: AggregationRule; readonly concurrency: number };
 export type AsynchronousOptions = Omit<LearnerOptions<Words>, keyof Prepared> & Prepared;
 
-export const asynchronousOptionsOf = (config: ValueMap): AsynchronousOptions => learnerOptionsOf(config, 'asynchronous');
+export const asynchronousOptionsOf = (config: ValueMap): AsynchronousOptions =>
+  learnerOptionsOf(config, 'asynchronous');
 
-export const formOf = ({ model, compression }: AsynchronousOptions): UpdateForm =>
-  ({ model, ...(compression !== null && { compression }) });
+export const formOf = ({ model, compression }: AsynchronousOptions): UpdateForm => ({
+  model,
+  ...(compression !== null && { compression }),
+});
 
 /** A rule that bounds the number of Byzantine updates needs each of them to come from another worker. */
 export const takesOneEach = (rule: AggregationRule): boolean => rule.name !== 'mean';
 
 function refuseWhatCannotWork(words: LearnerOptions<Words>, workers: number, servers: number): void {
-  if (servers !== 1) throw new SectionRefused(`a training without rounds needs one parameter-server, and the scenario has ${servers}`, []);
+  if (servers !== 1)
+    throw new SectionRefused(
+      `a training without rounds needs one parameter-server, and the scenario has ${servers}`,
+      [],
+    );
   const brief = (['patience', 'retryAfter'] as const).find((key) => words[key] < 1_000);
   if (brief !== undefined) throw new SectionRefused(`${brief} must be at least 1ms`, [brief]);
   const [rule, { buffer }] = [ruleOf(words), words];
@@ -69,26 +108,44 @@ function refuseWhatCannotWork(words: LearnerOptions<Words>, workers: number, ser
   }
   if (!takesOneEach(rule) || buffer <= workers) return;
   const why = `under ${words.aggregate} a buffer takes one update of each worker`;
-  throw new SectionRefused(`${why}, so ${counted(workers, 'worker')} never fill one of ${buffer}: lower it, or add workers`, ['buffer']);
+  throw new SectionRefused(
+    `${why}, so ${counted(workers, 'worker')} never fill one of ${buffer}: lower it, or add workers`,
+    ['buffer'],
+  );
 }
 
-function prepare(options: LearnerOptions<Words>, input: PrepareInput, read: (written: BlobRef) => Uint8Array): Prepared {
+function prepare(
+  options: LearnerOptions<Words>,
+  input: PrepareInput,
+  read: (written: BlobRef) => Uint8Array,
+): Prepared {
   const { count } = options.learners;
   refuseWhatCannotWork(options, count, input.counts['parameter-server'] ?? 0);
   // FLTrust takes as many steps as a worker does: `localSteps` passes over a shard that is no larger than a batch.
   const asInRounds = { ...input, counts: { worker: Number.MAX_SAFE_INTEGER }, read };
-  const aggregate = prepareAggregation(options, { ...options, localEpochs: options.localSteps }, options.buffer, asInRounds);
+  const aggregate = prepareAggregation(
+    options,
+    { ...options, localEpochs: options.localSteps },
+    options.buffer,
+    asInRounds,
+  );
   // All updates weigh the same, so a strategy's `share` is that of the workers.
-  const chosen = prepareStrategy(options, { ...options, aggregate, samplesEach: 1 }, { ...input, counts: { worker: count } }, () => count);
+  const chosen = prepareStrategy(
+    options,
+    { ...options, aggregate, samplesEach: 1 },
+    { ...input, counts: { worker: count } },
+    () => count,
+  );
   if (chosen.strategy !== undefined) refuseRoundBound(chosen.strategy);
   return { aggregate, concurrency: Math.min(options.concurrency ?? count, count), ...chosen };
 }
 
 function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): void {
   const { broadcast, reports = false, personal } = definitionOf(chosen);
-  const needs = broadcast !== undefined || reports
-    ? 'exchanges a second vector with its workers, which fits only the model of the same round'
-    : personal !== undefined && 'keeps personal layers, and only rounds measure the models of workers';
+  const needs =
+    broadcast !== undefined || reports
+      ? 'exchanges a second vector with its workers, which fits only the model of the same round'
+      : personal !== undefined && 'keeps personal layers, and only rounds measure the models of workers';
   if (needs === false) return;
   const remedy = 'use it under the section training, or take fedavg, fedprox, fedavgm, fedadam, fedyogi or fedadagrad';
   throw new SectionRefused(`strategy ${chosen.name} needs rounds: it ${needs}; ${remedy}`, ['strategy']);
@@ -103,23 +160,25 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   const usual = Math.floor((atOnce - 1) / buffer);
   const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
   const advice = [...strategyAdvice(words), ...aggregationAdvice({ ...words, quorum: 1 }, buffer)];
-  if (usual > stalenessMax) advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
+  if (usual > stalenessMax)
+    advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   if (usual > stableLagMax && (words.serverRate ?? words.strategy) === undefined && words.rate === 'auto') {
     advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
   }
   return advice;
 }
 
-const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinition => learnerSection({
-  key: 'asynchronous',
-  about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
-  role: 'async-worker',
-  schema: AsynchronousWords,
-  idleKeys: [...idleRuleKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
-  modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
-  prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
-  advise,
-});
+const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinition =>
+  learnerSection({
+    key: 'asynchronous',
+    about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
+    role: 'async-worker',
+    schema: AsynchronousWords,
+    idleKeys: [...idleRuleKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
+    modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
+    prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
+    advise,
+  });
 
 export const asynchronousSection: SectionDefinition = {
   ...sectionOver(new Map()),

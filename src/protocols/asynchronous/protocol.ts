@@ -7,20 +7,24 @@ import { asynchronousSection } from './options.ts';
 
 export const asynchronousProtocol = defineProtocol({
   name: 'asynchronous',
-  about: 'Learning without rounds: a parameter server gives out its newest model, and applies updates as they fill its buffer.',
+  about:
+    'Learning without rounds: a parameter server gives out its newest model, and applies updates as they fill its buffer.',
   version: 1,
   transport: 'stream',
   tolerates: {
     crash: 'the server if it returns; all workers but one, or under a robust rule all but as many as the buffer holds',
-    byzantine: 'as many workers as asynchronous.byzantine gives to the aggregation rule; under the mean a single one can spoil the model',
+    byzantine:
+      'as many workers as asynchronous.byzantine gives to the aggregation rule; under the mean a single one can spoil the model',
     liars: ['async-worker'],
   },
   messages: asynchronousMessages,
   records: {
     ...learnerRecords,
-    'parameter-server-started': 'the server began to serve, with the version and the number of buffered updates from its disk',
+    'parameter-server-started':
+      'the server began to serve, with the version and the number of buffered updates from its disk',
     'parameter-server-finished': 'the last version is saved and evaluated',
-    'parameter-server-stopped': 'a task of the server refused its input, or the updates of all workers diverged, which ends the training',
+    'parameter-server-stopped':
+      'a task of the server refused its input, or the updates of all workers diverged, which ends the training',
     'parameter-server-waiting': 'no buffer was applied for a long time, and why',
     'assignment-taken': 'a worker began to train on a version of the model',
     'result-submitted': 'a worker sent an update for the first time',
@@ -34,8 +38,13 @@ export const asynchronousProtocol = defineProtocol({
   measures: [
     ...learnerMeasures,
     {
-      name: 'staleness', about: 'By how many versions the updates of a buffer lag on average.', unit: 'versions', bounds: { min: 0 },
-      kind: 'buffer-applied', field: 'staleness', roundField: 'round',
+      name: 'staleness',
+      about: 'By how many versions the updates of a buffer lag on average.',
+      unit: 'versions',
+      bounds: { min: 0 },
+      kind: 'buffer-applied',
+      field: 'staleness',
+      roundField: 'round',
     },
   ],
   outcome: { ...learnerOutcome, stopped: { kind: 'parameter-server-stopped', words: ({ words }) => String(words) } },

@@ -1,8 +1,8 @@
 /**
  * What a server and its workers keep on their disks. The 1 in each key is the version of the format.
  *
- * A record has at most 1 KiB, so the server has one for its model and one for each update in its buffer. Saving the next model empties
- * the buffer at once, because an entry counts only beside the model that it names.
+ * A record has at most 1 KiB, so the server has one for its model and one for each update in its buffer. Saving the
+ * next model empties the buffer at once, because an entry counts only beside the model that it names.
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -18,12 +18,19 @@ const SavedModel = Schema.Struct({
   before: BlobOrNone,
   /** That of the strategy. */
   state: BlobOrNone,
-  /** For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0. */
+  /**
+   * For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0.
+   */
   tally: BlobOrNone,
 });
 export type SavedModel = typeof SavedModel.Type;
 
-export const Submission = Schema.Struct({ worker: NodeIdSchema, assignment: CountSchema, version: CountSchema, update: BlobRefSchema });
+export const Submission = Schema.Struct({
+  worker: NodeIdSchema,
+  assignment: CountSchema,
+  version: CountSchema,
+  update: BlobRefSchema,
+});
 export type Submission = typeof Submission.Type;
 
 /** `beside` is the hash of the model's tally, which no other model has. */
@@ -34,9 +41,17 @@ export type Entry = typeof Entry.Type;
 const Carried = Schema.Struct({ residual: BlobOrNone, state: BlobOrNone });
 export type Carried = typeof Carried.Type;
 
-/** A worker's latest result. It goes on from `ifCounted` or `ifDiscarded`, so a discarded update leaves no trace in later ones. */
+/**
+ * A worker's latest result. It goes on from `ifCounted` or `ifDiscarded`, so a discarded update leaves no trace in
+ * later ones.
+ */
 const SavedResult = Schema.Struct({
-  assignment: CountSchema, version: CountSchema, update: BlobRefSchema, turn: CountSchema, ifCounted: Carried, ifDiscarded: Carried,
+  assignment: CountSchema,
+  version: CountSchema,
+  update: BlobRefSchema,
+  turn: CountSchema,
+  ifCounted: Carried,
+  ifDiscarded: Carried,
 });
 export type SavedResult = typeof SavedResult.Type;
 
@@ -47,15 +62,23 @@ export const resultKey = 'async-result/1';
 
 export const nameOfModel = (model: SavedModel | null): string => model?.tally?.blob ?? '';
 
-function guardOf<Struct extends Schema.Struct<Schema.Struct.Fields>>(schema: Struct): (value: unknown) => value is Struct['Type'] {
+function guardOf<Struct extends Schema.Struct<Schema.Struct.Fields>>(
+  schema: Struct,
+): (value: unknown) => value is Struct['Type'] {
   const accepts = acceptanceOf(schema);
   return (value): value is Struct['Type'] => accepts(value);
 }
 
 const [isModel, isEntry, isResult] = [guardOf(SavedModel), guardOf(Entry), guardOf(SavedResult)];
 
-/** The newest model, or null before the first step, and the entries of its buffer. A record of another form counts as lost. */
-export function serverStateIn(records: ValueMap, buffer: number): { model: SavedModel | null; entries: readonly Entry[] } {
+/**
+ * The newest model, or null before the first step, and the entries of its buffer. A record of another form counts as
+ * lost.
+ */
+export function serverStateIn(
+  records: ValueMap,
+  buffer: number,
+): { model: SavedModel | null; entries: readonly Entry[] } {
   const models: unknown[] = [records[modelKey(0)], records[modelKey(1)]];
   const model = models.filter(isModel).sort((a, b) => b.version - a.version)[0] ?? null;
   // The update that fills a buffer is saved with the model that it makes.

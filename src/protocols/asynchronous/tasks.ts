@@ -3,8 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { Compression } from '../../ml/compression/compression.ts';
 import { coordinateMax, isMergeable, sumUpdates } from '../../ml/merging/merge.ts';
 import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
@@ -16,10 +15,8 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, Round } from '../../ml/tasks/task-inputs.ts';
 import { listOf } from '../define.ts';
 import { bufferMax } from './options.ts';
-import { Submission } from './records.ts';
-import type { SavedModel } from './records.ts';
-import { stalenessWeight } from './rules.ts';
-import type { Refusal } from './rules.ts';
+import { Submission, type SavedModel } from './records.ts';
+import { stalenessWeight, type Refusal } from './rules.ts';
 
 const form = { model: Model, compression: Schema.optionalKey(Compression) } as const;
 const tallied = { workers: integer(1, limits.nodesMax), tally: Schema.NullOr(Blob) } as const;
@@ -32,12 +29,16 @@ export const checkUpdateTask = defineLearningTask({
   work: ({ model }) => (operationsOfCoding.decompress + 2) * parameterCount(model),
   run(input, context): Refusal | null {
     const [{ bytes }, expected] = [input.update, updateBytes(input)];
-    if (bytes !== expected) return { reason: 'wrongLength', words: `it has ${bytes} bytes, and an update of this model has ${expected}` };
+    if (bytes !== expected)
+      return { reason: 'wrongLength', words: `it has ${bytes} bytes, and an update of this model has ${expected}` };
     const update = updateOrFault(input, input.update, 'update', context);
     if (typeof update === 'string') return { reason: 'badValues', words: `it cannot be decompressed: ${update}` };
     const index = update.findIndex((coordinate) => !isMergeable(coordinate));
     if (index < 0) return null;
-    return { reason: 'badValues', words: `its coordinate ${index} is ${update[index]}, and must lie within ±${coordinateMax}` };
+    return {
+      reason: 'badValues',
+      words: `its coordinate ${index} is ${update[index]}, and must lie within ±${coordinateMax}`,
+    };
   },
 });
 
@@ -45,7 +46,9 @@ function readTally({ workers, tally }: { workers: number; tally: BlobRef | null 
   const numbers = new Float64Array(workers);
   if (tally === null) return numbers;
   if (tally.bytes !== numbers.byteLength) {
-    throw new TaskRefused(`the saved model is of ${tally.bytes / 8} workers, and the training has ${workers}: use a new data folder`);
+    throw new TaskRefused(
+      `the saved model is of ${tally.bytes / 8} workers, and the training has ${workers}: use a new data folder`,
+    );
   }
   new Uint8Array(numbers.buffer).set(context.read(tally));
   return numbers;
@@ -63,7 +66,14 @@ export const readTallyTask = defineLearningTask({
 const { strategy, serverRate, state, weights, before, rule } = MergeInput.fields;
 
 const BufferInput = Schema.Struct({
-  ...form, ...tallied, strategy, serverRate, state, weights, before, rule,
+  ...form,
+  ...tallied,
+  strategy,
+  serverRate,
+  state,
+  weights,
+  before,
+  rule,
   /** The version that is made. */
   round: Round,
   exponent: Schema.Finite,
@@ -74,8 +84,8 @@ const BufferInput = Schema.Struct({
 type BufferInput = typeof BufferInput.Type;
 
 /**
- * s(τ) · Δ. A running statistic moves most of the way to its target in one update, and τ further updates do the same before they
- * see it. It would swing ever wider unless it is divided by 1 + τ. A count stays what it is.
+ * s(τ) · Δ. A running statistic moves most of the way to its target in one update, and τ further updates do the same
+ * before they see it. It would swing ever wider unless it is divided by 1 + τ. A count stays what it is.
  */
 function weighted(input: BufferInput, { worker, version, update }: Submission, context: TaskContext): Float32Array {
   const staleness = input.round - 1 - version;
@@ -89,8 +99,8 @@ function weighted(input: BufferInput, { worker, version, update }: Submission, c
 }
 
 /**
- * FedBuff's step, w ← w + η · (1/K) Σ s(τ) Δ. A robust rule takes the place of the mean, and a strategy that of the addition.
- * Gives the next `SavedModel`, which does not depend on the order of the updates.
+ * FedBuff's step, w ← w + η · (1/K) Σ s(τ) Δ. A robust rule takes the place of the mean, and a strategy that of the
+ * addition. Gives the next `SavedModel`, which does not depend on the order of the updates.
  */
 export const applyBufferTask = defineLearningTask({
   name: 'apply-buffer',
@@ -105,11 +115,13 @@ export const applyBufferTask = defineLearningTask({
   run(input, context): SavedModel {
     const refusal = refusalOf(input.rule, input.updates.length, 'Byzantine worker');
     if (refusal !== undefined) throw new TaskRefused(refusal);
-    const updates = [...input.updates].sort((a, b) => compareNodeIds(a.worker, b.worker))
+    const updates = [...input.updates]
+      .sort((a, b) => compareNodeIds(a.worker, b.worker))
       .map((entry) => ({ worker: entry.worker, samples: 1, delta: weighted(input, entry, context) }));
-    const next = input.rule.name === 'mean'
-      ? applyMean(input, sumUpdates(updates, parameterCount(input.model)), context)
-      : applyRule(input.rule, input, updates, context);
+    const next =
+      input.rule.name === 'mean'
+        ? applyMean(input, sumUpdates(updates, parameterCount(input.model)), context)
+        : applyRule(input.rule, input, updates, context);
     const tally = readTally(input, context);
     for (const { worker, assignment } of input.updates) {
       const { index } = parseNodeId(worker)!;
@@ -117,8 +129,11 @@ export const applyBufferTask = defineLearningTask({
       tally[place] = Math.max(tally[place]!, assignment);
     }
     return {
-      version: input.round, weights: next.weights, before: input.weights,
-      state: next.state ?? null, tally: context.write(new Uint8Array(tally.buffer)),
+      version: input.round,
+      weights: next.weights,
+      before: input.weights,
+      state: next.state ?? null,
+      tally: context.write(new Uint8Array(tally.buffer)),
     };
   },
 });

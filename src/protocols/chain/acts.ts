@@ -1,43 +1,46 @@
 /**
  * The acts of every node of a chain: its keys, its genesis, and the checks of what validators tell it.
  *
- * The vault keeps the validator set that the node trusts, so that no command has to repeat it. Every act takes `twin`, which only an
- * adversary sets: its second copy then has entries of its own.
+ * The vault keeps the validator set that the node trusts, so that no command has to repeat it. Every act takes `twin`,
+ * which only an adversary sets: its second copy then has entries of its own.
  */
 import type * as Schema from 'effect/Schema';
-import { ActRefused, defineAct } from '../../crypto/acts.ts';
-import type { ActContext, NodeSignatures } from '../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext, type NodeSignatures } from '../../crypto/acts.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { scenarioKey } from '../../crypto/scenario-keys.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Handle } from '../../kernel/vault.ts';
 import { acceptanceOf } from '../acceptance.ts';
-import { digestOf } from './ledger/blocks.ts';
-import type { Executed, Header, LedgerEvent } from './ledger/blocks.ts';
+import { followHead, HeadSchema, type Head } from './heads.ts';
+import { digestOf, type Executed, type Header, type LedgerEvent } from './ledger/blocks.ts';
 import { unbondingBlocksOf } from './ledger/execution.ts';
-import { genesisEventsOf, genesisOf } from './ledger/genesis.ts';
-import type { GenesisPlan } from './ledger/genesis.ts';
+import { genesisEventsOf, genesisOf, type GenesisPlan } from './ledger/genesis.ts';
 import { entriesOf } from './ledger/state-tree.ts';
-import { schemeOf } from './simplex/signatures.ts';
-import type { SchemeName, VoteScheme } from './simplex/signatures.ts';
+import { schemeOf, type SchemeName, type VoteScheme } from './simplex/signatures.ts';
 import type { Digest, ValidatorSet } from './simplex/votes.ts';
-import { followHead, HeadSchema } from './heads.ts';
-import type { Head } from './heads.ts';
 
 export type KeyUse = 'account' | 'vote';
 export type OfCopy = { readonly twin?: boolean };
 
 export const handleOf = ({ twin }: OfCopy, name: string): Handle => `${twin === true ? 'twin' : 'chain'}/${name}`;
 
-/** A deployed node's secret follows from its identity: Ed25519 signs deterministically, and no act gives this signature away. */
-export const deployedSecret = (primitives: Primitives, { sign }: Pick<NodeSignatures, 'sign'>, use: KeyUse): Uint8Array =>
-  primitives.hash('SHA256', sign(encode(['orrery/chain/secret/1', use])));
+/**
+ * A deployed node's secret follows from its identity: Ed25519 signs deterministically, and no act gives this signature
+ * away.
+ */
+export const deployedSecret = (
+  primitives: Primitives,
+  { sign }: Pick<NodeSignatures, 'sign'>,
+  use: KeyUse,
+): Uint8Array => primitives.hash('SHA256', sign(encode(['orrery/chain/secret/1', use])));
 
-/** A deployed node has its own secrets only. In a scenario every secret follows from a name, so a workload can act for any account. */
+/**
+ * A deployed node has its own secrets only. In a scenario every secret follows from a name, so a workload can act for
+ * any account.
+ */
 export function secretOf(vault: ActContext, name: string, use: KeyUse): Uint8Array {
   const { primitives } = vault;
   if (primitives.isDeployed !== true) return scenarioKey(primitives, `${name} for its ${use}`);
@@ -46,7 +49,9 @@ export function secretOf(vault: ActContext, name: string, use: KeyUse): Uint8Arr
 }
 
 export function publicKeyOf(vault: ActContext, signatures: SchemeName, name: string, use: KeyUse): string {
-  return toHex(schemeOf(vault.primitives, use === 'vote' ? signatures : 'ed25519').publicKey(secretOf(vault, name, use)));
+  return toHex(
+    schemeOf(vault.primitives, use === 'vote' ? signatures : 'ed25519').publicKey(secretOf(vault, name, use)),
+  );
 }
 
 const geneses = new WeakMap<Primitives, Executed & { readonly plan: Digest }>();
@@ -55,11 +60,14 @@ const geneses = new WeakMap<Primitives, Executed & { readonly plan: Digest }>();
 function genesisIn(vault: ActContext, plan: GenesisPlan): Executed {
   const [digest, known] = [digestOf('plan', plan), geneses.get(vault.primitives)];
   if (known?.plan === digest) return known;
-  const keyOf = (use: KeyUse) => (name: string): string => {
-    const key = vault.primitives.isDeployed === true ? plan.keys[name]?.[use] : publicKeyOf(vault, plan.signatures, name, use);
-    if (key === undefined) throw new ActRefused('genesisLacksKey');
-    return key;
-  };
+  const keyOf =
+    (use: KeyUse) =>
+    (name: string): string => {
+      const key =
+        vault.primitives.isDeployed === true ? plan.keys[name]?.[use] : publicKeyOf(vault, plan.signatures, name, use);
+      if (key === undefined) throw new ActRefused('genesisLacksKey');
+      return key;
+    };
   const keys = { account: keyOf('account'), vote: keyOf('vote') };
   const genesis = { ...genesisOf(plan, keys), events: genesisEventsOf(plan, keys), plan: digest };
   geneses.set(vault.primitives, genesis);
@@ -76,22 +84,38 @@ export function trustIn(vault: ActContext, copy: OfCopy): Trust & { readonly sch
 
 /** `account` is the node's own. `entries` and `events` describe the genesis state, if it was asked for. */
 export type Opened = {
-  readonly chain: Digest; readonly header: Header; readonly set: ValidatorSet; readonly unbondingBlocks: number; readonly account: string;
-  readonly entries: readonly (readonly [string, Value])[]; readonly events: readonly LedgerEvent[];
+  readonly chain: Digest;
+  readonly header: Header;
+  readonly set: ValidatorSet;
+  readonly unbondingBlocks: number;
+  readonly account: string;
+  readonly entries: readonly (readonly [string, Value])[];
+  readonly events: readonly LedgerEvent[];
 };
 
 /** The first act of each incarnation. The node then trusts the validators of the genesis. */
 export const openChain = defineAct(
   'chain/open',
-  (input: OfCopy & { readonly self: NodeId; readonly plan: GenesisPlan; readonly withState: boolean }, vault): Opened => {
-    const { self, plan: { signatures } } = input;
+  (
+    input: OfCopy & { readonly self: NodeId; readonly plan: GenesisPlan; readonly withState: boolean },
+    vault,
+  ): Opened => {
+    const {
+      self,
+      plan: { signatures },
+    } = input;
     vault.put('chain/self', self, 'memory');
     const genesis = genesisIn(vault, input.plan);
     const { digest: chain, header, set } = genesis;
     vault.put(handleOf(input, 'trust'), { chain, signatures, set }, 'memory');
     return {
-      chain, header, set, unbondingBlocks: unbondingBlocksOf(genesis), account: publicKeyOf(vault, signatures, self, 'account'),
-      entries: input.withState ? entriesOf(genesis.state) : [], events: input.withState ? genesis.events : [],
+      chain,
+      header,
+      set,
+      unbondingBlocks: unbondingBlocksOf(genesis),
+      account: publicKeyOf(vault, signatures, self, 'account'),
+      entries: input.withState ? entriesOf(genesis.state) : [],
+      events: input.withState ? genesis.events : [],
     };
   },
 );
@@ -103,7 +127,9 @@ export const trustSet = defineAct('chain/trust', (input: OfCopy & { readonly set
 });
 
 /** Reads blobs of one schema, which may come from a peer. Throws `ActRefused`. */
-export function blobReader<Decoded>(schema: Schema.Struct<Schema.Struct.Fields>): (vault: ActContext, ref: BlobRef) => Decoded {
+export function blobReader<Decoded>(
+  schema: Schema.Struct<Schema.Struct.Fields>,
+): (vault: ActContext, ref: BlobRef) => Decoded {
   let accepts: ((value: unknown) => boolean) | undefined;
   return (vault, ref) => {
     const value = decode(vault.blobs.read(ref));
@@ -116,7 +142,13 @@ export function blobReader<Decoded>(schema: Schema.Struct<Schema.Struct.Fields>)
 export const readHead = blobReader<Head>(HeadSchema);
 
 /** The set after `head`. Handovers that the trusted set has left behind are skipped. Throws `ActRefused`. */
-export function setAfter(vault: ActContext, copy: OfCopy, trusted: ValidatorSet, handovers: readonly BlobRef[], head: Head): ValidatorSet {
+export function setAfter(
+  vault: ActContext,
+  copy: OfCopy,
+  trusted: ValidatorSet,
+  handovers: readonly BlobRef[],
+  head: Head,
+): ValidatorSet {
   const { scheme, chain } = trustIn(vault, copy);
   let set = trusted;
   for (const ref of [...handovers, null]) {
@@ -130,8 +162,8 @@ export function setAfter(vault: ActContext, copy: OfCopy, trusted: ValidatorSet,
 }
 
 /**
- * Verifies a `HeadGiven`. Gives the set that votes after the head, or null if that is the trusted one. It does not change the trust:
- * the node first tests the head's age (heads.ts, `isExpired`), and then calls `trustSet`.
+ * Verifies a `HeadGiven`. Gives the set that votes after the head, or null if that is the trusted one. It does not
+ * change the trust: the node first tests the head's age (heads.ts, `isExpired`), and then calls `trustSet`.
  */
 export const checkHead = defineAct(
   'chain/check-head',

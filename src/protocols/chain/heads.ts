@@ -1,40 +1,68 @@
 /**
- * How a node that holds no blocks learns which header is final: it trusts one validator set, and each set vouches for the next.
+ * How a node that holds no blocks learns which header is final: it trusts one validator set, and each set vouches for
+ * the next.
  *
- * A set can be trusted only while its stake can be slashed. So a checkpoint expires when the chain has grown by the unbonding period.
+ * A set can be trusted only while its stake can be slashed. So a checkpoint expires when the chain has grown by the
+ * unbonding period.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../define.ts';
-import { headerDigest, HeaderSchema, setDigest } from './ledger/blocks.ts';
-import type { Header } from './ledger/blocks.ts';
-import { isValidCertificate } from './simplex/signatures.ts';
-import type { VoteScheme } from './simplex/signatures.ts';
-import { CertificateSchema, ValidatorSetSchema } from './simplex/votes.ts';
-import type { Certificate, Digest, ValidatorSet } from './simplex/votes.ts';
+import { headerDigest, HeaderSchema, setDigest, type Header } from './ledger/blocks.ts';
+import { isValidCertificate, type VoteScheme } from './simplex/signatures.ts';
+import {
+  CertificateSchema,
+  ValidatorSetSchema,
+  type Certificate,
+  type Digest,
+  type ValidatorSet,
+} from './simplex/votes.ts';
 
-/** A header with its finalization. If it ends an epoch, it is a *handover*, and `next` is the set that the header names. */
+/**
+ * A header with its finalization. If it ends an epoch, it is a *handover*, and `next` is the set that the header names.
+ */
 export type Head = { readonly header: Header; readonly certificate: Certificate; readonly next: ValidatorSet | null };
 
 /** A final block, and the set that votes on its children. The genesis is the first checkpoint. */
-export type Checkpoint = { readonly chain: Digest; readonly height: number; readonly digest: Digest; readonly set: ValidatorSet };
+export type Checkpoint = {
+  readonly chain: Digest;
+  readonly height: number;
+  readonly digest: Digest;
+  readonly set: ValidatorSet;
+};
 
 /** A validator keeps so many handovers, and their references fit into one frame. */
 export const handoversMax = 400;
 
-export const HeadSchema = Schema.Struct({ header: HeaderSchema, certificate: CertificateSchema, next: Schema.NullOr(ValidatorSetSchema) })
-  .annotate({ identifier: 'Head' });
+export const HeadSchema = Schema.Struct({
+  header: HeaderSchema,
+  certificate: CertificateSchema,
+  next: Schema.NullOr(ValidatorSetSchema),
+}).annotate({ identifier: 'Head' });
 
-export const CheckpointSchema = Schema.Struct({ chain: DigestSchema, height: CountSchema, digest: DigestSchema, set: ValidatorSetSchema })
-  .annotate({ identifier: 'Checkpoint' });
+export const CheckpointSchema = Schema.Struct({
+  chain: DigestSchema,
+  height: CountSchema,
+  digest: DigestSchema,
+  set: ValidatorSetSchema,
+}).annotate({ identifier: 'Checkpoint' });
 
 export const isExpired = (trustedHeight: number, height: number, unbondingBlocks: number): boolean =>
   height - trustedHeight >= unbondingBlocks;
 
 /** Whether `set` finalized this header. */
-export function isFinalized(scheme: VoteScheme, chain: Digest, set: ValidatorSet, { header, certificate }: Omit<Head, 'next'>): boolean {
+export function isFinalized(
+  scheme: VoteScheme,
+  chain: Digest,
+  set: ValidatorSet,
+  { header, certificate }: Omit<Head, 'next'>,
+): boolean {
   const { vote, digest } = certificate.ballot;
-  return vote === 'finalize' && header.epoch === set.epoch && digest === headerDigest(header)
-    && isValidCertificate(scheme, chain, set, certificate);
+  return (
+    vote === 'finalize' &&
+    header.epoch === set.epoch &&
+    digest === headerDigest(header) &&
+    isValidCertificate(scheme, chain, set, certificate)
+  );
 }
 
 /** The set that votes after a head; or the reason why the head proves nothing to a node that trusts `set`. */

@@ -1,7 +1,9 @@
-/** Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in protocols/chain/ledger. */
+/**
+ * Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in
+ * protocols/chain/ledger.
+ */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
-import type { Fact, Property } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Fact, type Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
 import { chainRecoveryPhrases } from './recovery.ts';
 
@@ -23,7 +25,11 @@ const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = {
     reached[node] = { height, fact: factOf(observation, `${node} had the final block ${height}`) };
     if (kind !== 'chain-restored' || before === undefined) return irrelevant;
     if (height >= before.height) return satisfied;
-    return violated(`${node} lost the final block ${before.height}`, before.fact, factOf(observation, `${node} restarted at ${height}`));
+    return violated(
+      `${node} lost the final block ${before.height}`,
+      before.fact,
+      factOf(observation, `${node} restarted at ${height}`),
+    );
   },
 };
 

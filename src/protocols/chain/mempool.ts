@@ -1,14 +1,12 @@
 /**
  * The transactions that wait for a block: an immutable plain value of bounded size.
  *
- * Each sender has a queue in nonce order. Queues are sorted by account and kept in pages, and a page knows its best price and its
- * first victim. So a change copies one queue, one page and the list of pages. A price is a fee per byte.
+ * Each sender has a queue in nonce order. Queues are sorted by account and kept in pages, and a page knows its best
+ * price and its first victim. So a change copies one queue, one page and the list of pages. A price is a fee per byte.
  */
 import { equalBytes } from '../../kernel/bytes.ts';
-import { toBigInt } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
-import { transactionId, transactionSize } from './ledger/transactions.ts';
-import type { Transaction } from './ledger/transactions.ts';
+import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
+import { transactionId, transactionSize, type Transaction } from './ledger/transactions.ts';
 
 /** A transaction's nonce is less than this far ahead of its account's, so a sender always has room to fill a gap. */
 const pendingPerSenderMax = 64;
@@ -20,7 +18,11 @@ type Entry = Price & { readonly id: string; readonly transaction: Transaction };
 type Tail = Price & { readonly account: string; readonly gapped: boolean };
 /** `nonce` is the account's next one, as last told. */
 type Queue = {
-  readonly account: string; readonly nonce: number; readonly entries: readonly Entry[]; readonly best: Price; readonly tail: Tail;
+  readonly account: string;
+  readonly nonce: number;
+  readonly entries: readonly Entry[];
+  readonly best: Price;
+  readonly tail: Tail;
 };
 type Page = { readonly queues: readonly Queue[]; readonly best: Price; readonly victim: Tail };
 
@@ -40,8 +42,10 @@ function comparePrices(a: Price, b: Price): number {
 
 /** Negative if `a` is evicted before `b`. */
 const compareTails = (a: Tail, b: Tail): number => Number(b.gapped) - Number(a.gapped) || comparePrices(a, b);
-const firstVictim = (tails: readonly Tail[]): Tail => tails.reduce((first, tail) => (compareTails(tail, first) < 0 ? tail : first));
-const bestPrice = (prices: readonly Price[]): Price => prices.reduce((best, price) => (comparePrices(price, best) > 0 ? price : best));
+const firstVictim = (tails: readonly Tail[]): Tail =>
+  tails.reduce((first, tail) => (compareTails(tail, first) < 0 ? tail : first));
+const bestPrice = (prices: readonly Price[]): Price =>
+  prices.reduce((best, price) => (comparePrices(price, best) > 0 ? price : best));
 
 function queueOf(account: string, nonce: number, entries: readonly Entry[]): Queue {
   const [{ fee, size, transaction }, best] = [entries.at(-1)!, bestPrice(entries)];
@@ -49,8 +53,11 @@ function queueOf(account: string, nonce: number, entries: readonly Entry[]): Que
   return { account, nonce, entries, best: { fee: best.fee, size: best.size }, tail };
 }
 
-const pageOf = (queues: readonly Queue[]): Page =>
-  ({ queues, best: bestPrice(queues.map(({ best }) => best)), victim: firstVictim(queues.map(({ tail }) => tail)) });
+const pageOf = (queues: readonly Queue[]): Page => ({
+  queues,
+  best: bestPrice(queues.map(({ best }) => best)),
+  victim: firstVictim(queues.map(({ tail }) => tail)),
+});
 
 function pagesOf(queues: readonly Queue[]): Page[] {
   if (queues.length <= pageQueuesMax) return queues.length === 0 ? [] : [pageOf(queues)];
@@ -82,16 +89,27 @@ function withQueue(pool: Mempool, account: string, nonce: number, entries: reado
   const queues = (pool.pages[page]?.queues ?? []).toSpliced(index, queue === undefined ? 0 : 1, ...added);
   // A small page joins the next one, so the number of pages stays proportional to the number of senders.
   const next = queues.length < pageQueuesMax / 4 ? pool.pages[page + 1] : undefined;
-  const pages = pool.pages.toSpliced(page, next === undefined ? 1 : 2, ...pagesOf([...queues, ...(next?.queues ?? [])]));
+  const pages = pool.pages.toSpliced(
+    page,
+    next === undefined ? 1 : 2,
+    ...pagesOf([...queues, ...(next?.queues ?? [])]),
+  );
   return { size: pool.size + entries.length - (queue?.entries.length ?? 0), pages };
 }
 
 const entriesFrom = (pool: Mempool, account: string): readonly Entry[] => placeOf(pool, account).queue?.entries ?? [];
 
-/** Also compares the signature, which an id leaves out, so a transaction that the pool holds needs no second verification. */
+/**
+ * Also compares the signature, which an id leaves out, so a transaction that the pool holds needs no second
+ * verification.
+ */
 export function holds(pool: Mempool, transaction: Transaction): boolean {
   const entry = entriesFrom(pool, transaction.from).find((held) => held.transaction.nonce === transaction.nonce);
-  return entry !== undefined && entry.id === transactionId(transaction) && equalBytes(entry.transaction.signature, transaction.signature);
+  return (
+    entry !== undefined &&
+    entry.id === transactionId(transaction) &&
+    equalBytes(entry.transaction.signature, transaction.signature)
+  );
 }
 
 /** Drops the transactions whose nonces these accounts have used. */
@@ -102,7 +120,12 @@ export function withoutStale(pool: Mempool, accounts: Iterable<string>, nonceOf:
     if (queue === undefined) continue;
     const nonce = nonceOf(account);
     if (nonce === queue.nonce) continue;
-    rest = withQueue(rest, account, nonce, queue.entries.filter(({ transaction }) => transaction.nonce >= nonce));
+    rest = withQueue(
+      rest,
+      account,
+      nonce,
+      queue.entries.filter(({ transaction }) => transaction.nonce >= nonce),
+    );
   }
   return rest;
 }
@@ -112,7 +135,13 @@ export function withoutIds(pool: Mempool, ids: Iterable<string>): Mempool {
   if (dropped.size === 0) return pool;
   let rest = pool;
   for (const { account, nonce, entries } of pool.pages.flatMap(({ queues }) => queues)) {
-    if (entries.some(({ id }) => dropped.has(id))) rest = withQueue(rest, account, nonce, entries.filter(({ id }) => !dropped.has(id)));
+    if (entries.some(({ id }) => dropped.has(id)))
+      rest = withQueue(
+        rest,
+        account,
+        nonce,
+        entries.filter(({ id }) => !dropped.has(id)),
+      );
   }
   return rest;
 }
@@ -120,7 +149,8 @@ export function withoutIds(pool: Mempool, ids: Iterable<string>): Mempool {
 /** The tail to evict first, leaving out that of `spared`. */
 function victimIn({ pages }: Mempool, spared: string | undefined): Tail | undefined {
   const tails = pages.flatMap(({ queues, victim }) =>
-    (victim.account === spared ? queues.filter(({ account }) => account !== spared).map(({ tail }) => tail) : victim));
+    victim.account === spared ? queues.filter(({ account }) => account !== spared).map(({ tail }) => tail) : victim,
+  );
   return tails.length === 0 ? undefined : firstVictim(tails);
 }
 
@@ -137,7 +167,8 @@ function roomFor(given: Mempool, transaction: Transaction, capacity: number, non
     const [offered, paid] = [toBigInt(fee), toBigInt(rival.fee)];
     return offered > paid && 10n * offered >= 11n * paid ? pool : 'underpriced';
   }
-  if (transaction.nonce - nonce >= pendingPerSenderMax || entries.length >= pendingPerSenderMax) return 'tooManyPending';
+  if (transaction.nonce - nonce >= pendingPerSenderMax || entries.length >= pendingPerSenderMax)
+    return 'tooManyPending';
   if (pool.size < capacity) return pool;
   // A transaction does not evict one that it has to follow.
   const victim = victimIn(pool, index === entries.length ? account : undefined);
@@ -148,36 +179,52 @@ function roomFor(given: Mempool, transaction: Transaction, capacity: number, non
 }
 
 /**
- * Why the pool does not take a transaction: `staleNonce`, `duplicate`, `underpriced` (a replacement must pay 10 % more),
- * `tooManyPending` or `mempoolFull`. `nonce` is the next one of its account. The signature is not looked at.
+ * Why the pool does not take a transaction: `staleNonce`, `duplicate`, `underpriced` (a replacement must pay 10 %
+ * more), `tooManyPending` or `mempoolFull`. `nonce` is the next one of its account. The signature is not looked at.
  */
-export function refusalOf(pool: Mempool, transaction: Transaction, capacity: number, nonce: number): string | undefined {
+export function refusalOf(
+  pool: Mempool,
+  transaction: Transaction,
+  capacity: number,
+  nonce: number,
+): string | undefined {
   const room = roomFor(pool, transaction, capacity, nonce);
   return typeof room === 'string' ? room : undefined;
 }
 
 /**
- * Returns `pool` itself if it refuses the transaction. A full pool evicts the cheapest tail behind a nonce gap, or else the cheapest
- * tail. A transaction behind a gap evicts only its like.
+ * Returns `pool` itself if it refuses the transaction. A full pool evicts the cheapest tail behind a nonce gap, or else
+ * the cheapest tail. A transaction behind a gap evicts only its like.
  */
 export function withTransaction(pool: Mempool, transaction: Transaction, capacity: number, nonce: number): Mempool {
   const room = roomFor(pool, transaction, capacity, nonce);
   if (typeof room === 'string') return pool;
-  const entry = { id: transactionId(transaction), fee: transaction.fee, size: transactionSize(transaction), transaction };
+  const entry = {
+    id: transactionId(transaction),
+    fee: transaction.fee,
+    size: transactionSize(transaction),
+    transaction,
+  };
   const others = entriesFrom(room, transaction.from).filter((held) => held.transaction.nonce !== transaction.nonce);
   const index = boundaryIn(others, (held) => held.transaction.nonce < transaction.nonce);
   return withQueue(room, transaction.from, nonce, others.toSpliced(index, 0, entry));
 }
 
-/** A page or queue that is not opened yet, at the best price in it, or a queue's next entry. `account` is the first in it. */
-type Offer = { readonly price: Price; readonly account: string }
-  & ({ readonly page: Page } | { readonly queue: Queue; readonly index?: number });
+/**
+ * A page or queue that is not opened yet, at the best price in it, or a queue's next entry. `account` is the first in
+ * it.
+ */
+type Offer = { readonly price: Price; readonly account: string } & (
+  | { readonly page: Page }
+  | { readonly queue: Queue; readonly index?: number }
+);
 
 /** By price, then by account. Each sender's transactions come in nonce order, from `nonceOf` up to the first gap. */
 export function* candidatesOf(pool: Mempool, nonceOf: (account: string) => number): Iterable<Transaction> {
   const offers: Offer[] = [];
   const add = (offer: Offer): void => {
-    const isWorse = ({ price, account }: Offer): boolean => (comparePrices(price, offer.price) || (account > offer.account ? -1 : 1)) < 0;
+    const isWorse = ({ price, account }: Offer): boolean =>
+      (comparePrices(price, offer.price) || (account > offer.account ? -1 : 1)) < 0;
     offers.splice(boundaryIn(offers, isWorse), 0, offer);
   };
   const addEntry = (queue: Queue, nonce: number): void => {
@@ -186,7 +233,8 @@ export function* candidatesOf(pool: Mempool, nonceOf: (account: string) => numbe
   };
   for (const page of pool.pages) add({ price: page.best, account: page.queues[0]!.account, page });
   for (let offer = offers.pop(); offer !== undefined; offer = offers.pop()) {
-    if ('page' in offer) for (const queue of offer.page.queues) add({ price: queue.best, account: queue.account, queue });
+    if ('page' in offer)
+      for (const queue of offer.page.queues) add({ price: queue.best, account: queue.account, queue });
     else if (offer.index === undefined) addEntry(offer.queue, nonceOf(offer.account));
     else {
       const { transaction } = offer.queue.entries[offer.index]!;

@@ -2,64 +2,105 @@
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
+import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { BlockSchema, HeaderSchema } from './ledger/blocks.ts';
 import { StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
+import { StateKeySchema } from './messages.ts';
 import { schemeNames } from './simplex/signatures.ts';
 import { CertificateSchema, SignatureSchema, VoteKeySchema } from './simplex/votes.ts';
-import { CheckpointSchema, HeadSchema } from './heads.ts';
-import { StateKeySchema } from './messages.ts';
 
 /**
- * `greeting`: it waits for a quorum of validators. `syncing`: others are ahead. `expired`: it needs a new checkpoint. `suspended`: it
- * has lost the record of its votes. `following`: it is no member of this epoch. `halted`: a final block did not execute.
+ * `greeting`: it waits for a quorum of validators. `syncing`: others are ahead. `expired`: it needs a new checkpoint.
+ * `suspended`: it has lost the record of its votes. `following`: it is no member of this epoch. `halted`: a final block
+ * did not execute.
  */
-const StandingSchema = Schema.Literals(['greeting', 'syncing', 'expired', 'suspended', 'following', 'voting', 'halted']);
+const StandingSchema = Schema.Literals([
+  'greeting',
+  'syncing',
+  'expired',
+  'suspended',
+  'following',
+  'voting',
+  'halted',
+]);
 export type Standing = typeof StandingSchema.Type;
 
-/** `changes` marks an operation that needs the owner's token. Each is declined as `badInput` or `starting` where that applies. */
+/**
+ * `changes` marks an operation that needs the owner's token. Each is declined as `badInput` or `starting` where that
+ * applies.
+ */
 export const chainOperations = {
   'chain.status': {
-    about: 'Where the validator stands.', changes: false, input: Schema.Struct({}),
+    about: 'Where the validator stands.',
+    changes: false,
+    input: Schema.Struct({}),
     result: Schema.Struct({
-      node: NodeIdSchema, chain: DigestSchema, signatures: Schema.Literals(schemeNames), standing: StandingSchema, height: CountSchema,
-      digest: DigestSchema, epoch: CountSchema, view: CountSchema, leader: NodeIdSchema, validators: CountSchema,
-      oldestBlock: Schema.NullOr(CountSchema), mempool: CountSchema,
+      node: NodeIdSchema,
+      chain: DigestSchema,
+      signatures: Schema.Literals(schemeNames),
+      standing: StandingSchema,
+      height: CountSchema,
+      digest: DigestSchema,
+      epoch: CountSchema,
+      view: CountSchema,
+      leader: NodeIdSchema,
+      validators: CountSchema,
+      oldestBlock: Schema.NullOr(CountSchema),
+      mempool: CountSchema,
     }),
   },
   'chain.block': {
-    about: 'A final block. Declined as `notFinal` or `pruned`.', changes: false, input: Schema.Struct({ height: CountSchema }),
+    about: 'A final block. Declined as `notFinal` or `pruned`.',
+    changes: false,
+    input: Schema.Struct({ height: CountSchema }),
     // A block has no certificate of its own where a descendant made it final.
     result: Schema.Struct({ block: BlockSchema, certificate: Schema.NullOr(CertificateSchema) }),
   },
   'chain.prove': {
-    about: 'An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.', changes: false,
+    about: 'An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.',
+    changes: false,
     input: Schema.Struct({ key: StateKeySchema }),
     result: Schema.Struct({
-      header: HeaderSchema, certificate: CertificateSchema, key: StateKeySchema, value: Schema.Unknown as Schema.Codec<Value>,
+      header: HeaderSchema,
+      certificate: CertificateSchema,
+      key: StateKeySchema,
+      value: Schema.Unknown as Schema.Codec<Value>,
       proof: StateProofSchema,
     }),
   },
   'chain.handover': {
-    about: 'The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`.', changes: false,
-    input: Schema.Struct({ epoch: CountSchema }), result: HeadSchema,
+    about: 'The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`.',
+    changes: false,
+    input: Schema.Struct({ epoch: CountSchema }),
+    result: HeadSchema,
   },
   'chain.checkpoint': {
-    about: 'The newest final block, and the validators after it.', changes: false, input: Schema.Struct({}), result: CheckpointSchema,
+    about: 'The newest final block, and the validators after it.',
+    changes: false,
+    input: Schema.Struct({}),
+    result: CheckpointSchema,
   },
   'chain.submit': {
-    about: 'Takes a signed transaction into the mempool and passes it on. Declined with the reason of its refusal.', changes: true,
-    input: Schema.Struct({ transaction: TransactionSchema }), result: Schema.Struct({ id: DigestSchema }),
+    about: 'Takes a signed transaction into the mempool and passes it on. Declined with the reason of its refusal.',
+    changes: true,
+    input: Schema.Struct({ transaction: TransactionSchema }),
+    result: Schema.Struct({ id: DigestSchema }),
   },
   'chain.trust': {
-    about: 'Trusts a checkpoint, and syncs from it. Declined as `otherChain` or `notAhead`.', changes: true,
-    input: Schema.Struct({ checkpoint: CheckpointSchema }), result: Schema.Struct({ height: CountSchema }),
+    about: 'Trusts a checkpoint, and syncs from it. Declined as `otherChain` or `notAhead`.',
+    changes: true,
+    input: Schema.Struct({ checkpoint: CheckpointSchema }),
+    result: Schema.Struct({ height: CountSchema }),
   },
   'chain.possession': {
-    about: 'The vote key of the validator, with the proof of possession that an account needs to register it.', changes: true,
+    about: 'The vote key of the validator, with the proof of possession that an account needs to register it.',
+    changes: true,
     input: Schema.Struct({ account: DigestSchema }),
     result: Schema.Struct({ node: NodeIdSchema, key: VoteKeySchema, proof: SignatureSchema }),
   },
 } as const;
 
-export type OperationResults = { readonly [Name in keyof typeof chainOperations]: (typeof chainOperations)[Name]['result']['Type'] };
+export type OperationResults = {
+  readonly [Name in keyof typeof chainOperations]: (typeof chainOperations)[Name]['result']['Type'];
+};

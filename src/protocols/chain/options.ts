@@ -1,11 +1,9 @@
 /** What a scenario may set under `chain`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { between, NodeIdSchema, SectionRefused } from '../define.ts';
-import type { SectionDefinition } from '../define.ts';
+import { between, NodeIdSchema, SectionRefused, type SectionDefinition } from '../define.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { batchBlocksMax } from './messages.ts';
 
@@ -25,7 +23,10 @@ export const chainSection: SectionDefinition = {
       withDefault(DurationUs.check(Schema.isBetween({ minimum: 10_000, maximum: 3_600_000_000 })), '1s'),
       'How often a validator compares its height with another one. Rate limits and time-outs of requests count in this period.',
     ),
-    snapshotEvery: described(withDefault(between(1, batchBlocksMax), 100), 'Blocks between two snapshots of the state.'),
+    snapshotEvery: described(
+      withDefault(between(1, batchBlocksMax), 100),
+      'Blocks between two snapshots of the state.',
+    ),
     keepBlocks: described(
       withDefault(between(1, 2_048), 1_000),
       'Final blocks that a validator keeps at least. It prunes older ones at each snapshot.',
@@ -33,14 +34,21 @@ export const chainSection: SectionDefinition = {
     mempool: described(withDefault(between(1, 10_000), 5_000), 'Transactions that may wait at one validator.'),
     checkpointFrom: described(
       withDefault(Schema.NullOr(NodeIdSchema), null),
-      'A validator whose word a node takes for a new checkpoint, once its own is as old as the unbonding period. It stands for a '
-      + 'source outside the network, and must be honest.',
+      'A validator whose word a node takes for a new checkpoint, once its own is as old as the unbonding period. It stands for a ' +
+        'source outside the network, and must be honest.',
     ),
   }),
   prepare(section, { counts }) {
     const { checkpointFrom } = section as ChainOptions;
-    if (checkpointFrom === null || parseNodeId(checkpointFrom)?.role === 'validator' || counts['validator'] === undefined) return section;
-    throw new SectionRefused(`${checkpointFrom} is not a validator, and only validators give checkpoints`, ['checkpointFrom']);
+    if (
+      checkpointFrom === null ||
+      parseNodeId(checkpointFrom)?.role === 'validator' ||
+      counts['validator'] === undefined
+    )
+      return section;
+    throw new SectionRefused(`${checkpointFrom} is not a validator, and only validators give checkpoints`, [
+      'checkpointFrom',
+    ]);
   },
 };
 

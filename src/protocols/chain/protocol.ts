@@ -11,7 +11,8 @@ export const chainProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any nodes',
-    byzantine: 'any nodes, while the trusted validator set is honest by two thirds and one honest validator can be reached',
+    byzantine:
+      'any nodes, while the trusted validator set is honest by two thirds and one honest validator can be reached',
     liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
   },
   messages: chainMessages,

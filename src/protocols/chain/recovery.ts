@@ -1,7 +1,9 @@
-/** A validator that is restored from a backup has an old log of votes, so it starts suspended (actors/chain/validator/greeting). */
+/**
+ * A validator that is restored from a backup has an old log of votes, so it starts suspended
+ * (actors/chain/validator/greeting).
+ */
 import type { Property } from '../../kernel/properties.ts';
-import { withoutPrefixes } from '../../kernel/recovery.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../kernel/recovery.ts';
 import { recoveryProperties } from '../recovery-properties.ts';
 import { handleOf } from './acts.ts';
 import type { Signer } from './vote-log.ts';
@@ -9,21 +11,30 @@ import type { Signer } from './vote-log.ts';
 const signerHandle = handleOf({}, 'signer');
 
 export const validatorRecovery: RecoveryRule = {
-  about: 'signs nothing until it has caught up with a quorum of the other validators, or with all of them after a rewind',
+  about:
+    'signs nothing until it has caught up with a quorum of the other validators, or with all of them after a rewind',
   atOnceMax: (validators) => Math.floor((validators - 1) / 3),
   // A rewound validator signs in the current view, in which it may have voted unless the others are rewound too.
   rewindsOnlyAll: true,
   amend({ records, vault }, { rewinds }) {
-    const suspended: Signer = { floor: (vault[signerHandle] as Signer | undefined)?.floor ?? 0, isSuspended: true, abstainedUntil: null };
+    const suspended: Signer = {
+      floor: (vault[signerHandle] as Signer | undefined)?.floor ?? 0,
+      isSuspended: true,
+      abstainedUntil: null,
+    };
     if (!rewinds) return { records, vault: { ...vault, [signerHandle]: suspended } };
-    // The backups are of different instants, so one log may certify a block that no other has. Only final blocks are kept.
+    // The backups are of different instants, so one log may certify a block that no other has. Only final blocks are
+    // kept.
     const signer: Signer = { ...suspended, floor: 0, isRewound: true };
     return { records, vault: { ...withoutPrefixes(vault, [handleOf({}, 'log/')]), [signerHandle]: signer } };
   },
 };
 
 export const chainRecoveryPhrases: readonly Property[] = recoveryProperties({
-  record: 'block', node: 'validator',
-  acknowledged: 'block-finalized', position: 'height', identity: 'digest',
+  record: 'block',
+  node: 'validator',
+  acknowledged: 'block-finalized',
+  position: 'height',
+  identity: 'digest',
   abstains: { from: 'signing-suspended', until: 'signing-resumed' },
 });

@@ -1,35 +1,46 @@
 /**
  * A validator's log of votes, in its vault: the only way to its vote key.
  *
- * One atomic write holds a signature, the certificates that justify it and the block that it is for. So a validator that is killed at
- * any instant cannot contradict itself, and validators that all restart still have every notarized block and every certificate.
- * The log refuses a conflicting vote even if the role asks for one.
+ * One atomic write holds a signature, the certificates that justify it and the block that it is for. So a validator
+ * that is killed at any instant cannot contradict itself, and validators that all restart still have every notarized
+ * block and every certificate. The log refuses a conflicting vote even if the role asks for one.
  */
-import { defineAct } from '../../crypto/acts.ts';
-import type { ActContext } from '../../crypto/acts.ts';
+import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { handleOf, secretOf, trustIn, type OfCopy } from './acts.ts';
 import type { Block } from './ledger/blocks.ts';
 import { possessionBytes } from './ledger/transactions.ts';
-import { areConflicting, ballotBytes, isSameBallot, viewMax } from './simplex/votes.ts';
-import type { Ballot, Certificate, SignedBallot } from './simplex/votes.ts';
-import { handleOf, secretOf, trustIn } from './acts.ts';
-import type { OfCopy } from './acts.ts';
+import {
+  areConflicting,
+  ballotBytes,
+  isSameBallot,
+  viewMax,
+  type Ballot,
+  type Certificate,
+  type SignedBallot,
+} from './simplex/votes.ts';
 
 export type Slot = { readonly epoch: number; readonly view: number };
 
 export const slotNumber = ({ epoch, view }: Slot): number => epoch * (viewMax + 1) + view;
 
 export type LogEntry = Slot & {
-  readonly votes: readonly SignedBallot[]; readonly certificates: readonly Certificate[]; readonly block: Block | null;
+  readonly votes: readonly SignedBallot[];
+  readonly certificates: readonly Certificate[];
+  readonly block: Block | null;
 };
 
 /**
- * Nothing is signed up to the slot number `floor`, nor while `isSuspended`. `abstainedUntil` is the last slot that the validator may
- * have used before it lost its log. `isRewound` holds from a restore of the whole chain until signing resumes.
+ * Nothing is signed up to the slot number `floor`, nor while `isSuspended`. `abstainedUntil` is the last slot that the
+ * validator may have used before it lost its log. `isRewound` holds from a restore of the whole chain until signing
+ * resumes.
  */
 export type Signer = {
-  readonly floor: number; readonly isSuspended: boolean; readonly abstainedUntil: Slot | null; readonly isRewound?: boolean;
+  readonly floor: number;
+  readonly isSuspended: boolean;
+  readonly abstainedUntil: Slot | null;
+  readonly isRewound?: boolean;
 };
 
 type Keys = { readonly secret: Uint8Array; readonly key: Uint8Array };
@@ -50,7 +61,10 @@ function entryAt(vault: ActContext, copy: OfCopy, { epoch, view }: Slot): LogEnt
 }
 
 const entriesIn = (vault: ActContext, copy: OfCopy): LogEntry[] =>
-  vault.list(handleOf(copy, 'log/')).map((handle) => vault.get(handle) as LogEntry).sort((a, b) => slotNumber(a) - slotNumber(b));
+  vault
+    .list(handleOf(copy, 'log/'))
+    .map((handle) => vault.get(handle) as LogEntry)
+    .sort((a, b) => slotNumber(a) - slotNumber(b));
 
 export type OpenedLog = { readonly key: string; readonly signer: Signer; readonly entries: readonly LogEntry[] };
 
@@ -61,7 +75,9 @@ export const openLog = defineAct(
     const secret = secretOf(vault, input.self, 'vote');
     const key = trustIn(vault, input).scheme.publicKey(secret);
     vault.put('chain/vote-key', { secret, key }, 'memory');
-    const signer = signerIn(vault, input) ?? changeSigner(vault, input, { floor: 0, isSuspended: input.hasRun, abstainedUntil: null });
+    const signer =
+      signerIn(vault, input) ??
+      changeSigner(vault, input, { floor: 0, isSuspended: input.hasRun, abstainedUntil: null });
     return { key: toHex(key), signer, entries: entriesIn(vault, input) };
   },
 );
@@ -84,11 +100,13 @@ export const signVotes = defineAct('chain/sign-votes', (input: VotesToSign, vaul
     if (entry.certificates.some(({ ballot }) => isSameBallot(ballot, certificate.ballot))) continue;
     vault.put(entryHandle(input, entry), { ...entry, certificates: [...entry.certificates, certificate] }, 'disk');
   }
-  for (const entry of entriesIn(vault, input)) if (slotNumber(entry) <= input.prunedTo) vault.forget(entryHandle(input, entry));
+  for (const entry of entriesIn(vault, input))
+    if (slotNumber(entry) <= input.prunedTo) vault.forget(entryHandle(input, entry));
   const { floor, isSuspended } = signerIn(vault, input);
   return input.ballots.map((ballot, index) => {
     const entry = entryAt(vault, input, ballot);
-    if (isSuspended || slotNumber(ballot) <= floor || entry.votes.some((vote) => areConflicting(vote.ballot, ballot))) return null;
+    if (isSuspended || slotNumber(ballot) <= floor || entry.votes.some((vote) => areConflicting(vote.ballot, ballot)))
+      return null;
     const signature = scheme.sign(keysIn(vault).secret, ballotBytes(chain, ballot));
     const votes = [...entry.votes.filter((vote) => !isSameBallot(vote.ballot, ballot)), { ballot, signature }];
     vault.put(entryHandle(input, entry), { ...entry, votes, block: input.blocks[index] ?? entry.block }, 'disk');
@@ -96,10 +114,14 @@ export const signVotes = defineAct('chain/sign-votes', (input: VotesToSign, vaul
   });
 });
 
-/** A vote under this key that the log lacks shows that the vault is an old copy or a new one. Signing is then suspended. */
+/**
+ * A vote under this key that the log lacks shows that the vault is an old copy or a new one. Signing is then suspended.
+ */
 export const compareVote = defineAct('chain/compare-vote', (input: OfCopy & SignedBallot, vault): Signer => {
   const [{ ballot, signature }, signer] = [input, signerIn(vault, input)];
-  const isKnown = slotNumber(ballot) <= signer.floor || entryAt(vault, input, ballot).votes.some((one) => isSameBallot(one.ballot, ballot));
+  const isKnown =
+    slotNumber(ballot) <= signer.floor ||
+    entryAt(vault, input, ballot).votes.some((one) => isSameBallot(one.ballot, ballot));
   if (isKnown || signer.isSuspended) return signer;
   const { scheme, chain } = trustIn(vault, input);
   const isOwn = scheme.verify(keysIn(vault).key, ballotBytes(chain, ballot), signature);
@@ -107,18 +129,24 @@ export const compareVote = defineAct('chain/compare-vote', (input: OfCopy & Sign
 });
 
 /** With a slot, signing resumes after it. With null it is suspended. */
-export const resumeAfter = defineAct('chain/resume-after', (input: OfCopy & { readonly slot: Slot | null }, vault): Signer => {
-  const { slot } = input;
-  if (slot === null) return changeSigner(vault, input, { isSuspended: true });
-  const before = signerIn(vault, input);
-  const resumed = { floor: Math.max(before.floor, slotNumber(slot)), isSuspended: false, abstainedUntil: slot };
-  return changeSigner(vault, input, before.isRewound === true ? { ...resumed, isRewound: false } : resumed);
-});
+export const resumeAfter = defineAct(
+  'chain/resume-after',
+  (input: OfCopy & { readonly slot: Slot | null }, vault): Signer => {
+    const { slot } = input;
+    if (slot === null) return changeSigner(vault, input, { isSuspended: true });
+    const before = signerIn(vault, input);
+    const resumed = { floor: Math.max(before.floor, slotNumber(slot)), isSuspended: false, abstainedUntil: slot };
+    return changeSigner(vault, input, before.isRewound === true ? { ...resumed, isRewound: false } : resumed);
+  },
+);
 
 /** Lets an account register this validator's vote key. */
-export const provePossession = defineAct('chain/prove-possession', (input: OfCopy & { readonly account: string }, vault): Uint8Array => {
-  const [{ scheme, chain }, { secret, key }] = [trustIn(vault, input), keysIn(vault)];
-  return scheme.sign(secret, possessionBytes(chain, input.account, toHex(key)));
-});
+export const provePossession = defineAct(
+  'chain/prove-possession',
+  (input: OfCopy & { readonly account: string }, vault): Uint8Array => {
+    const [{ scheme, chain }, { secret, key }] = [trustIn(vault, input), keysIn(vault)];
+    return scheme.sign(secret, possessionBytes(chain, input.account, toHex(key)));
+  },
+);
 
 export const voteLogActs = [openLog, signVotes, compareVote, resumeAfter, provePossession];

@@ -8,8 +8,14 @@ const Cost = number(1, 30);
 
 export const DevicePolicyWords = Schema.Struct({
   declineBelow: described(withDefault(Share, '20%'), 'Charge below which an unplugged device takes no new work.'),
-  leaveBelow: described(withDefault(Share, '5%'), 'Charge below which an unplugged device also hands over the work that it has.'),
-  headroom: described(withDefault(number(0, 50), 2), 'A device that is fewer degrees Celsius from throttling takes no new work.'),
+  leaveBelow: described(
+    withDefault(Share, '5%'),
+    'Charge below which an unplugged device also hands over the work that it has.',
+  ),
+  headroom: described(
+    withDefault(number(0, 50), 2),
+    'A device that is fewer degrees Celsius from throttling takes no new work.',
+  ),
   reserve: described(withDefault(SizeBytes, '10 MiB'), "What is to remain of a metered link's allowance."),
   batteryCost: described(withDefault(Cost, 2), 'How many times more work costs on a battery than on mains power.'),
   meteredCost: described(withDefault(Cost, 4), 'How many times more work costs over a metered link.'),

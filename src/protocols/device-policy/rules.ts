@@ -1,8 +1,8 @@
 /**
  * What a node does about its device, and what others make of its report. A policy of null is switched off.
  *
- * A report is only a claim. It can make its sender dearer than a device on mains power, never cheaper, so a false one gains no more
- * work than silence does.
+ * A report is only a claim. It can make its sender dearer than a device on mains power, never cheaper, so a false one
+ * gains no more work than silence does.
  */
 import * as Schema from 'effect/Schema';
 import type { DeviceReading } from '../../kernel/device.ts';
@@ -25,11 +25,16 @@ export const fitReport: DeviceReport = { duty: 'serving', reason: 'none', isOnBa
 /** A hot device serves again only when it has cooled by this much more, so that it does not flap. */
 const coolingCelsius = 2;
 
-function dutyOf(before: DeviceReport, device: DeviceReading, policy: DevicePolicy): Pick<DeviceReport, 'duty' | 'reason'> {
+function dutyOf(
+  before: DeviceReport,
+  device: DeviceReading,
+  policy: DevicePolicy,
+): Pick<DeviceReport, 'duty' | 'reason'> {
   const charge = device.isPlugged || device.batteryPercent === null ? 1 : device.batteryPercent / 100;
   const headroomCelsius = policy.headroom + (before.reason === 'heat' ? coolingCelsius : 0);
   if (charge < policy.leaveBelow) return { duty: 'leaving', reason: 'battery' };
-  if (device.isMetered && (device.allowanceBytes ?? Infinity) <= policy.reserve) return { duty: 'leaving', reason: 'allowance' };
+  if (device.isMetered && (device.allowanceBytes ?? Infinity) <= policy.reserve)
+    return { duty: 'leaving', reason: 'allowance' };
   if (charge < policy.declineBelow) return { duty: 'declining', reason: 'battery' };
   if ((device.headroomCelsius ?? Infinity) < headroomCelsius) return { duty: 'declining', reason: 'heat' };
   return { duty: 'serving', reason: 'none' };
@@ -52,7 +57,12 @@ export function costFactorOf({ duty, isOnBattery, isMetered }: DeviceReport, pol
 }
 
 /** Whether a node may download weights. `isNeeded` says that no other node offers those layers. */
-export function mayFetch(device: DeviceReading, policy: DevicePolicy | null, bytes: number, isNeeded: boolean): boolean {
+export function mayFetch(
+  device: DeviceReading,
+  policy: DevicePolicy | null,
+  bytes: number,
+  isNeeded: boolean,
+): boolean {
   if (policy === null) return true;
   if (reportAfter(fitReport, device, policy).duty === 'leaving') return false;
   return !device.isMetered || (isNeeded && bytes + policy.reserve <= (device.allowanceBytes ?? Infinity));

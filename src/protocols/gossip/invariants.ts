@@ -4,10 +4,17 @@
  * Rumours that are told right before a run's end have not reached all nodes yet: `everybodyHears` is judged at the end,
  * and needs some time after the last one.
  */
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 
 /** By living node and teller: how many rumours were heard. */
 type HeardByNode = { nodes: { [node: NodeId]: { [teller: NodeId]: number } } };
@@ -69,7 +76,11 @@ function conclude({ nodes }: HeardByNode, ended: Observation): Outcome {
     const [first] = behind;
     if (first === undefined) continue;
     const because = `${behind.length} living nodes have not heard rumour ${most[teller]!} of ${teller}`;
-    return { ...unmet, because, facts: [factOf(ended, `${first} had heard ${nodes[first]![teller] ?? 0} rumours of ${teller}`)] };
+    return {
+      ...unmet,
+      because,
+      facts: [factOf(ended, `${first} had heard ${nodes[first]![teller] ?? 0} rumours of ${teller}`)],
+    };
   }
   return satisfied;
 }

@@ -40,12 +40,18 @@ export const gossipMessages = [
     ['teller', 'number'],
   ),
   defineMessage('HeardCompared', {
-    heard: Schema.Array(Schema.Struct({ teller: NodeIdSchema, count: CountSchema })).check(Schema.isMaxLength(tellersMax)),
+    heard: Schema.Array(Schema.Struct({ teller: NodeIdSchema, count: CountSchema })).check(
+      Schema.isMaxLength(tellersMax),
+    ),
     back: Schema.Boolean,
   }),
   defineMessage(
     'RumoursRepeated',
-    { teller: NodeIdSchema, first: CountSchema, texts: Schema.Array(TextSchema).check(Schema.isMaxLength(textsPerFrameMax)) },
+    {
+      teller: NodeIdSchema,
+      first: CountSchema,
+      texts: Schema.Array(TextSchema).check(Schema.isMaxLength(textsPerFrameMax)),
+    },
     ['teller', 'first'],
   ),
 ];

@@ -1,3 +1,4 @@
+import { present } from '../../kernel/assert.ts';
 /**
  * The neighbours to which a node gossips: a few others, drawn once in each incarnation.
  *
@@ -6,11 +7,8 @@
  * A. M. Frieze, "On the connectivity of random m-orientable graphs and digraphs", Combinatorica 2, 1982).
  * No node has to remember all others, so a node's state does not grow with the network.
  */
-import { choose } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
-import { compareNodeIds, makeNodeId, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { present } from '../../kernel/assert.ts';
+import { choose, type Dice } from '../../kernel/draws.ts';
+import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 
 /**
  * Draws `count` others out of `nodes`, which are of one role and are in id order; all of them, in
@@ -36,7 +34,10 @@ export function drawNeighbours(dice: Dice, self: NodeId, nodes: readonly NodeId[
   return [...drawn];
 }
 
-/** Binary search in `nodes` (in id order). Returns the list's own string, so that many lists share it; undefined if absent. */
+/**
+ * Binary search in `nodes` (in id order). Returns the list's own string, so that many lists share it; undefined if
+ * absent.
+ */
 function known(nodes: readonly NodeId[], node: NodeId): NodeId | undefined {
   let [from, to] = [0, nodes.length];
   while (from < to) {

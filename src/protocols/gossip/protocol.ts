@@ -1,4 +1,6 @@
-/** The gossip protocol: a node pushes rumours to a few neighbours, and nodes compare counts to find those they missed. */
+/**
+ * The gossip protocol: a node pushes rumours to a few neighbours, and nodes compare counts to find those they missed.
+ */
 import { defineProtocol } from '../define.ts';
 import { everybodyHears, heardByComparing, heardFromAnother, heardOnceInOrder } from './invariants.ts';
 import { gossipMessages } from './messages.ts';
@@ -10,7 +12,8 @@ export const gossipProtocol = defineProtocol({
   version: 1,
   transport: 'datagram',
   tolerates: {
-    crash: 'any nodes, as long as the living ones stay connected; a rumour that no living node has heard is lost with its teller',
+    crash:
+      'any nodes, as long as the living ones stay connected; a rumour that no living node has heard is lost with its teller',
     byzantine: 'none: a node believes every rumour that it is sent',
   },
   messages: gossipMessages,

@@ -4,10 +4,8 @@
  * A node hears the rumours of one teller in their order. So a number says which ones it has heard, two
  * nodes find in one comparison what each of them lacks, and no rumour can be taken twice.
  */
-import { compareNodeIds } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { textBytesPerFrameMax, textsPerFrameMax } from './messages.ts';
-import type { HeardCount } from './messages.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
+import { textBytesPerFrameMax, textsPerFrameMax, type HeardCount } from './messages.ts';
 
 /** The rumours of one teller that a node has heard: number 1 and those after it, without gaps. */
 export type Heard = { readonly teller: NodeId; readonly texts: readonly string[] };
@@ -42,7 +40,8 @@ export function missingThere(
   const missing = [];
   for (const { teller, texts } of heard) {
     const known = theirs.find((one) => one.teller === teller)?.count ?? 0;
-    if (known < texts.length) missing.push({ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) });
+    if (known < texts.length)
+      missing.push({ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) });
   }
   return missing;
 }

@@ -1,14 +1,21 @@
 /**
- * The properties of inference. The expected tokens come from a loop over the whole model in one process, which shares only the kernels
- * with the servers: no task, cache key, chunk or batch.
+ * The properties of inference. The expected tokens come from a loop over the whole model in one process, which shares
+ * only the kernels with the servers: no task, cache key, chunk or batch.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { sometimes } from '../sometimes.ts';
-import { isComplete } from './observations.ts';
-import type { InferenceObservations } from './observations.ts';
+import { isComplete, type InferenceObservations } from './observations.ts';
 
 type Data<Kind extends string> = InferenceObservations[`inference-${Kind}` & keyof InferenceObservations];
 
@@ -21,8 +28,10 @@ const lifeKinds = ['inference-begun', 'inference-token', 'inference-ended'];
 
 function follow(requests: Requests, name: string, { node, kind, data, at }: Observation): void {
   const { open } = requests;
-  if (kind === 'inference-begun') open[name] = { client: node, expected: (data as Data<'begun'>).expected, released: 0, killedAt: null };
-  if (kind === 'inference-token' && name in open) Object.assign(open[name]!, { released: open[name]!.released + 1, killedAt: null });
+  if (kind === 'inference-begun')
+    open[name] = { client: node, expected: (data as Data<'begun'>).expected, released: 0, killedAt: null };
+  if (kind === 'inference-token' && name in open)
+    Object.assign(open[name]!, { released: open[name]!.released + 1, killedAt: null });
   if (kind === 'inference-ended') {
     const { end, words } = data as Data<'ended'>;
     delete open[name];
@@ -37,35 +46,50 @@ function follow(requests: Requests, name: string, { node, kind, data, at }: Obse
 
 type Judge = (observation: Observation, request: Open | undefined, requests: Requests) => Outcome | string;
 
-/** Follows the requests of living clients. `judge` sees them as they were before the observation; a text is a violation. */
+/**
+ * Follows the requests of living clients. `judge` sees them as they were before the observation; a text is a violation.
+ */
 function following(name: string, kind: Property['kind'], judge: Judge): Property<Requests> {
   return {
-    name, kind, watches: [...lifeKinds, ...deaths, 'world-run-ended'], start: () => ({ open: {}, ended: 0, failure: null }),
+    name,
+    kind,
+    watches: [...lifeKinds, ...deaths, 'world-run-ended'],
+    start: () => ({ open: {}, ended: 0, failure: null }),
     observe(requests, observation) {
       const request = `request ${String(observation.data['request'])} of ${observation.node}`;
       const outcome = judge(observation, requests.open[request], requests);
       follow(requests, request, observation);
-      return typeof outcome === 'string' ? violated(`the ${request} ${outcome}`, factOf(observation, outcome)) : outcome;
+      return typeof outcome === 'string'
+        ? violated(`the ${request} ${outcome}`, factOf(observation, outcome))
+        : outcome;
     },
   };
 }
 
-const rightTokens = following('every released token is what one machine computes', 'always', ({ kind, data }, request) => {
-  const expected = request?.expected ?? null;
-  if (expected === null) return irrelevant;
-  if (kind === 'inference-token') {
-    const { index, token } = data as Data<'token'>;
-    const right = expected[index] ?? 'none';
-    return token === right ? satisfied : `got ${token} as its token ${index}, where one machine gives ${right}`;
-  }
-  if (kind !== 'inference-ended' || !isComplete((data as Data<'ended'>).end)) return irrelevant;
-  return request!.released === expected.length ? satisfied : `ended after ${request!.released} tokens of ${expected.length}`;
-});
+const rightTokens = following(
+  'every released token is what one machine computes',
+  'always',
+  ({ kind, data }, request) => {
+    const expected = request?.expected ?? null;
+    if (expected === null) return irrelevant;
+    if (kind === 'inference-token') {
+      const { index, token } = data as Data<'token'>;
+      const right = expected[index] ?? 'none';
+      return token === right ? satisfied : `got ${token} as its token ${index}, where one machine gives ${right}`;
+    }
+    if (kind !== 'inference-ended' || !isComplete((data as Data<'ended'>).end)) return irrelevant;
+    return request!.released === expected.length
+      ? satisfied
+      : `ended after ${request!.released} tokens of ${expected.length}`;
+  },
+);
 
 const orderedTokens = following('tokens are released in order and once', 'always', ({ kind, data }, request) => {
   if (kind !== 'inference-token') return irrelevant;
   if (request === undefined) return 'got a token after its end';
-  return data['index'] === request.released ? satisfied : `got its token ${String(data['index'])} after ${request.released} tokens`;
+  return data['index'] === request.released
+    ? satisfied
+    : `got its token ${String(data['index'])} after ${request.released} tokens`;
 });
 
 const pauseUsMax = 2_000_000;
@@ -73,16 +97,19 @@ const pauseUsMax = 2_000_000;
 const shortPause = following('the next token comes within 2 s of a kill', 'always', ({ kind, at }, request) => {
   const killedAt = request?.killedAt ?? null;
   if (killedAt === null || !lifeKinds.includes(kind)) return irrelevant;
-  return at - killedAt <= pauseUsMax ? satisfied : `had no token for ${((at - killedAt) / 1e6).toFixed(2)} s after a kill`;
+  return at - killedAt <= pauseUsMax
+    ? satisfied
+    : `had no token for ${((at - killedAt) / 1e6).toFixed(2)} s after a kill`;
 });
 
-const atTheEnd = (name: string, mayFail: boolean) => following(name, 'eventually', ({ kind }, _, { open, ended, failure }) => {
-  if (kind !== 'world-run-ended') return irrelevant;
-  const [first] = Object.keys(open).sort();
-  if (first !== undefined) return { ...unmet, because: `the ${first} stands at ${open[first]!.released} tokens` };
-  if (ended === 0) return { ...unmet, because: 'no request ended' };
-  return mayFail || failure === null ? satisfied : { ...unmet, because: failure };
-});
+const atTheEnd = (name: string, mayFail: boolean) =>
+  following(name, 'eventually', ({ kind }, _, { open, ended, failure }) => {
+    if (kind !== 'world-run-ended') return irrelevant;
+    const [first] = Object.keys(open).sort();
+    if (first !== undefined) return { ...unmet, because: `the ${first} stands at ${open[first]!.released} tokens` };
+    if (ended === 0) return { ...unmet, because: 'no request ended' };
+    return mayFail || failure === null ? satisfied : { ...unmet, because: failure };
+  });
 
 const justConvictions: Property<Record<NodeId, true>> = {
   name: 'only Byzantine servers are convicted',

@@ -2,8 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
 import type { Sampling } from '../../ml/transformer/sampling.ts';
-import { between, CountSchema, defineMessage, DigestSchema, listOf } from '../define.ts';
-import type { MessageDefinition } from '../define.ts';
+import { between, CountSchema, defineMessage, DigestSchema, listOf, type MessageDefinition } from '../define.ts';
 
 /** The activations of a step travel inside its frame, because a blob would cost a live node another round trip. */
 export const stepBytesMax = 60 * 1024;
@@ -19,28 +18,42 @@ export const samplingFields = {
   seed: between(0, 0xffff_ffff),
 };
 
-export const refusalReasons = ['otherModel', 'notHeld', 'full', 'unknownSession', 'badStep', 'failed', 'noCredit'] as const;
+export const refusalReasons = [
+  'otherModel',
+  'notHeld',
+  'full',
+  'unknownSession',
+  'badStep',
+  'failed',
+  'noCredit',
+] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-/** A client has one step of a session under way. `step` counts them from 1, so that a repeated step is computed once. */
+/**
+ * A client has one step of a session under way. `step` counts them from 1, so that a repeated step is computed once.
+ */
 type OfStep = { readonly session: string; readonly step: number };
 
-/** A span takes tokens if it begins with the embedding, and gives tokens if it ends with the head. The other list is empty. */
+/**
+ * A span takes tokens if it begins with the embedding, and gives tokens if it ends with the head. The other list is
+ * empty.
+ */
 export type Payload = { readonly tokens: readonly number[]; readonly activations: Chunks };
 
-export type LayerStep = OfStep & Payload & {
-  readonly kind: 'LayerStep';
-  /** The digest of the manifest. */
-  readonly model: string;
-  readonly from: number;
-  readonly to: number;
-  /** Of the first new token: 0 opens the session, and a position that it has passed rolls it back. */
-  readonly position: number;
-  /** The digest of the tokens up to the last new one. */
-  readonly prefix: string;
-  /** Asks the head for the token after each of the `last` new ones. */
-  readonly draw: { readonly sampling: Sampling; readonly last: number } | null;
-};
+export type LayerStep = OfStep &
+  Payload & {
+    readonly kind: 'LayerStep';
+    /** The digest of the manifest. */
+    readonly model: string;
+    readonly from: number;
+    readonly to: number;
+    /** Of the first new token: 0 opens the session, and a position that it has passed rolls it back. */
+    readonly position: number;
+    /** The digest of the tokens up to the last new one. */
+    readonly prefix: string;
+    /** Asks the head for the token after each of the `last` new ones. */
+    readonly draw: { readonly sampling: Sampling; readonly last: number } | null;
+  };
 
 export type LayerStepDone = OfStep & Payload & { readonly kind: 'LayerStepDone' };
 export type LayerStepRefused = OfStep & { readonly kind: 'LayerStepRefused'; readonly reason: RefusalReason };
@@ -57,9 +70,14 @@ const draw = Schema.NullOr(Schema.Struct({ sampling: Schema.Struct(samplingField
 const span = { model: DigestSchema, from: CountSchema, to: CountSchema };
 
 export const inferenceMessages: readonly MessageDefinition[] = [
-  defineMessage('LayerStep', { ...ofStep, ...span, position: CountSchema, prefix: DigestSchema, ...payload, draw }, ['session', 'step'], {
-    exact: true,
-  }),
+  defineMessage(
+    'LayerStep',
+    { ...ofStep, ...span, position: CountSchema, prefix: DigestSchema, ...payload, draw },
+    ['session', 'step'],
+    {
+      exact: true,
+    },
+  ),
   defineMessage('LayerStepDone', { ...ofStep, ...payload }, ['session', 'step']),
   defineMessage('LayerStepRefused', { ...ofStep, reason: Schema.Literals(refusalReasons) }, ['session', 'step']),
   defineMessage('LayerSessionClosed', { session }, ['session']),

@@ -16,7 +16,11 @@ type OfSpan = { request: string; from: number; to: number };
 
 export type InferenceObservations = {
   'inference-begun': {
-    request: string; promptTokens: number; tokensMax: number; prompt: string | null; expected: readonly number[] | null;
+    request: string;
+    promptTokens: number;
+    tokensMax: number;
+    prompt: string | null;
+    expected: readonly number[] | null;
   };
   'inference-assigned': OfSpan & { server: NodeId; duty: Duty };
   'inference-replaced': OfSpan & { server: NodeId; reason: Dismissal };
@@ -28,13 +32,19 @@ export type InferenceObservations = {
   'inference-token': { request: string; index: number; token: number | null };
   'inference-text': { request: string; index: number; texts: readonly string[] };
   'inference-ended': { request: string; end: Ending; words: string; tokens: number };
-  'inference-timed': { request: string; firstTokenSeconds: number; longestPauseSeconds: number; tokensPerSecond: number };
+  'inference-timed': {
+    request: string;
+    firstTokenSeconds: number;
+    longestPauseSeconds: number;
+    tokensPerSecond: number;
+  };
   'inference-batch': { from: number; to: number; steps: number; tokens: number };
   'inference-session-expired': { client: NodeId };
 };
 
 export const inferenceRecords: Readonly<Record<keyof InferenceObservations, string>> = {
-  'inference-begun': 'a client took a `request`; one of the scenario has its `prompt`, and the tokens `expected` of one machine',
+  'inference-begun':
+    'a client took a `request`; one of the scenario has its `prompt`, and the tokens `expected` of one machine',
   'inference-assigned': 'a client gave a `server` the `duty` of worker or checker for the layers `from` to before `to`',
   'inference-replaced': 'a client took the layers `from` to before `to` away from a `server`, for a `reason`',
   'inference-deferred': 'a client put a running `request` back into its queue, because the servers lack room for all',
@@ -45,16 +55,26 @@ export const inferenceRecords: Readonly<Record<keyof InferenceObservations, stri
   'inference-token': 'a client released the token at an `index`; `token` is null for a request of its owner',
   'inference-text': 'the `texts` of the released tokens from an `index` on, for a request of the scenario',
   'inference-ended': 'a request came to its `end` after some `tokens`; `words` explain a failure',
-  'inference-timed': 'a complete request took `firstTokenSeconds`, paused for `longestPauseSeconds`, and gave `tokensPerSecond`',
+  'inference-timed':
+    'a complete request took `firstTokenSeconds`, paused for `longestPauseSeconds`, and gave `tokensPerSecond`',
   'inference-batch': 'a server computed several `steps` together',
   'inference-session-expired': 'a server dropped a session whose `client` had fallen silent',
 };
 
-const timed = (name: string, about: string, unit: string): Measure =>
-  ({ name, about, unit, bounds: { min: 0 }, kind: 'inference-timed', field: name });
+const timed = (name: string, about: string, unit: string): Measure => ({
+  name,
+  about,
+  unit,
+  bounds: { min: 0 },
+  kind: 'inference-timed',
+  field: name,
+});
 
 export const inferenceMeasures: readonly Measure[] = [
   timed('firstTokenSeconds', 'Time from a request to its first released token.', 's'),
-  { ...timed('longestPauseSeconds', 'Longest time between two released tokens of a request.', 's'), summary: 'largest' },
+  {
+    ...timed('longestPauseSeconds', 'Longest time between two released tokens of a request.', 's'),
+    summary: 'largest',
+  },
   timed('tokensPerSecond', 'Released tokens of a request, over its whole time.', 'tokens/s'),
 ];

@@ -9,9 +9,18 @@ const tokens = Schema.Array(CountSchema);
 
 /** A `TransformerShape`. */
 const shape = Schema.Struct({
-  family: Schema.Literals(['gpt2', 'llama']), blocks: CountSchema, width: CountSchema, heads: CountSchema, keyValueHeads: CountSchema,
-  headWidth: CountSchema, hiddenWidth: CountSchema, vocabulary: CountSchema, contextTokens: CountSchema, normEpsilon: Schema.Finite,
-  rotaryFrequencies: Schema.Array(Schema.Finite), isHeadTied: Schema.Boolean,
+  family: Schema.Literals(['gpt2', 'llama']),
+  blocks: CountSchema,
+  width: CountSchema,
+  heads: CountSchema,
+  keyValueHeads: CountSchema,
+  headWidth: CountSchema,
+  hiddenWidth: CountSchema,
+  vocabulary: CountSchema,
+  contextTokens: CountSchema,
+  normEpsilon: Schema.Finite,
+  rotaryFrequencies: Schema.Array(Schema.Finite),
+  isHeadTied: Schema.Boolean,
 });
 
 /** Reading needs the owner's token too (`changes`), because the tokens are private. */
@@ -20,7 +29,9 @@ export const inferenceOperations = {
     about: 'Begins to generate tokens after a prompt. Declines with busy, contextTooLong or badToken.',
     changes: true,
     input: Schema.Struct({
-      prompt: tokens.check(Schema.isMinLength(1)), tokensMax: between(1, 0xffff_ffff), sampling: Schema.Struct(samplingFields),
+      prompt: tokens.check(Schema.isMinLength(1)),
+      tokensMax: between(1, 0xffff_ffff),
+      sampling: Schema.Struct(samplingFields),
     }),
     result: Schema.Struct({ request }),
   },
@@ -35,16 +46,26 @@ export const inferenceOperations = {
     }),
   },
   'inference.cancel': {
-    about: 'Ends a request and forgets it.', changes: true, input: Schema.Struct({ request }), result: Schema.Struct({}),
+    about: 'Ends a request and forgets it.',
+    changes: true,
+    input: Schema.Struct({ request }),
+    result: Schema.Struct({}),
   },
   'inference.model': {
     about: 'Describes the model, and the route that a request would take.',
     changes: false,
     input: Schema.Struct({}),
     result: Schema.Struct({
-      name: Schema.String, digest: Schema.String, shape, endTokens: tokens,
-      contextTokens: CountSchema.annotate({ description: 'The most tokens of a request with its prompt, by the model and the caches.' }),
-      ready: Schema.Boolean.annotate({ description: 'Whether each layer has enough servers: two where tokens are verified.' }),
+      name: Schema.String,
+      digest: Schema.String,
+      shape,
+      endTokens: tokens,
+      contextTokens: CountSchema.annotate({
+        description: 'The most tokens of a request with its prompt, by the model and the caches.',
+      }),
+      ready: Schema.Boolean.annotate({
+        description: 'Whether each layer has enough servers: two where tokens are verified.',
+      }),
       route: Schema.Array(Schema.Struct({ server: NodeIdSchema, from: CountSchema, to: CountSchema })),
     }),
   },

@@ -2,17 +2,19 @@
 import { concatBytes } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { TransformerShape } from '../../ml/transformer/shape.ts';
-import { stepBytesMax, stepTokensMax } from './messages.ts';
-import type { Chunks, Payload } from './messages.ts';
+import { stepBytesMax, stepTokensMax, type Chunks, type Payload } from './messages.ts';
 import type { Row } from './transcript.ts';
 
 const rowBytesOf = ({ width }: TransformerShape): number => 4 * width;
 
 /** How many tokens fit into one step; 0 for a model that is too wide. */
-export const stepTokensOf = (shape: TransformerShape): number => Math.min(stepTokensMax, Math.floor(stepBytesMax / rowBytesOf(shape)));
+export const stepTokensOf = (shape: TransformerShape): number =>
+  Math.min(stepTokensMax, Math.floor(stepBytesMax / rowBytesOf(shape)));
 
 function cut(bytes: Uint8Array, length: number): Uint8Array[] {
-  return Array.from({ length: Math.ceil(bytes.length / length) }, (_, index) => bytes.subarray(index * length, (index + 1) * length));
+  return Array.from({ length: Math.ceil(bytes.length / length) }, (_, index) =>
+    bytes.subarray(index * length, (index + 1) * length),
+  );
 }
 
 export function payloadOf(rows: readonly Row[]): Payload {
@@ -32,8 +34,13 @@ function areFinite(chunks: Chunks): boolean {
 }
 
 /** How many positions a payload of tokens, or one of activations, holds; null if it is not well-formed. */
-export function positionsIn(shape: TransformerShape, { tokens, activations }: Payload, hasTokens: boolean): number | null {
-  if (hasTokens) return activations.length === 0 && tokens.every((token) => token < shape.vocabulary) ? tokens.length : null;
+export function positionsIn(
+  shape: TransformerShape,
+  { tokens, activations }: Payload,
+  hasTokens: boolean,
+): number | null {
+  if (hasTokens)
+    return activations.length === 0 && tokens.every((token) => token < shape.vocabulary) ? tokens.length : null;
   const count = bytesIn(activations) / rowBytesOf(shape);
   return tokens.length === 0 && Number.isInteger(count) && areFinite(activations) ? count : null;
 }

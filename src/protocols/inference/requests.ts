@@ -2,26 +2,24 @@
 import * as Schema from 'effect/Schema';
 import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import { decode } from '../../kernel/codec.ts';
-import { makeNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { generate } from '../../ml/language/generation.ts';
-import { tokenizerOf } from '../../ml/language/tokenizer.ts';
-import type { Tokenizer } from '../../ml/language/tokenizer.ts';
+import { tokenizerOf, type Tokenizer } from '../../ml/language/tokenizer.ts';
 import { ModelRefused } from '../../ml/models/model-refused.ts';
 import { TokenizerBlob } from '../../ml/transformer/manifest-file.ts';
 import type { Manifest } from '../../ml/transformer/manifest.ts';
 import type { Sampling } from '../../ml/transformer/sampling.ts';
 import { Transformer } from '../../ml/transformer/transformer.ts';
-import { between, SectionRefused } from '../define.ts';
-import type { PrepareInput } from '../define.ts';
+import { between, SectionRefused, type PrepareInput } from '../define.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { samplingFields } from './messages.ts';
 import type { PreparedModel } from './model-options.ts';
 
 const clientRole = 'inference-client';
 
-const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) => described(withDefault(schema, fallback), about);
+const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) =>
+  described(withDefault(schema, fallback), about);
 
 export const RequestWords = Schema.Struct({
   prompt: described(Schema.String.check(Schema.isMinLength(1)), 'The text to continue.'),
@@ -64,13 +62,23 @@ function promptOf(tokenizer: Tokenizer, { prompt, chat }: RequestWords, path: re
 
 function wholeModel({ shape, precision, layers }: Manifest, files: PrepareInput['files']): Transformer | null {
   const blobs = new Map(blobsAttachedTo(files).map(([{ blob }, bytes]) => [blob, bytes]));
-  return blobs.size === 0 ? null : new Transformer(shape, precision, (layer) => layers[layer]!.map(({ sha256 }) => blobs.get(sha256)!));
+  return blobs.size === 0
+    ? null
+    : new Transformer(shape, precision, (layer) => layers[layer]!.map(({ sha256 }) => blobs.get(sha256)!));
 }
 
 type Section = { readonly requests: readonly RequestWords[]; readonly cacheTokens: number };
 
-function ask({ requests, cacheTokens }: Section, manifest: Manifest, tokenizerBlob: Uint8Array, files: PrepareInput['files']): Asked[] {
-  const { shape: { contextTokens, vocabulary }, endTokens } = manifest;
+function ask(
+  { requests, cacheTokens }: Section,
+  manifest: Manifest,
+  tokenizerBlob: Uint8Array,
+  files: PrepareInput['files'],
+): Asked[] {
+  const {
+    shape: { contextTokens, vocabulary },
+    endTokens,
+  } = manifest;
   const tokenizer = tokenizerOf(Schema.decodeUnknownSync(TokenizerBlob)(decode(tokenizerBlob)).files, vocabulary);
   const asked = requests.map((words, index) => {
     const { tokensMax, temperature, topK, topP, seed } = words;
@@ -78,22 +86,42 @@ function ask({ requests, cacheTokens }: Section, manifest: Manifest, tokenizerBl
     const prompt = promptOf(tokenizer, words, path);
     if (prompt.length === 0) throw new SectionRefused('has a prompt without tokens', path);
     if (prompt.length + tokensMax > Math.min(contextTokens, cacheTokens)) {
-      const limit = contextTokens <= cacheTokens ? `the model's context of ${contextTokens}` : `inference.cacheTokens, ${cacheTokens}`;
-      throw new SectionRefused(`its prompt of ${prompt.length} tokens and ${tokensMax} new ones exceed ${limit}: shorten either`, path);
+      const limit =
+        contextTokens <= cacheTokens
+          ? `the model's context of ${contextTokens}`
+          : `inference.cacheTokens, ${cacheTokens}`;
+      throw new SectionRefused(
+        `its prompt of ${prompt.length} tokens and ${tokensMax} new ones exceed ${limit}: shorten either`,
+        path,
+      );
     }
-    return { text: [...words.prompt].slice(0, shownLengthMax).join(''), prompt, tokensMax, sampling: { temperature, topK, topP, seed } };
+    return {
+      text: [...words.prompt].slice(0, shownLengthMax).join(''),
+      prompt,
+      tokensMax,
+      sampling: { temperature, topK, topP, seed },
+    };
   });
   const model = wholeModel(manifest, files);
-  return asked.map((one) => ({ ...one, expected: model && [...generate(model, { ...one, endTokens })].filter((token) => token !== null) }));
+  return asked.map((one) => ({
+    ...one,
+    expected: model && [...generate(model, { ...one, endTokens })].filter((token) => token !== null),
+  }));
 }
 
 /** Every seed of a hunt has the same requests. */
 let latest: { readonly key: string; readonly asked: readonly Asked[] } | undefined;
 
 /** In the order of time. Throws `SectionRefused`. */
-export function planRequests(section: Section, { manifest }: PreparedModel, tokenizer: Uint8Array, input: PrepareInput): PlannedRequest[] {
+export function planRequests(
+  section: Section,
+  { manifest }: PreparedModel,
+  tokenizer: Uint8Array,
+  input: PrepareInput,
+): PlannedRequest[] {
   const { requests, cacheTokens } = section;
-  const clients = input.indices?.[clientRole] ?? Array.from({ length: input.counts[clientRole] ?? 0 }, (_, index) => index);
+  const clients =
+    input.indices?.[clientRole] ?? Array.from({ length: input.counts[clientRole] ?? 0 }, (_, index) => index);
   if (requests.length === 0) return [];
   if (clients.length === 0) throw new SectionRefused(`need a node of the role ${clientRole}`, ['requests']);
   const name = JSON.stringify([manifest.digest, requests, cacheTokens, blobsAttachedTo(input.files).length]);

@@ -1,10 +1,11 @@
 /**
  * What a client knows of one request: its tokens, and what each span of layers gave at each position.
  *
- * As in Petals (A. Borzunov et al., "Distributed Inference and Fine-tuning of Large Language Models Over The Internet", NeurIPS 2023),
- * the client keeps the inputs of every span, so that it can replay them to a replacement. Results are bit-exact, so two servers that
- * get the same inputs and disagree cannot both be honest. A row is verified when two servers gave it, and a token is released when all
- * rows before it are. By induction over positions and layers, it is then the right token unless two servers gave the same false row.
+ * As in Petals (A. Borzunov et al., "Distributed Inference and Fine-tuning of Large Language Models Over The Internet",
+ * NeurIPS 2023), the client keeps the inputs of every span, so that it can replay them to a replacement. Results are
+ * bit-exact, so two servers that get the same inputs and disagree cannot both be honest. A row is verified when two
+ * servers gave it, and a token is released when all rows before it are. By induction over positions and layers, it is
+ * then the right token unless two servers gave the same false row.
  *
  * The functions change a draft (`draftOf`) in place, and replace its lists.
  */
@@ -33,7 +34,13 @@ export type Pending = {
 };
 
 /** A session on a server, which has computed the positions before `position`. */
-export type Seat = { readonly server: NodeId; readonly session: string; position: number; steps: number; pending: Pending | null };
+export type Seat = {
+  readonly server: NodeId;
+  readonly session: string;
+  position: number;
+  steps: number;
+  pending: Pending | null;
+};
 
 /** The layers `[from, to)` of a route. */
 export type Stage = Record<Duty, Seat | null> & {
@@ -61,20 +68,38 @@ export type Conviction = { readonly server: NodeId; readonly reason: 'outvoted' 
 
 export const duties: readonly Duty[] = ['worker', 'checker'];
 
-const emptyStage = (from: number, to: number): Stage =>
-  ({ from, to, rows: [], verified: 0, author: null, dissent: [], worker: null, checker: null });
+const emptyStage = (from: number, to: number): Stage => ({
+  from,
+  to,
+  rows: [],
+  verified: 0,
+  author: null,
+  dissent: [],
+  worker: null,
+  checker: null,
+});
 
 /** `name` begins the chain of digests, so that two requests with one prompt do not share a cache. */
-export const startTranscript = (name: string, prompt: readonly number[], layers: number): Transcript =>
-  ({ tokens: prompt, settled: prompt.length, prefixes: [name], stages: [emptyStage(0, layers)] });
+export const startTranscript = (name: string, prompt: readonly number[], layers: number): Transcript => ({
+  tokens: prompt,
+  settled: prompt.length,
+  prefixes: [name],
+  stages: [emptyStage(0, layers)],
+});
 
 export function draftOf<Kept extends Transcript>(kept: Kept): Kept {
-  const stages = kept.stages.map((stage) =>
-    ({ ...stage, worker: stage.worker && { ...stage.worker }, checker: stage.checker && { ...stage.checker } }));
+  const stages = kept.stages.map((stage) => ({
+    ...stage,
+    worker: stage.worker && { ...stage.worker },
+    checker: stage.checker && { ...stage.checker },
+  }));
   return { ...kept, stages };
 }
 
-/** Drops the rows from `position` on, in `stage` and all after it. Tokens stay as a guess, so that the replay takes few steps. */
+/**
+ * Drops the rows from `position` on, in `stage` and all after it. Tokens stay as a guess, so that the replay takes few
+ * steps.
+ */
 export function rollBack({ stages }: Transcript, stage: Stage, position: number): void {
   for (const later of stages.slice(stages.indexOf(stage))) {
     later.rows = later.rows.slice(0, position);
@@ -86,7 +111,10 @@ export function rollBack({ stages }: Transcript, stage: Stage, position: number)
   }
 }
 
-/** Divides a stage without seats. No row between the parts is known, so it begins again, as do the stages that depend on it. */
+/**
+ * Divides a stage without seats. No row between the parts is known, so it begins again, as do the stages that depend on
+ * it.
+ */
 export function split(transcript: Transcript, stage: Stage, cuts: readonly number[]): void {
   rollBack(transcript, stage, 0);
   const parts = [stage.from, ...cuts].map((from, index) => emptyStage(from, cuts[index] ?? stage.to));
@@ -101,12 +129,16 @@ export function discredit(transcript: Transcript, server: NodeId): void {
   }
 }
 
-const isSame = (a: Row, b: Row): boolean => (typeof a === 'number' || typeof b === 'number' ? a === b : equalBytes(a, b));
+const isSame = (a: Row, b: Row): boolean =>
+  typeof a === 'number' || typeof b === 'number' ? a === b : equalBytes(a, b);
 
 const outvoted = (servers: readonly { readonly server: NodeId }[]): Conviction[] =>
   servers.map(({ server }) => ({ server, reason: 'outvoted' }));
 
-/** Takes the tokens that the head drew from `position` on. Where one differs from the guess, the rest of the guess is dropped. */
+/**
+ * Takes the tokens that the head drew from `position` on. Where one differs from the guess, the rest of the guess is
+ * dropped.
+ */
 function follow(transcript: Transcript, position: number, rows: readonly Row[]): void {
   for (const [offset, token] of rows.entries()) {
     const next = position + offset + 1;
@@ -120,10 +152,17 @@ function follow(transcript: Transcript, position: number, rows: readonly Row[]):
 }
 
 /**
- * Takes the rows with which a seat answered its step, and returns whom they convict. A server that disagrees with the author alone is
- * added to the stage's `dissent`; the next checker then decides. Without `isVerifying`, every row counts as verified.
+ * Takes the rows with which a seat answered its step, and returns whom they convict. A server that disagrees with the
+ * author alone is added to the stage's `dissent`; the next checker then decides. Without `isVerifying`, every row
+ * counts as verified.
  */
-export function accept(transcript: Transcript, stage: Stage, seat: Seat, rows: readonly Row[], isVerifying: boolean): Conviction[] {
+export function accept(
+  transcript: Transcript,
+  stage: Stage,
+  seat: Seat,
+  rows: readonly Row[],
+  isVerifying: boolean,
+): Conviction[] {
   const { server, position: first } = seat;
   const isHead = stage === transcript.stages.at(-1);
   const repeated = Math.min(rows.length, stage.rows.length - first);
@@ -139,7 +178,8 @@ export function accept(transcript: Transcript, stage: Stage, seat: Seat, rows: r
       Object.assign(stage, { verified: position + 1, dissent: [] });
     } else {
       const others = stage.dissent.filter((opinion) => !isSame(opinion.row, row));
-      if (others.length < stage.dissent.length) return [...convictions, ...outvoted([{ server: stage.author! }, ...others])];
+      if (others.length < stage.dissent.length)
+        return [...convictions, ...outvoted([{ server: stage.author! }, ...others])];
       stage.dissent = [...others, { server, row }];
       return convictions;
     }
@@ -183,9 +223,17 @@ export interface Pace {
 }
 
 /** The position up to which a seat may compute now. Workers run less than two windows ahead of the released tokens. */
-export function reachOf({ tokens, settled, stages }: Transcript, stage: Stage, duty: Duty, { window, isWhole, isHurried }: Pace): number {
+export function reachOf(
+  { tokens, settled, stages }: Transcript,
+  stage: Stage,
+  duty: Duty,
+  { window, isWhole, isHurried }: Pace,
+): number {
   if (duty === 'worker') {
-    return stages[stages.indexOf(stage) - 1]?.rows.length ?? Math.min(tokens.length - (isWhole ? 1 : 0), settled + 2 * window - 2);
+    return (
+      stages[stages.indexOf(stage) - 1]?.rows.length ??
+      Math.min(tokens.length - (isWhole ? 1 : 0), settled + 2 * window - 2)
+    );
   }
   const ahead = stage.rows.length - (settled - 1);
   return stage.rows.length - (isHurried || isWhole || ahead <= 0 ? 0 : ahead % window);

@@ -1,12 +1,14 @@
-/** What a new worker's identity costs beside stake: a ticket, whose target ASERT lowers while workers join faster than planned. */
+/**
+ * What a new worker's identity costs beside stake: a ticket, whose target ASERT lowers while workers join faster than
+ * planned.
+ */
 import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
-import { asertTarget, ticketDigest } from './work-proof/difficulty.ts';
 import type { Books } from './books.ts';
 import type { CallOf } from './calls.ts';
-import { admissionKey, beaconKey } from './entries.ts';
-import type { Admission } from './entries.ts';
+import { admissionKey, beaconKey, type Admission } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
+import { asertTarget, ticketDigest } from './work-proof/difficulty.ts';
 
 /** It names the account, so a copied ticket is worthless. */
 export const ticketChallenge = (seed: Digest, account: string): Digest => digestOf('market-ticket', [seed, account]);
@@ -19,7 +21,11 @@ export function ticketTarget({ anchorAt, count }: Admission, parameters: MarketP
 }
 
 /** Counts the admission, or gives the reason against it. */
-export function admit(books: Books, account: string, ticket: CallOf<'join'>['ticket']): { ticket: Digest; target: Digest } | string {
+export function admit(
+  books: Books,
+  account: string,
+  ticket: CallOf<'join'>['ticket'],
+): { ticket: Digest; target: Digest } | string {
   const { draft, parameters, height } = books;
   const admission = draft.need(admissionKey);
   if (ticket === null) return 'noTicket';
@@ -29,7 +35,10 @@ export function admit(books: Books, account: string, ticket: CallOf<'join'>['tic
   if (!books.rules.meetsTarget(digest, target)) return 'weakTicket';
   // Quiet blocks are not saved up for a later flood.
   const isBehind = height - admission.anchorAt >= parameters.admissionBlocks * admission.count;
-  draft.set(admissionKey, { ...admission, ...(isBehind ? { anchorAt: height, count: 1 } : { count: admission.count + 1 }) });
+  draft.set(admissionKey, {
+    ...admission,
+    ...(isBehind ? { anchorAt: height, count: 1 } : { count: admission.count + 1 }),
+  });
   return { ticket: digest, target: target.toString(16).padStart(64, '0') };
 }
 

@@ -1,22 +1,30 @@
 /**
- * The beacon, by commit and reveal, and the challenges that it draws. No block's digest enters it, since a proposer could choose that.
+ * The beacon, by commit and reveal, and the challenges that it draws. No block's digest enters it, since a proposer
+ * could choose that.
  *
- * Each member has committed to its secret before the round opens, and a round draws only for leases that were committed before. The last
- * member to reveal knows the value, and may withhold its secret to get another. So a withheld secret makes every audit of the round
- * certain. What remains of that bias is a second draw of segments and auditors, which deterrence.ts counts.
+ * Each member has committed to its secret before the round opens, and a round draws only for leases that were committed
+ * before. The last member to reveal knows the value, and may withhold its secret to get another. So a withheld secret
+ * makes every audit of the round certain. What remains of that bias is a second draw of segments and auditors, which
+ * deterrence.ts counts.
  */
 import { compareText } from '../../kernel/ids.ts';
-import { compareUnsigned } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import { compareUnsigned, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, least, minus, plus, shareOf, sumOf, wholeBps } from '../chain/ledger/amounts.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
 import { supplyKey } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
-import { segmentCount } from './work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import { drawBelow, drawDistinct } from './draws.ts';
-import { beaconKey, candidatesKey, undrawnKey } from './entries.ts';
-import type { AuditCause, Beacon, Candidate, MarketJob } from './entries.ts';
+import {
+  beaconKey,
+  candidatesKey,
+  undrawnKey,
+  type AuditCause,
+  type Beacon,
+  type Candidate,
+  type MarketJob,
+} from './entries.ts';
+import { segmentCount } from './work-proof/terms.ts';
 
 /** Panels that one audit tries. */
 export const panelsMax = 3;
@@ -59,10 +67,22 @@ export function drawChallenge(books: Books, job: MarketJob, round: number, value
   const auditors = cause === null ? [] : books.rules.drawAuditors(seed, candidates, panelsMax * parameters.panel);
   const challenge = { cause, seed, segments, auditors };
   books.moveJob({ ...job, lease: { ...lease, challenge } }, 'committed', height + parameters.moveBlocks);
-  draft.emit('challenge-drawn', { job: job.id, lease: lease.number, round, cause, segments, auditors, candidates: candidates.length });
+  draft.emit('challenge-drawn', {
+    job: job.id,
+    lease: lease.number,
+    round,
+    cause,
+    segments,
+    auditors,
+    candidates: candidates.length,
+  });
 }
 
-function closeRound(books: Books, { round, value: before }: Beacon, { members, secrets }: NonNullable<Beacon['open']>): void {
+function closeRound(
+  books: Books,
+  { round, value: before }: Beacon,
+  { members, secrets }: NonNullable<Beacon['open']>,
+): void {
   const { draft } = books;
   const withheld = members.filter((_, place) => secrets[place] === null);
   const value = withheld.length === members.length ? null : digestOf('market-beacon', [before, round, secrets]);
@@ -73,14 +93,17 @@ function closeRound(books: Books, { round, value: before }: Beacon, { members, s
     const jobs = books.list(undrawnKey).map((id) => books.job(id)!);
     const isDue = ({ lease }: MarketJob): boolean => lease!.commitment!.round <= round;
     for (const job of jobs.filter(isDue)) drawChallenge(books, job, round, value, withheld.length > 0);
-    draft.setList(undrawnKey, jobs.filter((job) => !isDue(job)).map(({ id }) => id));
+    draft.setList(
+      undrawnKey,
+      jobs.filter((job) => !isDue(job)).map(({ id }) => id),
+    );
   }
   draft.set(candidatesKey, null);
 }
 
 /**
- * The richest auditors, until they hold more stake than may collude: members that all collude know the value before a worker commits.
- * If they were drawn, a worker could wait for a round that has only its friends.
+ * The richest auditors, until they hold more stake than may collude: members that all collude know the value before a
+ * worker commits. If they were drawn, a worker could wait for a round that has only its friends.
  */
 function membersOf({ parameters }: Books, byStake: readonly Candidate[]): string[] {
   const colluding = shareOf(sumOf(byStake.map(({ stake }) => stake)), parameters.assumedColludingBps);
@@ -93,7 +116,9 @@ function membersOf({ parameters }: Books, byStake: readonly Candidate[]): string
 
 function openRound(books: Books, beacon: Beacon): void {
   const { draft, parameters, height } = books;
-  const candidates = books.active('auditor').sort((a, b) => compareUnsigned(b.stake, a.stake) || compareText(a.account, b.account));
+  const candidates = books
+    .active('auditor')
+    .sort((a, b) => compareUnsigned(b.stake, a.stake) || compareText(a.account, b.account));
   if (candidates.length <= parameters.assumedWithholders) return;
   const [round, members] = [beacon.round + 1, membersOf(books, candidates)];
   draft.set(candidatesKey, candidates);

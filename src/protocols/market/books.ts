@@ -5,12 +5,21 @@ import type { Draft, Refusal } from '../chain/ledger/draft.ts';
 import type { Key } from '../chain/ledger/entries.ts';
 import { moveReputation } from '../chain/ledger/reputation.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
-import type { Terms } from './work-proof/terms.ts';
 import type { CallOf, Calls } from './calls.ts';
-import { marketJobKey, memberKey, rosterKey } from './entries.ts';
-import type { Admission, Candidate, JobStatus, MarketJob, Member, Standing } from './entries.ts';
+import {
+  marketJobKey,
+  memberKey,
+  rosterKey,
+  type Admission,
+  type Candidate,
+  type JobStatus,
+  type MarketJob,
+  type Member,
+  type Standing,
+} from './entries.ts';
 import type { Charge, Earning } from './events.ts';
 import type { MarketParameters } from './parameters.ts';
+import type { Terms } from './work-proof/terms.ts';
 
 export type Handler<Type extends keyof Calls> = (books: Books, from: string, call: CallOf<Type>) => Refusal;
 
@@ -18,7 +27,9 @@ export type Handler<Type extends keyof Calls> = (books: Books, from: string, cal
 export interface MarketRules {
   readonly calls: { readonly [Type in keyof Calls]: Handler<Type> };
   /** What the end of a block does, in this order. */
-  readonly endOfBlock: { readonly [Stage in 'referee' | 'beacon' | 'sweep' | 'offers' | 'prices' | 'admission']: (books: Books) => void };
+  readonly endOfBlock: {
+    readonly [Stage in 'referee' | 'beacon' | 'sweep' | 'offers' | 'prices' | 'admission']: (books: Books) => void;
+  };
   readonly timeOut: (books: Books, job: MarketJob) => void;
   readonly endEscrow: (books: Books, job: MarketJob) => void;
   readonly ticketTarget: (admission: Admission, parameters: MarketParameters, height: number) => bigint;
@@ -52,7 +63,11 @@ export class Books {
   }
 
   remove(key: Key<readonly string[]>, item: string): void {
-    if (this.list(key).includes(item)) this.draft.setList(key, this.list(key).filter((other) => other !== item));
+    if (this.list(key).includes(item))
+      this.draft.setList(
+        key,
+        this.list(key).filter((other) => other !== item),
+      );
   }
 
   job(id: Digest): MarketJob | undefined {

@@ -2,13 +2,13 @@
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
 import { AmountSchema } from '../chain/ledger/amounts.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
 import { Consent } from '../personal-data/consent.ts';
 import { Name } from '../personal-data/documents.ts';
-import type { Digest } from '../chain/simplex/votes.ts';
-import type { Terms } from './work-proof/terms.ts';
 import { gasMax, samplesMax } from './parameters.ts';
+import type { Terms } from './work-proof/terms.ts';
 
 export const stepsMax = 1 << 20;
 export const batchesMax = 1 << 20;
@@ -29,38 +29,56 @@ type OfMove = { readonly job: Digest; readonly move: number };
 type Settings = { readonly slots: number; readonly priceMin: Unsigned; readonly commitment: Digest | null };
 
 export type Calls = {
-  'grant-consent': { readonly manifest: Consent; readonly data: Digest; readonly sponsor: string; readonly until: number };
+  'grant-consent': {
+    readonly manifest: Consent;
+    readonly data: Digest;
+    readonly sponsor: string;
+    readonly until: number;
+  };
   'revoke-consent': { readonly consent: Digest };
   /** `ticket` is null for an auditor. */
-  'join': Settings & {
-    readonly role: 'worker' | 'auditor'; readonly node: NodeId; readonly stake: Unsigned;
+  join: Settings & {
+    readonly role: 'worker' | 'auditor';
+    readonly node: NodeId;
+    readonly stake: Unsigned;
     readonly ticket: { readonly seed: Digest; readonly nonce: number } | null;
   };
   /** Adds `stake`, changes the settings, and ends a pause. */
-  'update': Settings & { readonly stake: Unsigned };
-  'leave': Record<never, never>;
-  'withdraw': Record<never, never>;
-  'draft': {
-    readonly number: number; readonly node: NodeId; readonly terms: Terms; readonly artifact: Digest; readonly consent: Digest;
-    readonly purpose: string; readonly steps: number; readonly reward: Unsigned; readonly speedMin: number; readonly expiresAt: number;
+  update: Settings & { readonly stake: Unsigned };
+  leave: Record<never, never>;
+  withdraw: Record<never, never>;
+  draft: {
+    readonly number: number;
+    readonly node: NodeId;
+    readonly terms: Terms;
+    readonly artifact: Digest;
+    readonly consent: Digest;
+    readonly purpose: string;
+    readonly steps: number;
+    readonly reward: Unsigned;
+    readonly speedMin: number;
+    readonly expiresAt: number;
   };
-  'fund': { readonly job: Digest; readonly baseFeeMax: Unsigned };
-  'cancel': { readonly job: Digest };
+  fund: { readonly job: Digest; readonly baseFeeMax: Unsigned };
+  cancel: { readonly job: Digest };
   /** `offer` is the job's count of offers. */
-  'accept': { readonly job: Digest; readonly offer: number };
-  'decline': { readonly job: Digest; readonly offer: number };
-  'commit': OfLease & { readonly root: Digest };
-  'beacon': { readonly round: number; readonly secret: Digest; readonly next: Digest };
-  'reveal': OfLease & { readonly result: Opened; readonly ends: readonly { readonly before: Opened; readonly after: Opened }[] };
-  'attest': OfLease & { readonly finding: 'sound' | 'unavailable' };
-  'approve': OfLease;
+  accept: { readonly job: Digest; readonly offer: number };
+  decline: { readonly job: Digest; readonly offer: number };
+  commit: OfLease & { readonly root: Digest };
+  beacon: { readonly round: number; readonly secret: Digest; readonly next: Digest };
+  reveal: OfLease & {
+    readonly result: Opened;
+    readonly ends: readonly { readonly before: Opened; readonly after: Opened }[];
+  };
+  attest: OfLease & { readonly finding: 'sound' | 'unavailable' };
+  approve: OfLease;
   /** A number is the place of a segment among the sampled ones. */
-  'dispute': OfLease & { readonly about: number | 'lease' | 'delivery' };
-  'split': OfMove & { readonly middle: Digest };
+  dispute: OfLease & { readonly about: number | 'lease' | 'delivery' };
+  split: OfMove & { readonly middle: Digest };
   /** The half whose end the challenger denies first. */
-  'choose': OfMove & { readonly half: 'first' | 'second' };
-  'witness': OfMove & { readonly part: number; readonly chunks: readonly Uint8Array[]; readonly isLast: boolean };
-  'claim': { readonly job: Digest };
+  choose: OfMove & { readonly half: 'first' | 'second' };
+  witness: OfMove & { readonly part: number; readonly chunks: readonly Uint8Array[]; readonly isLast: boolean };
+  claim: { readonly job: Digest };
 };
 
 export type CallOf<Type extends keyof Calls> = { readonly type: Type } & Calls[Type];
@@ -70,8 +88,16 @@ const typed = <Type extends keyof Calls, Fields extends Schema.Struct.Fields>(ty
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const job = DigestSchema;
-const [ofLease, ofMove] = [{ job, lease: CountSchema }, { job, move: CountSchema }];
-const settings = { stake: AmountSchema, slots: between(0, slotsMax), priceMin: AmountSchema, commitment: Schema.NullOr(DigestSchema) };
+const [ofLease, ofMove] = [
+  { job, lease: CountSchema },
+  { job, move: CountSchema },
+];
+const settings = {
+  stake: AmountSchema,
+  slots: between(0, slotsMax),
+  priceMin: AmountSchema,
+  commitment: Schema.NullOr(DigestSchema),
+};
 const HashSchema = Schema.Uint8Array.check(Schema.isMinLength(32), Schema.isMaxLength(32));
 const ChunkSchema = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 const OpenedSchema = Schema.Struct({ digest: DigestSchema, proof: listOf(HashSchema, 7) });
@@ -81,16 +107,30 @@ export const CallSchema = Schema.Union([
   typed('grant-consent', { manifest: Consent, data: DigestSchema, sponsor: DigestSchema, until: CountSchema }),
   typed('revoke-consent', { consent: DigestSchema }),
   typed('join', {
-    role: Schema.Literals(['worker', 'auditor']), node: NodeIdSchema, ...settings,
+    role: Schema.Literals(['worker', 'auditor']),
+    node: NodeIdSchema,
+    ...settings,
     ticket: Schema.NullOr(Schema.Struct({ seed: DigestSchema, nonce: between(0, gasMax) })),
   }),
   typed('update', settings),
   typed('leave', {}),
   typed('withdraw', {}),
   typed('draft', {
-    number: CountSchema, node: NodeIdSchema, artifact: DigestSchema, consent: DigestSchema, purpose: Name, steps: between(1, stepsMax),
-    terms: Schema.Struct({ contract: DigestSchema, data: DigestSchema, batches: between(1, batchesMax), stepGas: between(1, gasMax) }),
-    reward: AmountSchema, speedMin: CountSchema, expiresAt: CountSchema,
+    number: CountSchema,
+    node: NodeIdSchema,
+    artifact: DigestSchema,
+    consent: DigestSchema,
+    purpose: Name,
+    steps: between(1, stepsMax),
+    terms: Schema.Struct({
+      contract: DigestSchema,
+      data: DigestSchema,
+      batches: between(1, batchesMax),
+      stepGas: between(1, gasMax),
+    }),
+    reward: AmountSchema,
+    speedMin: CountSchema,
+    expiresAt: CountSchema,
   }),
   typed('fund', { job, baseFeeMax: AmountSchema }),
   typed('cancel', { job }),
@@ -101,9 +141,17 @@ export const CallSchema = Schema.Union([
   typed('reveal', { ...ofLease, result: OpenedSchema, ends: listOf(EndsSchema, samplesMax) }),
   typed('attest', { ...ofLease, finding: Schema.Literals(['sound', 'unavailable']) }),
   typed('approve', ofLease),
-  typed('dispute', { ...ofLease, about: Schema.Union([between(0, samplesMax - 1), Schema.Literals(['lease', 'delivery'])]) }),
+  typed('dispute', {
+    ...ofLease,
+    about: Schema.Union([between(0, samplesMax - 1), Schema.Literals(['lease', 'delivery'])]),
+  }),
   typed('split', { ...ofMove, middle: DigestSchema }),
   typed('choose', { ...ofMove, half: Schema.Literals(['first', 'second']) }),
-  typed('witness', { ...ofMove, part: CountSchema, chunks: listOf(ChunkSchema, partBytes / chunkBytes), isLast: Schema.Boolean }),
+  typed('witness', {
+    ...ofMove,
+    part: CountSchema,
+    chunks: listOf(ChunkSchema, partBytes / chunkBytes),
+    isLast: Schema.Boolean,
+  }),
   typed('claim', { job }),
 ]);

@@ -1,19 +1,24 @@
-/** What follows when a deadline has passed. Any account may claim it, and the ledger does so itself within `sweepBlocks`. */
+/**
+ * What follows when a deadline has passed. Any account may claim it, and the ledger does so itself within
+ * `sweepBlocks`.
+ */
 import type { Books, Handler } from './books.ts';
 import { timeOutDispute } from './disputes.ts';
 import { isOverdue } from './duties.ts';
-import { hasEnded, marketJobKey, sweepKey } from './entries.ts';
-import type { MarketJob } from './entries.ts';
+import { hasEnded, marketJobKey, sweepKey, type MarketJob } from './entries.ts';
 import { closeJob } from './jobs.ts';
 import { advanceReview, withFinding } from './leases.ts';
 import { takeOfferBack } from './offers.ts';
-import { dropLease } from './settlement.ts';
-import type { Leased } from './settlement.ts';
+import { dropLease, type Leased } from './settlement.ts';
 
 function endReview(books: Books, job: Leased): void {
   const silent = job.lease.seats.filter(({ finding }) => finding === null).map(({ account }) => account);
   for (const account of silent) books.pauseAuditor(account, job.id);
-  advanceReview(books, silent.reduce((before, account) => withFinding(books, before, account, 'silent'), job), true);
+  advanceReview(
+    books,
+    silent.reduce((before, account) => withFinding(books, before, account, 'silent'), job),
+    true,
+  );
 }
 
 export function timeOut(books: Books, job: MarketJob): void {
@@ -40,7 +45,11 @@ export const claim: Handler<'claim'> = (books, _, { job: id }) => {
 
 /** An ended job stays for one period at least, so that its sponsor can read the end. */
 export function sweep(books: Books): void {
-  const { draft, parameters: { sweepBlocks }, height } = books;
+  const {
+    draft,
+    parameters: { sweepBlocks },
+    height,
+  } = books;
   const key = sweepKey(height % sweepBlocks);
   const jobs = books.list(key).map((id) => books.job(id)!);
   const deleted = jobs.filter(({ status, deadline }) => hasEnded(status) && height >= deadline + sweepBlocks);
@@ -48,7 +57,12 @@ export function sweep(books: Books): void {
     if (deleted.includes(job)) draft.set(marketJobKey(job.id), null);
     else if (isOverdue(job, height)) books.rules.timeOut(books, job);
     // The few workers that it has passed over may be all that there are.
-    else if (job.status === 'funded' && job.offer === null && job.passedOver.length > 0) books.putJob({ ...job, passedOver: [] });
+    else if (job.status === 'funded' && job.offer === null && job.passedOver.length > 0)
+      books.putJob({ ...job, passedOver: [] });
   }
-  if (deleted.length > 0) draft.setList(key, jobs.filter((job) => !deleted.includes(job)).map(({ id }) => id));
+  if (deleted.length > 0)
+    draft.setList(
+      key,
+      jobs.filter((job) => !deleted.includes(job)).map(({ id }) => id),
+    );
 }

@@ -28,4 +28,9 @@ export function drawDistinct(seed: Digest, purpose: string, weights: readonly bi
 }
 
 export const drawAuditors = (seed: Digest, candidates: readonly Candidate[], count: number): string[] =>
-  drawDistinct(seed, 'auditor', candidates.map(({ stake }) => toBigInt(stake)), count).map((index) => candidates[index]!.account);
+  drawDistinct(
+    seed,
+    'auditor',
+    candidates.map(({ stake }) => toBigInt(stake)),
+    count,
+  ).map((index) => candidates[index]!.account);

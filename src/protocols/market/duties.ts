@@ -1,17 +1,30 @@
-/** What the market expects of an account, read from the entries that any light client can prove, and the calls that follow from them. */
+/**
+ * What the market expects of an account, read from the entries that any light client can prove, and the calls that
+ * follow from them.
+ */
 import type { Digest } from '../chain/simplex/votes.ts';
+import { chunkBytes, partBytes, type CallOf, type Opened } from './calls.ts';
+import { hasEnded, type Beacon, type Dispute, type Lease, type MarketJob } from './entries.ts';
+import type { MarketParameters } from './parameters.ts';
 import { checkpointProof } from './work-proof/commitments.ts';
 import type { Span } from './work-proof/terms.ts';
-import { chunkBytes, partBytes } from './calls.ts';
-import type { CallOf, Opened } from './calls.ts';
-import { hasEnded } from './entries.ts';
-import type { Beacon, Dispute, Lease, MarketJob } from './entries.ts';
-import type { MarketParameters } from './parameters.ts';
 
 export type Turn = 'split' | 'choose' | 'witness' | 'referee';
 
-/** `answer` is accept or decline; `audit` is attest or dispute; `review` is approve or dispute. The others are calls. */
-export type Duty = 'fund' | 'answer' | 'commit' | 'reveal' | 'audit' | 'review' | 'split' | 'choose' | 'witness' | 'claim';
+/**
+ * `answer` is accept or decline; `audit` is attest or dispute; `review` is approve or dispute. The others are calls.
+ */
+export type Duty =
+  | 'fund'
+  | 'answer'
+  | 'commit'
+  | 'reveal'
+  | 'audit'
+  | 'review'
+  | 'split'
+  | 'choose'
+  | 'witness'
+  | 'claim';
 
 export const defenderOf = ({ defenders, lost }: Dispute): string => defenders[lost]!;
 
@@ -24,8 +37,15 @@ export function turnOf({ subject, range, middle, isUploaded }: Dispute): Turn {
   return middle === null ? 'split' : 'choose';
 }
 
-/** A reviewer that gets no opening has to repeat the lease. A worker that skipped it took no time, so a newcomer's time counts too. */
-export function repetitionBlocks({ steps, commitment }: Lease, stepGas: number, { leaseBlocks, newcomerSpeed }: MarketParameters): number {
+/**
+ * A reviewer that gets no opening has to repeat the lease. A worker that skipped it took no time, so a newcomer's time
+ * counts too.
+ */
+export function repetitionBlocks(
+  { steps, commitment }: Lease,
+  stepGas: number,
+  { leaseBlocks, newcomerSpeed }: MarketParameters,
+): number {
   return Math.max(commitment!.blocks, Math.min(leaseBlocks, Number(BigInt(steps * stepGas) / BigInt(newcomerSpeed))));
 }
 
@@ -35,7 +55,9 @@ export const isOverdue = ({ status, deadline, dispute }: MarketJob, height: numb
 
 function dutyInDispute(dispute: Dispute, account: string): Duty | undefined {
   const turn = turnOf(dispute);
-  return turn !== 'referee' && account === (turn === 'choose' ? dispute.challenger : defenderOf(dispute)) ? turn : undefined;
+  return turn !== 'referee' && account === (turn === 'choose' ? dispute.challenger : defenderOf(dispute))
+    ? turn
+    : undefined;
 }
 
 /** `height` is that of the next block. */

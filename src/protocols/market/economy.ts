@@ -1,12 +1,31 @@
-/** The market's participants as a protocol: their workload, what they observe of themselves, and what a scenario may expect of profits. */
+/**
+ * The market's participants as a protocol: their workload, what they observe of themselves, and what a scenario may
+ * expect of profits.
+ */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
 import { sometimes } from '../sometimes.ts';
 import type { MarketEvents } from './events.ts';
-import { book, bookedKinds, isFirstReport, noProfits, reportWords, statementsOf, tokensOf } from './profits.ts';
-import type { Profits, Reports } from './profits.ts';
+import {
+  book,
+  bookedKinds,
+  isFirstReport,
+  noProfits,
+  reportWords,
+  statementsOf,
+  tokensOf,
+  type Profits,
+  type Reports,
+} from './profits.ts';
 import { workloadSection } from './workload.ts';
 
 const runEnded = 'world-run-ended';
@@ -18,8 +37,13 @@ type Pay = {
   names: { [account: string]: string };
   /** By name, when each returned from its last absence; null while it is down. */
   backAt: { [name: string]: number | null };
-  /** By job, the lease of an honest worker. `calledAt` is when the market last gave it a duty; null once the referee has refuted it. */
-  leases: { [job: string]: { worker: string; calledAt: number | null; due: number; paid: number; isCommitted: boolean } };
+  /**
+   * By job, the lease of an honest worker. `calledAt` is when the market last gave it a duty; null once the referee has
+   * refuted it.
+   */
+  leases: {
+    [job: string]: { worker: string; calledAt: number | null; due: number; paid: number; isCommitted: boolean };
+  };
 };
 
 function judgePay({ names, backAt, leases }: Pay, observation: Observation): Outcome {
@@ -32,7 +56,10 @@ function judgePay({ names, backAt, leases }: Pay, observation: Observation): Out
   const wasDown = lease.calledAt !== null && name in backAt && (backAt[name] ?? Infinity) >= lease.calledAt;
   if (outcome !== 'paid' && wasDown) return irrelevant;
   const words = `lease ${number} of job ${short(job)} ended as ${outcome}`;
-  return violated(`${name} did its work, and got ${lease.paid} of ${lease.due} tokens: ${words}`, factOf(observation, words));
+  return violated(
+    `${name} did its work, and got ${lease.paid} of ${lease.due} tokens: ${words}`,
+    factOf(observation, words),
+  );
 }
 
 const dutyKinds = ['challenge-drawn', 'lease-revealed', 'dispute-opened'];
@@ -42,8 +69,17 @@ const honestWorkersArePaid: Property<Pay> = {
   name: 'every honest worker is paid',
   kind: 'always',
   watches: [
-    'participant-declared', 'participant-absent', 'world-killed', 'world-left', 'world-restored',
-    'lease-begun', 'lease-committed', ...dutyKinds, 'step-refereed', 'market-paid', 'lease-ended',
+    'participant-declared',
+    'participant-absent',
+    'world-killed',
+    'world-left',
+    'world-restored',
+    'lease-begun',
+    'lease-committed',
+    ...dutyKinds,
+    'step-refereed',
+    'market-paid',
+    'lease-ended',
   ],
   start: () => ({ booked: {}, names: {}, backAt: {}, leases: {} }),
   observe(state, observation) {
@@ -56,7 +92,8 @@ const honestWorkersArePaid: Property<Pay> = {
       if (side === 'worker' && strategy === 'honest') state.names[account] = name;
     } else if (kind === 'lease-begun') {
       const { job, worker, pay } = data as MarketEvents['lease-begun'];
-      if (worker in state.names) state.leases[job] = { worker, calledAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
+      if (worker in state.names)
+        state.leases[job] = { worker, calledAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
     } else if (kind === 'market-paid') {
       const { account, amount, for: earning } = data as MarketEvents['market-paid'];
       if (lease?.worker === account && earning === 'work') lease.paid += tokensOf(amount);
@@ -82,7 +119,8 @@ const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => O
   watches: [...bookedKinds, runEnded],
   start: noProfits,
   observe(profits, observation) {
-    if (observation.kind === runEnded) return observation.data['complete'] === true ? judge(profits, observation) : irrelevant;
+    if (observation.kind === runEnded)
+      return observation.data['complete'] === true ? judge(profits, observation) : irrelevant;
     book(profits, observation.kind, observation.data);
     return irrelevant;
   },
@@ -91,7 +129,9 @@ const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => O
 /** What a cheater earns by honest work does not count. A ring is one party. */
 const noCheaterProfits = atTheEnd('no cheater profits', (profits, end) => {
   const cheaters = statementsOf(profits).filter(({ cheats }) => cheats > 0);
-  for (const [party, members] of Map.groupBy(cheaters, ({ name, strategy }) => (strategy === 'colluding' ? 'the ring' : name))) {
+  for (const [party, members] of Map.groupBy(cheaters, ({ name, strategy }) =>
+    strategy === 'colluding' ? 'the ring' : name,
+  )) {
     const sum = (field: 'spoils' | 'slashed'): number => members.reduce((total, member) => total + member[field], 0);
     const words = `${party} was paid ${sum('spoils')} tokens for false work, and was slashed ${sum('slashed')}`;
     if (sum('spoils') > sum('slashed')) return violated(words, factOf(end, words));
@@ -133,13 +173,19 @@ export const economyProtocol = defineProtocol({
   about: 'The participants of a market follow strategies, and each has a profit account.',
   version: 1,
   transport: 'stream',
-  tolerates: { crash: 'any: the accounts follow from observations', byzantine: 'the strategies under `market.strategies`' },
+  tolerates: {
+    crash: 'any: the accounts follow from observations',
+    byzantine: 'the strategies under `market.strategies`',
+  },
   messages: [],
   records: { ...reportWords, 'participant-absent': 'a participant of a marketplace went down, or returned' },
   section: workloadSection,
   invariants: [],
   phrases: [
-    honestWorkersArePaid, noCheaterProfits, accountsReconcile, allJobsEnd,
+    honestWorkersArePaid,
+    noCheaterProfits,
+    accountsReconcile,
+    allJobsEnd,
     sometimes('a participant cheated', 'work-falsified'),
     sometimes('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data['on'] === 'ticket'),
   ],

@@ -1,27 +1,46 @@
-/** The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a move. */
+/**
+ * The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a
+ * move.
+ */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Key } from '../chain/ledger/entries.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
 import type { Consent } from '../personal-data/consent.ts';
 import { prefixing } from '../remembered.ts';
-import type { Digest } from '../chain/simplex/votes.ts';
-import type { Span, Terms } from './work-proof/terms.ts';
 import type { MarketParameters } from './parameters.ts';
+import type { Span, Terms } from './work-proof/terms.ts';
 
 export type EndStatus = 'settled' | 'expired' | 'cancelled' | 'failed';
-export type JobStatus = 'draft' | 'funded' | 'assigned' | 'committed' | 'revealed' | 'accepted' | 'disputed' | 'resolved' | EndStatus;
+export type JobStatus =
+  | 'draft'
+  | 'funded'
+  | 'assigned'
+  | 'committed'
+  | 'revealed'
+  | 'accepted'
+  | 'disputed'
+  | 'resolved'
+  | EndStatus;
 
-export const hasEnded = (status: JobStatus): status is EndStatus => ['settled', 'expired', 'cancelled', 'failed'].includes(status);
+export const hasEnded = (status: JobStatus): status is EndStatus =>
+  ['settled', 'expired', 'cancelled', 'failed'].includes(status);
 
 /** `stake` is locked from the offer on. */
 export type Offer = Span & { readonly worker: string; readonly pay: Unsigned; readonly stake: Unsigned };
 
 export type AuditCause = 'rate' | 'probation' | 'withheldSecret';
 
-/** What the beacon drew. `auditors` fill the panels in this order. Without an audit, `cause` is null and the lists are empty. */
+/**
+ * What the beacon drew. `auditors` fill the panels in this order. Without an audit, `cause` is null and the lists are
+ * empty.
+ */
 export type Challenge = {
-  readonly cause: AuditCause | null; readonly seed: Digest; readonly segments: readonly number[]; readonly auditors: readonly string[];
+  readonly cause: AuditCause | null;
+  readonly seed: Digest;
+  readonly segments: readonly number[];
+  readonly auditors: readonly string[];
 };
 
 /** The digests of the states at both ends of some steps. */
@@ -40,7 +59,9 @@ export type Lease = Offer & {
   /** The hash of the model with which it begins. */
   readonly artifact: Digest;
   readonly beganAt: number;
-  /** `blocks` is how long the work took, and `round` is the first round of the beacon that opens after the commitment. */
+  /**
+   * `blocks` is how long the work took, and `round` is the first round of the beacon that opens after the commitment.
+   */
   readonly commitment: { readonly root: Digest; readonly blocks: number; readonly round: number } | null;
   readonly challenge: Challenge | null;
   /** The hash of the model with which it ends; null until it is revealed. */
@@ -68,7 +89,9 @@ export type Dispute = {
   readonly range: Range;
   /** The defender's digest after the first half of `range`; null until it gives one. */
   readonly middle: Digest | null;
-  /** The worker, and then the auditors that confirmed the segment. Each defends `whole` when the one before it has lost. */
+  /**
+   * The worker, and then the auditors that confirmed the segment. Each defends `whole` when the one before it has lost.
+   */
   readonly defenders: readonly string[];
   /** How many of them have lost. */
   readonly lost: number;
@@ -127,7 +150,10 @@ export type Member = {
   readonly freeAt: number | null;
   /** The jobs in which it has an offer, a lease or a seat. */
   readonly jobs: readonly Digest[];
-  /** Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid leases. */
+  /**
+   * Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid
+   * leases.
+   */
   readonly slots: number;
   readonly priceMin: Unsigned;
   readonly speed: number;
@@ -140,16 +166,30 @@ export type Member = {
 /** `drafted` is the number of the sponsor's next job, and `jobs` are those that have not ended. */
 export type Sponsor = { readonly drafted: number; readonly jobs: readonly Digest[] };
 
-/** The manifest's subject is the account that granted it. It covers the rows of `data` in the jobs of `sponsor`, up to block `until`. */
+/**
+ * The manifest's subject is the account that granted it. It covers the rows of `data` in the jobs of `sponsor`, up to
+ * block `until`.
+ */
 export type ConsentEntry = {
-  readonly manifest: Consent; readonly data: Digest; readonly sponsor: string; readonly until: number; readonly isRevoked: boolean;
+  readonly manifest: Consent;
+  readonly data: Digest;
+  readonly sponsor: string;
+  readonly until: number;
+  readonly isRevoked: boolean;
 };
 
-/** `round` is the last that opened, and `value` is that of the last that closed. `secrets` are in the order of `members`. */
+/**
+ * `round` is the last that opened, and `value` is that of the last that closed. `secrets` are in the order of
+ * `members`.
+ */
 export type Beacon = {
   readonly round: number;
   readonly value: Digest;
-  readonly open: { readonly members: readonly string[]; readonly secrets: readonly (Digest | null)[]; readonly deadline: number } | null;
+  readonly open: {
+    readonly members: readonly string[];
+    readonly secrets: readonly (Digest | null)[];
+    readonly deadline: number;
+  } | null;
 };
 
 export type Candidate = { readonly account: string; readonly stake: Unsigned };

@@ -1,6 +1,5 @@
 /** What a job will cost, before it is drafted. The amounts come from the arithmetic that the ledger uses. */
-import { checkedAdd, checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import { checkedAdd, checkedScale, fromBigInt, toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
 import type { MarketParameters } from './parameters.ts';
@@ -32,7 +31,11 @@ export type Estimate = {
   readonly atWorst: Funding;
   /** The first lease, for a worker with enough stake. */
   readonly lease: {
-    readonly steps: number; readonly pay: Unsigned; readonly stake: Unsigned; readonly auditPay: Unsigned; readonly deposit: Unsigned;
+    readonly steps: number;
+    readonly pay: Unsigned;
+    readonly stake: Unsigned;
+    readonly auditPay: Unsigned;
+    readonly deposit: Unsigned;
   };
   readonly leases: number;
   /** Of the training alone, without offers, the beacon and reviews. */
@@ -67,11 +70,25 @@ export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimat
   const [escrow, stake] = [escrowOf(reward, parameters), stakeFor(pay, parameters)];
   if (escrow === undefined || stake === undefined) return 'overflow';
   const baseFee = isLess(plan.baseFee, parameters.baseFee) ? parameters.baseFee : plan.baseFee;
-  const [now, atWorst] = [baseFee, afterFullBlocks(baseFee, waitBlocks, parameters)].map((fee) => fundingAt(fee, units, escrow));
+  const [now, atWorst] = [baseFee, afterFullBlocks(baseFee, waitBlocks, parameters)].map((fee) =>
+    fundingAt(fee, units, escrow),
+  );
   if (now === undefined || atWorst === undefined) return 'overflow';
   return {
-    gas, units, auditBudget: minus(escrow, reward), escrow, now, atWorst,
-    lease: { steps: leaseSteps, pay, stake, auditPay: auditPayFor(pay, parameters), deposit: depositFor(pay, parameters) },
-    leases: Math.ceil(steps / leaseSteps), blocks: Math.ceil(gas / speed),
+    gas,
+    units,
+    auditBudget: minus(escrow, reward),
+    escrow,
+    now,
+    atWorst,
+    lease: {
+      steps: leaseSteps,
+      pay,
+      stake,
+      auditPay: auditPayFor(pay, parameters),
+      deposit: depositFor(pay, parameters),
+    },
+    leases: Math.ceil(steps / leaseSteps),
+    blocks: Math.ceil(gas / speed),
   };
 }

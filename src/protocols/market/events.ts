@@ -1,16 +1,16 @@
 /** What blocks report of the market. Like the ledger's other events, each is observed with its `height` and `index`. */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
 import { AmountSchema as Amount } from '../chain/ledger/amounts.ts';
-import { marketParameterNames } from './parameters.ts';
-import type { MarketParameterName } from './parameters.ts';
+import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
+import { marketParameterNames, type MarketParameterName } from './parameters.ts';
 
 const { Array: List, Literals, NullOr, String: Text } = Schema;
 const Account = Digest;
 
 /**
- * `silent`: no commitment, or no reveal where no audit was due. `unrevealed`: no reveal where one was. `withheld`: auditors or the sponsor
- * got no data. `refuted`: a dispute about the work was lost. `void`: no check could be made, and the worker loses nothing.
+ * `silent`: no commitment, or no reveal where no audit was due. `unrevealed`: no reveal where one was. `withheld`:
+ * auditors or the sponsor got no data. `refuted`: a dispute about the work was lost. `void`: no check could be made,
+ * and the worker loses nothing.
  */
 const Outcome = Literals(['paid', 'silent', 'unrevealed', 'withheld', 'refuted', 'void']);
 export type LeaseOutcome = typeof Outcome.Type;
@@ -20,36 +20,82 @@ export type Charge = MarketEvents['market-charged']['for'];
 
 const EndStatus = Literals(['settled', 'expired', 'cancelled', 'failed']);
 const JobStatus = Literals([
-  'draft', 'funded', 'assigned', 'committed', 'revealed', 'accepted', 'disputed', 'resolved', ...EndStatus.literals,
+  'draft',
+  'funded',
+  'assigned',
+  'committed',
+  'revealed',
+  'accepted',
+  'disputed',
+  'resolved',
+  ...EndStatus.literals,
 ]);
 const Standing = Literals(['active', 'paused', 'left', 'banned']);
 const Subject = Literals(['segment', 'lease', 'delivery']);
 const ofLease = { job: Digest, lease: Count };
 
 export const marketEventFields = {
-  'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<MarketParameterName, typeof Count>,
-  'consent-registered': { consent: Digest, owner: Account, sponsor: Account, data: Digest, purpose: Text, until: Count },
+  'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
+    MarketParameterName,
+    typeof Count
+  >,
+  'consent-registered': {
+    consent: Digest,
+    owner: Account,
+    sponsor: Account,
+    data: Digest,
+    purpose: Text,
+    until: Count,
+  },
   'consent-cancelled': { consent: Digest, owner: Account },
   /** `ticket` and `target` are null for an auditor. */
   'member-joined': {
-    account: Account, node: Node, role: Literals(['worker', 'auditor']), stake: Amount, ticket: NullOr(Digest), target: NullOr(Digest),
+    account: Account,
+    node: Node,
+    role: Literals(['worker', 'auditor']),
+    stake: Amount,
+    ticket: NullOr(Digest),
+    target: NullOr(Digest),
   },
   'member-moved': { account: Account, from: Standing, to: Standing, freeAt: NullOr(Count) },
   'member-staked': { account: Account, amount: Amount },
   'member-withdrew': { account: Account, amount: Amount },
   'job-drafted': {
-    job: Digest, sponsor: Account, steps: Count, stepGas: Count, units: Count, reward: Amount, consent: Digest, purpose: Text,
-    data: Digest, artifact: Digest,
+    job: Digest,
+    sponsor: Account,
+    steps: Count,
+    stepGas: Count,
+    units: Count,
+    reward: Amount,
+    consent: Digest,
+    purpose: Text,
+    data: Digest,
+    artifact: Digest,
   },
   /** `by` sent the call that moved it, and is null if the ledger did. */
   'job-moved': { job: Digest, from: NullOr(JobStatus), to: JobStatus, deadline: Count, by: NullOr(Account) },
   'job-closed': {
-    job: Digest, sponsor: Account, status: EndStatus, reason: Text, done: Count, steps: Count, artifact: Digest, spent: Amount,
+    job: Digest,
+    sponsor: Account,
+    status: EndStatus,
+    reason: Text,
+    done: Count,
+    steps: Count,
+    artifact: Digest,
+    spent: Amount,
     refund: Amount,
   },
   'lease-offered': { job: Digest, offer: Count, worker: Account, steps: Count, speed: Count },
   'lease-begun': {
-    ...ofLease, worker: Account, consent: Digest, artifact: Digest, first: Count, steps: Count, gas: Count, pay: Amount, stake: Amount,
+    ...ofLease,
+    worker: Account,
+    consent: Digest,
+    artifact: Digest,
+    first: Count,
+    steps: Count,
+    gas: Count,
+    pay: Amount,
+    stake: Amount,
   },
   'lease-committed': { ...ofLease, worker: Account, root: Digest },
   'beacon-opened': { round: Count, members: List(Account) },
@@ -57,26 +103,54 @@ export const marketEventFields = {
   'beacon-closed': { round: Count, value: NullOr(Digest), withheld: List(Account) },
   /** `candidates` counts the auditors from which it drew. */
   'challenge-drawn': {
-    ...ofLease, round: Count, cause: NullOr(Literals(['rate', 'probation', 'withheldSecret'])), segments: List(Count),
-    auditors: List(Account), candidates: Count,
+    ...ofLease,
+    round: Count,
+    cause: NullOr(Literals(['rate', 'probation', 'withheldSecret'])),
+    segments: List(Count),
+    auditors: List(Account),
+    candidates: Count,
   },
   'lease-revealed': { ...ofLease, worker: Account, result: Digest },
   'lease-attested': { ...ofLease, auditor: Account, finding: Literals(['sound', 'unavailable', 'disputed', 'silent']) },
   /** `speed` is the worker's after this lease. */
-  'lease-ended': { ...ofLease, worker: Account, outcome: Outcome, steps: Count, pay: Amount, slashed: Amount, speed: Count },
+  'lease-ended': {
+    ...ofLease,
+    worker: Account,
+    outcome: Outcome,
+    steps: Count,
+    pay: Amount,
+    slashed: Amount,
+    speed: Count,
+  },
   'dispute-opened': { ...ofLease, challenger: Account, subject: Subject, first: Count, steps: Count, deposit: Amount },
   'dispute-narrowed': { ...ofLease, first: Count, steps: Count },
   /** `found` is null for a false witness. */
   'step-refereed': { ...ofLease, defender: Account, step: Count, claimed: Digest, found: NullOr(Digest) },
-  'dispute-resolved': { ...ofLease, challenger: Account, subject: Subject, winner: Account, by: Literals(['referee', 'deadline']) },
-  'market-paid': { account: Account, for: Literals(['work', 'audit', 'beacon', 'bounty', 'defence']), amount: Amount, job: NullOr(Digest) },
+  'dispute-resolved': {
+    ...ofLease,
+    challenger: Account,
+    subject: Subject,
+    winner: Account,
+    by: Literals(['referee', 'deadline']),
+  },
+  'market-paid': {
+    account: Account,
+    for: Literals(['work', 'audit', 'beacon', 'bounty', 'defence']),
+    amount: Amount,
+    job: NullOr(Digest),
+  },
   'market-charged': {
-    account: Account, for: Literals(['baseFee', 'silence', 'fraud', 'falseAttestation', 'deposit']), amount: Amount, job: NullOr(Digest),
+    account: Account,
+    for: Literals(['baseFee', 'silence', 'fraud', 'falseAttestation', 'deposit']),
+    amount: Amount,
+    job: NullOr(Digest),
   },
   'base-fee-moved': { before: Amount, baseFee: Amount, used: Count },
 };
 
-export type MarketEvents = { [Kind in keyof typeof marketEventFields]: Schema.Struct<(typeof marketEventFields)[Kind]>['Type'] };
+export type MarketEvents = {
+  [Kind in keyof typeof marketEventFields]: Schema.Struct<(typeof marketEventFields)[Kind]>['Type'];
+};
 
 export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'market-opened': 'the first block of a chain with a market: its parameters',

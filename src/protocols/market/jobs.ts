@@ -2,11 +2,9 @@
 import { checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import { isLess, plus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
-import { Books } from './books.ts';
-import type { Handler } from './books.ts';
+import { Books, type Handler } from './books.ts';
 import { consentRefusal } from './consents.ts';
-import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey } from './entries.ts';
-import type { EndStatus, MarketJob } from './entries.ts';
+import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey, type EndStatus, type MarketJob } from './entries.ts';
 import { escrowOf, priceOf, unitsOf } from './prices.ts';
 
 /** Jobs that hold an escrow at one time. Lists of them fit one entry. */
@@ -32,23 +30,62 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
   if (books.list(sweep).length >= jobsPerSweepMax) return 'blockFull';
   const [id, deadline] = [jobIdOf(from, number), Math.min(expiresAt, height + parameters.draftBlocks)];
   books.putJob({
-    id, sponsor: from, node, status: 'draft', deadline, expiresAt, terms, consent, purpose, artifact, holder: node, steps, done: 0, reward,
-    speedMin, escrow: 0, spent: 0, offers: 0, passedOver: [], leases: 0, failures: 0, move: 0, parts: 0, offer: null, lease: null,
+    id,
+    sponsor: from,
+    node,
+    status: 'draft',
+    deadline,
+    expiresAt,
+    terms,
+    consent,
+    purpose,
+    artifact,
+    holder: node,
+    steps,
+    done: 0,
+    reward,
+    speedMin,
+    escrow: 0,
+    spent: 0,
+    offers: 0,
+    passedOver: [],
+    leases: 0,
+    failures: 0,
+    move: 0,
+    parts: 0,
+    offer: null,
+    lease: null,
     dispute: null,
   });
   draft.set(sponsorKey(from), { drafted: number + 1, jobs: [...sponsor.jobs, id] });
   books.append(sweep, id);
   const { stepGas, data } = terms;
-  draft.emit('job-drafted', { job: id, sponsor: from, steps, stepGas, units, reward, consent, purpose, data, artifact });
+  draft.emit('job-drafted', {
+    job: id,
+    sponsor: from,
+    steps,
+    stepGas,
+    units,
+    reward,
+    consent,
+    purpose,
+    data,
+    artifact,
+  });
   draft.emit('job-moved', { job: id, from: null, to: 'draft', deadline, by: from });
   return undefined;
 };
 
 /** So jobs that no honest worker takes at their price cannot keep a full market closed. */
 function displaceCheapest(books: Books, job: MarketJob): boolean {
-  const isCheaper = (a: MarketJob, b: MarketJob): boolean => isLess(priceOf(a, books.parameters), priceOf(b, books.parameters));
-  const cheapest = books.list(queueKey).map((id) => books.job(id)!).reduce((least, one) => (isCheaper(one, least) ? one : least), job);
-  if (cheapest !== job) closeJob(new Books(books.draft, books.parameters, books.rules, null), cheapest, 'expired', 'crowdedOut');
+  const isCheaper = (a: MarketJob, b: MarketJob): boolean =>
+    isLess(priceOf(a, books.parameters), priceOf(b, books.parameters));
+  const cheapest = books
+    .list(queueKey)
+    .map((id) => books.job(id)!)
+    .reduce((least, one) => (isCheaper(one, least) ? one : least), job);
+  if (cheapest !== job)
+    closeJob(new Books(books.draft, books.parameters, books.rules, null), cheapest, 'expired', 'crowdedOut');
   return cheapest !== job;
 }
 
@@ -89,8 +126,10 @@ export function enqueue(books: Books, job: MarketJob): void {
   books.draft.set(queueKey, job.offers > 0 ? [job.id, ...queue] : [...queue, job.id]);
 }
 
-export const passedOver = (job: MarketJob, worker: string): MarketJob =>
-  ({ ...job, passedOver: [worker, ...job.passedOver].slice(0, passedOverMax) });
+export const passedOver = (job: MarketJob, worker: string): MarketJob => ({
+  ...job,
+  passedOver: [worker, ...job.passedOver].slice(0, passedOverMax),
+});
 
 export function endEscrow({ draft }: Books, { id, sponsor, escrow, spent }: MarketJob): void {
   if (plus(escrow, spent) === 0) return;

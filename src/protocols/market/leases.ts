@@ -1,21 +1,26 @@
 /** A lease from its commitment to the end of its review. */
 import type { Digest } from '../chain/simplex/votes.ts';
-import { isCheckpoint } from './work-proof/commitments.ts';
-import { segmentCount } from './work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import type { Opened } from './calls.ts';
 import { repetitionBlocks } from './duties.ts';
-import { beaconKey, undrawnKey } from './entries.ts';
-import type { Finding, JobStatus, Lease } from './entries.ts';
-import { dropLease, payLease } from './settlement.ts';
-import type { Leased } from './settlement.ts';
+import { beaconKey, undrawnKey, type Finding, type JobStatus, type Lease } from './entries.ts';
+import { dropLease, payLease, type Leased } from './settlement.ts';
+import { isCheckpoint } from './work-proof/commitments.ts';
+import { segmentCount } from './work-proof/terms.ts';
 
 /** The open round, the lease's own, and one more if all members of that one were silent. */
 const roundsUntilChallenge = 3;
 
-export const withLease = (job: Leased, changes: Partial<Lease>): Leased => ({ ...job, lease: { ...job.lease, ...changes } });
+export const withLease = (job: Leased, changes: Partial<Lease>): Leased => ({
+  ...job,
+  lease: { ...job.lease, ...changes },
+});
 
-export function leasedIn(books: Books, call: { readonly job: Digest; readonly lease: number }, ...states: JobStatus[]): Leased | string {
+export function leasedIn(
+  books: Books,
+  call: { readonly job: Digest; readonly lease: number },
+  ...states: JobStatus[]
+): Leased | string {
   const job = books.jobIn(call.job, ...states);
   if (typeof job === 'string') return job;
   return job.lease?.number === call.lease ? { ...job, lease: job.lease } : 'wrongLease';
@@ -27,7 +32,11 @@ export const commit: Handler<'commit'> = (books, from, call) => {
   if (typeof job === 'string') return job;
   if (from !== job.lease.worker) return 'notWorker';
   const commitment = { root: call.root, blocks: height - job.lease.beganAt, round: draft.need(beaconKey).round + 1 };
-  books.moveJob(withLease(job, { commitment }), 'committed', height + roundsUntilChallenge * (parameters.beaconBlocks + 1));
+  books.moveJob(
+    withLease(job, { commitment }),
+    'committed',
+    height + roundsUntilChallenge * (parameters.beaconBlocks + 1),
+  );
   books.append(undrawnKey, job.id);
   draft.emit('lease-committed', { job: job.id, lease: call.lease, worker: from, root: call.root });
   return undefined;
@@ -59,30 +68,41 @@ export const reveal: Handler<'reveal'> = (books, from, call) => {
   const holds = (index: number, { digest, proof }: Opened): boolean =>
     (index > 0 || digest === lease.artifact) && isCheckpoint(lease.commitment!.root, last + 1, index, digest, proof);
   const { segments } = lease.challenge;
-  const isOpened = call.ends.length === segments.length && holds(last, call.result)
-    && call.ends.every(({ before, after }, place) => holds(segments[place]!, before) && holds(segments[place]! + 1, after));
+  const isOpened =
+    call.ends.length === segments.length &&
+    holds(last, call.result) &&
+    call.ends.every(
+      ({ before, after }, place) => holds(segments[place]!, before) && holds(segments[place]! + 1, after),
+    );
   if (!isOpened) return 'notCommitted';
   const ends = call.ends.map(({ before, after }) => ({ before: before.digest, after: after.digest }));
-  books.moveJob(withNextPanel(books, withLease(job, { result: call.result.digest, ends })), 'revealed', reviewDeadline(books, job));
+  books.moveJob(
+    withNextPanel(books, withLease(job, { result: call.result.digest, ends })),
+    'revealed',
+    reviewDeadline(books, job),
+  );
   books.draft.emit('lease-revealed', { job: job.id, lease: call.lease, worker: from, result: call.result.digest });
   return undefined;
 };
 
 export function withFinding(books: Books, job: Leased, auditor: string, finding: Finding): Leased {
   books.draft.emit('lease-attested', { job: job.id, lease: job.lease.number, auditor, finding });
-  return withLease(job, { seats: job.lease.seats.map((seat) => (seat.account === auditor ? { ...seat, finding } : seat)) });
+  return withLease(job, {
+    seats: job.lease.seats.map((seat) => (seat.account === auditor ? { ...seat, finding } : seat)),
+  });
 }
 
 export const hasOpenSeat = ({ seats }: Lease, account: string): boolean =>
   seats.some((seat) => seat.account === account && seat.finding === null);
 
 /**
- * Ends the review if all seats have a finding, and the sponsor has approved or `isOverdue`. An auditor that has lost its dispute counts
- * for the worker. A panel without a majority for the worker is followed by the next one.
+ * Ends the review if all seats have a finding, and the sponsor has approved or `isOverdue`. An auditor that has lost
+ * its dispute counts for the worker. A panel without a majority for the worker is followed by the next one.
  */
 export function advanceReview(books: Books, job: Leased, isOverdue: boolean): void {
   const { seats, challenge, review } = job.lease;
-  const count = (...findings: (Finding | null)[]): number => seats.filter(({ finding }) => findings.includes(finding)).length;
+  const count = (...findings: (Finding | null)[]): number =>
+    seats.filter(({ finding }) => findings.includes(finding)).length;
   const lead = count('sound', 'disputed') - count('unavailable');
   if (count(null) > 0) return void books.putJob(job);
   const mayEnd = isOverdue || review.includes('approved');

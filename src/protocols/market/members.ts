@@ -5,12 +5,16 @@ import type { Refusal } from '../chain/ledger/draft.ts';
 import { admit } from './admission.ts';
 import type { Books, Handler } from './books.ts';
 import type { CallOf } from './calls.ts';
-import { beaconKey, candidatesKey, memberKey, rosterKey } from './entries.ts';
-import type { Member } from './entries.ts';
+import { beaconKey, candidatesKey, memberKey, rosterKey, type Member } from './entries.ts';
 
 export const rosterMax = { worker: 256, auditor: 64 } as const;
 
-function settingsRefusal({ parameters }: Books, role: Member['role'], stake: Unsigned, call: CallOf<'join'> | CallOf<'update'>): Refusal {
+function settingsRefusal(
+  { parameters }: Books,
+  role: Member['role'],
+  stake: Unsigned,
+  call: CallOf<'join'> | CallOf<'update'>,
+): Refusal {
   if (isLess(stake, role === 'worker' ? parameters.workerStakeMin : parameters.auditorStakeMin)) return 'stakeTooLow';
   if (role === 'worker') return call.slots > 0 && call.commitment === null ? undefined : 'wrongSettings';
   return call.slots === 0 && call.priceMin === 0 && call.commitment !== null ? undefined : 'wrongSettings';
@@ -21,16 +25,19 @@ function makeRoom(books: Books, role: Member['role'], stake: Unsigned): Refusal 
   const roster = books.list(rosterKey(role)).map((account) => ({ ...books.member(account), account }));
   if (roster.length < rosterMax[role]) return undefined;
   const poorest = roster.reduce((least, one) => (isLess(one.stake, least.stake) ? one : least));
-  const leaving = roster.find(({ standing }) => standing === 'paused') ?? (isLess(poorest.stake, stake) ? poorest : undefined);
+  const leaving =
+    roster.find(({ standing }) => standing === 'paused') ?? (isLess(poorest.stake, stake) ? poorest : undefined);
   if (leaving === undefined) return 'rosterFull';
   books.setStanding(leaving.account, 'left');
   return undefined;
 }
 
 /** Whether the open round of the beacon may still slash the account, or draw it for a panel. */
-const isInRound = (books: Books, account: string): boolean => books.list(candidatesKey).some((one) => one.account === account);
+const isInRound = (books: Books, account: string): boolean =>
+  books.list(candidatesKey).some((one) => one.account === account);
 
-const hasDuties = (books: Books, account: string, { jobs }: Member): boolean => jobs.length > 0 || isInRound(books, account);
+const hasDuties = (books: Books, account: string, { jobs }: Member): boolean =>
+  jobs.length > 0 || isInRound(books, account);
 
 export const join: Handler<'join'> = (books, from, call) => {
   const { draft, parameters } = books;
@@ -46,8 +53,19 @@ export const join: Handler<'join'> = (books, from, call) => {
   const full = makeRoom(books, role, stake);
   if (full !== undefined) return full;
   draft.set(memberKey(from), {
-    role, node, standing: 'active', stake, locked: 0, freeAt: null, jobs: [], slots, priceMin, speed: parameters.newcomerSpeed, paid: 0,
-    commitment, commitments: (former?.commitments ?? 0) + 1,
+    role,
+    node,
+    standing: 'active',
+    stake,
+    locked: 0,
+    freeAt: null,
+    jobs: [],
+    slots,
+    priceMin,
+    speed: parameters.newcomerSpeed,
+    paid: 0,
+    commitment,
+    commitments: (former?.commitments ?? 0) + 1,
   });
   books.append(rosterKey(role), from);
   draft.emit('member-joined', { account: from, node, role, stake, ...admitted });
@@ -69,7 +87,8 @@ export const update: Handler<'update'> = (books, from, call) => {
   if (isRenewed && books.draft.need(beaconKey).open?.members.includes(from) === true) return 'beaconOpen';
   // The secret of a round that it missed may have been seen in a mempool.
   if (!isRenewed && member.role === 'auditor' && member.standing === 'paused') return 'secretRepeated';
-  const refusal = books.draft.debit(from, call.stake) ?? settingsRefusal(books, member.role, plus(member.stake, call.stake), call);
+  const refusal =
+    books.draft.debit(from, call.stake) ?? settingsRefusal(books, member.role, plus(member.stake, call.stake), call);
   if (refusal !== undefined) return refusal;
   const { slots, priceMin, commitment } = call;
   const commitments = member.commitments + (isRenewed ? 1 : 0);

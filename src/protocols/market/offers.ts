@@ -1,6 +1,5 @@
 /** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
-import { toBigInt } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
 import { reputationKey } from '../chain/ledger/entries.ts';
@@ -10,17 +9,23 @@ import type { Books, Handler } from './books.ts';
 import type { Calls } from './calls.ts';
 import { consentRefusal } from './consents.ts';
 import { drawWeighted } from './draws.ts';
-import { beaconKey, pricesKey, queueKey, rosterKey } from './entries.ts';
-import type { MarketJob, Offer } from './entries.ts';
+import { beaconKey, pricesKey, queueKey, rosterKey, type MarketJob, type Offer } from './entries.ts';
 import { closeJob, enqueue, fundedMax, passedOver } from './jobs.ts';
 import { payOf, priceOf, stakeFor, stepsFor } from './prices.ts';
 
-/** A sponsor declares its steps' gas, so it can make a friend look fast. Speed therefore weighs this many times a newcomer's at most. */
+/**
+ * A sponsor declares its steps' gas, so it can make a friend look fast. Speed therefore weighs this many times a
+ * newcomer's at most.
+ */
 const speedWeightMax = 4;
 
 /** A worker with a free slot. */
 type Supplier = {
-  readonly account: string; readonly speed: number; readonly priceMin: Unsigned; readonly free: Unsigned; readonly weight: bigint;
+  readonly account: string;
+  readonly speed: number;
+  readonly priceMin: Unsigned;
+  readonly free: Unsigned;
+  readonly weight: bigint;
 };
 
 /** The weight is linear in the free stake, so a stake gets the same work whether it has one identity or many. */
@@ -37,7 +42,11 @@ function supplierOf(books: Books, account: string): Supplier[] {
 
 /** The steps that the worker's speed allows, halved until its stake covers them. */
 function offerTo({ parameters }: Books, job: MarketJob, { account: worker, speed, free }: Supplier): Offer | undefined {
-  for (let steps = Math.min(job.steps - job.done, stepsFor(speed, job.terms.stepGas, parameters)); steps > 0; steps >>= 1) {
+  for (
+    let steps = Math.min(job.steps - job.done, stepsFor(speed, job.terms.stepGas, parameters));
+    steps > 0;
+    steps >>= 1
+  ) {
     const pay = payOf(job, { first: job.done, steps });
     const stake = stakeFor(pay, parameters);
     if (stake !== undefined && !isLess(free, stake)) return { worker, first: job.done, steps, pay, stake };
@@ -49,7 +58,11 @@ function suits({ parameters }: Books, job: MarketJob): (worker: Omit<Supplier, '
   const price = priceOf(job, parameters);
   const stepStake = stakeFor(payOf(job, { first: job.done, steps: 1 }), parameters);
   return ({ account, speed, priceMin, free }) =>
-    speed >= job.speedMin && !isLess(price, priceMin) && account !== job.sponsor && stepStake !== undefined && !isLess(free, stepStake);
+    speed >= job.speedMin &&
+    !isLess(price, priceMin) &&
+    account !== job.sponsor &&
+    stepStake !== undefined &&
+    !isLess(free, stepStake);
 }
 
 function findOffer(books: Books, job: MarketJob, suppliers: readonly Supplier[]): Offer | undefined {
@@ -64,7 +77,8 @@ function findOffer(books: Books, job: MarketJob, suppliers: readonly Supplier[])
 export function makeOffers(books: Books): void {
   const { draft, parameters, height } = books;
   const queue = books.list(queueKey);
-  if (queue.length === 0 || draft.bytes > stateLimits.entries || books.active('auditor').length < parameters.panel) return;
+  if (queue.length === 0 || draft.bytes > stateLimits.entries || books.active('auditor').length < parameters.panel)
+    return;
   let suppliers = books.list(rosterKey('worker')).flatMap((account) => supplierOf(books, account));
   const offered = new Set<string>();
   for (const id of queue) {
@@ -77,17 +91,27 @@ export function makeOffers(books: Books): void {
     const { worker, steps, stake } = offer;
     offered.add(id);
     books.engage(worker, id, stake);
-    books.moveJob({ ...job, offer, offers: job.offers + 1 }, 'funded', Math.min(job.expiresAt, height + parameters.offerBlocks));
+    books.moveJob(
+      { ...job, offer, offers: job.offers + 1 },
+      'funded',
+      Math.min(job.expiresAt, height + parameters.offerBlocks),
+    );
     draft.emit('lease-offered', { job: id, offer: job.offers + 1, worker, steps, speed: books.member(worker).speed });
     suppliers = suppliers.flatMap((one) => (one.account === worker ? supplierOf(books, worker) : [one]));
   }
-  if (offered.size > 0) draft.setList(queueKey, books.list(queueKey).filter((id) => !offered.has(id)));
+  if (offered.size > 0)
+    draft.setList(
+      queueKey,
+      books.list(queueKey).filter((id) => !offered.has(id)),
+    );
   if (draft.need(pricesKey).funded >= fundedMax) expireUnservable(books);
 }
 
 /** Jobs that no worker fits, busy or not, must not keep all others out of a full market. */
 function expireUnservable(books: Books): void {
-  const workers = books.active('worker').map(({ account, stake }) => ({ ...books.member(account), account, free: stake }));
+  const workers = books
+    .active('worker')
+    .map(({ account, stake }) => ({ ...books.member(account), account, free: stake }));
   const id = books.list(queueKey).find((one) => !workers.some(suits(books, books.job(one)!)));
   if (id !== undefined) closeJob(books, books.job(id)!, 'expired', 'crowdedOut');
 }
@@ -106,11 +130,28 @@ export const accept: Handler<'accept'> = (books, from, call) => {
   if (refusal !== undefined) return refusal;
   const [{ id, consent, artifact }, offer, number] = [job, job.offer!, job.leases + 1];
   const lease = {
-    ...offer, number, node, consent, artifact, beganAt: height, commitment: null, challenge: null, result: null, ends: [], seats: [],
+    ...offer,
+    number,
+    node,
+    consent,
+    artifact,
+    beganAt: height,
+    commitment: null,
+    challenge: null,
+    result: null,
+    ends: [],
+    seats: [],
     review: [],
   };
   books.moveJob({ ...job, offer: null, lease, leases: number }, 'assigned', height + parameters.leaseBlocks);
-  draft.emit('lease-begun', { job: id, lease: number, consent, artifact, ...offer, gas: offer.steps * job.terms.stepGas });
+  draft.emit('lease-begun', {
+    job: id,
+    lease: number,
+    consent,
+    artifact,
+    ...offer,
+    gas: offer.steps * job.terms.stepGas,
+  });
   return undefined;
 };
 

@@ -3,8 +3,7 @@ import * as Schema from 'effect/Schema';
 import { between, SectionRefused } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
 import { deterrenceRefusal } from './deterrence.ts';
-import { marketParameterNames, marketParameterRules } from './parameters.ts';
-import type { MarketParameters } from './parameters.ts';
+import { marketParameterNames, marketParameterRules, type MarketParameters } from './parameters.ts';
 
 export type MarketOptions = MarketParameters & { readonly allowProfitableCheating: boolean };
 
@@ -12,10 +11,15 @@ export type MarketOptions = MarketParameters & { readonly allowProfitableCheatin
 export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 
 export const MarketSchema = Schema.Struct({
-  ...Object.fromEntries(Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) =>
-    [name, described(withDefault(between(min, max), usual), about)])),
+  ...Object.fromEntries(
+    Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
+      name,
+      described(withDefault(between(min, max), usual), about),
+    ]),
+  ),
   allowProfitableCheating: described(
-    withDefault(Schema.Boolean, false), 'Lets a study use parameters under which cheating pays. Such a network cannot be deployed.',
+    withDefault(Schema.Boolean, false),
+    'Lets a study use parameters under which cheating pays. Such a network cannot be deployed.',
   ),
 });
 

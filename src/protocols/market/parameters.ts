@@ -1,4 +1,7 @@
-/** The parameters of a market. They keep their genesis values, because the genesis is where cheating is checked to be a loss. */
+/**
+ * The parameters of a market. They keep their genesis values, because the genesis is where cheating is checked to be a
+ * loss.
+ */
 import { wholeBps } from '../chain/ledger/amounts.ts';
 
 const count = (usual: number, min: number, max: number, about: string) => ({ usual, min, max, about });
@@ -12,44 +15,104 @@ export const gasMax = 0x7fff_ffff;
 
 export const marketParameterRules = {
   auditRateBps: share(50, 'The share of leases that are audited'),
-  probationLeases: count(2, 0, 1_000, 'A worker\'s leases are all audited until this many have been paid.'),
+  probationLeases: count(2, 0, 1_000, "A worker's leases are all audited until this many have been paid."),
   segments: count(8, 1, segmentsMax, 'A worker commits to the checkpoints between this many segments of its lease.'),
   samples: count(8, 1, samplesMax, 'Segments that an audit checks.'),
   panel: count(2, 1, 5, 'Auditors of one audit. One that is honest suffices to convict a worker.'),
-  beaconMembers: count(3, 1, 16, 'How many auditors at least, those with the most stake, give a secret to a round of the beacon.'),
+  beaconMembers: count(
+    3,
+    1,
+    16,
+    'How many auditors at least, those with the most stake, give a secret to a round of the beacon.',
+  ),
   stakeBps: count(3_000_000, 0, 10_000 * wholeBps, 'The stake that a lease locks, in basis points of its pay.'),
   bountyBps: share(2_500, 'The share of slashed stake that the winner of a dispute gets'),
-  silenceBps: share(1_000, 'What a worker loses if it falls silent before an audit is due, as a share of the lease\'s pay'),
-  auditPayBps: count(wholeBps, 0, 4 * wholeBps, 'What an auditor earns for an audit, in basis points of the lease\'s pay.'),
-  auditorSlashBps: share(2_000, 'The share of its stake that an auditor loses for a false attestation, up to the lease\'s stake'),
-  auditorSilenceBps: share(50, 'The share of its stake that an auditor loses if it misses an audit or a round of the beacon'),
+  silenceBps: share(
+    1_000,
+    "What a worker loses if it falls silent before an audit is due, as a share of the lease's pay",
+  ),
+  auditPayBps: count(
+    wholeBps,
+    0,
+    4 * wholeBps,
+    "What an auditor earns for an audit, in basis points of the lease's pay.",
+  ),
+  auditorSlashBps: share(
+    2_000,
+    "The share of its stake that an auditor loses for a false attestation, up to the lease's stake",
+  ),
+  auditorSilenceBps: share(
+    50,
+    'The share of its stake that an auditor loses if it misses an audit or a round of the beacon',
+  ),
   beaconPay: tokens(1, 0, 'What the treasury pays for a secret of the beacon, as far as it has tokens.'),
-  depositBps: share(1_000, 'The deposit of a dispute, as a share of the lease\'s pay'),
-  depositMin: tokens(200, 0, 'The least deposit of a dispute. Half of it should cover the defender\'s transaction fees.'),
+  depositBps: share(1_000, "The deposit of a dispute, as a share of the lease's pay"),
+  depositMin: tokens(
+    200,
+    0,
+    "The least deposit of a dispute. Half of it should cover the defender's transaction fees.",
+  ),
   workerStakeMin: tokens(1_000, 1, 'The least stake of a worker.'),
   auditorStakeMin: tokens(10_000, 1, 'The least stake of an auditor.'),
-  reputationWeight: count(1, 0, 100, 'A full reputation multiplies a worker\'s chance of an offer by one more than this.'),
-  newcomerSpeed: count(10_000_000, 1, gasMax, 'The gas per block that the ledger assumes for a worker that it has not measured.'),
+  reputationWeight: count(
+    1,
+    0,
+    100,
+    "A full reputation multiplies a worker's chance of an offer by one more than this.",
+  ),
+  newcomerSpeed: count(
+    10_000_000,
+    1,
+    gasMax,
+    'The gas per block that the ledger assumes for a worker that it has not measured.',
+  ),
   stepGasMax: count(20_000_000, 1, gasMax, 'The most gas of one step, which the ledger may have to run as referee.'),
   gasPerUnit: count(10_000_000, 1, gasMax, 'The gas of one unit of work, in which prices are given.'),
   baseFee: tokens(8, 0, 'The first and the least base fee: the tokens that funding burns for each unit of work.'),
-  unitsTarget: count(100_000, 1, gasMax, 'Units funded in a block at which the base fee stays. A block takes twice as many at most.'),
+  unitsTarget: count(
+    100_000,
+    1,
+    gasMax,
+    'Units funded in a block at which the base fee stays. A block takes twice as many at most.',
+  ),
   failuresMax: count(8, 1, 64, 'A job fails when this many of its leases have ended unpaid.'),
   draftBlocks: blocks(200, 'Blocks within which a draft must be funded.'),
   offerBlocks: blocks(50, 'Blocks within which a worker must answer an offer.'),
-  leaseBlocks: blocks(200, 'Blocks within which a worker must commit. A lease has the steps that its worker does in half of them.'),
+  leaseBlocks: blocks(
+    200,
+    'Blocks within which a worker must commit. A lease has the steps that its worker does in half of them.',
+  ),
   beaconBlocks: blocks(30, 'Blocks within which the members of the beacon must give their secrets.'),
   moveBlocks: blocks(100, 'Blocks within which a worker must reveal, and a party to a dispute must make its move.'),
   reviewBlocks: blocks(100, 'Blocks for audits and disputes, on top of as many as the lease took.'),
-  sweepBlocks: count(32, 1, 1_024, 'Once in this many blocks the ledger claims each overdue job, and deletes each ended one.'),
+  sweepBlocks: count(
+    32,
+    1,
+    1_024,
+    'Once in this many blocks the ledger claims each overdue job, and deletes each ended one.',
+  ),
   leaveBlocks: blocks(1_000, 'Blocks after which a member that has left may withdraw its stake.'),
-  ticketTries: count(16, 1, gasMax, 'Tries that a worker\'s ticket takes on average while few workers join.'),
+  ticketTries: count(16, 1, gasMax, "Tries that a worker's ticket takes on average while few workers join."),
   admissionBlocks: blocks(10, 'Tickets get harder while more than one worker joins in this many blocks.'),
-  admissionHalfLife: blocks(160, 'Tickets get twice as hard when admissions are this many blocks ahead of that schedule.'),
+  admissionHalfLife: blocks(
+    160,
+    'Tickets get twice as hard when admissions are this many blocks ahead of that schedule.',
+  ),
   ticketBlocks: blocks(500, 'Tickets get a new seed at each multiple of this height. The seed before it stays valid.'),
-  assumedCostBps: share(10_000, 'For the check that cheating is a loss: what the work costs at most, as a share of its pay'),
-  assumedColludingBps: share(2_000, 'For the same check: the share of the auditors\' stake that colludes, does not check, or is down'),
-  assumedWithholders: count(1, 0, 15, 'For the same check: members of the beacon that withhold their secrets when it helps a cheater.'),
+  assumedCostBps: share(
+    10_000,
+    'For the check that cheating is a loss: what the work costs at most, as a share of its pay',
+  ),
+  assumedColludingBps: share(
+    2_000,
+    "For the same check: the share of the auditors' stake that colludes, does not check, or is down",
+  ),
+  assumedWithholders: count(
+    1,
+    0,
+    15,
+    'For the same check: members of the beacon that withhold their secrets when it helps a cheater.',
+  ),
 } as const;
 
 export type MarketParameterName = keyof typeof marketParameterRules;

@@ -1,10 +1,9 @@
 /** What a job, a lease and a dispute cost. The ledger, the estimates and the participants share this arithmetic. */
-import { checkedAdd, checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import { checkedAdd, checkedScale, fromBigInt, toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus, shareOf, wholeBps } from '../chain/ledger/amounts.ts';
-import type { Span } from './work-proof/terms.ts';
 import type { MarketJob } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
+import type { Span } from './work-proof/terms.ts';
 
 /** Steps and gas are bounded so that their product is a safe integer. */
 export const unitsOf = (steps: number, stepGas: number, { gasPerUnit }: MarketParameters): number =>
@@ -21,8 +20,10 @@ export function escrowOf(reward: Unsigned, { auditPayBps, panel }: MarketParamet
 }
 
 /** The pays of all spans of a job add up to its reward exactly. */
-export const payOf = ({ reward, steps: all }: { readonly reward: Unsigned; readonly steps: number }, { first, steps }: Span): Unsigned =>
-  minus(shareOf(reward, first + steps, all), shareOf(reward, first, all));
+export const payOf = (
+  { reward, steps: all }: { readonly reward: Unsigned; readonly steps: number },
+  { first, steps }: Span,
+): Unsigned => minus(shareOf(reward, first + steps, all), shareOf(reward, first, all));
 
 /** Rounded up, so that no pay is too small to need stake. Undefined beyond the largest amount. */
 export const stakeFor = (pay: Unsigned, { stakeBps }: MarketParameters): Unsigned | undefined =>

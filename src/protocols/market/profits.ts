@@ -1,11 +1,11 @@
 /**
- * The profit accounts of a market's participants, folded from observations: the ledger's events say what they were paid and charged,
- * and they say themselves what their work cost. Amounts are floating-point numbers, since no validator has to agree on them.
+ * The profit accounts of a market's participants, folded from observations: the ledger's events say what they were paid
+ * and charged, and they say themselves what their work cost. Amounts are floating-point numbers, since no validator has
+ * to agree on them.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { toBigInt } from '../../kernel/integers.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import type { Events } from '../chain/ledger/events.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Side, Strategy } from './strategies.ts';
@@ -15,15 +15,24 @@ export type Effort = 'training' | 'opening' | 'check' | 'dispute' | 'ticket';
 /** What participants observe of themselves. */
 export type Reports = {
   /** Before the account's first transaction. All accounts of one participant give the same `name`. */
-  'participant-declared': { name: NodeId; account: string; side: Side; strategy: Strategy; worth: number; interestPpm: number };
+  'participant-declared': {
+    name: NodeId;
+    account: string;
+    side: Side;
+    strategy: Strategy;
+    worth: number;
+    interestPpm: number;
+  };
   'effort-spent': { account: string; on: Effort; gas: number; cost: number };
   /** Before the call that commits or confirms the work. */
   'work-falsified': { account: string; job: Digest; lease: number };
 };
 
 export const reportWords: Readonly<Record<keyof Reports, string>> = {
-  'participant-declared': 'a participant of the market named one of its accounts, its strategy, and what work and capital are worth to it',
-  'effort-spent': 'a participant trained, opened, checked, disputed or solved a ticket: the gas, and its cost in tokens',
+  'participant-declared':
+    'a participant of the market named one of its accounts, its strategy, and what work and capital are worth to it',
+  'effort-spent':
+    'a participant trained, opened, checked, disputed or solved a ticket: the gas, and its cost in tokens',
   'work-falsified': 'a worker committed to false work, or an auditor confirmed it knowingly',
 };
 
@@ -43,7 +52,10 @@ type Sums = {
   readonly transferred: number;
   /** By how much its free balances have changed. */
   readonly gained: number;
-  /** The leases that it falsified, what they paid it, and what it was slashed for fraud, less the bounties that its ring won back. */
+  /**
+   * The leases that it falsified, what they paid it, and what it was slashed for fraud, less the bounties that its ring
+   * won back.
+   */
   readonly cheats: number;
   readonly spoils: number;
   readonly slashed: number;
@@ -52,7 +64,12 @@ type Sums = {
 type Account = Omit<Reports['participant-declared'], 'account'> & Sums;
 
 /** `cheaters` are those of its current lease, and `isSpoilt` says that a false lease was paid. */
-type OpenJob = { readonly pay: number; readonly lease: number; readonly cheaters: readonly string[]; readonly isSpoilt: boolean };
+type OpenJob = {
+  readonly pay: number;
+  readonly lease: number;
+  readonly cheaters: readonly string[];
+  readonly isSpoilt: boolean;
+};
 
 /** `book` replaces the entries of these maps, and changes no entry. `booked` has the next index of each height. */
 export type Profits = {
@@ -68,14 +85,25 @@ export type Profits = {
 export const noProfits = (): Profits => ({ height: 0, booked: {}, owners: {}, accounts: {}, jobs: {}, charged: '' });
 
 const noSums: Sums = {
-  earned: 0, charged: 0, fees: 0, effort: 0, received: 0, held: 0, heldSince: 0, transferred: 0, gained: 0,
-  cheats: 0, spoils: 0, slashed: 0,
+  earned: 0,
+  charged: 0,
+  fees: 0,
+  effort: 0,
+  received: 0,
+  held: 0,
+  heldSince: 0,
+  transferred: 0,
+  gained: 0,
+  cheats: 0,
+  spoils: 0,
+  slashed: 0,
 };
 const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], isSpoilt: false };
 
 export const tokensOf = (amount: Unsigned): number => (typeof amount === 'number' ? amount : Number(toBigInt(amount)));
 
-export const ownerOf = ({ accounts, owners }: Profits, account: string): Account | undefined => accounts[owners[account] ?? ''];
+export const ownerOf = ({ accounts, owners }: Profits, account: string): Account | undefined =>
+  accounts[owners[account] ?? ''];
 
 function add(profits: Profits, account: string, changes: Partial<Sums>): void {
   const before = ownerOf(profits, account);
@@ -87,7 +115,9 @@ function add(profits: Profits, account: string, changes: Partial<Sums>): void {
 
 const holding = (held: number, height: number): Partial<Sums> => ({ held, heldSince: held * height });
 
-type Bookings = { [Kind in keyof (Events & Reports)]?: (profits: Profits, data: (Events & Reports)[Kind] & { height: number }) => void };
+type Bookings = {
+  [Kind in keyof (Events & Reports)]?: (profits: Profits, data: (Events & Reports)[Kind] & { height: number }) => void;
+};
 
 const bookings: Bookings = {
   'participant-declared'(profits, { name, account, side, strategy, worth, interestPpm }) {
@@ -107,10 +137,12 @@ const bookings: Bookings = {
     add(profits, from, { fees: tokensOf(fee), transferred: -sent });
     if (to !== null) add(profits, to, { transferred: sent });
   },
-  'balance-changed': (profits, { account, before, balance }) => add(profits, account, { gained: tokensOf(balance) - tokensOf(before) }),
+  'balance-changed': (profits, { account, before, balance }) =>
+    add(profits, account, { gained: tokensOf(balance) - tokensOf(before) }),
   'member-joined': (profits, { account, stake, height }) => add(profits, account, holding(tokensOf(stake), height)),
   'member-staked': (profits, { account, amount, height }) => add(profits, account, holding(tokensOf(amount), height)),
-  'member-withdrew': (profits, { account, amount, height }) => add(profits, account, holding(-tokensOf(amount), height)),
+  'member-withdrew': (profits, { account, amount, height }) =>
+    add(profits, account, holding(-tokensOf(amount), height)),
   'lock-opened': (profits, { account, amount, height }) => add(profits, account, holding(tokensOf(amount), height)),
   'lock-ended'(profits, { account, purpose, returned, spent, height }) {
     // A forfeited deposit is also reported as a charge.
@@ -118,7 +150,8 @@ const bookings: Bookings = {
     add(profits, account, { ...holding(-tokensOf(returned) - tokensOf(spent), height), charged });
   },
   'market-paid'(profits, { account, amount, job, for: earning }) {
-    const isFalse = (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;
+    const isFalse =
+      (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;
     add(profits, account, { earned: tokensOf(amount), spoils: isFalse ? tokensOf(amount) : 0 });
     const isInRing = [account, profits.charged].every((one) => ownerOf(profits, one)?.strategy === 'colluding');
     if (earning === 'bounty' && isInRing) add(profits, profits.charged, { slashed: -tokensOf(amount) });
@@ -126,12 +159,21 @@ const bookings: Bookings = {
   'market-charged'(profits, { account, amount, for: charge, height }) {
     const ofStake = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
     profits.charged = account;
-    add(profits, account, { charged: tokensOf(amount), slashed: charge === 'silence' ? 0 : ofStake, ...holding(-ofStake, height) });
+    add(profits, account, {
+      charged: tokensOf(amount),
+      slashed: charge === 'silence' ? 0 : ofStake,
+      ...holding(-ofStake, height),
+    });
   },
   'lease-ended'(profits, { job, lease, outcome, pay }) {
     const before = profits.jobs[job] ?? noJob;
     const isSpoilt = before.isSpoilt || (outcome === 'paid' && before.lease === lease && before.cheaters.length > 0);
-    profits.jobs[job] = { ...before, pay: before.pay + tokensOf(pay), cheaters: before.lease > lease ? before.cheaters : [], isSpoilt };
+    profits.jobs[job] = {
+      ...before,
+      pay: before.pay + tokensOf(pay),
+      cheaters: before.lease > lease ? before.cheaters : [],
+      isSpoilt,
+    };
   },
   'job-closed'(profits, { job, sponsor }) {
     const { pay, isSpoilt } = profits.jobs[job] ?? noJob;
@@ -142,7 +184,10 @@ const bookings: Bookings = {
 
 export const bookedKinds: readonly string[] = Object.keys(bookings);
 
-/** Every validator reports a block's events in their order. This is true for the first report of one, and for what is no such event. */
+/**
+ * Every validator reports a block's events in their order. This is true for the first report of one, and for what is no
+ * such event.
+ */
 export function isFirstReport(booked: Profits['booked'], { height, index }: ValueMap): boolean {
   if (typeof height !== 'number' || typeof index !== 'number') return true;
   if (index < (booked[height] ?? 0)) return false;
@@ -160,18 +205,22 @@ export function book(profits: Profits, kind: string, data: ValueMap): boolean {
 
 /** `discrepancy` is what its balances and locked tokens have gained beyond the bookings, and is 0 between blocks. */
 export type Statement = Omit<Account, 'worth' | 'interestPpm' | 'heldSince' | 'transferred' | 'gained'> & {
-  readonly interest: number; readonly profit: number; readonly discrepancy: number;
+  readonly interest: number;
+  readonly profit: number;
+  readonly discrepancy: number;
 };
 
 /** In the order of the names. */
 export function statementsOf({ accounts, height }: Profits): Statement[] {
-  return Object.keys(accounts).sort().map((name) => {
-    const { worth: _, interestPpm, heldSince, transferred, gained, ...account } = accounts[name]!;
-    const cash = account.earned - account.charged - account.fees;
-    const interest = ((account.held * height - heldSince) * interestPpm) / 1_000_000;
-    const discrepancy = gained + account.held - transferred - cash;
-    return { ...account, interest, profit: cash + account.received - account.effort - interest, discrepancy };
-  });
+  return Object.keys(accounts)
+    .sort()
+    .map((name) => {
+      const { worth: _, interestPpm, heldSince, transferred, gained, ...account } = accounts[name]!;
+      const cash = account.earned - account.charged - account.fees;
+      const interest = ((account.held * height - heldSince) * interestPpm) / 1_000_000;
+      const discrepancy = gained + account.held - transferred - cash;
+      return { ...account, interest, profit: cash + account.received - account.effort - interest, discrepancy };
+    });
 }
 
 export type StrategyStatement = { readonly side: Side; readonly strategy: Strategy; readonly heads: number } & {
@@ -183,7 +232,9 @@ const meanSums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest',
 /** The means over the participants of each side and strategy. */
 export function perHead(statements: readonly Statement[]): StrategyStatement[] {
   return Array.from(Map.groupBy(statements, ({ side, strategy }) => `${side} ${strategy}`).values(), (group) => {
-    const means = Object.fromEntries(meanSums.map((name) => [name, group.reduce((sum, one) => sum + one[name], 0) / group.length]));
+    const means = Object.fromEntries(
+      meanSums.map((name) => [name, group.reduce((sum, one) => sum + one[name], 0) / group.length]),
+    );
     return { side: group[0]!.side, strategy: group[0]!.strategy, heads: group.length, ...means } as StrategyStatement;
   });
 }

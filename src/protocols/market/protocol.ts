@@ -1,4 +1,7 @@
-/** The market as a protocol. Its rules are a part of the ledger, so validators observe its events and its participants judge them. */
+/**
+ * The market as a protocol. Its rules are a part of the ledger, so validators observe its events and its participants
+ * judge them.
+ */
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
 import { sometimes as sometimesObserved } from '../sometimes.ts';
@@ -6,8 +9,11 @@ import type { MarketEvents } from './events.ts';
 import { marketInvariants } from './invariants.ts';
 
 /** With the type of the event's data. */
-const sometimes = sometimesObserved as
-  <Kind extends keyof MarketEvents>(name: string, kind: Kind, holds?: (data: MarketEvents[Kind]) => boolean) => Property<null>;
+const sometimes = sometimesObserved as <Kind extends keyof MarketEvents>(
+  name: string,
+  kind: Kind,
+  holds?: (data: MarketEvents[Kind]) => boolean,
+) => Property<null>;
 
 const phrases = [
   sometimes('a job was settled', 'job-closed', ({ status }) => status === 'settled'),
@@ -22,7 +28,11 @@ const phrases = [
   sometimes('a secret of the beacon was withheld', 'beacon-closed', ({ withheld }) => withheld.length > 0),
   sometimes('the referee ran a step', 'step-refereed'),
   sometimes('a challenger lost its dispute', 'dispute-resolved', ({ challenger, winner }) => winner !== challenger),
-  sometimes('an auditor was slashed for a false attestation', 'market-charged', (data) => data.for === 'falseAttestation'),
+  sometimes(
+    'an auditor was slashed for a false attestation',
+    'market-charged',
+    (data) => data.for === 'falseAttestation',
+  ),
   sometimes('the base fee moved', 'base-fee-moved'),
   sometimes('a consent was cancelled', 'consent-cancelled'),
 ];

@@ -1,34 +1,66 @@
-/** The market as a part of the ledger: its genesis, its calls, and the end of a block. A ledger without the entry `market` has none. */
+/**
+ * The market as a part of the ledger: its genesis, its calls, and the end of a block. A ledger without the entry
+ * `market` has none.
+ */
 import type { Value } from '../../kernel/codec.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Draft, Refusal } from '../chain/ledger/draft.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
-import { meetsTarget } from './work-proof/difficulty.ts';
-import { refereeStep } from './work-proof/referee.ts';
 import { renewTicketSeed, ticketTarget } from './admission.ts';
 import { advanceBeacon, giveSecret } from './beacon.ts';
-import { Books } from './books.ts';
-import type { MarketRules } from './books.ts';
+import { Books, type MarketRules } from './books.ts';
 import type { CallOf, Calls } from './calls.ts';
 import { grantConsent, revokeConsent } from './consents.ts';
 import { claim, sweep, timeOut } from './deadlines.ts';
 import { choose, dispute, runReferee, split, witness } from './disputes.ts';
 import { drawAuditors } from './draws.ts';
-import { admissionKey, beaconKey, marketKey, pricesKey } from './entries.ts';
-import type { Admission, Beacon, Prices } from './entries.ts';
+import { admissionKey, beaconKey, marketKey, pricesKey, type Admission, type Beacon, type Prices } from './entries.ts';
 import { cancel, draftJob, endEscrow, fund, moveBaseFee } from './jobs.ts';
 import { approve, attest, commit, reveal } from './leases.ts';
 import { join, leave, update, withdraw } from './members.ts';
 import { accept, decline, makeOffers } from './offers.ts';
 import type { MarketParameters } from './parameters.ts';
+import { meetsTarget } from './work-proof/difficulty.ts';
+import { refereeStep } from './work-proof/referee.ts';
 
 export const soundRules: MarketRules = {
   calls: {
-    'grant-consent': grantConsent, 'revoke-consent': revokeConsent, 'draft': draftJob, 'beacon': giveSecret,
-    join, update, leave, withdraw, fund, cancel, accept, decline, commit, reveal, attest, approve, dispute, split, choose, witness, claim,
+    'grant-consent': grantConsent,
+    'revoke-consent': revokeConsent,
+    draft: draftJob,
+    beacon: giveSecret,
+    join,
+    update,
+    leave,
+    withdraw,
+    fund,
+    cancel,
+    accept,
+    decline,
+    commit,
+    reveal,
+    attest,
+    approve,
+    dispute,
+    split,
+    choose,
+    witness,
+    claim,
   },
-  endOfBlock: { referee: runReferee, beacon: advanceBeacon, sweep, offers: makeOffers, prices: moveBaseFee, admission: renewTicketSeed },
-  timeOut, endEscrow, ticketTarget, meetsTarget, refereeStep, drawAuditors,
+  endOfBlock: {
+    referee: runReferee,
+    beacon: advanceBeacon,
+    sweep,
+    offers: makeOffers,
+    prices: moveBaseFee,
+    admission: renewTicketSeed,
+  },
+  timeOut,
+  endEscrow,
+  ticketTarget,
+  meetsTarget,
+  refereeStep,
+  drawAuditors,
 };
 
 /** `origin` tells one chain from another. It is public, so the first tickets can be made before the chain starts. */
@@ -46,7 +78,8 @@ function booksOf(draft: Draft, caller: string | null): Books | undefined {
   const parameters = draft.get(marketKey);
   if (parameters === undefined) return undefined;
   // Before all other events of the market, whose properties need it.
-  if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened')) draft.emit('market-opened', parameters);
+  if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened'))
+    draft.emit('market-opened', parameters);
   return new Books(draft, parameters, draft.marketRules ?? soundRules, caller);
 }
 

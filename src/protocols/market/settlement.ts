@@ -3,8 +3,7 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import { least, minus, plus, shareOf } from '../chain/ledger/amounts.ts';
 import { moveReputation } from '../chain/ledger/reputation.ts';
 import type { Books } from './books.ts';
-import { undrawnKey, uploadsKey, witnessKey } from './entries.ts';
-import type { Lease, MarketJob } from './entries.ts';
+import { undrawnKey, uploadsKey, witnessKey, type Lease, type MarketJob } from './entries.ts';
 import type { LeaseOutcome } from './events.ts';
 import { closeJob, enqueue, passedOver } from './jobs.ts';
 import { auditPayFor } from './prices.ts';
@@ -21,10 +20,22 @@ export function withoutWitness<Job extends MarketJob>(books: Books, job: Job): J
 }
 
 function endLease(books: Books, job: Leased, outcome: LeaseOutcome, pay: Unsigned, slashed: Unsigned): MarketJob {
-  const { id, lease: { number, worker, stake, steps, seats } } = job;
+  const {
+    id,
+    lease: { number, worker, stake, steps, seats },
+  } = job;
   books.release(worker, id, stake);
   for (const { account } of seats) books.release(account, id, 0);
-  books.draft.emit('lease-ended', { job: id, lease: number, worker, outcome, steps, pay, slashed, speed: books.member(worker).speed });
+  books.draft.emit('lease-ended', {
+    job: id,
+    lease: number,
+    worker,
+    outcome,
+    steps,
+    pay,
+    slashed,
+    speed: books.member(worker).speed,
+  });
   return { ...withoutWitness(books, job), lease: null };
 }
 
@@ -51,17 +62,32 @@ export function payLease(books: Books, reviewed: Leased): void {
   const cost = plus(pay, shareOf(auditPay, auditors.length, 1));
   const after = {
     ...endLease(books, job, 'paid', pay, 0),
-    done: job.done + steps, artifact: result!, holder: node, escrow: minus(job.escrow, cost), spent: plus(job.spent, cost),
+    done: job.done + steps,
+    artifact: result!,
+    holder: node,
+    escrow: minus(job.escrow, cost),
+    spent: plus(job.spent, cost),
   };
   if (after.done === after.steps) closeJob(books, after, 'settled', 'done');
   else enqueue(books, after);
 }
 
-/** A worker that avoids its audit loses as much as one that fails it. `winner` is the challenger that gets the bounty. */
-export function dropLease(books: Books, job: Leased, outcome: Exclude<LeaseOutcome, 'paid'>, winner: string | null = null): void {
+/**
+ * A worker that avoids its audit loses as much as one that fails it. `winner` is the challenger that gets the bounty.
+ */
+export function dropLease(
+  books: Books,
+  job: Leased,
+  outcome: Exclude<LeaseOutcome, 'paid'>,
+  winner: string | null = null,
+): void {
   const { parameters } = books;
-  const { id, lease: { worker, pay, stake, commitment } } = job;
-  const slashed = outcome === 'void' ? 0 : outcome === 'silent' ? least(stake, shareOf(pay, parameters.silenceBps)) : stake;
+  const {
+    id,
+    lease: { worker, pay, stake, commitment },
+  } = job;
+  const slashed =
+    outcome === 'void' ? 0 : outcome === 'silent' ? least(stake, shareOf(pay, parameters.silenceBps)) : stake;
   books.remove(undrawnKey, id);
   if (commitment === null) books.changeMember(worker, { speed: Math.ceil(books.member(worker).speed / 2) });
   const after = passedOver({ ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 }, worker);

@@ -1,11 +1,13 @@
-/** The strategies of the market's participants, as decisions from plain values. Each is honest in all that it does not decide here. */
+/**
+ * The strategies of the market's participants, as decisions from plain values. Each is honest in all that it does not
+ * decide here.
+ */
 import { equalBytes } from '../../kernel/bytes.ts';
-import { segmentCount, segmentOf } from './work-proof/terms.ts';
-import type { Span, Work } from './work-proof/terms.ts';
-import { stateAfter } from './work-proof/training.ts';
 import { slotsMax } from './calls.ts';
 import type { Challenge } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
+import { segmentCount, segmentOf, type Span, type Work } from './work-proof/terms.ts';
+import { stateAfter } from './work-proof/training.ts';
 
 export const sides = ['sponsor', 'worker', 'auditor'] as const;
 export type Side = (typeof sides)[number];
@@ -17,16 +19,17 @@ export const strategiesOf = {
     griefing: 'Disputes every lease without cause.',
   },
   worker: {
-    'lazy': 'Skips steps, and hides all of them behind one false segment.',
-    'colluding': 'A lazy worker whose friends are the colluding auditors.',
-    'griefing': 'Accepts offers and drops them.',
-    'hoarding': 'Accepts more leases than it can finish, and skips steps once it has banked a reputation.',
-    'sybil': 'A lazy worker that spreads its stake over several identities, and replaces each one that is banned.',
+    lazy: 'Skips steps, and hides all of them behind one false segment.',
+    colluding: 'A lazy worker whose friends are the colluding auditors.',
+    griefing: 'Accepts offers and drops them.',
+    hoarding: 'Accepts more leases than it can finish, and skips steps once it has banked a reputation.',
+    sybil: 'A lazy worker that spreads its stake over several identities, and replaces each one that is banned.',
     'front-runner': 'Copies the pending tickets, acceptances, commitments and reveals of others, with a higher fee.',
   },
   auditor: {
-    'colluding': 'Confirms the work of colluding workers, and withholds its secret from the beacon where that helps them.',
-    'griefing': 'Disputes every audit without cause.',
+    colluding:
+      'Confirms the work of colluding workers, and withholds its secret from the beacon where that helps them.',
+    griefing: 'Disputes every audit without cause.',
     'lazy-verifier': 'Confirms all work without a check.',
     'front-runner': 'Copies the pending finding of another auditor instead of checking, and outbids it for the bounty.',
   },
@@ -35,16 +38,27 @@ export const strategiesOf = {
 export type Strategy = 'honest' | { [One in Side]: keyof (typeof strategiesOf)[One] }[Side];
 
 export type Tactics = {
-  readonly skip: number; readonly patient: boolean; readonly cautious: boolean; readonly identities: number; readonly bank: number;
+  readonly skip: number;
+  readonly patient: boolean;
+  readonly cautious: boolean;
+  readonly identities: number;
+  readonly bank: number;
 };
 
 export type Player = { readonly strategy: Strategy; readonly tactics: Tactics };
 
 export const slotsOf = ({ strategy }: Player, slots: number): number => (strategy === 'hoarding' ? slotsMax : slots);
 
-/** The stake of each identity of a worker. A Sybil has fewer identities than it wants if the least stake forces that. */
-export function identityStakesOf({ strategy, tactics }: Player, stake: number, { workerStakeMin }: MarketParameters): number[] {
-  const length = strategy === 'sybil' ? Math.max(1, Math.min(tactics.identities, Math.floor(stake / workerStakeMin))) : 1;
+/**
+ * The stake of each identity of a worker. A Sybil has fewer identities than it wants if the least stake forces that.
+ */
+export function identityStakesOf(
+  { strategy, tactics }: Player,
+  stake: number,
+  { workerStakeMin }: MarketParameters,
+): number[] {
+  const length =
+    strategy === 'sybil' ? Math.max(1, Math.min(tactics.identities, Math.floor(stake / workerStakeMin))) : 1;
   return Array.from({ length }, () => Math.floor(stake / length));
 }
 
@@ -55,9 +69,13 @@ export const dropsLease = ({ strategy }: Player): boolean => strategy === 'grief
 
 /** How many of a lease's first steps the worker really trains. `paid` counts its paid leases. */
 export function trainedSteps(
-  { strategy, tactics }: Player, steps: number, record: { readonly paid: number; readonly reputation: number }, rules: MarketParameters,
+  { strategy, tactics }: Player,
+  steps: number,
+  record: { readonly paid: number; readonly reputation: number },
+  rules: MarketParameters,
 ): number {
-  const isTempted = strategy === 'hoarding' ? record.reputation >= tactics.bank : ['lazy', 'colluding', 'sybil'].includes(strategy);
+  const isTempted =
+    strategy === 'hoarding' ? record.reputation >= tactics.bank : ['lazy', 'colluding', 'sybil'].includes(strategy);
   const waits = tactics.patient && record.paid < rules.probationLeases;
   return isTempted && !waits ? steps - Math.ceil(tactics.skip * steps) : steps;
 }
@@ -65,12 +83,14 @@ export function trainedSteps(
 /** A lease as its worker reports it: from `state`, with only the first `trained` steps done. */
 export type Claim = { readonly work: Work; readonly state: Uint8Array; readonly span: Span; readonly trained: number };
 
-/** No contract can read these bytes, so every step leaves them as they are. Only the step that leads to them is false. */
+/**
+ * No contract can read these bytes, so every step leaves them as they are. Only the step that leads to them is false.
+ */
 const fixedPointLike = (state: Uint8Array): Uint8Array => new Uint8Array(state.length).fill(0xff);
 
 /** The state that the worker claims after `steps` steps of its lease. */
 export const claimedState = ({ work, state, span, trained }: Claim, steps: number): Uint8Array =>
-  (steps > trained ? fixedPointLike(state) : stateAfter(work, state, { first: span.first, steps }));
+  steps > trained ? fixedPointLike(state) : stateAfter(work, state, { first: span.first, steps });
 
 export function claimedCheckpoints({ work, state, span, trained }: Claim, segments: number): Uint8Array[] {
   const checkpoints = [state];
@@ -85,15 +105,19 @@ export function claimedCheckpoints({ work, state, span, trained }: Claim, segmen
 /** Null if all segments are true, as they also are where an earlier cheater has left the fixed point. */
 export function falseSegmentOf({ state, span, trained }: Omit<Claim, 'work'>, segments: number): number | null {
   if (trained >= span.steps || equalBytes(state, fixedPointLike(state))) return null;
-  return Array.from({ length: segmentCount(span, segments) }, (_, index) => segmentOf(span, segments, index))
-    .findIndex(({ first, steps }) => first + steps > span.first + trained);
+  return Array.from({ length: segmentCount(span, segments) }, (_, index) => segmentOf(span, segments, index)).findIndex(
+    ({ first, steps }) => first + steps > span.first + trained,
+  );
 }
 
 /** Who of the first panel would see a false segment: no auditor, only friends, friends and others, or only others. */
 export type Exposure = 'unseen' | 'friends' | 'mixed' | 'strangers';
 
 export function exposureOf(
-  { segments, auditors }: Challenge, falseSegment: number | null, isFriend: (auditor: string) => boolean, { panel }: MarketParameters,
+  { segments, auditors }: Challenge,
+  falseSegment: number | null,
+  isFriend: (auditor: string) => boolean,
+  { panel }: MarketParameters,
 ): Exposure {
   if (falseSegment === null || !segments.includes(falseSegment)) return 'unseen';
   const seated = auditors.slice(0, panel);
@@ -101,28 +125,41 @@ export function exposureOf(
 }
 
 /** A worker that does not reveal loses the same stake, but is not banned. */
-export const reveals = ({ tactics }: Player, exposure: Exposure): boolean => !tactics.cautious || exposure !== 'strangers';
+export const reveals = ({ tactics }: Player, exposure: Exposure): boolean =>
+  !tactics.cautious || exposure !== 'strangers';
 
 /** `confirm` and `dispute` need no check. `copy` waits for the pending call of another seat. */
 export type Response = 'check' | 'confirm' | 'dispute' | 'copy' | 'ignore';
 
 /** `exposure` is that of a friend's lease, and null for any other. */
 export function auditResponseOf({ strategy, tactics }: Player, exposure: Exposure | null): Response {
-  if (strategy === 'colluding' && exposure !== null) return tactics.cautious && exposure === 'mixed' ? 'dispute' : 'confirm';
-  return strategy === 'lazy-verifier' ? 'confirm' : strategy === 'griefing' ? 'dispute' : strategy === 'front-runner' ? 'copy' : 'check';
+  if (strategy === 'colluding' && exposure !== null)
+    return tactics.cautious && exposure === 'mixed' ? 'dispute' : 'confirm';
+  return strategy === 'lazy-verifier'
+    ? 'confirm'
+    : strategy === 'griefing'
+      ? 'dispute'
+      : strategy === 'front-runner'
+        ? 'copy'
+        : 'check';
 }
 
 export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Response =>
-  (strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm');
+  strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm';
 
 /**
- * Whether the last member of the beacon withholds its secret. `leases` are the false ones of its friends, with what the secret would
- * expose. A second draw audits all of them, and misses each with the chance `escape`. `penalty` is what silence costs the member.
+ * Whether the last member of the beacon withholds its secret. `leases` are the false ones of its friends, with what the
+ * secret would expose. A second draw audits all of them, and misses each with the chance `escape`. `penalty` is what
+ * silence costs the member.
  */
 export function withholdsSecret(
-  leases: readonly { readonly exposure: Exposure; readonly loss: number; readonly escape: number }[], penalty: number,
+  leases: readonly { readonly exposure: Exposure; readonly loss: number; readonly escape: number }[],
+  penalty: number,
 ): boolean {
-  const saved = leases.reduce((sum, { exposure, loss, escape }) =>
-    sum + loss * (exposure === 'unseen' || exposure === 'friends' ? escape - 1 : escape), 0);
+  const saved = leases.reduce(
+    (sum, { exposure, loss, escape }) =>
+      sum + loss * (exposure === 'unseen' || exposure === 'friends' ? escape - 1 : escape),
+    0,
+  );
   return saved > penalty;
 }

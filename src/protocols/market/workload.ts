@@ -1,22 +1,21 @@
-/** What a scenario may set under `market`: the jobs, what work costs, and the strategies. The market's rules are in `ledger.market`. */
+/**
+ * What a scenario may set under `market`: the jobs, what work costs, and the strategies. The market's rules are in
+ * `ledger.market`.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { toBigInt } from '../../kernel/integers.ts';
 import { percentagePattern, readPercentage } from '../../kernel/units.ts';
-import { between, CountSchema, SectionRefused } from '../define.ts';
-import type { PrepareInput, SectionDefinition } from '../define.ts';
-import { idleIf, notWith, onlyBeside } from '../idle-keys.ts';
 import { reputationMax } from '../chain/ledger/reputation.ts';
+import { between, CountSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
+import { idleIf, notWith, onlyBeside } from '../idle-keys.ts';
 import { described, Share, withDefault } from '../quantities.ts';
-import { jobKinds } from './work-proof/kinds.ts';
-import type { JobKind } from './work-proof/kinds.ts';
 import { slotsMax, stepsMax } from './calls.ts';
 import { lifeBlocksMax } from './jobs.ts';
-import { gasMax } from './parameters.ts';
-import type { MarketParameters } from './parameters.ts';
+import { gasMax, type MarketParameters } from './parameters.ts';
 import { stakeFor, unitsOf } from './prices.ts';
-import { strategiesOf } from './strategies.ts';
-import type { Side, Strategy, Tactics } from './strategies.ts';
+import { strategiesOf, type Side, type Strategy, type Tactics } from './strategies.ts';
+import { jobKinds, type JobKind } from './work-proof/kinds.ts';
 
 /** A count, or a share of the side such as `25%`. */
 type Heads = number | string;
@@ -48,22 +47,32 @@ const jobsMax = 1_000_000;
 const priceMax = 1_000_000;
 const identitiesMax = 256;
 
-const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
+  described(withDefault(schema, usual), about);
 const upTo = (maximum: number, minimum = 0) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const ShareText = Schema.String.check(Schema.isPattern(percentagePattern, { expected: 'a share such as 25%' }));
 const HeadsSchema = Schema.Union([CountSchema, ShareText]);
 
-const sideOption = (side: Side) => option(
-  Schema.Struct(Object.fromEntries(Object.entries(strategiesOf[side]).map(([name, about]) =>
-    [name, described(Schema.optionalKey(HeadsSchema), about)]))),
-  {}, `The ${side}s that are not honest, by strategy: a count, or a share such as 25%. They are the last ones.`,
-);
+const sideOption = (side: Side) =>
+  option(
+    Schema.Struct(
+      Object.fromEntries(
+        Object.entries(strategiesOf[side]).map(([name, about]) => [
+          name,
+          described(Schema.optionalKey(HeadsSchema), about),
+        ]),
+      ),
+    ),
+    {},
+    `The ${side}s that are not honest, by strategy: a count, or a share such as 25%. They are the last ones.`,
+  );
 
 const TacticsSchema = Schema.Struct({
-  skip: option(Share, '100%', 'The share of a lease\'s steps that a cheating worker skips.'),
+  skip: option(Share, '100%', "The share of a lease's steps that a cheating worker skips."),
   patient: option(Schema.Boolean, true, 'Whether a cheating worker is honest during its probation.'),
   cautious: option(
-    Schema.Boolean, false,
+    Schema.Boolean,
+    false,
     'Whether cheaters limit a certain loss: a worker does not reveal, which avoids the ban, or its friend on the panel takes the bounty.',
   ),
   identities: option(between(1, identitiesMax), 4, 'The identities over which a Sybil spreads its stake.'),
@@ -78,13 +87,25 @@ const SurgeSchema = Schema.Struct({
 
 const WorkloadSchema = Schema.Struct({
   jobs: option(between(1, jobsMax), 10, 'How many jobs the sponsors post, in turn.'),
-  kind: option(Schema.Literals(jobKinds), 'surrogate', 'The contract of the jobs. A marketplace runs only the surrogate.'),
+  kind: option(
+    Schema.Literals(jobKinds),
+    'surrogate',
+    'The contract of the jobs. A marketplace runs only the surrogate.',
+  ),
   steps: option(between(1, stepsMax), 16, 'The training steps of a job.'),
-  stepGas: option(between(1_000, gasMax), 10_000_000, 'The gas that a surrogate declares for a step. Other kinds declare what they use.'),
+  stepGas: option(
+    between(1_000, gasMax),
+    10_000_000,
+    'The gas that a surrogate declares for a step. Other kinds declare what they use.',
+  ),
   price: option(between(1, priceMax), 100, 'The reward for a unit of work, in tokens.'),
   baseFeeMax: option(CountSchema, 100, 'The highest base fee at which a sponsor funds a job.'),
-  speedMin: option(CountSchema, 0, 'The least measured speed of a job\'s workers, in gas per block.'),
-  lifeBlocks: option(between(1, lifeBlocksMax), 5_000, 'Blocks after its draft within which a job\'s leases must begin.'),
+  speedMin: option(CountSchema, 0, "The least measured speed of a job's workers, in gas per block."),
+  lifeBlocks: option(
+    between(1, lifeBlocksMax),
+    5_000,
+    "Blocks after its draft within which a job's leases must begin.",
+  ),
   jobsPerBlock: option(upTo(jobsMax, 0.001), 0.25, 'The rate at which jobs arrive.'),
   surge: option(SurgeSchema, {}, 'A surge of demand, on top of `jobs`.'),
   recheck: option(Share, '0%', 'The share of leases that an honest sponsor trains again before it approves them.'),
@@ -93,21 +114,31 @@ const WorkloadSchema = Schema.Struct({
   worth: option(upTo(1_000), 1.5, 'What true work is worth to its sponsor, as a multiple of its pay.'),
   interestPpm: option(upTo(1_000_000), 10, 'What locked tokens cost their owner in each block, in millionths.'),
   slots: option(between(1, slotsMax), 1, 'The jobs that a worker takes at once.'),
-  workerStake: described(Schema.optionalKey(between(1, Number.MAX_SAFE_INTEGER)), 'By default, what a whole job in each slot locks.'),
-  auditorStake: described(Schema.optionalKey(between(1, Number.MAX_SAFE_INTEGER)), 'By default, twice the least stake of an auditor.'),
+  workerStake: described(
+    Schema.optionalKey(between(1, Number.MAX_SAFE_INTEGER)),
+    'By default, what a whole job in each slot locks.',
+  ),
+  auditorStake: described(
+    Schema.optionalKey(between(1, Number.MAX_SAFE_INTEGER)),
+    'By default, twice the least stake of an auditor.',
+  ),
   strategies: option(
-    Schema.Struct({ sponsors: sideOption('sponsor'), workers: sideOption('worker'), auditors: sideOption('auditor') }), {},
+    Schema.Struct({ sponsors: sideOption('sponsor'), workers: sideOption('worker'), auditors: sideOption('auditor') }),
+    {},
     'The participants that are not honest.',
   ),
   tactics: option(TacticsSchema, {}, 'How those participants play their strategies.'),
 });
 
-const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : readPercentage(heads) ?? Infinity);
+const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
 function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
   const { kind, strategies } = section as unknown as Workload;
   if (kind !== 'surrogate' && 'marketplace' in counts) {
-    throw new SectionRefused(`is ${kind}, and a marketplace runs only the surrogate: give that the \`stepGas\` of such a job`, ['kind']);
+    throw new SectionRefused(
+      `is ${kind}, and a marketplace runs only the surrogate: give that the \`stepGas\` of such a job`,
+      ['kind'],
+    );
   }
   for (const [side, heads] of Object.entries(strategies)) {
     if (Object.values(heads).reduce((sum: number, one) => sum + shareIn(one), 0) <= 1 + 1e-9) continue;
@@ -118,22 +149,26 @@ function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
 
 export const workloadSection: SectionDefinition = {
   key: 'market',
-  about: 'The jobs of a market, what work costs its participants, and their strategies. The market\'s rules are under `ledger.market`.',
+  about:
+    "The jobs of a market, what work costs its participants, and their strategies. The market's rules are under `ledger.market`.",
   schema: WorkloadSchema as unknown as SectionDefinition['schema'],
   prepare,
   sizes: ['jobs', 'steps'],
   idleKeys: [
     notWith('surge.jobs', 0, ['surge.at', 'surge.blocks']),
     idleIf(
-      ['stepGas'], ({ at }) => at('kind') !== 'surrogate' && at('workerStake') !== undefined,
-      'only a surrogate declares it', 'set kind to surrogate',
+      ['stepGas'],
+      ({ at }) => at('kind') !== 'surrogate' && at('workerStake') !== undefined,
+      'only a surrogate declares it',
+      'set kind to surrogate',
     ),
     onlyBeside('strategies.workers.sybil', ['tactics.identities']),
     onlyBeside('strategies.workers.hoarding', ['tactics.bank']),
     idleIf(
       ['tactics.skip', 'tactics.patient', 'tactics.cautious'],
       ({ at }) => ['lazy', 'colluding', 'hoarding', 'sybil'].every((name) => !at(`strategies.workers.${name}`)),
-      'no worker skips steps', 'add such workers under strategies',
+      'no worker skips steps',
+      'add such workers under strategies',
     ),
   ],
 };
@@ -142,23 +177,37 @@ export const workloadOf = (config: ValueMap): Workload => config[workloadSection
 
 /** The strategy of each of the `count` participants of a side. The honest ones come first, and a share is rounded. */
 export function populationOf({ strategies }: Workload, side: Side, count: number): Strategy[] {
-  const others = (Object.keys(strategiesOf[side]) as Strategy[]).flatMap((strategy) => {
-    const heads = strategies[`${side}s`][strategy] ?? 0;
-    return Array.from({ length: Math.min(count, typeof heads === 'number' ? heads : Math.round(shareIn(heads) * count)) }, () => strategy);
-  }).slice(0, count);
+  const others = (Object.keys(strategiesOf[side]) as Strategy[])
+    .flatMap((strategy) => {
+      const heads = strategies[`${side}s`][strategy] ?? 0;
+      return Array.from(
+        { length: Math.min(count, typeof heads === 'number' ? heads : Math.round(shareIn(heads) * count)) },
+        () => strategy,
+      );
+    })
+    .slice(0, count);
   return [...Array.from({ length: count - others.length }, (): Strategy => 'honest'), ...others];
 }
 
-/** How many participants of a side the strategies name. Shares are rounded down, since `populationOf` cuts what rounding adds. */
-export const leastDeviantsOf = ({ strategies }: Workload, side: Side, count: number): number => Object.values(strategies[`${side}s`])
-  .reduce((sum: number, heads) => sum + (typeof heads === 'number' ? heads : Math.floor(shareIn(heads) * count)), 0);
+/**
+ * How many participants of a side the strategies name. Shares are rounded down, since `populationOf` cuts what rounding
+ * adds.
+ */
+export const leastDeviantsOf = ({ strategies }: Workload, side: Side, count: number): number =>
+  Object.values(strategies[`${side}s`]).reduce(
+    (sum: number, heads) => sum + (typeof heads === 'number' ? heads : Math.floor(shareIn(heads) * count)),
+    0,
+  );
 
 export const jobCountOf = ({ jobs, surge }: Workload): number => jobs + surge.jobs;
 
 /** The heights from which one of `sponsors` sponsors drafts its jobs, ascending. */
 export function arrivalsOf({ jobs, jobsPerBlock, surge }: Workload, sponsor: number, sponsors: number): number[] {
   const steady = Array.from({ length: jobs }, (_, index) => 1 + Math.floor(index / jobsPerBlock));
-  const sudden = Array.from({ length: surge.jobs }, (_, index) => surge.at + Math.floor((index * surge.blocks) / surge.jobs));
+  const sudden = Array.from(
+    { length: surge.jobs },
+    (_, index) => surge.at + Math.floor((index * surge.blocks) / surge.jobs),
+  );
   return [...steady, ...sudden].sort((a, b) => a - b).filter((_, index) => index % sponsors === sponsor);
 }
 
@@ -167,17 +216,27 @@ export const rewardOf = ({ steps, price }: Workload, stepGas: number, parameters
   Math.min(Number.MAX_SAFE_INTEGER, Math.max(steps, price * unitsOf(steps, stepGas, parameters)));
 
 /** What a participant stakes over all its identities. */
-export function stakeOf(workload: Workload, side: 'worker' | 'auditor', stepGas: number, parameters: MarketParameters): number {
-  if (side === 'auditor') return workload.auditorStake ?? Math.min(Number.MAX_SAFE_INTEGER, 2 * parameters.auditorStakeMin);
+export function stakeOf(
+  workload: Workload,
+  side: 'worker' | 'auditor',
+  stepGas: number,
+  parameters: MarketParameters,
+): number {
+  if (side === 'auditor')
+    return workload.auditorStake ?? Math.min(Number.MAX_SAFE_INTEGER, 2 * parameters.auditorStakeMin);
   const locked = Number(toBigInt(stakeFor(rewardOf(workload, stepGas, parameters), parameters) ?? 0)) * workload.slots;
   return workload.workerStake ?? Math.min(Number.MAX_SAFE_INTEGER, Math.max(parameters.workerStakeMin, locked));
 }
 
-/** A provider does not know the gas of a real job before an offer, so the default may be far too high. Half of its balance bounds that. */
+/**
+ * A provider does not know the gas of a real job before an offer, so the default may be far too high. Half of its
+ * balance bounds that.
+ */
 export function providerStakeOf(workload: Workload, parameters: MarketParameters, balance: number): number {
   const stake = stakeOf(workload, 'worker', workload.stepGas, parameters);
   return workload.workerStake ?? Math.max(parameters.workerStakeMin, Math.min(stake, Math.floor(balance / 2)));
 }
 
 /** In tokens, with fractions. */
-export const costOf = ({ cost }: Workload, gas: number, { gasPerUnit }: MarketParameters): number => (cost * gas) / gasPerUnit;
+export const costOf = ({ cost }: Workload, gas: number, { gasPerUnit }: MarketParameters): number =>
+  (cost * gas) / gasPerUnit;

@@ -1,6 +1,6 @@
 /**
- * What a phone does with its keys. Its id is a hash of its two public keys, and signed packets carry both, so any phone can verify
- * them without having met the sender.
+ * What a phone does with its keys. Its id is a hash of its two public keys, and signed packets carry both, so any phone
+ * can verify them without having met the sender.
  *
  *     signed payload   Noise key 32 | signing key 32 | content
  *     letter           lock 16 | Noise X message of (signing key 32 | receipt 16 | time 8 | text)
@@ -8,16 +8,23 @@
  *
  * The lock is the hash of the receipt. Only the recipient learns the receipt, and every courier can check it.
  */
-import { ActRefused, defineAct } from '../../crypto/acts.ts';
-import type { ActContext } from '../../crypto/acts.ts';
-import { readMessage, startHandshake, writeMessage } from '../../crypto/noise.ts';
-import type { Suite } from '../../crypto/noise.ts';
+import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
+import { readMessage, startHandshake, writeMessage, type Suite } from '../../crypto/noise.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { scenarioKey } from '../../crypto/scenario-keys.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { packetOf, packetTypes, peerIdBytes, readNumber, shortDigest, signedBytes, writeNumber } from './packet.ts';
-import type { Packet, PeerId } from './packet.ts';
+import {
+  packetOf,
+  packetTypes,
+  peerIdBytes,
+  readNumber,
+  shortDigest,
+  signedBytes,
+  writeNumber,
+  type Packet,
+  type PeerId,
+} from './packet.ts';
 import { dayOf } from './rules.ts';
 
 const suite: Suite = { pattern: 'X', cipher: 'ChaChaPoly', hash: 'SHA256' };
@@ -29,11 +36,20 @@ export const receiptBytes = 16;
 const letterAt = { ephemeral: 16, sealedKey: 48, payload: 96 } as const;
 const plainAt = { receipt: 32, time: 48, text: 56 } as const;
 
-type Keys = { readonly id: PeerId; readonly noiseSecret: Uint8Array; readonly signingSecret: Uint8Array; readonly both: Uint8Array };
+type Keys = {
+  readonly id: PeerId;
+  readonly noiseSecret: Uint8Array;
+  readonly signingSecret: Uint8Array;
+  readonly both: Uint8Array;
+};
 
-const idOf = (primitives: Primitives, both: Uint8Array): PeerId => toHex(primitives.hash('SHA256', both).subarray(0, peerIdBytes));
+const idOf = (primitives: Primitives, both: Uint8Array): PeerId =>
+  toHex(primitives.hash('SHA256', both).subarray(0, peerIdBytes));
 
-/** Keys follow from names, which stands for contacts that were exchanged before. Only the public half of another's keys is used. */
+/**
+ * Keys follow from names, which stands for contacts that were exchanged before. Only the public half of another's keys
+ * is used.
+ */
 function keysOf(primitives: Primitives, node: NodeId): Keys {
   const [noiseSecret, signingSecret] = [scenarioKey(primitives, node), scenarioKey(primitives, `${node} signing`)];
   const both = concatBytes(primitives.publicKey(noiseSecret), primitives.verifyingKey(signingSecret));
@@ -54,9 +70,20 @@ export const letterIn = ({ payload }: Packet): Uint8Array => payload.subarray(ke
 export const lockOf = (letter: Uint8Array): string => toHex(letter.subarray(0, letterAt.ephemeral));
 
 /** A message as its recipient reads it. `message` is a digest of its authenticated author, its time and its text. */
-export type Read = { readonly message: string; readonly author: PeerId; readonly sentAtMs: number; readonly receipt: Uint8Array | null };
+export type Read = {
+  readonly message: string;
+  readonly author: PeerId;
+  readonly sentAtMs: number;
+  readonly receipt: Uint8Array | null;
+};
 
-function readOf(primitives: Primitives, author: PeerId, sentAtMs: number, text: Uint8Array, receipt: Uint8Array | null): Read {
+function readOf(
+  primitives: Primitives,
+  author: PeerId,
+  sentAtMs: number,
+  text: Uint8Array,
+  receipt: Uint8Array | null,
+): Read {
   const digest = primitives.hash('SHA256', concatBytes(fromHex(author), timeBytes(sentAtMs), text));
   return { message: toHex(digest.subarray(0, 16)), author, sentAtMs, receipt };
 }
@@ -89,7 +116,13 @@ function open(vault: ActContext, letter: Uint8Array): Read {
   if (payload.length < plainAt.text) throw new ActRefused('malformed');
   const author = idOf(vault.primitives, concatBytes(state.rs!, payload.subarray(0, plainAt.receipt)));
   const receipt = payload.slice(plainAt.receipt, plainAt.time);
-  return readOf(vault.primitives, author, readNumber(payload, plainAt.time, 8), payload.subarray(plainAt.text), receipt);
+  return readOf(
+    vault.primitives,
+    author,
+    readNumber(payload, plainAt.time, 8),
+    payload.subarray(plainAt.text),
+    receipt,
+  );
 }
 
 /** Makes the keys, and returns the phone's announce. */
@@ -101,7 +134,10 @@ export const begin = defineAct('mesh/begin', ({ self, nowMs }: { self: NodeId; n
 type Draft = { readonly to: NodeId | null; readonly text: Uint8Array; readonly nowMs: number };
 export type Written = { readonly message: string; readonly packet: Packet; readonly recipient: PeerId | null };
 
-/** Signs a post, or seals a text for `to` and puts it into an envelope. Journals hold the text, as befits a made-up workload only. */
+/**
+ * Signs a post, or seals a text for `to` and puts it into an envelope. Journals hold the text, as befits a made-up
+ * workload only.
+ */
 export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault): Written => {
   const { primitives } = vault;
   const { message } = readOf(primitives, ownKeys(vault).id, nowMs, text, null);
@@ -110,25 +146,39 @@ export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault)
   const receipt = vault.random(receiptBytes);
   const lock = fromHex(shortDigest(receipt));
   const plaintext = concatBytes(signingKeyIn(ownKeys(vault).both), receipt, timeBytes(nowMs), text);
-  const sealed = writeMessage(primitives, handshake(vault, lock, noiseKeyIn(both)), plaintext, (bytes) => vault.random(bytes)).message;
-  const content = concatBytes(fromHex(tagOf(primitives, both, dayOf(nowMs))), lock, sealed.ephemeral!, sealed.sealedKey!, sealed.payload!);
+  const sealed = writeMessage(primitives, handshake(vault, lock, noiseKeyIn(both)), plaintext, (bytes) =>
+    vault.random(bytes),
+  ).message;
+  const content = concatBytes(
+    fromHex(tagOf(primitives, both, dayOf(nowMs))),
+    lock,
+    sealed.ephemeral!,
+    sealed.sealedKey!,
+    sealed.payload!,
+  );
   return { message, packet: signed(vault, packetTypes.envelope, nowMs, content), recipient };
 });
 
 /** Verifies an announce, and returns its sender's tags of yesterday and today. */
-export const checkAnnounce = defineAct('mesh/check-announce', ({ packet, day }: { packet: Packet; day: number }, vault): string[] => {
-  verify(vault, packet);
-  return [day - 1, day].map((one) => tagOf(vault.primitives, packet.payload, one));
-});
+export const checkAnnounce = defineAct(
+  'mesh/check-announce',
+  ({ packet, day }: { packet: Packet; day: number }, vault): string[] => {
+    verify(vault, packet);
+    return [day - 1, day].map((one) => tagOf(vault.primitives, packet.payload, one));
+  },
+);
 
 /** Reads a post, a direct message or an envelope. Null for a genuine envelope to another phone. */
 export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vault): Read | null => {
   const { type, sender, timestampMs, payload } = packet;
   if (type === packetTypes.direct) return open(vault, payload);
   verify(vault, packet);
-  if (type === packetTypes.post) return readOf(vault.primitives, sender, timestampMs, payload.subarray(keysBytes), null);
+  if (type === packetTypes.post)
+    return readOf(vault.primitives, sender, timestampMs, payload.subarray(keysBytes), null);
   if (letterIn(packet).length < letterAt.payload) throw new ActRefused('malformed');
-  return tagIn(packet) === tagOf(vault.primitives, ownKeys(vault).both, dayOf(timestampMs)) ? open(vault, letterIn(packet)) : null;
+  return tagIn(packet) === tagOf(vault.primitives, ownKeys(vault).both, dayOf(timestampMs))
+    ? open(vault, letterIn(packet))
+    : null;
 });
 
 export const meshActs = [begin, write, checkAnnounce, read];

@@ -5,7 +5,15 @@ export const frameBytesMax = 512;
 export const textBytesMax = 16_384;
 
 /** Entries of each store; `assemblies` are those of one link. The option `carries` bounds the envelopes. */
-export const bounds = { seen: 1_000, relays: 256, posts: 1_000, outbox: 100, shown: 1_000, showing: 256, assemblies: 16 } as const;
+export const bounds = {
+  seen: 1_000,
+  relays: 256,
+  posts: 1_000,
+  outbox: 100,
+  shown: 1_000,
+  showing: 256,
+  assemblies: 16,
+} as const;
 
 /** Posts of one sender that a phone keeps for sync. */
 export const postsPerSenderMax = 50;
@@ -14,8 +22,8 @@ export const postsPerSenderMax = 50;
 export const responseFramesMax = 512;
 
 /**
- * Token buckets of a link. The frames of unsigned floods have one of their own: honest phones pass a flooder's packets on, and those
- * must not use up the frames that couriers and sync need.
+ * Token buckets of a link. The frames of unsigned floods have one of their own: honest phones pass a flooder's packets
+ * on, and those must not use up the frames that couriers and sync need.
  */
 const rates = {
   frames: { everyUs: 10_000, burst: 1_024 },

@@ -1,6 +1,7 @@
 /**
- * Golomb–Rice coded sets, coded as in BIP 158: the sorted hashes as differences, each a unary quotient and a remainder of fixed width.
- * A filter of n keys takes about n × (width + 1.6) bits, holds each of them, and any other with a probability of 2^−width.
+ * Golomb–Rice coded sets, coded as in BIP 158: the sorted hashes as differences, each a unary quotient and a remainder
+ * of fixed width. A filter of n keys takes about n × (width + 1.6) bits, holds each of them, and any other with a
+ * probability of 2^−width.
  */
 import { ShortHash } from '../../kernel/short-hash.ts';
 
@@ -9,7 +10,9 @@ const filterWidthBits = 10;
 
 export function encodeGolombRice(sorted: ArrayLike<number>, widthBits: number): Uint8Array {
   const divisor = 1 << widthBits;
-  const bytes = new Uint8Array(Math.ceil((sorted.length * (widthBits + 1) + (sorted[sorted.length - 1] ?? 0) / divisor) / 8));
+  const bytes = new Uint8Array(
+    Math.ceil((sorted.length * (widthBits + 1) + (sorted[sorted.length - 1] ?? 0) / divisor) / 8),
+  );
   let at = 0;
   const put = (bit: number): void => {
     bytes[at >> 3]! |= bit << (7 - (at & 7));
@@ -41,14 +44,26 @@ const hash = new ShortHash();
 
 /** Each filter has another salt, so that a false positive does not repeat. */
 const placeOf = (key: number, salt: number, count: number): number =>
-  Math.floor((hash.begin().word(salt).word(key).word(key / 0x1_0000_0000).end() / 0x20_0000_0000_0000) * (count << filterWidthBits));
+  Math.floor(
+    (hash
+      .begin()
+      .word(salt)
+      .word(key)
+      .word(key / 0x1_0000_0000)
+      .end() /
+      0x20_0000_0000_0000) *
+      (count << filterWidthBits),
+  );
 
 /** The key of a digest in filters: its first 52 bits. */
 export const filterKey = (digest: string): number => Number.parseInt(digest.slice(0, 13), 16);
 
 /** The number of keys in two bytes, and their code. */
 export function buildFilter(keys: readonly number[], salt: number): Uint8Array {
-  const code = encodeGolombRice(new Int32Array(keys.map((key) => placeOf(key, salt, keys.length))).sort(), filterWidthBits);
+  const code = encodeGolombRice(
+    new Int32Array(keys.map((key) => placeOf(key, salt, keys.length))).sort(),
+    filterWidthBits,
+  );
   const filter = new Uint8Array(2 + code.length);
   filter.set([keys.length >> 8, keys.length]);
   filter.set(code, 2);

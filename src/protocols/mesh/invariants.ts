@@ -1,12 +1,18 @@
 /** Properties of the mesh. */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import { sometimes } from '../sometimes.ts';
 import { bounds } from './bounds.ts';
-import { emptyHistory, fatesOf, historyKinds, note } from './reach.ts';
-import type { Fate, History } from './reach.ts';
+import { emptyHistory, fatesOf, historyKinds, note, type Fate, type History } from './reach.ts';
 
 const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
 
@@ -36,12 +42,15 @@ const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Re
     if (kind === 'mesh-sent') recipients[message] = to;
     if (kind !== 'mesh-delivered' || !(author in honest)) return irrelevant;
     const recipient = recipients[message];
-    if (recipient === undefined) return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
+    if (recipient === undefined)
+      return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
     return (recipient ?? node) === node ? satisfied : broken(observation, `${node} showed a message for ${recipient!}`);
   },
 };
 
-/** It counts the links itself, and does not read the packets' TTL. A post that came by sync sets out again from there. */
+/**
+ * It counts the links itself, and does not read the packets' TTL. A post that came by sync sets out again from there.
+ */
 const ttlRespected: Property<{ ttl: number; hops: Record<string, Record<NodeId, number>> }> = {
   name: 'a flood crosses no more links than its TTL',
   kind: 'always',
@@ -72,7 +81,8 @@ const storesBounded: Property<{ carries: number }> = {
       state.carries = counts['carries']!;
       return irrelevant;
     }
-    const [store, most] = Object.entries({ ...bounds, carried: state.carries }).find(([name, limit]) => counts[name]! > limit) ?? [];
+    const [store, most] =
+      Object.entries({ ...bounds, carried: state.carries }).find(([name, limit]) => counts[name]! > limit) ?? [];
     if (store === undefined) return satisfied;
     return broken(observation, `${observation.node} holds ${counts[store]!} in "${store}", above ${most!}`);
   },
@@ -81,9 +91,16 @@ const storesBounded: Property<{ carries: number }> = {
 export const meshInvariants = [deliveredOnce, deliveredAsSent, ttlRespected, storesBounded];
 
 /** A property that is decided at the end of a complete run, from the fates of all messages. */
-function atTheEnd(name: string, kind: Property['kind'], decide: (fates: readonly Fate[], end: Observation) => Outcome): Property<History> {
+function atTheEnd(
+  name: string,
+  kind: Property['kind'],
+  decide: (fates: readonly Fate[], end: Observation) => Outcome,
+): Property<History> {
   return {
-    name, kind, watches: [...historyKinds, 'world-run-ended'], start: emptyHistory,
+    name,
+    kind,
+    watches: [...historyKinds, 'world-run-ended'],
+    start: emptyHistory,
     observe(history, observation) {
       note(history, observation);
       return observation.data['complete'] === true ? decide(fatesOf(history, observation.at), observation) : irrelevant;
@@ -91,25 +108,48 @@ function atTheEnd(name: string, kind: Property['kind'], decide: (fates: readonly
   };
 }
 
-function mostly(name: string, percent: number, counts: (fate: Fate) => boolean, withinUs = Infinity): Property<History> {
+function mostly(
+  name: string,
+  percent: number,
+  counts: (fate: Fate) => boolean,
+  withinUs = Infinity,
+): Property<History> {
   return atTheEnd(name, 'always', (fates, end) => {
     const counted = fates.filter(counts);
     const missed = counted.filter(({ delayUs }) => delayUs === null || delayUs > withinUs);
     if (counted.length === 0) return irrelevant;
     if (100 * missed.length <= (100 - percent) * counted.length) return satisfied;
-    const facts = missed.slice(0, 5)
+    const facts = missed
+      .slice(0, 5)
       .map(({ from, to, sentAt }) => factOf(end, `${to} missed what ${from} sent at ${toSecondsText(sentAt)} s`));
-    return violated(`${counted.length - missed.length} of ${counted.length} did, which is less than ${percent}%`, ...facts);
+    return violated(
+      `${counted.length - missed.length} of ${counted.length} did, which is less than ${percent}%`,
+      ...facts,
+    );
   });
 }
 
 export const meshPhrases = [
-  mostly('99% of the reachable recipients get their private messages', 99, ({ kind, reach }) => kind === 'private' && reach !== 'none'),
+  mostly(
+    '99% of the reachable recipients get their private messages',
+    99,
+    ({ kind, reach }) => kind === 'private' && reach !== 'none',
+  ),
   mostly('99% of the reachable phones get the posts', 99, ({ kind, reach }) => kind === 'public' && reach !== 'none'),
-  mostly('90% of the recipients within the TTL get a private message in 2s', 90,
-    ({ kind, reach }) => kind === 'private' && reach === 'path', 2_000_000),
-  atTheEnd('a recipient was unreachable', 'sometimes', (fates) => (fates.some(({ reach }) => reach === 'none') ? satisfied : irrelevant)),
-  sometimes('a private message crossed three links', 'mesh-delivered', ({ by, hops }) => by === 'direct' && (hops as number) >= 3),
+  mostly(
+    '90% of the recipients within the TTL get a private message in 2s',
+    90,
+    ({ kind, reach }) => kind === 'private' && reach === 'path',
+    2_000_000,
+  ),
+  atTheEnd('a recipient was unreachable', 'sometimes', (fates) =>
+    fates.some(({ reach }) => reach === 'none') ? satisfied : irrelevant,
+  ),
+  sometimes(
+    'a private message crossed three links',
+    'mesh-delivered',
+    ({ by, hops }) => by === 'direct' && (hops as number) >= 3,
+  ),
   sometimes('a courier delivered a message', 'mesh-delivered', ({ by }) => by === 'courier'),
   sometimes('a post came by sync', 'mesh-delivered', ({ by }) => by === 'sync'),
   sometimes('a message came in fragments', 'mesh-delivered', ({ isFragmented }) => isFragmented === true),

@@ -1,8 +1,7 @@
 /** What a scenario may set under `mesh`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { between, SectionRefused } from '../define.ts';
-import type { SectionDefinition } from '../define.ts';
+import { between, SectionRefused, type SectionDefinition } from '../define.ts';
 import { idleIf, notWith } from '../idle-keys.ts';
 import { described, DurationUs, DurationUsOrOff, Off, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { textBytesMax } from './bounds.ts';
@@ -13,16 +12,28 @@ const TextSize = SizeBytes.check(Schema.isBetween({ minimum: 32, maximum: textBy
 const MeshWords = Schema.Struct({
   ttl: described(withDefault(between(1, ttlMax), ttlMax), 'Links that a flooded packet may cross.'),
   lifetime: described(withDefault(DurationUs, '24h'), 'How long a message is carried and accepted; 24h at most.'),
-  attempts: described(withDefault(between(1, 8), 8), 'How often a private message is flooded while no receipt has come.'),
-  retryAfter: described(withDefault(DurationUs, '2s'), 'The wait for the first receipt, after which couriers get the message. It triples.'),
+  attempts: described(
+    withDefault(between(1, 8), 8),
+    'How often a private message is flooded while no receipt has come.',
+  ),
+  retryAfter: described(
+    withDefault(DurationUs, '2s'),
+    'The wait for the first receipt, after which couriers get the message. It triples.',
+  ),
   copies: described(
     withDefault(Schema.Union([between(1, 128), Schema.Literal('unlimited'), Off]), 4),
     'Phones that may carry an envelope, its sender included: a number, unlimited, or off.',
   ),
   carries: described(withDefault(between(1, 2_000), 40), 'Most envelopes that a phone carries.'),
   carriesPerSender: described(withDefault(between(1, 2_000), 5), 'Most envelopes of one other sender among them.'),
-  syncEvery: described(withDefault(DurationUsOrOff, '15s'), 'How often a phone asks for what it lacks. It asks a new neighbour at once.'),
-  messages: described(withDefault(between(0, 100_000), 20), 'Workload: private messages in all, each to a random phone.'),
+  syncEvery: described(
+    withDefault(DurationUsOrOff, '15s'),
+    'How often a phone asks for what it lacks. It asks a new neighbour at once.',
+  ),
+  messages: described(
+    withDefault(between(0, 100_000), 20),
+    'Workload: private messages in all, each to a random phone.',
+  ),
   posts: described(withDefault(between(0, 100_000), 2), 'Workload: public messages in all.'),
   sendFrom: described(withDefault(DurationUs, '20s'), 'Workload: the earliest time of sending.'),
   sendUntil: described(withDefault(DurationUs, '1m'), 'Workload: the latest time of sending. Times are uniform.'),
@@ -40,17 +51,21 @@ export const meshSection: SectionDefinition = {
   sizes: ['messages'],
   prepare(section) {
     const { lifetime, retryAfter, syncEvery, sendFrom, sendUntil } = section as MeshOptions;
-    if (lifetime > 86_400_000_000) throw new SectionRefused('may be 24h at most: the tags of recipients change daily', ['lifetime']);
+    if (lifetime > 86_400_000_000)
+      throw new SectionRefused('may be 24h at most: the tags of recipients change daily', ['lifetime']);
     if (retryAfter < 100_000) throw new SectionRefused('must be at least 100ms', ['retryAfter']);
-    if (syncEvery !== null && syncEvery < 1_000_000) throw new SectionRefused('must be at least 1s, or off', ['syncEvery']);
+    if (syncEvery !== null && syncEvery < 1_000_000)
+      throw new SectionRefused('must be at least 1s, or off', ['syncEvery']);
     if (sendUntil < sendFrom) throw new SectionRefused('lies before sendFrom', ['sendUntil']);
     return section;
   },
   undeployable: () => 'phones need the simulated radio, and their keys follow from their names',
   idleKeys: [
     idleIf(
-      ['sendFrom', 'sendUntil', 'size', 'long', 'longSize'], ({ at }) => at('messages') === 0 && at('posts') === 0,
-      'messages and posts are 0', 'raise one of them',
+      ['sendFrom', 'sendUntil', 'size', 'long', 'longSize'],
+      ({ at }) => at('messages') === 0 && at('posts') === 0,
+      'messages and posts are 0',
+      'raise one of them',
     ),
     notWith('long', 0, ['longSize']),
     idleIf(['size'], ({ at }) => at('long') === 1, 'all texts are long', 'lower long'),

@@ -8,7 +8,15 @@ import { sha256Pure } from '../../crypto/digest.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 
 /** BitChat's numbers, but for `receipt`, which it lacks. */
-export const packetTypes = { announce: 0x01, post: 0x02, envelope: 0x04, direct: 0x11, fragment: 0x20, sync: 0x21, receipt: 0x30 } as const;
+export const packetTypes = {
+  announce: 0x01,
+  post: 0x02,
+  envelope: 0x04,
+  direct: 0x11,
+  fragment: 0x20,
+  sync: 0x21,
+  receipt: 0x30,
+} as const;
 
 /** The TTL with which BitChat sends, and the highest that a flooded packet may have. */
 export const ttlMax = 7;
@@ -37,9 +45,25 @@ export type Packet = {
 };
 
 /** A packet of version 1 for one link, unless `more` says otherwise. */
-export function packetOf(type: number, sender: PeerId, timestampMs: number, payload: Uint8Array, more: Partial<Packet> = {}): Packet {
+export function packetOf(
+  type: number,
+  sender: PeerId,
+  timestampMs: number,
+  payload: Uint8Array,
+  more: Partial<Packet> = {},
+): Packet {
   return {
-    version: 1, type, ttl: 1, timestampMs, isResponse: false, sender, recipient: null, route: [], payload, signature: null, ...more,
+    version: 1,
+    type,
+    ttl: 1,
+    timestampMs,
+    isResponse: false,
+    sender,
+    recipient: null,
+    route: [],
+    payload,
+    signature: null,
+    ...more,
   };
 }
 
@@ -50,13 +74,17 @@ export function readNumber(bytes: Uint8Array, at: number, length: number): numbe
 }
 
 export function writeNumber(bytes: Uint8Array, at: number, length: number, number: number): Uint8Array {
-  for (let index = at + length - 1, rest = number; index >= at; index -= 1, rest = Math.floor(rest / 256)) bytes[index] = rest % 256;
+  for (let index = at + length - 1, rest = number; index >= at; index -= 1, rest = Math.floor(rest / 256))
+    bytes[index] = rest % 256;
   return bytes;
 }
 
 const headerBytes = (version: number): number => (version === 1 ? 14 : 16);
 
-/** As in PKCS #7, each byte of padding holds their number, so a packet that is over 255 bytes short of the next size gets none. */
+/**
+ * As in PKCS #7, each byte of padding holds their number, so a packet that is over 255 bytes short of the next size
+ * gets none.
+ */
 function paddingFor(length: number): number {
   const missing = (paddedSizes.find((size) => size >= length) ?? length) - length;
   return missing <= 255 ? missing : 0;
@@ -74,8 +102,11 @@ export function encodePacket(packet: Packet, padding: 'padded' | 'bare' = 'bare'
   bytes[1] = packet.type;
   bytes[2] = packet.ttl;
   writeNumber(bytes, 3, 8, packet.timestampMs);
-  bytes[11] = (recipient === null ? 0 : flags.recipient) | (signature === null ? 0 : flags.signature)
-    | (route.length === 0 ? 0 : flags.route) | (packet.isResponse ? flags.response : 0);
+  bytes[11] =
+    (recipient === null ? 0 : flags.recipient) |
+    (signature === null ? 0 : flags.signature) |
+    (route.length === 0 ? 0 : flags.route) |
+    (packet.isResponse ? flags.response : 0);
   writeNumber(bytes, 12, headerBytes(version) - 12, payload.length);
   bytes.set(addresses, headerBytes(version));
   bytes.set(payload, payloadAt);
@@ -84,7 +115,9 @@ export function encodePacket(packet: Packet, padding: 'padded' | 'bare' = 'bare'
 }
 
 /** The packet, or why the bytes are none. */
-export function decodePacket(bytes: Uint8Array): Packet | 'truncated' | 'unknownVersion' | 'compressed' | 'badHeader' | 'badPadding' {
+export function decodePacket(
+  bytes: Uint8Array,
+): Packet | 'truncated' | 'unknownVersion' | 'compressed' | 'badHeader' | 'badPadding' {
   const version = bytes[0];
   if (version !== 1 && version !== 2) return 'unknownVersion';
   const senderAt = headerBytes(version);
@@ -102,7 +135,12 @@ export function decodePacket(bytes: Uint8Array): Packet | 'truncated' | 'unknown
   for (let index = end; index < bytes.length; index += 1) if (bytes[index] !== bytes.length - end) return 'badPadding';
   const idAt = (at: number): PeerId => toHex(bytes.subarray(at, at + peerIdBytes));
   return {
-    version, type: bytes[1]!, ttl: bytes[2]!, timestampMs, isResponse: has(flags.response), sender: idAt(senderAt),
+    version,
+    type: bytes[1]!,
+    ttl: bytes[2]!,
+    timestampMs,
+    isResponse: has(flags.response),
+    sender: idAt(senderAt),
     recipient: has(flags.recipient) ? idAt(senderAt + peerIdBytes) : null,
     route: hops === 0 ? [] : Array.from({ length: hops }, (_, hop) => idAt(routeAt + 1 + hop * peerIdBytes)),
     payload: bytes.subarray(payloadAt, signatureAt),
@@ -111,7 +149,8 @@ export function decodePacket(bytes: Uint8Array): Packet | 'truncated' | 'unknown
 }
 
 /** What a signature covers: all that no relay changes. */
-export const signedBytes = (packet: Packet): Uint8Array => encodePacket({ ...packet, ttl: 0, isResponse: false, signature: null });
+export const signedBytes = (packet: Packet): Uint8Array =>
+  encodePacket({ ...packet, ttl: 0, isResponse: false, signature: null });
 
 /** 16 bytes of SHA-256, in hexadecimal. */
 export const shortDigest = (bytes: Uint8Array): string => toHex(sha256Pure(bytes).subarray(0, 16));

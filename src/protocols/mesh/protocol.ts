@@ -1,4 +1,7 @@
-/** The mesh protocol, after BitChat: phones flood packets over a radio, carry them for each other, and sync what they missed. */
+/**
+ * The mesh protocol, after BitChat: phones flood packets over a radio, carry them for each other, and sync what they
+ * missed.
+ */
 import * as Schema from 'effect/Schema';
 import { defineMessage, defineProtocol } from '../define.ts';
 import { frameBytesMax } from './bounds.ts';
@@ -24,9 +27,11 @@ export const meshProtocol = defineProtocol({
     'phone-started': 'a phone has its keys: its `id`, and its limits `ttl` and `carries`',
     'phone-stores-counted': 'how many entries each store of a phone holds',
     'mesh-sent': 'a phone sent a `message` with a `lifetime`; `to` is null for a post',
-    'mesh-delivered': 'a phone showed a `message` of an `author`: `by` what it came, after how many `hops` of a flood, and if in fragments',
+    'mesh-delivered':
+      'a phone showed a `message` of an `author`: `by` what it came, after how many `hops` of a flood, and if in fragments',
     'mesh-acknowledged': 'the receipt for a `message` reached its sender, `by` flood or courier',
-    'mesh-flood-taken': 'a phone took a flooded `packet` that is new or has a higher TTL; `from` is null if it came by sync',
+    'mesh-flood-taken':
+      'a phone took a flooded `packet` that is new or has a higher TTL; `from` is null if it came by sync',
     'mesh-envelope-taken': 'a phone became a courier of a `packet`, with so many `copies`',
   },
   section: meshSection,

@@ -1,8 +1,9 @@
 /**
  * Who could have got a message, by the world's record of radio links alone, and who did.
  *
- * A journey is a path whose links are crossed one after another in time (B. Bui-Xuan, A. Ferreira and A. Jarry, "Computing shortest,
- * fastest, and foremost journeys in dynamic networks", 2003). No option of the protocol but the lifetime limits it.
+ * A journey is a path whose links are crossed one after another in time (B. Bui-Xuan, A. Ferreira and A. Jarry,
+ * "Computing shortest, fastest, and foremost journeys in dynamic networks", 2003). No option of the protocol but the
+ * lifetime limits it.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
@@ -20,14 +21,28 @@ type Sent = { from: NodeId; to: NodeId | null; at: Micros; until: Micros; delive
 export type History = { contacts: Record<NodeId, Contact[]>; sent: Record<string, Sent>; adversaries: NodeId[] };
 
 export const historyKinds = [
-  'phone-started', 'world-adversary-started', 'world-radio-linked', 'world-radio-unlinked', 'world-killed', 'mesh-sent', 'mesh-delivered',
+  'phone-started',
+  'world-adversary-started',
+  'world-radio-linked',
+  'world-radio-unlinked',
+  'world-killed',
+  'mesh-sent',
+  'mesh-delivered',
 ];
 
 export const emptyHistory = (): History => ({ contacts: {}, sent: {}, adversaries: [] });
 
-export function note(history: History, { kind, node, at, data }: Pick<Observation, 'kind' | 'node' | 'at' | 'data'>): void {
+export function note(
+  history: History,
+  { kind, node, at, data }: Pick<Observation, 'kind' | 'node' | 'at' | 'data'>,
+): void {
   const { contacts, sent, adversaries } = history;
-  const { peer, message, to, lifetime } = data as { peer: NodeId; message: string; to: NodeId | null; lifetime: Micros };
+  const { peer, message, to, lifetime } = data as {
+    peer: NodeId;
+    message: string;
+    to: NodeId | null;
+    lifetime: Micros;
+  };
   if (kind === 'world-adversary-started') adversaries.push(node);
   if (kind === 'phone-started' && !adversaries.includes(node)) contacts[node] ??= [];
   if (kind === 'mesh-sent') sent[message] = { from: node, to, at, until: at + lifetime, deliveredAt: {} };
@@ -47,9 +62,12 @@ export function note(history: History, { kind, node, at, data }: Pick<Observatio
 /** The phones within `ttlMax` links that all stand from the sending for one crossing. */
 function withinTtl({ contacts }: History, { from, at }: Sent, until: Micros): Set<NodeId> {
   const found = new Set([from]);
-  const stands = (contact: Contact): boolean => contact.from <= at && at + crossingUs <= Math.min(contact.until ?? until, until);
+  const stands = (contact: Contact): boolean =>
+    contact.from <= at && at + crossingUs <= Math.min(contact.until ?? until, until);
   for (let hops = 0, edge = [from]; hops < ttlMax; hops += 1) {
-    edge = [...new Set(edge.flatMap((node) => contacts[node]!.filter(stands).map(({ peer }) => peer)))].filter((node) => !found.has(node));
+    edge = [...new Set(edge.flatMap((node) => contacts[node]!.filter(stands).map(({ peer }) => peer)))].filter(
+      (node) => !found.has(node),
+    );
     for (const node of edge) found.add(node);
   }
   return found;
@@ -64,7 +82,8 @@ function byJourney({ contacts }: History, { from, at }: Sent, until: Micros): Ma
     const here = arrivals.get(node)!;
     for (const contact of contacts[node]!) {
       const arrival = Math.max(here, contact.from) + crossingUs;
-      if (arrival > Math.min(contact.until ?? until, until) || arrival >= (arrivals.get(contact.peer) ?? Infinity)) continue;
+      if (arrival > Math.min(contact.until ?? until, until) || arrival >= (arrivals.get(contact.peer) ?? Infinity))
+        continue;
       arrivals.set(contact.peer, arrival);
       improved.add(contact.peer);
     }
@@ -91,10 +110,16 @@ export function fatesOf(history: History, endAt: Micros): Fate[] {
     if (!(from in history.contacts)) return [];
     const until = Math.min(sent.until, endAt);
     const [near, far] = [withinTtl(history, sent, until), byJourney(history, sent, until)];
-    return phones.filter((to) => to !== from && (sent.to ?? to) === to).map((to): Fate => ({
-      message, from, to, sentAt, kind: sent.to === null ? 'public' : 'private',
-      reach: near.has(to) ? 'path' : far.has(to) ? 'couriers' : 'none',
-      delayUs: to in deliveredAt ? deliveredAt[to]! - sentAt : null,
-    }));
+    return phones
+      .filter((to) => to !== from && (sent.to ?? to) === to)
+      .map((to): Fate => ({
+        message,
+        from,
+        to,
+        sentAt,
+        kind: sent.to === null ? 'public' : 'private',
+        reach: near.has(to) ? 'path' : far.has(to) ? 'couriers' : 'none',
+        delayUs: to in deliveredAt ? deliveredAt[to]! - sentAt : null,
+      }));
   });
 }

@@ -31,24 +31,33 @@ export const duplicatesThatCancel = 2;
 /** The neighbours that get a post: 1 + ⌈log₂ n⌉ of n, chosen by its id, so that each post takes other links. */
 export function fanOut(neighbours: readonly NodeId[], id: string): readonly NodeId[] {
   const count = 1 + (32 - Math.clz32(neighbours.length - 1));
-  return count >= neighbours.length ? neighbours : neighbours.toSorted((a, b) => hashOfText(id + a) - hashOfText(id + b)).slice(0, count);
+  return count >= neighbours.length
+    ? neighbours
+    : neighbours.toSorted((a, b) => hashOfText(id + a) - hashOfText(id + b)).slice(0, count);
 }
 
 /** Why a message of this time is not taken now; undefined if it is. */
-export function ageRefusal(sentAtMs: number, nowMs: number, { lifetime }: MeshOptions): 'expired' | 'fromTheFuture' | undefined {
+export function ageRefusal(
+  sentAtMs: number,
+  nowMs: number,
+  { lifetime }: MeshOptions,
+): 'expired' | 'fromTheFuture' | undefined {
   if (sentAtMs > nowMs + skewMsMax) return 'fromTheFuture';
   return (nowMs - sentAtMs) * 1_000 > lifetime ? 'expired' : undefined;
 }
 
-/** The number of copies that is never halved: every phone that is met becomes a courier (Vahdat and Becker, "Epidemic routing", 2000). */
+/**
+ * The number of copies that is never halved: every phone that is met becomes a courier (Vahdat and Becker, "Epidemic
+ * routing", 2000).
+ */
 export const unlimitedCopies = 255;
 
 /** The copies with which an envelope sets out; 0 without couriers. */
 export const copiesOf = ({ copies }: MeshOptions): number => (copies === 'unlimited' ? unlimitedCopies : (copies ?? 0));
 
 /**
- * Binary spray and wait (Spyropoulos, Psounis and Raghavendra, WDTN 2005): a courier hands over half of its copies, and keeps the last
- * one for the recipient.
+ * Binary spray and wait (Spyropoulos, Psounis and Raghavendra, WDTN 2005): a courier hands over half of its copies, and
+ * keeps the last one for the recipient.
  */
 export function spray(copies: number): { readonly given: number; readonly kept: number } {
   if (copies === unlimitedCopies) return { given: copies, kept: copies };
@@ -95,7 +104,10 @@ export function lastShownRecord({ floorMs, messages }: Shown): readonly [key: st
 /** With a damaged record, a phone cannot tell which earlier messages it has shown. */
 export function restoreShown(records: ValueMap, damaged: readonly string[], nowMs: number): Shown {
   const isShown = (key: string): boolean => key.startsWith(shownPrefix);
-  const saved = Object.keys(records).filter(isShown).sort().map((key) => records[key] as ShownRecord);
+  const saved = Object.keys(records)
+    .filter(isShown)
+    .sort()
+    .map((key) => records[key] as ShownRecord);
   return {
     floorMs: Math.max(damaged.some(isShown) ? nowMs : nothingShown.floorMs, ...saved.map(({ floorMs }) => floorMs)),
     messages: saved.map(({ slot, message, sentAtMs }) => ({ slot, message, sentAtMs })),

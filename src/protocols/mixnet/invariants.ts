@@ -1,7 +1,6 @@
 /** Properties of a mixnet. A client keeps its messages in memory, so a restart ends what it has promised. */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
-import type { Fact, Property } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Fact, type Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
 
 type Facts = Record<string, { [Field in keyof Fact]: Fact[Field] }>;
@@ -26,7 +25,8 @@ type Messages = Record<string, Written>;
 /** Follows each message of an honest client. `isKnown` says whether the receiver's current incarnation has it. */
 function following(name: string, kind: Property['kind'], judge: Property<Messages>['observe']): Property<Messages> {
   return {
-    name, kind,
+    name,
+    kind,
     watches: ['mix-message-written', 'mix-message-received', 'mix-message-answered', 'world-killed', 'world-run-ended'],
     start: () => ({}),
     observe(messages, observation) {
@@ -34,7 +34,8 @@ function following(name: string, kind: Property['kind'], judge: Property<Message
       const { node, kind: what } = observation;
       const { id = '', to, text } = observation.data as { id?: string; to: NodeId; text: string };
       const known = messages[id];
-      if (what === 'mix-message-written') messages[id] = { from: node, to, text, hasArrived: false, isKnown: false, isSettled: false };
+      if (what === 'mix-message-written')
+        messages[id] = { from: node, to, text, hasArrived: false, isKnown: false, isSettled: false };
       if (what === 'mix-message-received' && known !== undefined) known.hasArrived = known.isKnown = true;
       if (what === 'mix-message-answered' && known !== undefined) known.isSettled = true;
       for (const message of what === 'world-killed' ? Object.values(messages) : []) {
@@ -46,18 +47,39 @@ function following(name: string, kind: Property['kind'], judge: Property<Message
   };
 }
 
-const arrivesOnce = following('a mixed message arrives at most once, intact, at its receiver', 'always', (messages, observation) => {
-  const { node, kind, data: { id, text } } = observation;
-  const message = kind === 'mix-message-received' ? messages[String(id)] : undefined;
-  if (message === undefined) return irrelevant;
-  const wrong = message.isKnown ? 'twice' : message.to !== node ? `in place of ${message.to}` : message.text === text ? '' : 'changed';
-  const words = `${node} received the message ${String(id)} ${wrong}`;
-  return wrong === '' ? satisfied : violated(words, factOf(observation, words));
-});
+const arrivesOnce = following(
+  'a mixed message arrives at most once, intact, at its receiver',
+  'always',
+  (messages, observation) => {
+    const {
+      node,
+      kind,
+      data: { id, text },
+    } = observation;
+    const message = kind === 'mix-message-received' ? messages[String(id)] : undefined;
+    if (message === undefined) return irrelevant;
+    const wrong = message.isKnown
+      ? 'twice'
+      : message.to !== node
+        ? `in place of ${message.to}`
+        : message.text === text
+          ? ''
+          : 'changed';
+    const words = `${node} received the message ${String(id)} ${wrong}`;
+    return wrong === '' ? satisfied : violated(words, factOf(observation, words));
+  },
+);
 
-/** Receivers echo the text. What a wrapped receiver observes does not count, so the text has to prove that the message arrived. */
+/**
+ * Receivers echo the text. What a wrapped receiver observes does not count, so the text has to prove that the message
+ * arrived.
+ */
 const answersEcho = following('a reply through the mixnet echoes its message', 'always', (messages, observation) => {
-  const { node, kind, data: { id, text } } = observation;
+  const {
+    node,
+    kind,
+    data: { id, text },
+  } = observation;
   if (kind !== 'mix-message-answered') return irrelevant;
   const words = `${node} took ${String(text)} as the reply to its message ${String(id)}`;
   return messages[String(id)]?.text === text ? satisfied : violated(words, factOf(observation, words));
@@ -69,11 +91,15 @@ const allAnswered = following('every mixed message is answered', 'eventually', (
   const open = ids.filter((id) => !messages[id]!.isSettled);
   if (open.length === 0) return ids.length > 0 ? satisfied : { ...unmet, because: 'no client wrote a message' };
   const { from, to, hasArrived } = messages[open[0]!]!;
-  const fact = factOf(observation, `the message ${open[0]!} from ${from} to ${to} ${hasArrived ? 'had no reply' : 'had not arrived'}`);
+  const fact = factOf(
+    observation,
+    `the message ${open[0]!} from ${from} to ${to} ${hasArrived ? 'had no reply' : 'had not arrived'}`,
+  );
   return { ...unmet, because: `${open.length} of ${ids.length} messages were not answered`, facts: [fact] };
 });
 
-const refused = (name: string, reason: string): Property => sometimes(name, 'world-rejected', (data) => data['reason'] === reason);
+const refused = (name: string, reason: string): Property =>
+  sometimes(name, 'world-rejected', (data) => data['reason'] === reason);
 
 export const mixnetInvariants: readonly Property[] = [forwardedOnce, arrivesOnce, answersEcho];
 

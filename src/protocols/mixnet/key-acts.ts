@@ -1,21 +1,28 @@
 /** The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch. */
-import { defineAct } from '../../crypto/acts.ts';
-import type { ActContext } from '../../crypto/acts.ts';
+import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
-import { epochMax } from './messages.ts';
-import type { Announcement } from './messages.ts';
+import { epochMax, type Announcement } from './messages.ts';
 
 type Entry = { readonly secret: Uint8Array; readonly announcement: Announcement };
 
 const prefix = 'mixnet/key/';
 
-/** With an old key and old replay tags a mix would forward a packet twice. A key in a backup would also outlive its epoch. */
-export const sphinxKeyRecovery: RecoveryRule = { about: 'makes new keys, and cannot open packets under its former ones', omits: [prefix] };
+/**
+ * With an old key and old replay tags a mix would forward a packet twice. A key in a backup would also outlive its
+ * epoch.
+ */
+export const sphinxKeyRecovery: RecoveryRule = {
+  about: 'makes new keys, and cannot open packets under its former ones',
+  omits: [prefix],
+};
 
-/** No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only rise. */
+/**
+ * No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only
+ * rise.
+ */
 export const keyName = ({ epoch, serial }: Pick<Announcement, 'epoch' | 'serial'>): string => `${epoch}.${serial}`;
 
 export const secretOf = (vault: ActContext, name: string): Uint8Array | undefined =>
@@ -34,30 +41,46 @@ type Turn = {
   readonly retired: readonly string[];
 };
 
-/** Leaves the vault with keys for this epoch, the next, and perhaps the previous one. Returns them, with the likeliest in use first. */
-export const turnKeys = defineAct('mixnet/turn-keys', ({ node, serial, epoch, keepsPrevious, retired }: Turn, vault): Announcement[] => {
-  const kept: Announcement[] = [];
-  const wanted = epoch === 0 ? [] : [epoch, Math.min(epoch + 1, epochMax)];
-  for (const handle of vault.list(prefix)) {
-    const { announcement } = vault.get(handle) as Entry;
-    const isLive = epoch === 0 || wanted.includes(announcement.epoch) || (keepsPrevious && announcement.epoch === epoch - 1);
-    if (isLive && !retired.includes(keyName(announcement))) kept.push(announcement);
-    else vault.forget(handle);
-  }
-  for (const one of wanted) {
-    if (kept.some((key) => key.epoch === one)) continue;
-    const secret = vault.random(keyBytes);
-    const key = { node, epoch: one, serial, publicKey: vault.primitives.publicKey(secret) };
-    const announcement = { ...key, signature: vault.signatures.sign(signedBytes(key)) };
-    vault.put(prefix + keyName(key), { secret, announcement }, 'disk');
-    kept.push(announcement);
-  }
-  return kept.sort((a, b) => Number(b.epoch === epoch) - Number(a.epoch === epoch) || a.epoch - b.epoch);
-});
+/**
+ * Leaves the vault with keys for this epoch, the next, and perhaps the previous one. Returns them, with the likeliest
+ * in use first.
+ */
+export const turnKeys = defineAct(
+  'mixnet/turn-keys',
+  ({ node, serial, epoch, keepsPrevious, retired }: Turn, vault): Announcement[] => {
+    const kept: Announcement[] = [];
+    const wanted = epoch === 0 ? [] : [epoch, Math.min(epoch + 1, epochMax)];
+    for (const handle of vault.list(prefix)) {
+      const { announcement } = vault.get(handle) as Entry;
+      const isLive =
+        epoch === 0 || wanted.includes(announcement.epoch) || (keepsPrevious && announcement.epoch === epoch - 1);
+      if (isLive && !retired.includes(keyName(announcement))) kept.push(announcement);
+      else vault.forget(handle);
+    }
+    for (const one of wanted) {
+      if (kept.some((key) => key.epoch === one)) continue;
+      const secret = vault.random(keyBytes);
+      const key = { node, epoch: one, serial, publicKey: vault.primitives.publicKey(secret) };
+      const announcement = { ...key, signature: vault.signatures.sign(signedBytes(key)) };
+      vault.put(prefix + keyName(key), { secret, announcement }, 'disk');
+      kept.push(announcement);
+    }
+    return kept.sort((a, b) => Number(b.epoch === epoch) - Number(a.epoch === epoch) || a.epoch - b.epoch);
+  },
+);
 
 const anySecret = new Uint8Array(keyBytes).fill(1);
 
-/** Returns the announcements that their nodes have signed. A key of low order is left out too: no packet could be made for it. */
-export const verifyKeys = defineAct('mixnet/verify-keys', ({ keys }: { readonly keys: readonly Announcement[] }, vault): Announcement[] =>
-  keys.filter((key) =>
-    vault.signatures.verify(key.node, signedBytes(key), key.signature) && vault.primitives.agree(anySecret, key.publicKey) !== undefined));
+/**
+ * Returns the announcements that their nodes have signed. A key of low order is left out too: no packet could be made
+ * for it.
+ */
+export const verifyKeys = defineAct(
+  'mixnet/verify-keys',
+  ({ keys }: { readonly keys: readonly Announcement[] }, vault): Announcement[] =>
+    keys.filter(
+      (key) =>
+        vault.signatures.verify(key.node, signedBytes(key), key.signature) &&
+        vault.primitives.agree(anySecret, key.publicKey) !== undefined,
+    ),
+);

@@ -1,9 +1,8 @@
 /** The messages of a mixnet. Messages, replies, loops and drop cover all travel as `MixPacket`, with one size. */
 import * as Schema from 'effect/Schema';
-import { limits } from '../../kernel/limits.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { between, CountSchema, defineMessage, listOf, NodeIdSchema } from '../define.ts';
-import type { MessageDefinition } from '../define.ts';
+import { limits } from '../../kernel/limits.ts';
+import { between, CountSchema, defineMessage, listOf, NodeIdSchema, type MessageDefinition } from '../define.ts';
 
 /** The keys of so many mixes and clients fit into one message. */
 export const membersMax = 256;
@@ -24,15 +23,28 @@ export type Pieces = readonly Uint8Array[];
 export type MixPacket = { readonly kind: 'MixPacket'; readonly packet: Pieces };
 /** `epoch` and `revision` say which directory the node has. */
 export type MixKeysAnnounced = {
-  readonly kind: 'MixKeysAnnounced'; readonly epoch: number; readonly revision: number; readonly keys: readonly Announcement[];
+  readonly kind: 'MixKeysAnnounced';
+  readonly epoch: number;
+  readonly revision: number;
+  readonly keys: readonly Announcement[];
 };
-export type MixKeysPublished = { readonly kind: 'MixKeysPublished'; readonly epoch: number; readonly keys: readonly Announcement[] };
+export type MixKeysPublished = {
+  readonly kind: 'MixKeysPublished';
+  readonly epoch: number;
+  readonly keys: readonly Announcement[];
+};
 export type MixnetMessage = MixPacket | MixKeysAnnounced | MixKeysPublished;
 
 const pieceBytes = limits.inlineValueBytesMax;
 const bytesUpTo = (length: number) => Schema.Uint8Array.check(Schema.isMaxLength(length));
 const Epoch = between(0, epochMax);
-const Key = Schema.Struct({ node: NodeIdSchema, epoch: Epoch, serial: Epoch, publicKey: bytesUpTo(32), signature: bytesUpTo(64) });
+const Key = Schema.Struct({
+  node: NodeIdSchema,
+  epoch: Epoch,
+  serial: Epoch,
+  publicKey: bytesUpTo(32),
+  signature: bytesUpTo(64),
+});
 
 export const mixnetMessages: readonly MessageDefinition[] = [
   defineMessage('MixPacket', { packet: listOf(bytesUpTo(pieceBytes), 20) }),
@@ -47,4 +59,5 @@ export function inPieces(packet: Uint8Array): Pieces {
 }
 
 /** Rises with every key that is added or replaced. */
-export const revisionOf = (keys: readonly Announcement[]): number => keys.reduce((sum, { serial }) => sum + serial + 1, 0);
+export const revisionOf = (keys: readonly Announcement[]): number =>
+  keys.reduce((sum, { serial }) => sum + serial + 1, 0);

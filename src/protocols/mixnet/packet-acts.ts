@@ -1,24 +1,31 @@
-/** The acts that wrap letters into Sphinx packets and unwrap them. Ephemeral secrets and the keys of reply blocks stay in the vault. */
-import { ActRefused, defineAct } from '../../crypto/acts.ts';
-import type { ActContext } from '../../crypto/acts.ts';
+/**
+ * The acts that wrap letters into Sphinx packets and unwrap them. Ephemeral secrets and the keys of reply blocks stay
+ * in the vault.
+ */
+import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Handle } from '../../kernel/vault.ts';
-import { geometryOf, idBytes, replyIdBytes } from './sphinx/geometry.ts';
-import type { Geometry } from './sphinx/geometry.ts';
-import { makeReplyBlock, openReply, unwrap, wrap, wrapReply } from './sphinx/packet.ts';
-import type { Hop, Unwrapped } from './sphinx/packet.ts';
 import { secretOf } from './key-acts.ts';
-import { inPieces } from './messages.ts';
-import type { Pieces } from './messages.ts';
+import { inPieces, type Pieces } from './messages.ts';
 import type { MixnetOptions } from './options.ts';
 import type { Route } from './routes.ts';
+import { geometryOf, idBytes, replyIdBytes, type Geometry } from './sphinx/geometry.ts';
+import { makeReplyBlock, openReply, unwrap, wrap, wrapReply, type Hop, type Unwrapped } from './sphinx/packet.ts';
 import { tagBytes } from './tag-log.ts';
 
 const letterKinds = ['drop', 'loop', 'message', 'reply'] as const;
 
-/** What only the last hop reads. It names no sender. `id` has 16 hexadecimal digits, and `born` is the epoch of the first attempt. */
-export type Letter = { readonly kind: (typeof letterKinds)[number]; readonly id: string; readonly born: number; readonly text: Uint8Array };
+/**
+ * What only the last hop reads. It names no sender. `id` has 16 hexadecimal digits, and `born` is the epoch of the
+ * first attempt.
+ */
+export type Letter = {
+  readonly kind: (typeof letterKinds)[number];
+  readonly id: string;
+  readonly born: number;
+  readonly text: Uint8Array;
+};
 
 /** A payload is: kind (1 byte), id (8), born (4), length of the text (2), reply block or zeros, text, zeros. */
 const letterHeadBytes = 15;
@@ -29,7 +36,11 @@ export function geometryFor({ format, layers, size }: Pick<MixnetOptions, 'forma
   return geometryOf({ format, hops: layers + 1, payloadBytes: letterHeadBytes + replyBlockBytes + size });
 }
 
-function payloadOf({ payloadBytes, replyBlockBytes }: Geometry, { kind, id, born, text }: Letter, block?: Uint8Array): Uint8Array {
+function payloadOf(
+  { payloadBytes, replyBlockBytes }: Geometry,
+  { kind, id, born, text }: Letter,
+  block?: Uint8Array,
+): Uint8Array {
   const payload = new Uint8Array(payloadBytes);
   const view = new DataView(payload.buffer);
   payload[0] = letterKinds.indexOf(kind);
@@ -41,7 +52,10 @@ function payloadOf({ payloadBytes, replyBlockBytes }: Geometry, { kind, id, born
   return payload;
 }
 
-function letterIn({ replyBlockBytes }: Geometry, payload: Uint8Array): { readonly letter: Letter; readonly block: Pieces } {
+function letterIn(
+  { replyBlockBytes }: Geometry,
+  payload: Uint8Array,
+): { readonly letter: Letter; readonly block: Pieces } {
   const view = new DataView(payload.buffer, payload.byteOffset);
   const [kind, start] = [letterKinds[payload[0]!], letterHeadBytes + replyBlockBytes];
   const end = start + view.getUint16(13);
@@ -59,20 +73,26 @@ function hopsOf(route: Route): Hop[] {
   });
 }
 
-const nodeOf = (id: Uint8Array): NodeId => String.fromCharCode(...id.subarray(0, id.findLastIndex((byte) => byte !== 0) + 1));
+const nodeOf = (id: Uint8Array): NodeId =>
+  String.fromCharCode(...id.subarray(0, id.findLastIndex((byte) => byte !== 0) + 1));
 
 /** Names a packet on one link, for properties and scores: the end of its header's MAC. */
-const nameOf = ({ headerBytes }: Geometry, packet: Uint8Array): string => toHex(packet.subarray(headerBytes - 8, headerBytes));
+const nameOf = ({ headerBytes }: Geometry, packet: Uint8Array): string =>
+  toHex(packet.subarray(headerBytes - 8, headerBytes));
 
 export type Outgoing = { readonly to: NodeId; readonly name: string; readonly packet: Pieces };
 
-const outgoing = (geometry: Geometry, to: NodeId, packet: Uint8Array): Outgoing =>
-  ({ to, name: nameOf(geometry, packet), packet: inPieces(packet) });
+const outgoing = (geometry: Geometry, to: NodeId, packet: Uint8Array): Outgoing => ({
+  to,
+  name: nameOf(geometry, packet),
+  packet: inPieces(packet),
+});
 
 const replyHandle = (replyId: Uint8Array): Handle => `mixnet/reply/${toHex(replyId)}`;
 
 /** Only the maker of a reply block sees its id. */
-const replyIdOf = (id: string, attempt: number): Uint8Array => fromHex(id + attempt.toString(16).padStart(replyIdBytes, '0'));
+const replyIdOf = (id: string, attempt: number): Uint8Array =>
+  fromHex(id + attempt.toString(16).padStart(replyIdBytes, '0'));
 
 /** Of so many attempts of a message, a late reply can still be read. */
 const blocksKept = 4;
@@ -91,7 +111,12 @@ export const wrapLetter = defineAct('mixnet/wrap', ({ geometry, route, letter, b
     const replyId = replyIdOf(letter.id, back.attempt);
     const path = hopsOf(back.route);
     if (back.attempt > blocksKept) vault.forget(replyHandle(replyIdOf(letter.id, back.attempt - blocksKept)));
-    const made = makeReplyBlock(vault.primitives, geometry, [...path.slice(0, -1), { ...path.at(-1)!, replyId }], vault.random);
+    const made = makeReplyBlock(
+      vault.primitives,
+      geometry,
+      [...path.slice(0, -1), { ...path.at(-1)!, replyId }],
+      vault.random,
+    );
     vault.put(replyHandle(replyId), made.keys, 'memory');
     block = made.block;
   }
@@ -130,12 +155,22 @@ export const unwrapPacket = defineAct('mixnet/unwrap', ({ geometry, keys, packet
     const tag = toHex(vault.primitives.mac('SHA256', secret!, layer.tag).subarray(0, tagBytes));
     const known = { key, tag, name: nameOf(geometry, packet) };
     if (layer.kind !== 'forward') return { ...known, kind: 'letter', ...letterOf(vault, geometry, layer) };
-    return { ...known, kind: 'forward', delay: layer.delay ?? 0, onward: outgoing(geometry, nodeOf(layer.next), layer.packet) };
+    return {
+      ...known,
+      kind: 'forward',
+      delay: layer.delay ?? 0,
+      onward: outgoing(geometry, nodeOf(layer.next), layer.packet),
+    };
   }
   throw new ActRefused('badMac');
 });
 
-function unwrapUnder({ primitives }: ActContext, geometry: Geometry, secret: Uint8Array, packet: Uint8Array): Unwrapped | undefined {
+function unwrapUnder(
+  { primitives }: ActContext,
+  geometry: Geometry,
+  secret: Uint8Array,
+  packet: Uint8Array,
+): Unwrapped | undefined {
   try {
     return unwrap(primitives, geometry, secret, packet);
   } catch (error) {
@@ -145,7 +180,11 @@ function unwrapUnder({ primitives }: ActContext, geometry: Geometry, secret: Uin
 }
 
 /** Only a packet that came by a reply block is a reply, and it answers the message that carried the block. */
-function letterOf(vault: ActContext, geometry: Geometry, layer: Exclude<Unwrapped, { kind: 'forward' }>): ReturnType<typeof letterIn> {
+function letterOf(
+  vault: ActContext,
+  geometry: Geometry,
+  layer: Exclude<Unwrapped, { kind: 'forward' }>,
+): ReturnType<typeof letterIn> {
   if (layer.kind === 'deliver') {
     const read = letterIn(geometry, layer.payload);
     if (read.letter.kind === 'reply') throw new ActRefused('badLetter');

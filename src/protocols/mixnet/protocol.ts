@@ -12,15 +12,18 @@ export const mixnetProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any nodes, as long as each layer keeps a mix; while the directory is down, keys do not change',
-    byzantine: 'mixes and clients may replay, change and invent packets; the directory is trusted to show all nodes the same keys',
+    byzantine:
+      'mixes and clients may replay, change and invent packets; the directory is trusted to show all nodes the same keys',
     liars: ['mix', 'mix-client'],
   },
   messages: mixnetMessages,
   records: {
-    'mix-epoch-began': 'the directory began an `epoch`, and says the public options `layers`, `delay` and `mixLoopEvery`',
+    'mix-epoch-began':
+      'the directory began an `epoch`, and says the public options `layers`, `delay` and `mixLoopEvery`',
     'mix-key-erased': 'a node erased a `key`; `isRetired` says whether because its replay tags were damaged',
     'mix-tags-restored': 'a mix started, with the replay tags of so many `keys` from its disk',
-    'mix-packet-sent': 'a node sent a `packet` of its own `to` a mix; `carries` says what, and `attempt` counts those of a message',
+    'mix-packet-sent':
+      'a node sent a `packet` of its own `to` a mix; `carries` says what, and `attempt` counts those of a message',
     'mix-forwarded': 'a `packet` left a mix `as` another, `to` a node',
     'mix-disclosed': 'a corrupt mix told the observer that a `packet` left it `as` another',
     'mix-message-written': 'a client queued the message `id` with a `text`, `to` another client',

@@ -1,6 +1,8 @@
-/** Routes through a stratified mixnet, as in Loopix (Piotrowska et al., USENIX Security 2017): one mix of each layer, each with a delay. */
-import { choose, exponential, uniform } from '../../kernel/draws.ts';
-import type { Dice } from '../../kernel/draws.ts';
+/**
+ * Routes through a stratified mixnet, as in Loopix (Piotrowska et al., USENIX Security 2017): one mix of each layer,
+ * each with a delay.
+ */
+import { choose, exponential, uniform, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Announcement } from './messages.ts';
@@ -13,7 +15,10 @@ export type Route = readonly { readonly node: NodeId; readonly publicKey: Uint8A
 export const layersOf = (mixes: readonly NodeId[], count: number): Layers =>
   Array.from({ length: count }, (_, layer) => mixes.filter((_mix, index) => index % count === layer));
 
-/** Senders cut delays here, which changes one in nine million. Mixes refuse longer ones, so that no packet holds a place for long. */
+/**
+ * Senders cut delays here, which changes one in nine million. Mixes refuse longer ones, so that no packet holds a place
+ * for long.
+ */
 export const longestDelay = (mean: Micros): Micros => 16 * mean;
 
 export interface RouteChoice {
@@ -27,7 +32,11 @@ export interface RouteChoice {
 }
 
 /** Undefined if the receiver or a whole layer has no key. */
-export function drawRoute({ through, to, keys, avoided, meanDelay }: RouteChoice, dice: Dice, purpose: string): Route | undefined {
+export function drawRoute(
+  { through, to, keys, avoided, meanDelay }: RouteChoice,
+  dice: Dice,
+  purpose: string,
+): Route | undefined {
   const route: Route[number][] = [];
   for (const [place, layer] of through.entries()) {
     const listed = layer.filter((mix) => keys[mix] !== undefined);
@@ -35,7 +44,10 @@ export function drawRoute({ through, to, keys, avoided, meanDelay }: RouteChoice
     const choices = trusted.length > 0 ? trusted : listed;
     if (choices.length === 0) return undefined;
     const node = choices[choose(dice, `${purpose} mix ${place}`, choices.length)]!;
-    const delay = Math.min(Math.round(exponential(uniform(dice, `${purpose} delay ${place}`), meanDelay)), longestDelay(meanDelay));
+    const delay = Math.min(
+      Math.round(exponential(uniform(dice, `${purpose} delay ${place}`), meanDelay)),
+      longestDelay(meanDelay),
+    );
     route.push({ node, publicKey: keys[node]!.publicKey, delay });
   }
   return keys[to] && [...route, { node: to, publicKey: keys[to].publicKey, delay: 0 }];

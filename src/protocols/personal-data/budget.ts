@@ -43,14 +43,18 @@ export const budgetFaults = {
 const checksumOf = (primitives: Primitives, { owner, limit, charges }: Omit<Budget, 'checksum'>): Uint8Array =>
   primitives.hash('SHA256', encode([owner, limit, charges]));
 
-export const budgetOf = (primitives: Primitives, fields: Omit<Budget, 'checksum'>): Budget =>
-  ({ ...fields, checksum: checksumOf(primitives, fields) });
+export const budgetOf = (primitives: Primitives, fields: Omit<Budget, 'checksum'>): Budget => ({
+  ...fields,
+  checksum: checksumOf(primitives, fields),
+});
 
 const accepts = acceptanceOf(Budget, 'refused');
 
 /** Undefined if the record is the intact budget of this owner. */
 export function faultOfBudget(
-  primitives: Primitives, record: unknown, owner: string,
+  primitives: Primitives,
+  record: unknown,
+  owner: string,
 ): Exclude<keyof typeof budgetFaults, 'spentBudget'> | undefined {
   if (record === undefined) return 'missingBudget';
   const budget = record as Budget;
@@ -59,8 +63,12 @@ export function faultOfBudget(
 }
 
 export function withCharge(charges: readonly Charge[], charge: Charge): readonly Charge[] {
-  const place = charges.findIndex((one) => one.samplingRate === charge.samplingRate && one.noiseMultiplier === charge.noiseMultiplier);
-  return place < 0 ? [...charges, charge] : charges.with(place, { ...charge, steps: charges[place]!.steps + charge.steps });
+  const place = charges.findIndex(
+    (one) => one.samplingRate === charge.samplingRate && one.noiseMultiplier === charge.noiseMultiplier,
+  );
+  return place < 0
+    ? [...charges, charge]
+    : charges.with(place, { ...charge, steps: charges[place]!.steps + charge.steps });
 }
 
 /** The persons of a training share a few histories, and each takes the accountant some 35 ms. */
@@ -68,10 +76,14 @@ const epsilonOfText = rememberedByText(4_096, (text) => composedEpsilon(...(JSON
 
 /** An upper bound on the ε of these charges together; infinite beyond the accountant's range. */
 export function epsilonOf(charges: readonly Charge[], delta: number): number {
-  return charges.some(({ steps }) => steps > accountingRanges.steps[1]) ? Infinity : epsilonOfText(JSON.stringify([charges, delta]));
+  return charges.some(({ steps }) => steps > accountingRanges.steps[1])
+    ? Infinity
+    : epsilonOfText(JSON.stringify([charges, delta]));
 }
 
 /** Rounded up, so that it stays a bound, but not for the error of a product such as 0.007 × 1000. */
-export const boundWords = (epsilon: number): string => `ε ≤ ${Math.ceil(Number((epsilon * 1_000).toPrecision(14))) / 1_000}`;
+export const boundWords = (epsilon: number): string =>
+  `ε ≤ ${Math.ceil(Number((epsilon * 1_000).toPrecision(14))) / 1_000}`;
 
-export const isWithin = (charges: readonly Charge[], { epsilon, delta }: Limit): boolean => epsilonOf(charges, delta) <= epsilon;
+export const isWithin = (charges: readonly Charge[], { epsilon, delta }: Limit): boolean =>
+  epsilonOf(charges, delta) <= epsilon;

@@ -14,9 +14,13 @@ export const Consent = Schema.Struct({
   dataProduct: described(Name, 'The data set that the rows belong to.'),
   purpose: described(Name, 'What the rows may be used for.'),
   retention: described(
-    Schema.Struct({ from: Timestamp, until: Timestamp }), 'The rows may be used from the first time, and are deleted at the second.',
+    Schema.Struct({ from: Timestamp, until: Timestamp }),
+    'The rows may be used from the first time, and are deleted at the second.',
   ),
-  revocation: described(Schema.NullOr(Schema.Struct({ at: Timestamp })), 'When the person withdrew the consent; null while it stands.'),
+  revocation: described(
+    Schema.NullOr(Schema.Struct({ at: Timestamp })),
+    'When the person withdrew the consent; null while it stands.',
+  ),
   hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
 });
 
@@ -29,7 +33,7 @@ export const grantConsent = (fields: Pick<Consent, 'subject' | 'dataProduct' | '
   withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
 
 export const revokeConsent = (consent: Consent, at: string): Consent =>
-  (consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent);
+  consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent;
 
 export const consentFaults = {
   invalidConsent: 'the consent is missing or damaged',
@@ -43,7 +47,8 @@ const accepts = acceptanceOf(Consent, 'refused');
 /** A worker checks every consent in every round. */
 const isIntact = rememberedByIdentity((consent: object): boolean => accepts(consent) && hasOwnHash(consent as Consent));
 
-export const isConsent = (value: unknown): value is Consent => typeof value === 'object' && value !== null && isIntact(value);
+export const isConsent = (value: unknown): value is Consent =>
+  typeof value === 'object' && value !== null && isIntact(value);
 
 /** Undefined if the consent covers the use. A revocation counts at once, so that no clock can undo it. */
 export function faultOfConsent(consent: unknown, subject: string, use: Use): keyof typeof consentFaults | undefined {

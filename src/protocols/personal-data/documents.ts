@@ -7,10 +7,15 @@ import type { Micros } from '../../kernel/time.ts';
 
 const secondsPerDay = 86_400;
 
-/** Days from 1970 to the first of a month (H. Hinnant, "chrono-Compatible Low-Level Date Algorithms"). Month 13 is the next January. */
+/**
+ * Days from 1970 to the first of a month (H. Hinnant, "chrono-Compatible Low-Level Date Algorithms"). Month 13 is the
+ * next January.
+ */
 function daysBefore(year: number, month: number): number {
   const [y, m] = month > 2 ? [year, month - 3] : [year - 1, month + 9];
-  return 365 * y + Math.floor(y / 4) - Math.floor(y / 100) + Math.floor(y / 400) + Math.floor((153 * m + 2) / 5) - 719_468;
+  return (
+    365 * y + Math.floor(y / 4) - Math.floor(y / 100) + Math.floor(y / 400) + Math.floor((153 * m + 2) / 5) - 719_468
+  );
 }
 
 /** RFC 3339 in UTC, rounded down to seconds. Such texts are ordered like their times. `atUs` counts from 1970. */
@@ -21,8 +26,13 @@ export function timestampOf(atUs: Micros): string {
   while (daysBefore(year + 1, 1) <= days) year += 1;
   while (daysBefore(year, month + 1) <= days) month += 1;
   const rest = seconds - days * secondsPerDay;
-  const [MM, DD, hh, mm, ss] = [month, days - daysBefore(year, month) + 1, Math.floor(rest / 3_600), Math.floor(rest / 60) % 60, rest % 60]
-    .map((number) => String(number).padStart(2, '0'));
+  const [MM, DD, hh, mm, ss] = [
+    month,
+    days - daysBefore(year, month) + 1,
+    Math.floor(rest / 3_600),
+    Math.floor(rest / 60) % 60,
+    rest % 60,
+  ].map((number) => String(number).padStart(2, '0'));
   return `${year}-${MM}-${DD}T${hh}:${mm}:${ss}Z`;
 }
 
@@ -34,15 +44,18 @@ function isCalendarDay(text: string): boolean {
 }
 
 export const Timestamp = Schema.String.check(
-  Schema.isPattern(/^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/u, { expected: timestampForm }),
+  Schema.isPattern(/^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/u, {
+    expected: timestampForm,
+  }),
   Schema.makeFilter(isCalendarDay, { expected: 'a day that its month has' }),
 );
 
 export const nameForm = 'a name of 1 to 128 letters, digits and . _ : @ -';
 
 /** Of a person, a data product or a purpose. */
-export const Name = Schema.String.annotate({ expected: nameForm })
-  .check(Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._:@-]{0,127}$/u, { expected: nameForm }));
+export const Name = Schema.String.annotate({ expected: nameForm }).check(
+  Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._:@-]{0,127}$/u, { expected: nameForm }),
+);
 
 /** RFC 8785: keys in order, and no white space. */
 function canonicalJson(value: unknown): string {

@@ -1,26 +1,38 @@
 /**
  * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
  *
- * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's are encoded.
+ * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
+ * are encoded.
  */
 import { present } from '../../kernel/assert.ts';
-import { DatasetRefused, featuresPerSample, selectSamples } from '../../ml/data/dataset.ts';
-import type { Dataset, DatasetSplit, NamedFile } from '../../ml/data/dataset.ts';
-import { findDataset } from '../../ml/data/datasets.ts';
-import type { Gunzip } from '../../ml/data/datasets.ts';
+import {
+  DatasetRefused,
+  featuresPerSample,
+  selectSamples,
+  type Dataset,
+  type DatasetSplit,
+  type NamedFile,
+} from '../../ml/data/dataset.ts';
+import { findDataset, type Gunzip } from '../../ml/data/datasets.ts';
 import { fewOf } from '../../ml/data/own-samples.ts';
 import { scaledRows } from '../../ml/data/standardised-features.ts';
-import { columnNamed, layoutOf } from '../../ml/data/table/layout.ts';
-import type { Layout } from '../../ml/data/table/layout.ts';
+import { columnNamed, layoutOf, type Layout } from '../../ml/data/table/layout.ts';
 import type { FeatureReading, TableOptions } from '../../ml/data/table/reading.ts';
 import { isBlank, rowsOf } from '../../ml/data/table/rows.ts';
 import { decimalOf } from '../../ml/data/table/table-files.ts';
 import { openText } from '../../ml/data/table/text.ts';
-import { categoryText, isMissing, isWeaklyMissing, quoted, visibleText, writtenNumber } from '../../ml/data/table/values.ts';
-import type { Decimal } from '../../ml/data/table/values.ts';
+import {
+  categoryText,
+  isMissing,
+  isWeaklyMissing,
+  quoted,
+  visibleText,
+  writtenNumber,
+  type Decimal,
+} from '../../ml/data/table/values.ts';
 import { ownOptionsOf } from '../data-words.ts';
-import { loadParts } from '../learning/training/data.ts';
 import type { PrepareInput } from '../define.ts';
+import { loadParts } from '../learning/training/data.ts';
 
 /** How a scenario's data set encodes a row. */
 export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
@@ -38,13 +50,19 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
 }
 
 /** Throws `SectionRefused`. */
-export function rowFormOf(words: Parameters<typeof loadParts>[0], input: Pick<PrepareInput, 'files' | 'gunzip'>): RowForm {
+export function rowFormOf(
+  words: Parameters<typeof loadParts>[0],
+  input: Pick<PrepareInput, 'files' | 'gunzip'>,
+): RowForm {
   const { train, scales, encoding } = loadParts(words, input);
   const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
   const samples = definition.samples?.(input);
   const indices = Array.from({ length: train.classes }, (_, index) => String(index));
   return {
-    empty: selectSamples(train, []), scales, decimal: words.decimal, missing: words.missing,
+    empty: selectSamples(train, []),
+    scales,
+    decimal: words.decimal,
+    missing: words.missing,
     outputs: train.targets === undefined ? [samples?.reading?.label ?? 'label'] : encoding!.outputs,
     classNames: encoding === undefined ? [indices, definition.classNames ?? []] : [encoding.outputs],
     features: encoding?.columns ?? undefined,
@@ -66,16 +84,29 @@ type Columns = { readonly subject: number; readonly outputs: readonly Column[]; 
 function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
   const place = (column: string): number => {
     const at = columnNamed(name, columns, column);
-    if (at < 0) throw new DatasetRefused(name, `there is no column ${quoted(column)}, which the scenario's data set has: add it`);
+    if (at < 0)
+      throw new DatasetRefused(name, `there is no column ${quoted(column)}, which the scenario's data set has: add it`);
     return at;
   };
   const subject = columnNamed(name, columns, subjectColumn);
-  const outputs = form.outputs.map((column) => ({ column, at: place(column), names: form.empty.targets ? [] : form.classNames }));
+  const outputs = form.outputs.map((column) => ({
+    column,
+    at: place(column),
+    names: form.empty.targets ? [] : form.classNames,
+  }));
   const isOther = (at: number): boolean => at !== subject && !index.has(at) && outputs.every((one) => one.at !== at);
-  const features = form.features?.map(({ column, kind, texts }) => ({ column, kind, at: place(column), names: texts[0] ? [texts] : [] }))
-    ?? columns.flatMap((column, at): Feature[] => (isOther(at) ? [{ column, kind: 'number', at, names: [] }] : []));
+  const features =
+    form.features?.map(({ column, kind, texts }) => ({
+      column,
+      kind,
+      at: place(column),
+      names: texts[0] ? [texts] : [],
+    })) ?? columns.flatMap((column, at): Feature[] => (isOther(at) ? [{ column, kind: 'number', at, names: [] }] : []));
   if ([...outputs, ...features].some(({ at }) => at === subject)) {
-    throw new DatasetRefused(name, `the model learns from column ${quoted(subjectColumn)}, so it cannot name the persons: take another`);
+    throw new DatasetRefused(
+      name,
+      `the model learns from column ${quoted(subjectColumn)}, so it cannot name the persons: take another`,
+    );
   }
   const wanted = featuresPerSample(form.empty);
   if (form.features !== undefined || features.length === wanted) return { subject, outputs, features };
@@ -84,27 +115,45 @@ function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subj
 }
 
 /** The number in a cell, or the place of its name; undefined if it is missing. Throws `DatasetRefused`. */
-function valueOf(where: string, fields: readonly string[], { column, at, names }: Column, decimal: Decimal): number | undefined {
+function valueOf(
+  where: string,
+  fields: readonly string[],
+  { column, at, names }: Column,
+  decimal: Decimal,
+): number | undefined {
   const [cell, isNumeric] = [fields[at]!, names.length === 0];
   const text = visibleText(cell);
-  const placeIn = (list: readonly string[]): number => list.indexOf(list.includes(text) ? text : categoryText(cell, decimal));
-  const value = isNumeric ? writtenNumber(cell, decimal) : (names.map(placeIn).find((place) => place >= 0) ?? Number.NaN);
+  const placeIn = (list: readonly string[]): number =>
+    list.indexOf(list.includes(text) ? text : categoryText(cell, decimal));
+  const value = isNumeric
+    ? writtenNumber(cell, decimal)
+    : (names.map(placeIn).find((place) => place >= 0) ?? Number.NaN);
   if (!Number.isNaN(value)) return value;
   if (isMissing(text) || (isNumeric ? isWeaklyMissing(text) : text === '-')) return undefined;
-  const wanted = isNumeric ? `a number with a decimal ${decimal}` : `one of those of the scenario's data set (${fewOf(names.flat())})`;
+  const wanted = isNumeric
+    ? `a number with a decimal ${decimal}`
+    : `one of those of the scenario's data set (${fewOf(names.flat())})`;
   throw new DatasetRefused(where, `column ${quoted(column)} holds ${quoted(text)}, which is not ${wanted}: correct it`);
 }
 
 /** The whole numbers from 0 that a value must be below, where the data set holds pixels or token ids. */
 const wholeBelow = ({ empty }: RowForm): number | undefined => ('pixels' in empty ? 256 : empty.vocabulary);
 
-function encodedFeatures(where: string, values: readonly number[], features: readonly Feature[], form: RowForm): number[] {
+function encodedFeatures(
+  where: string,
+  values: readonly number[],
+  features: readonly Feature[],
+  form: RowForm,
+): number[] {
   const below = wholeBelow(form);
   return features.flatMap(({ column, kind, names }, place) => {
     const value = values[place]!;
     if (kind === 'texts') return names[0]!.map((_, text) => Number(text === value));
     if (below === undefined || (Number.isInteger(value) && value >= 0 && value < below)) return value;
-    throw new DatasetRefused(where, `column ${quoted(column)} holds ${value}, and the model takes whole numbers from 0 to ${below - 1}`);
+    throw new DatasetRefused(
+      where,
+      `column ${quoted(column)} holds ${value}, and the model takes whole numbers from 0 to ${below - 1}`,
+    );
   });
 }
 
@@ -112,12 +161,22 @@ type ReadRow = { readonly outputs: readonly number[]; readonly features: Float64
 
 function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: RowForm): Dataset {
   const labels = Uint8Array.from(rows, ({ outputs }) => (empty.targets ? 0 : outputs[0]!));
-  const scaled = (part: keyof ReadRow, scale: NonNullable<RowForm['scales']>['features']): Float32Array => scaledRows({
-    name, labels, classes: empty.classes, shape: { channels: 1, height: 1, width: rows[0]![part].length },
-    readRow: (row, into) => into.set(rows[row]![part]), featureName: (feature) => `value ${feature + 1} of a row`,
-  }, [...rows.keys()], scale);
+  const scaled = (part: keyof ReadRow, scale: NonNullable<RowForm['scales']>['features']): Float32Array =>
+    scaledRows(
+      {
+        name,
+        labels,
+        classes: empty.classes,
+        shape: { channels: 1, height: 1, width: rows[0]![part].length },
+        readRow: (row, into) => into.set(rows[row]![part]),
+        featureName: (feature) => `value ${feature + 1} of a row`,
+      },
+      [...rows.keys()],
+      scale,
+    );
   const common = { labels, ...(empty.targets && { targets: scaled('outputs', scales?.targets) }) };
-  return 'pixels' in empty ? { ...empty, ...common, pixels: Uint8Array.from(scaled('features', undefined)) }
+  return 'pixels' in empty
+    ? { ...empty, ...common, pixels: Uint8Array.from(scaled('features', undefined)) }
     : { ...empty, ...common, values: scaled('features', scales?.features) };
 }
 
@@ -129,17 +188,22 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
   const [read, width] = [[...outputs, ...features], layout.columns.length];
   const numeric = new Set(read.filter(({ names }) => names.length === 0).map(({ at }) => at));
-  const decimal = form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
+  const decimal =
+    form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   for (const { line, fields } of rowsOf(name, text.pieces(), layout.separator)) {
     if (line < layout.firstLine || isBlank(fields)) continue;
     const where = `${name}:${line}`;
     if (fields.length < width || !isBlank(fields.slice(width))) {
-      throw new DatasetRefused(where, `the table has ${width} columns, and this line ${fields.length}: correct or remove it`);
+      throw new DatasetRefused(
+        where,
+        `the table has ${width} columns, and this line ${fields.length}: correct or remove it`,
+      );
     }
     const person = subject < 0 ? '' : visibleText(fields[subject]!);
-    if (subject >= 0 && person === '') throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
+    if (subject >= 0 && person === '')
+      throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
     const values = read.map((column) => valueOf(where, fields, column, decimal));
     const gap = read[values.indexOf(undefined)];
     if (gap !== undefined) {
@@ -150,7 +214,9 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
     }
     const encoded = encodedFeatures(where, values.slice(outputs.length) as number[], features, form);
     if (!bySubject.has(person)) bySubject.set(person, []);
-    bySubject.get(person)!.push({ outputs: values.slice(0, outputs.length) as number[], features: Float64Array.from(encoded) });
+    bySubject
+      .get(person)!
+      .push({ outputs: values.slice(0, outputs.length) as number[], features: Float64Array.from(encoded) });
   }
   if (bySubject.size === 0) throw new DatasetRefused(name, 'there is no row with all values');
   const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
@@ -158,8 +224,12 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
   return {
     persons: new Map(Array.from(bySubject, ([person, rows]) => [person, datasetOf(name, rows, form)])),
     notes: [
-      ...(skipped.length === 0 ? [] : [`Rows that lack a value are left out: ${skipped.length}, the first in line ${skipped[0]}.`]),
-      ...(surplus.length === 0 ? [] : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),
+      ...(skipped.length === 0
+        ? []
+        : [`Rows that lack a value are left out: ${skipped.length}, the first in line ${skipped[0]}.`]),
+      ...(surplus.length === 0
+        ? []
+        : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),
     ],
   };
 }

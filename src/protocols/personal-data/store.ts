@@ -1,20 +1,25 @@
 /**
- * A worker's personal data. Its vault has each person's key, consents and budgets. The rows lie outside of it, each person's encrypted
- * under that key. So destroying a key deletes the rows in every copy of the records.
+ * A worker's personal data. Its vault has each person's key, consents and budgets. The rows lie outside of it, each
+ * person's encrypted under that key. So destroying a key deletes the rows in every copy of the records.
  *
  * These functions run within acts, or in the vault of a stopped node.
  */
-import { ActRefused } from '../../crypto/acts.ts';
-import type { ActContext } from '../../crypto/acts.ts';
+import { ActRefused, type ActContext } from '../../crypto/acts.ts';
 import { keyBytes, nonceBytes } from '../../crypto/primitives.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
-import { compareText } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { budgetFaults, budgetOf, epsilonOf, faultOfBudget, isWithin, withCharge } from './budget.ts';
-import type { Budget, Charge, Limit } from './budget.ts';
-import { consentFaults, faultOfConsent, isConsent, revokeConsent } from './consent.ts';
-import type { Consent, Use } from './consent.ts';
+import { decode, encode, type ValueMap } from '../../kernel/codec.ts';
+import { compareText, type NodeId } from '../../kernel/ids.ts';
+import {
+  budgetFaults,
+  budgetOf,
+  epsilonOf,
+  faultOfBudget,
+  isWithin,
+  withCharge,
+  type Budget,
+  type Charge,
+  type Limit,
+} from './budget.ts';
+import { consentFaults, faultOfConsent, isConsent, revokeConsent, type Consent, type Use } from './consent.ts';
 
 /** The record that names the blob of `SealedRows`, where a worker's owner enrolled them. */
 export const personalRowsKey = 'personal-rows';
@@ -40,11 +45,15 @@ export const personalHandles = {
   budget: ({ subject, dataProduct }: Person): string => `personal/budget/${subject}/${dataProduct}`,
 } as const;
 
-export const entriesAfterRestore = (at: string): ValueMap => ({ [personalHandles.format]: format, [personalHandles.restored]: at });
+export const entriesAfterRestore = (at: string): ValueMap => ({
+  [personalHandles.format]: format,
+  [personalHandles.restored]: at,
+});
 
 /** Why rows are left out of a training. */
 export const exclusions = {
-  ...consentFaults, ...budgetFaults,
+  ...consentFaults,
+  ...budgetFaults,
   deleted: 'the rows were deleted, or their key is lost',
   damagedRows: 'the encrypted rows are damaged',
 } as const;
@@ -67,8 +76,11 @@ export function readRowEncodings(bytes: Uint8Array): RowEncodings {
 /** Undefined for bytes that are damaged or of a later format. */
 export function readSealedRows(bytes: Uint8Array): readonly SealedRows[] | undefined {
   const { format: found, rows } = (decode(bytes) ?? {}) as { format?: unknown; rows?: (Partial<SealedRows> | null)[] };
-  const isSealed = (one: Partial<SealedRows> | null): one is SealedRows => typeof one?.subject === 'string'
-    && typeof one.dataProduct === 'string' && one.nonce instanceof Uint8Array && one.sealed instanceof Uint8Array;
+  const isSealed = (one: Partial<SealedRows> | null): one is SealedRows =>
+    typeof one?.subject === 'string' &&
+    typeof one.dataProduct === 'string' &&
+    one.nonce instanceof Uint8Array &&
+    one.sealed instanceof Uint8Array;
   return found === format && Array.isArray(rows) && rows.every(isSealed) ? rows : undefined;
 }
 
@@ -88,9 +100,10 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
 }
 
 /**
- * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again refunds
- * nothing and replaces no lost record. Throws `ActRefused` for a consent that was revoked, or began before a revocation.
- * A restored worker has forgotten both revocations and charges: it takes only consents that begin after the restore, and opens no budget.
+ * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again
+ * refunds nothing and replaces no lost record. Throws `ActRefused` for a consent that was revoked, or began before a
+ * revocation. A restored worker has forgotten both revocations and charges: it takes only consents that begin after the
+ * restore, and opens no budget.
  */
 export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
@@ -101,13 +114,24 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, l
   const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
   for (const { revocation, hash } of revoked) {
     // A consent may be revoked before it begins.
-    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash) throw new ActRefused('revoked');
+    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash)
+      throw new ActRefused('revoked');
   }
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
-  if (vault.get(personalHandles.key(consent)) === undefined) vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
+  if (vault.get(personalHandles.key(consent)) === undefined)
+    vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
   vault.put(personalHandles.consent(consent), consent, 'disk');
-  if ((earlier ?? restoredAt) !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;
-  vault.put(personalHandles.budget(consent), budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }), 'disk');
+  if (
+    (earlier ?? restoredAt) !== undefined ||
+    limit === null ||
+    vault.get(personalHandles.budget(consent)) !== undefined
+  )
+    return;
+  vault.put(
+    personalHandles.budget(consent),
+    budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }),
+    'disk',
+  );
 }
 
 const boundTo = ({ subject, dataProduct }: Person): Uint8Array => encode([subject, dataProduct]);
@@ -115,7 +139,11 @@ const keyOf = (vault: ActContext, person: Person): Uint8Array | undefined =>
   vault.get(personalHandles.key(person)) as Uint8Array | undefined;
 
 /** Undefined if the person has no key. */
-export function sealRows(vault: ActContext, { subject, dataProduct }: Person, rows: Uint8Array): SealedRows | undefined {
+export function sealRows(
+  vault: ActContext,
+  { subject, dataProduct }: Person,
+  rows: Uint8Array,
+): SealedRows | undefined {
   const person = { subject, dataProduct };
   const [key, nonce] = [keyOf(vault, person), vault.random(nonceBytes.AESGCM)];
   return key && { ...person, nonce, sealed: vault.primitives.seal('AESGCM', key, nonce, boundTo(person), rows) };
@@ -178,7 +206,9 @@ export type Account = Person & {
 
 /** Of every person that has a consent or a budget, in the order of their names. */
 export function accountsOf(vault: ActContext, node: NodeId, at: string): Account[] {
-  const names = ['personal/consent/', 'personal/budget/'].flatMap((prefix) => vault.list(prefix).map((one) => one.slice(prefix.length)));
+  const names = ['personal/consent/', 'personal/budget/'].flatMap((prefix) =>
+    vault.list(prefix).map((one) => one.slice(prefix.length)),
+  );
   return [...new Set(names)].sort(compareText).map((name): Account => {
     const [subject = '', dataProduct = ''] = name.split('/');
     const person = { subject, dataProduct };
@@ -188,19 +218,33 @@ export function accountsOf(vault: ActContext, node: NodeId, at: string): Account
     const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
     const { limit = null, charges = [] } = fault === undefined ? (record as Budget) : {};
     return {
-      ...person, consent: ofConsent === 'otherUse' ? 'invalidConsent' : ofConsent, purpose: consent?.purpose ?? null,
-      until: consent?.retention.until ?? null, hasKey: keyOf(vault, person) !== undefined,
-      budget: fault ?? 'intact', limit, spent: limit && epsilonOf(charges, limit.delta), charges,
+      ...person,
+      consent: ofConsent === 'otherUse' ? 'invalidConsent' : ofConsent,
+      purpose: consent?.purpose ?? null,
+      until: consent?.retention.until ?? null,
+      hasKey: keyOf(vault, person) !== undefined,
+      budget: fault ?? 'intact',
+      limit,
+      spent: limit && epsilonOf(charges, limit.delta),
+      charges,
     };
   });
 }
 
 /** The budget after a charge, if that stays within its own limit and within `limit`. The caller stores it. */
-export function chargedBudget(vault: ActContext, node: NodeId, person: Person, charge: Charge, limit: Limit): Budget | Exclusion {
+export function chargedBudget(
+  vault: ActContext,
+  node: NodeId,
+  person: Person,
+  charge: Charge,
+  limit: Limit,
+): Budget | Exclusion {
   const record = vault.get(personalHandles.budget(person));
   const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
   if (fault !== undefined) return fault;
   const { owner, limit: own, charges: before } = record as Budget;
   const charges = withCharge(before, charge);
-  return isWithin(charges, own) && isWithin(charges, limit) ? budgetOf(vault.primitives, { owner, limit: own, charges }) : 'spentBudget';
+  return isWithin(charges, own) && isWithin(charges, limit)
+    ? budgetOf(vault.primitives, { owner, limit: own, charges })
+    : 'spentBudget';
 }

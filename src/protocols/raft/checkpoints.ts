@@ -18,14 +18,16 @@ import type { LogContents } from './contents.ts';
 import { logKey } from './disk-records.ts';
 import type { Checkpoint, HeldEntry, SavingCheckpoint } from './member.ts';
 import { acknowledgedIndex, termAt } from './rules.ts';
-import { change, note, store } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, store, type Turn } from './turn.ts';
 
 type RowsRecord = { readonly version: number; readonly index: number; readonly rows: Value };
 type HeaderRecord = Checkpoint & ValueMap & { readonly version: number; readonly chunks: number };
 
 /** A complete checkpoint as a disk holds it. */
-export type StoredCheckpoint<State extends Checkpoint = Checkpoint> = { readonly version: number; readonly checkpoint: State };
+export type StoredCheckpoint<State extends Checkpoint = Checkpoint> = {
+  readonly version: number;
+  readonly checkpoint: State;
+};
 
 const slots = ['checkpoint-even', 'checkpoint-odd'] as const;
 
@@ -41,7 +43,11 @@ export function headerKey(version: number): string {
 const rowsKey = (version: number, place: number): string => `${slotOf(version)}${String(place).padStart(3, '0')}`;
 
 /** The records of a checkpoint other than its header, by key. */
-export function rowsRecords(checkpoint: Checkpoint, version: number, contents: LogContents): readonly (readonly [string, Value])[] {
+export function rowsRecords(
+  checkpoint: Checkpoint,
+  version: number,
+  contents: LogContents,
+): readonly (readonly [string, Value])[] {
   const { index } = checkpoint;
   return contents.split(checkpoint).rows.map((rows, place) => [rowsKey(version, place), { version, index, rows }]);
 }
@@ -95,7 +101,8 @@ export function installCheckpoint(turn: Turn, checkpoint: Checkpoint, from: Node
   const { state } = turn;
   const { index, term } = checkpoint;
   if (index <= state.commitIndex) return;
-  // Receiver 6: if the log has the checkpoint's last entry, keep the entries after it. Receiver 7: otherwise discard the log.
+  // Receiver 6: if the log has the checkpoint's last entry, keep the entries after it. Receiver 7: otherwise discard
+  // the log.
   const kept = termAt(state, index) === term ? state.log.filter((entry) => entry.index > index) : [];
   const obsolete = keysOf(state.log.filter((entry) => entry.index <= index));
   const replaced = state.log.filter((entry) => entry.index > index && kept.length === 0);

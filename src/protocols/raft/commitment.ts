@@ -7,10 +7,17 @@
 import { storeEntry } from './disk-records.ts';
 import type { HeldEntry, RaftState } from './member.ts';
 import {
-  acknowledgedIndex, entryAt, firstUnverified, heldIndex, isAtLeastAsAdvanced, lastStoredOf, termAt, verifiedIndex, voteIsStored,
+  acknowledgedIndex,
+  entryAt,
+  firstUnverified,
+  heldIndex,
+  isAtLeastAsAdvanced,
+  lastStoredOf,
+  termAt,
+  verifiedIndex,
+  voteIsStored,
 } from './rules.ts';
-import { change, note, say, sayToOthers } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, say, sayToOthers, type Turn } from './turn.ts';
 
 /** Puts another version of an entry into the log. */
 export function replaceEntry(turn: Turn, entry: HeldEntry): void {
@@ -96,5 +103,10 @@ function noteCommitted(turn: Turn, index: number): void {
   const entry = entryAt(state, index);
   // Entries covered by a checkpoint were observed at the member that committed them.
   if (entry === undefined) return;
-  note(turn, 'entry-committed', { index, term: entry.term, ...turn.contents.describe(entry), members: state.members.length });
+  note(turn, 'entry-committed', {
+    index,
+    term: entry.term,
+    ...turn.contents.describe(entry),
+    members: state.members.length,
+  });
 }

@@ -28,8 +28,14 @@ export interface LogContents<State extends RaftState = RaftState> {
   sent(entry: State['log'][number]): object;
   /** The fields of an entry that are saved, besides index and term. */
   saved(entry: State['log'][number]): object;
-  /** An entry as it comes from a leader's frame. Where this member has it already, as `held`, only what is new about it. */
-  received(entry: Entry, frame: object, held: State['log'][number] | undefined): Partial<FieldsOf<State['log'][number]>>;
+  /**
+   * An entry as it comes from a leader's frame. Where this member has it already, as `held`, only what is new about it.
+   */
+  received(
+    entry: Entry,
+    frame: object,
+    held: State['log'][number] | undefined,
+  ): Partial<FieldsOf<State['log'][number]>>;
   /** An entry as it comes from the disk. */
   restored(record: ValueMap): FieldsOf<State['log'][number]>;
   /**

@@ -10,8 +10,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { LogContents } from './contents.ts';
 import type { Checkpoint, CrashVector, Entry, HeldEntry, LogPosition, RaftState } from './member.ts';
 import { termAt } from './rules.ts';
-import { change, store } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, store, type Turn } from './turn.ts';
 
 const voteSlots = ['vote-even', 'vote-odd'] as const;
 
@@ -46,26 +45,44 @@ export function storeVote(turn: Turn): void {
   const { state } = turn;
   const sequence = state.voteSequence + 1;
   const { term, votedFor, mustReach, crashVector } = state;
-  const record: VoteRecord = { sequence, term, votedFor, returning: state.standing === 'returning', mustReach, crashVector };
+  const record: VoteRecord = {
+    sequence,
+    term,
+    votedFor,
+    returning: state.standing === 'returning',
+    mustReach,
+    crashVector,
+  };
   change(turn, { voteSequence: sequence });
   store(turn, voteSlots[sequence % voteSlots.length]!, record as Value);
 }
 
 /** The newest term and vote on a disk; undefined when there is none. */
 export function newestVote(records: ValueMap): VoteRecord | undefined {
-  const found = voteSlots.flatMap((slot) => (records[slot] === undefined ? [] : [records[slot] as unknown as VoteRecord]));
+  const found = voteSlots.flatMap((slot) =>
+    records[slot] === undefined ? [] : [records[slot] as unknown as VoteRecord],
+  );
   return found.sort((a, b) => b.sequence - a.sequence)[0];
 }
 
 /** Saves an entry that the member has verified. */
 export function storeEntry(turn: Turn, entry: HeldEntry): void {
   const { index, term } = entry;
-  const record: LogRecord = { index, term, previousTerm: termAt(turn.state, index - 1) ?? 0, ...turn.contents.saved(entry) };
+  const record: LogRecord = {
+    index,
+    term,
+    previousTerm: termAt(turn.state, index - 1) ?? 0,
+    ...turn.contents.saved(entry),
+  };
   store(turn, logKey(index), record as unknown as Value);
 }
 
 /** The entries of a disk that follow a checkpoint without a gap and in one chain of terms. */
-export function storedLog(records: ValueMap, checkpoint: Checkpoint, contents: Pick<LogContents, 'restored'>): readonly HeldEntry[] {
+export function storedLog(
+  records: ValueMap,
+  checkpoint: Checkpoint,
+  contents: Pick<LogContents, 'restored'>,
+): readonly HeldEntry[] {
   const log: HeldEntry[] = [];
   let previousTerm = checkpoint.term;
   for (let index = checkpoint.index + 1; ; index += 1) {
@@ -80,5 +97,7 @@ export function storedLog(records: ValueMap, checkpoint: Checkpoint, contents: P
 /** The keys of log records on disk that are not entries of `state`. */
 export function leftoverKeys(records: ValueMap, state: RaftState): readonly string[] {
   const kept = new Set(state.log.map(({ index }) => logKey(index)));
-  return Object.keys(records).filter((key) => indexOfLogKey(key) !== undefined && !kept.has(key)).sort();
+  return Object.keys(records)
+    .filter((key) => indexOfLogKey(key) !== undefined && !kept.has(key))
+    .sort();
 }

@@ -4,8 +4,7 @@
  * Term and vote are on disk before a request or a granted vote is sent, so that no member votes twice in one term, even
  * after a crash.
  */
-import type { NodeId } from '../../kernel/ids.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { storeVote } from './disk-records.ts';
 import { appendEntry } from './leading.ts';
@@ -13,8 +12,7 @@ import type { LogPosition, RaftOptions, RaftState } from './member.ts';
 import type { PreVoteAnswered, PreVoteRequested, VoteAnswered, VoteRequested } from './messages.ts';
 import { awaitsDisk, isAtLeastAsAdvanced, lastOf, storedIndex, verifiedIndex, voteIsStored } from './rules.ts';
 import { enterTerm } from './terms.ts';
-import { change, note, say, sayToOthers } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, say, sayToOthers, type Turn } from './turn.ts';
 
 /**
  * Whether this member may request pre-votes and become a candidate. It may not while it waits for its disk or lacks
@@ -31,7 +29,9 @@ import type { Turn } from './turn.ts';
  * well within an election time-out (§5.6).
  */
 export function mayStand(state: RaftState): boolean {
-  return state.standing !== 'leader' && state.standing !== 'returning' && state.mustReach === null && !awaitsDisk(state);
+  return (
+    state.standing !== 'leader' && state.standing !== 'returning' && state.mustReach === null && !awaitsDisk(state)
+  );
 }
 
 /**
@@ -48,10 +48,14 @@ export function electionTimedOut(turn: Turn): void {
   sayToOthers(turn, { kind: 'PreVoteRequested', term: state.term + 1, attempt, ...lastOf(state) });
 }
 
-/** Whether this member would vote for a log (§5.4.1), also considering entries that it may have acknowledged and lost. */
+/**
+ * Whether this member would vote for a log (§5.4.1), also considering entries that it may have acknowledged and lost.
+ */
 function mayLead(state: RaftState, candidate: LogPosition): boolean {
   const { mustReach } = state;
-  return isAtLeastAsAdvanced(candidate, lastOf(state)) && (mustReach === null || isAtLeastAsAdvanced(candidate, mustReach));
+  return (
+    isAtLeastAsAdvanced(candidate, lastOf(state)) && (mustReach === null || isAtLeastAsAdvanced(candidate, mustReach))
+  );
 }
 
 /** Answers whether a vote would be granted; refused if a leader was heard from recently (dissertation §4.2.3, §9.6). */
@@ -64,7 +68,8 @@ export function hearPreVoteRequest(
 ): void {
   const { state } = turn;
   const hearsLeader = state.leader !== null && nowUs - state.heardLeaderUs < electionTimeout;
-  const granted = state.standing !== 'leader' && !hearsLeader && term > state.term && mayLead(state, { lastIndex, lastTerm });
+  const granted =
+    state.standing !== 'leader' && !hearsLeader && term > state.term && mayLead(state, { lastIndex, lastTerm });
   say(turn, from, { kind: 'PreVoteAnswered', term, attempt, currentTerm: state.term, granted });
 }
 
@@ -146,7 +151,13 @@ function lead(turn: Turn, nowUs: Micros): void {
     leader: self,
     grantedBy: [],
     log: turn.state.log.filter(({ index }) => index <= last),
-    followers: turn.state.followers.map(({ node }) => ({ node, nextIndex, matchIndex: 0, answeredUs: nowUs, repairSequence: 0 })),
+    followers: turn.state.followers.map(({ node }) => ({
+      node,
+      nextIndex,
+      matchIndex: 0,
+      answeredUs: nowUs,
+      repairSequence: 0,
+    })),
   });
   note(turn, 'leader-elected', { term, votes: grantedBy, members: members.length });
   appendEntry(turn, turn.contents.nothing);

@@ -12,14 +12,14 @@ import { logKey } from './disk-records.ts';
 import type { Entry, RaftState } from './member.ts';
 import type { CheckpointSent, EntriesAppended } from './messages.ts';
 import { acknowledgedIndex, entryAt, heldIndex, termAt, withFollower } from './rules.ts';
-import { change, refuse, say, store } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, refuse, say, store, type Turn } from './turn.ts';
 
 /** AppendEntries RPC. The caller has entered the message's term if that was later. */
 export function hearEntries(turn: Turn, from: NodeId, message: EntriesAppended, nowUs: Micros): void {
   if (!follow(turn, from, message, nowUs)) return;
   const { previousIndex, previousTerm, entries, commitIndex } = message;
-  if (entries.some(({ index }, place) => index !== previousIndex + 1 + place)) return refuse(turn, 'malformedEntries', { from });
+  if (entries.some(({ index }, place) => index !== previousIndex + 1 + place))
+    return refuse(turn, 'malformedEntries', { from });
   const before = acknowledgedIndex(turn.state);
   // Receiver 2: reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm.
   if (!agreesAt(turn.state, previousIndex, previousTerm)) return refuseFrame(turn, from, previousIndex);
@@ -56,7 +56,14 @@ function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSen
   // Receiver 1: reply false if term < currentTerm.
   if (term < state.term) {
     const { crashVector } = state;
-    say(turn, from, { kind: 'EntriesAnswered', term: state.term, sequence, accepted: false, index: heldIndex(state) + 1, crashVector });
+    say(turn, from, {
+      kind: 'EntriesAnswered',
+      term: state.term,
+      sequence,
+      accepted: false,
+      index: heldIndex(state) + 1,
+      crashVector,
+    });
     return false;
   }
   // Election Safety (Figure 3) excludes it; only a member that breaks the protocol can do it.
@@ -111,7 +118,8 @@ function takeEntries(turn: Turn, frame: EntriesAppended): void {
     const place = index - first - 1;
     const held = log[place];
     const fields = turn.contents.received(entry, frame, held);
-    log[place] = held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
+    log[place] =
+      held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
   }
   change(turn, { log });
 }

@@ -7,11 +7,9 @@
  *
  * Keys of states are words, never bare numbers: objects with integer-like keys iterate in an order of their own.
  */
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Observation, Property } from '../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Observation, type Property } from '../../kernel/properties.ts';
 import { raftRecoveryPhrases } from './recovery.ts';
 import { majorityOf } from './rules.ts';
 
@@ -44,7 +42,10 @@ const plain = ({ sequence, at, node, words }: Said): Said => ({ sequence, at, no
 
 type VotesState = { votes: { [node: NodeId]: { [term: string]: Said & { term: number; candidate: NodeId } } } };
 
-/** Tracks a member's votes and returns a conflicting earlier one. Recovery voids votes above the recovered term (returning.ts). */
+/**
+ * Tracks a member's votes and returns a conflicting earlier one. Recovery voids votes above the recovered term
+ * (returning.ts).
+ */
 function takeVote(state: VotesState, observation: Observation): Said | undefined {
   const { node, kind, data } = observation;
   const votes = (state.votes[node] ??= {});
@@ -102,11 +103,16 @@ const aboutTheLog: ReadonlySet<string> = new Set(['index', 'term', 'members']);
 
 /** The command in an observation, as text. */
 function commandIn(data: ValueMap): string {
-  return Object.entries(data).filter(([key]) => !aboutTheLog.has(key)).map(([key, value]) => `${key} ${textOf(value)}`).sort().join(', ');
+  return Object.entries(data)
+    .filter(([key]) => !aboutTheLog.has(key))
+    .map(([key, value]) => `${key} ${textOf(value)}`)
+    .sort()
+    .join(', ');
 }
 
 /** The same text for equal values: members may hold the keys of a command in different orders. */
-const textOf = (value: Value): string => (typeof value === 'object' ? JSON.stringify(decode(encode(value))) : String(value));
+const textOf = (value: Value): string =>
+  typeof value === 'object' ? JSON.stringify(decode(encode(value))) : String(value);
 
 /** State Machine Safety. */
 export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = {
@@ -121,7 +127,11 @@ export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided
     const fact = factOf(observation, `entry ${index} is ${command} of term ${term}`);
     const before = (state.decided[nameOfIndex(index)] ??= { ...fact, term, command });
     if (before.term === term && before.command === command) return satisfied;
-    return violated(`${before.node} and ${observation.node} decided different commands at entry ${index}`, plain(before), fact);
+    return violated(
+      `${before.node} and ${observation.node} decided different commands at entry ${index}`,
+      plain(before),
+      fact,
+    );
   },
 };
 
@@ -151,7 +161,13 @@ export const decidedIsStored: Property<StoredState> = {
   },
 };
 
-type Restored = { life: number; index: number; checkpoint: number; checkpointsFound: readonly number[]; returning: boolean };
+type Restored = {
+  life: number;
+  index: number;
+  checkpoint: number;
+  checkpointsFound: readonly number[];
+  returning: boolean;
+};
 
 export const newestCheckpointRestored: Property<null> = {
   name: 'a restored member takes its newest checkpoint',
@@ -168,7 +184,11 @@ export const newestCheckpointRestored: Property<null> = {
 };
 
 /** A phrase that holds as soon as one observation satisfies `holds`. */
-function happened(name: string, watches: readonly string[], holds: (observation: Observation) => boolean = () => true): Property<null> {
+function happened(
+  name: string,
+  watches: readonly string[],
+  holds: (observation: Observation) => boolean = () => true,
+): Property<null> {
   return {
     name,
     kind: 'sometimes',
@@ -193,10 +213,16 @@ export const leaderElectedAgain: Property<{ term: number }> = {
 
 export const leaderSteppedDown = happened('a leader stepped down', ['leader-stepped-down']);
 
-export const restoredFromDisk = happened('a member restored from its own disk', ['member-restored'], ({ data }) =>
-  Number(data['life']) > 0 && Number(data['index']) > 0 && data['returning'] === false);
+export const restoredFromDisk = happened(
+  'a member restored from its own disk',
+  ['member-restored'],
+  ({ data }) => Number(data['life']) > 0 && Number(data['index']) > 0 && data['returning'] === false,
+);
 
-export const restoredFromPeers = happened('a member restored from its peers', ['member-returned', 'checkpoint-installed']);
+export const restoredFromPeers = happened('a member restored from its peers', [
+  'member-returned',
+  'checkpoint-installed',
+]);
 
 export const checkpointInstalled = happened('a member installed a checkpoint', ['checkpoint-installed']);
 
@@ -204,10 +230,10 @@ export const checkpointTaken = happened('the committee took a checkpoint', ['che
 
 /** Kinds of observations that members emit, for the protocol that replicates a log. */
 export const raftObservations = {
-  'vote-granted': 'a vote is on disk and was sent, or is a candidate\'s own',
+  'vote-granted': "a vote is on disk and was sent, or is a candidate's own",
   'leader-elected': 'a member has the votes of a majority and leads a term',
   'leader-stepped-down': 'a leader stepped down, and why',
-  'entry-stored': 'an entry of the log is on a member\'s disk',
+  'entry-stored': "an entry of the log is on a member's disk",
   'entry-committed': 'a member learned that an entry is decided',
   'member-restored': 'a member read its disk on starting',
   'member-returned': 'a member that may have lost its memory learned the state of the others',
@@ -216,11 +242,21 @@ export const raftObservations = {
 } as const;
 
 export const raftInvariants: readonly Property[] = [
-  oneLeaderATerm, oneVoteATerm, leaderHasMajority, oneEntryAtEachIndex, decidedIsStored, newestCheckpointRestored,
+  oneLeaderATerm,
+  oneVoteATerm,
+  leaderHasMajority,
+  oneEntryAtEachIndex,
+  decidedIsStored,
+  newestCheckpointRestored,
 ];
 
 export const raftPhrases: readonly Property[] = [
-  leaderElectedAgain, leaderSteppedDown, restoredFromDisk, restoredFromPeers, checkpointInstalled, checkpointTaken,
+  leaderElectedAgain,
+  leaderSteppedDown,
+  restoredFromDisk,
+  restoredFromPeers,
+  checkpointInstalled,
+  checkpointTaken,
   ...raftRecoveryPhrases,
 ];
 

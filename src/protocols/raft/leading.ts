@@ -13,12 +13,10 @@ import type { Micros } from '../../kernel/time.ts';
 import { advanceCommit } from './commitment.ts';
 import { storeEntry } from './disk-records.ts';
 import type { Follower, HeldEntry, RaftOptions, RaftState } from './member.ts';
-import { entriesPerFrameMax } from './messages.ts';
-import type { EntriesAnswered } from './messages.ts';
+import { entriesPerFrameMax, type EntriesAnswered } from './messages.ts';
 import { entriesAfter, heldIndex, storedIndex, termAt, withFollower } from './rules.ts';
 import { resign, watchDisk } from './terms.ts';
-import { change, say } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, say, type Turn } from './turn.ts';
 
 /** Appends an entry of this leader's term and saves it; it is sent once it is on disk. */
 export function appendEntry(turn: Turn, fields: object): void {
@@ -83,11 +81,22 @@ function sendSignOfLife(turn: Turn, node: NodeId): void {
   const { term, crashVector } = turn.state;
   const beside = { ...turn.contents.announced(turn.state), ...turn.contents.sentWith([], 0) };
   say(turn, node, {
-    kind: 'EntriesAppended', term, sequence, previousIndex: 0, previousTerm: 0, entries: [], commitIndex: 0, crashVector, ...beside,
+    kind: 'EntriesAppended',
+    term,
+    sequence,
+    previousIndex: 0,
+    previousTerm: 0,
+    entries: [],
+    commitIndex: 0,
+    crashVector,
+    ...beside,
   });
 }
 
-/** Called when more of the leader's log is on disk: sends followers what they lack and tries to advance the commit index. */
+/**
+ * Called when more of the leader's log is on disk: sends followers what they lack and tries to advance the commit
+ * index.
+ */
 export function sendStored(turn: Turn): void {
   const stored = storedIndex(turn.state);
   for (const { node, nextIndex } of turn.state.followers) if (nextIndex <= stored) sendFrame(turn, node);
@@ -95,7 +104,10 @@ export function sendStored(turn: Turn): void {
 }
 
 function followerOf({ followers }: RaftState, node: NodeId): Follower {
-  return present(followers.find((one) => one.node === node), 'a follower among the members');
+  return present(
+    followers.find((one) => one.node === node),
+    'a follower among the members',
+  );
 }
 
 /** Sends entries from the follower's nextIndex on, or the checkpoint if they are gone (§7). */
@@ -105,7 +117,14 @@ function sendFrame(turn: Turn, node: NodeId): void {
   change(turn, { sequence });
   if (followerOf(turn.state, node).nextIndex <= checkpoint.index) {
     const { term, crashVector } = turn.state;
-    say(turn, node, { kind: 'CheckpointSent', term, sequence, checkpoint, crashVector, ...turn.contents.announced(turn.state) });
+    say(turn, node, {
+      kind: 'CheckpointSent',
+      term,
+      sequence,
+      checkpoint,
+      crashVector,
+      ...turn.contents.announced(turn.state),
+    });
     advance(turn, node, checkpoint.index + 1);
   } else {
     sendEntries(turn, node, sequence);
@@ -139,14 +158,20 @@ function advance(turn: Turn, node: NodeId, nextIndex: number): void {
 }
 
 /** An answer to a frame of this leader (Figure 2, Leaders 3 and 4). */
-export function hearAnswer(turn: Turn, from: NodeId, { term, sequence, accepted, index }: EntriesAnswered, nowUs: Micros): void {
+export function hearAnswer(
+  turn: Turn,
+  from: NodeId,
+  { term, sequence, accepted, index }: EntriesAnswered,
+  nowUs: Micros,
+): void {
   const { state } = turn;
   if (state.standing !== 'leader' || term !== state.term) return;
   change(turn, { followers: withFollower(state.followers, from, { answeredUs: nowUs }) });
   const follower = followerOf(turn.state, from);
   if (accepted) takeAcknowledgement(turn, follower, Math.min(index, heldIndex(state)));
   // Ignore rejections of frames sent before nextIndex was last lowered: that already addressed their cause.
-  else if (sequence >= follower.repairSequence && index < follower.nextIndex) stepBack(turn, follower, Math.max(index, 1));
+  else if (sequence >= follower.repairSequence && index < follower.nextIndex)
+    stepBack(turn, follower, Math.max(index, 1));
 }
 
 /** Leaders 3, if successful: update nextIndex and matchIndex. */

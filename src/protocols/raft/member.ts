@@ -12,8 +12,7 @@
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../kernel/contract.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { majorityOf } from './rules.ts';
 
@@ -48,7 +47,9 @@ export type CrashVector = readonly number[];
 export type Follower = {
   readonly node: NodeId;
   readonly nextIndex: number;
-  /** Entries up to here are on its disk in this term's log. Followers keep this of each other and of the leader, too. */
+  /**
+   * Entries up to here are on its disk in this term's log. Followers keep this of each other and of the leader, too.
+   */
   readonly matchIndex: number;
   /** When it answered this leader last, on this member's clock. */
   readonly answeredUs: Micros;
@@ -170,7 +171,10 @@ export interface RaftOptions {
  * order; `life` counts the incarnations of this member from 0.
  */
 export function firstState<State extends Checkpoint>(
-  self: NodeId, members: readonly NodeId[], life: number, checkpoint: State,
+  self: NodeId,
+  members: readonly NodeId[],
+  life: number,
+  checkpoint: State,
 ): RaftState<never, State> {
   const all = inIdOrder(members);
   assert(all.includes(self), `${self} is not a member of its committee`);
@@ -208,5 +212,10 @@ export function firstState<State extends Checkpoint>(
   };
 }
 
-const unheardFollower = (node: NodeId): Follower =>
-  ({ node, nextIndex: 1, matchIndex: 0, answeredUs: 0, repairSequence: 0 });
+const unheardFollower = (node: NodeId): Follower => ({
+  node,
+  nextIndex: 1,
+  matchIndex: 0,
+  answeredUs: 0,
+  repairSequence: 0,
+});

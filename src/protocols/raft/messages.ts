@@ -1,8 +1,7 @@
 /** Raft's messages, with the fields that its user adds (contents.ts). */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { CountSchema, defineMessage } from '../define.ts';
-import type { LargestBlob, MessageDefinition } from '../define.ts';
+import { CountSchema, defineMessage, type LargestBlob, type MessageDefinition } from '../define.ts';
 import type { Checkpoint, CrashVector, Entry } from './member.ts';
 
 /** The maximum number of entries per frame. */
@@ -11,8 +10,20 @@ export const entriesPerFrameMax = 16;
 export const membersMax = 31;
 
 /** Would you vote for me in `term`? Asked without changing anything (dissertation §9.6). */
-export type PreVoteRequested = { kind: 'PreVoteRequested'; term: number; attempt: number; lastIndex: number; lastTerm: number };
-export type PreVoteAnswered = { kind: 'PreVoteAnswered'; term: number; attempt: number; currentTerm: number; granted: boolean };
+export type PreVoteRequested = {
+  kind: 'PreVoteRequested';
+  term: number;
+  attempt: number;
+  lastIndex: number;
+  lastTerm: number;
+};
+export type PreVoteAnswered = {
+  kind: 'PreVoteAnswered';
+  term: number;
+  attempt: number;
+  currentTerm: number;
+  granted: boolean;
+};
 /** RequestVote RPC (Figure 2). */
 export type VoteRequested = { kind: 'VoteRequested'; term: number; lastIndex: number; lastTerm: number };
 export type VoteAnswered = { kind: 'VoteAnswered'; term: number; granted: boolean; crashVector: CrashVector };
@@ -68,7 +79,10 @@ export type StandingTold = {
   crashVector: CrashVector;
 };
 
-export type RaftMessage<Appended extends EntriesAppended = EntriesAppended, Sent extends CheckpointSent = CheckpointSent> =
+export type RaftMessage<
+  Appended extends EntriesAppended = EntriesAppended,
+  Sent extends CheckpointSent = CheckpointSent,
+> =
   | PreVoteRequested
   | PreVoteAnswered
   | VoteRequested
@@ -101,7 +115,13 @@ function isSignOfLife(message: ValueMap): boolean {
 }
 
 /** The messages of a protocol that replicates a log. */
-export function raftMessages({ entry, checkpoint, announced = {}, sentWith = {}, largestBlob }: AddedFields): readonly MessageDefinition[] {
+export function raftMessages({
+  entry,
+  checkpoint,
+  announced = {},
+  sentWith = {},
+  largestBlob,
+}: AddedFields): readonly MessageDefinition[] {
   const EntrySchema = Schema.Struct({ index: CountSchema, term: CountSchema, ...entry });
   const ofLeader = { term: CountSchema, sequence: CountSchema, ...announced, crashVector: CrashVectorSchema };
   const entriesOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofEntries };
@@ -114,7 +134,9 @@ export function raftMessages({ entry, checkpoint, announced = {}, sentWith = {},
       ['term', 'attempt'],
     ),
     defineMessage('VoteRequested', { term: CountSchema, ...lastEntry }, ['term']),
-    defineMessage('VoteAnswered', { term: CountSchema, granted: Schema.Boolean, crashVector: CrashVectorSchema }, ['term']),
+    defineMessage('VoteAnswered', { term: CountSchema, granted: Schema.Boolean, crashVector: CrashVectorSchema }, [
+      'term',
+    ]),
     defineMessage(
       'EntriesAppended',
       {
@@ -130,10 +152,19 @@ export function raftMessages({ entry, checkpoint, announced = {}, sentWith = {},
     ),
     defineMessage(
       'EntriesAnswered',
-      { term: CountSchema, sequence: CountSchema, accepted: Schema.Boolean, index: CountSchema, crashVector: CrashVectorSchema },
+      {
+        term: CountSchema,
+        sequence: CountSchema,
+        accepted: Schema.Boolean,
+        index: CountSchema,
+        crashVector: CrashVectorSchema,
+      },
       ['term', 'sequence'],
     ),
-    defineMessage('EntriesStored', { term: CountSchema, index: CountSchema, crashVector: CrashVectorSchema }, ['term', 'index']),
+    defineMessage('EntriesStored', { term: CountSchema, index: CountSchema, crashVector: CrashVectorSchema }, [
+      'term',
+      'index',
+    ]),
     defineMessage(
       'CheckpointSent',
       { ...ofLeader, checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint }) },
@@ -144,8 +175,12 @@ export function raftMessages({ entry, checkpoint, announced = {}, sentWith = {},
     defineMessage(
       'StandingTold',
       {
-        life: CountSchema, attempt: CountSchema, term: CountSchema, ...lastEntry,
-        returning: Schema.Boolean, crashVector: CrashVectorSchema,
+        life: CountSchema,
+        attempt: CountSchema,
+        term: CountSchema,
+        ...lastEntry,
+        returning: Schema.Boolean,
+        crashVector: CrashVectorSchema,
       },
       ['life', 'attempt'],
     ),

@@ -18,17 +18,17 @@ import type { FieldsOf, LogContents } from './contents.ts';
 import { electionTimedOut, hearPreVote, hearPreVoteRequest, hearVote, hearVoteRequest } from './elections.ts';
 import { hearCheckpoint, hearEntries } from './following.ts';
 import { appendEntry, giveUpLead, hearAnswer, heartbeatDue } from './leading.ts';
-import { firstState } from './member.ts';
-import type { Outcome, RaftOptions, RaftState } from './member.ts';
+import { firstState, type Outcome, type RaftOptions, type RaftState } from './member.ts';
 import type { EntriesStored, RaftMessage } from './messages.ts';
 import { askStandings, hearStanding, hearStandingRequest, learnCrashes, lifeIn } from './returning.ts';
 import { heldIndex, withFollower } from './rules.ts';
 import { restoreMember, saveAgain, takeSaved, takeSaveFailed } from './storage.ts';
 import { enterTerm, watchDisk } from './terms.ts';
-import { change, refuse } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, refuse, type Turn } from './turn.ts';
 
-/** All inputs of a member for a log with these contents. Times are relative to the start of the member's incarnation. */
+/**
+ * All inputs of a member for a log with these contents. Times are relative to the start of the member's incarnation.
+ */
 export function raftOf<State extends RaftState>(contents: LogContents<State>) {
   /** Runs `write` on a new turn and returns the outcome. */
   const turnOf = (state: State, write: (turn: Turn<State>) => void): Outcome<State> => {
@@ -41,8 +41,10 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
     assert(next.commitIndex <= heldIndex(next), 'a member knows more to be decided than it holds');
     return { state: next, commands, heard };
   };
-  const input = <Given extends readonly unknown[]>(take: (turn: Turn, ...given: Given) => void) =>
-    (state: State, ...given: Given): Outcome<State> => turnOf(state, (turn) => take(turn, ...given));
+  const input =
+    <Given extends readonly unknown[]>(take: (turn: Turn, ...given: Given) => void) =>
+    (state: State, ...given: Given): Outcome<State> =>
+      turnOf(state, (turn) => take(turn, ...given));
   const takeMessage = input(receive);
   let latest: { readonly given: Parameters<typeof takeMessage>; readonly outcome: Outcome<State> } | undefined;
   return {
@@ -52,7 +54,10 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
     firstMember: (self: NodeId, members: readonly NodeId[], life: number): State =>
       ({ ...firstState(self, members, life, contents.first), ...contents.beside }) as unknown as State,
     restoreMember: input(restoreMember),
-    /** Caches the last result: a chart first asks whether a message restarts the election timer, then handles the same message. */
+    /**
+     * Caches the last result: a chart first asks whether a message restarts the election timer, then handles the same
+     * message.
+     */
     receive: (...given: Parameters<typeof takeMessage>): Outcome<State> => {
       const isSame = latest !== undefined && latest.given.every((one, index) => one === given[index]);
       if (!isSame) latest = { given, outcome: takeMessage(...given) };
@@ -94,7 +99,8 @@ function receive(turn: Turn, from: NodeId, message: RaftMessage, options: RaftOp
 function termOf(message: RaftMessage): number | undefined {
   if (message.kind === 'PreVoteAnswered') return message.currentTerm;
   // A pre-vote asks about a term that no member has entered, and a returning member may hear of any.
-  const tellsNone = message.kind === 'PreVoteRequested' || message.kind === 'StandingRequested' || message.kind === 'StandingTold';
+  const tellsNone =
+    message.kind === 'PreVoteRequested' || message.kind === 'StandingRequested' || message.kind === 'StandingTold';
   return tellsNone ? undefined : message.term;
 }
 

@@ -1,8 +1,7 @@
 /** A member that is restored from a backup has lost promises, so it starts as a `returning` one (returning.ts). */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
-import { withoutPrefixes } from '../../kernel/recovery.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../kernel/recovery.ts';
 import { recoveryProperties } from '../recovery-properties.ts';
 import { isVoteKey } from './disk-records.ts';
 import { majorityOf } from './rules.ts';
@@ -13,15 +12,18 @@ export const raftRecovery: RecoveryRule = {
   amend({ records, vault }) {
     const votes = Object.entries(records).filter(([key]) => isVoteKey(key));
     // Without any record of this protocol, a member that has run before is returning too.
-    if (votes.length === 0) return { records: withoutPrefixes(records, ['log/', 'checkpoint-even/', 'checkpoint-odd/']), vault };
+    if (votes.length === 0)
+      return { records: withoutPrefixes(records, ['log/', 'checkpoint-even/', 'checkpoint-odd/']), vault };
     const marked = votes.map(([key, vote]) => [key, { ...(vote as ValueMap), returning: true }]);
     return { records: { ...records, ...Object.fromEntries(marked) }, vault };
   },
 };
 
 export const raftRecoveryPhrases: readonly Property[] = recoveryProperties({
-  record: 'entry', node: 'member',
-  acknowledged: 'entry-committed', position: 'index',
+  record: 'entry',
+  node: 'member',
+  acknowledged: 'entry-committed',
+  position: 'index',
   // An entry is identified by its index and term (Log Matching).
   identity: 'term',
   abstains: { from: 'member-restored', when: (data) => data['returning'] === true, until: 'member-returned' },

@@ -29,8 +29,7 @@ import { storeVote } from './disk-records.ts';
 import type { CrashVector, LogPosition, RaftState } from './member.ts';
 import type { StandingRequested, StandingTold } from './messages.ts';
 import { isAtLeastAsAdvanced, lastOf, lastStoredOf, voteIsStored, withFollower } from './rules.ts';
-import { change, note, say, sayToOthers } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, say, sayToOthers, type Turn } from './turn.ts';
 
 /** The vector with the incarnation of one member set. */
 export function withLife({ crashVector, members }: RaftState, node: NodeId, life: number): CrashVector {
@@ -42,7 +41,10 @@ export function lifeIn({ members }: RaftState, vector: CrashVector, node: NodeId
   return vector[members.indexOf(node)] ?? 0;
 }
 
-/** Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost state. */
+/**
+ * Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost
+ * state.
+ */
 export function learnCrashes(turn: Turn, told: CrashVector): void {
   const { members, self, crashVector } = turn.state;
   for (let place = 0; place < members.length; place += 1) {

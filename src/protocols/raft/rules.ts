@@ -36,7 +36,9 @@ export function heldIndex({ log, checkpoint }: RaftState): number {
   return checkpoint.index + log.length;
 }
 
-/** Every step asks how far a log is verified and stored. One that is longer than this is walked once, and not each time. */
+/**
+ * Every step asks how far a log is verified and stored. One that is longer than this is walked once, and not each time.
+ */
 const shortLogMax = 32;
 
 function walkedOnceIfLong(walk: (log: readonly HeldEntry[]) => number): (log: readonly HeldEntry[]) => number {
@@ -98,7 +100,8 @@ export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
 export function awaitsDisk(state: RaftState): boolean {
   if (!voteIsStored(state) || !checkpointIsStored(state)) return true;
   const { log } = state;
-  for (let place = storedEntries(log); place < log.length; place += 1) if (log[place]!.verified && !log[place]!.stored) return true;
+  for (let place = storedEntries(log); place < log.length; place += 1)
+    if (log[place]!.verified && !log[place]!.stored) return true;
   return false;
 }
 
@@ -124,13 +127,17 @@ export function withFollower(
   node: string,
   fields: Partial<Omit<Follower, 'node'>>,
 ): readonly Follower[] {
-  return followers.map((follower): Follower => (follower.node !== node ? follower : {
-    node,
-    nextIndex: fields.nextIndex ?? follower.nextIndex,
-    matchIndex: fields.matchIndex ?? follower.matchIndex,
-    answeredUs: fields.answeredUs ?? follower.answeredUs,
-    repairSequence: fields.repairSequence ?? follower.repairSequence,
-  }));
+  return followers.map((follower): Follower =>
+    follower.node !== node
+      ? follower
+      : {
+          node,
+          nextIndex: fields.nextIndex ?? follower.nextIndex,
+          matchIndex: fields.matchIndex ?? follower.matchIndex,
+          answeredUs: fields.answeredUs ?? follower.answeredUs,
+          repairSequence: fields.repairSequence ?? follower.repairSequence,
+        },
+  );
 }
 
 /** Committed entries after `index` that this member can apply, in order. */
@@ -139,6 +146,10 @@ export function committedAfter<Held extends HeldEntry>(state: RaftState<Held>, i
 }
 
 /** The entries of the log after `index`, up to `last`. */
-export function entriesAfter<Held extends HeldEntry>({ log, checkpoint }: RaftState<Held>, index: number, last: number): readonly Held[] {
+export function entriesAfter<Held extends HeldEntry>(
+  { log, checkpoint }: RaftState<Held>,
+  index: number,
+  last: number,
+): readonly Held[] {
   return last <= index ? [] : log.slice(Math.max(0, index - checkpoint.index), Math.max(0, last - checkpoint.index));
 }

@@ -10,8 +10,7 @@
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../kernel/codec.ts';
 import type { MessageDefinition } from '../define.ts';
 import type { LogContents } from './contents.ts';
 import type { Checkpoint, HeldEntry, RaftState } from './member.ts';
@@ -42,14 +41,19 @@ export interface Replicated<Command extends Value, State extends Value> {
   applyEntry(before: AppliedState<State>, entry: CommandEntry<Command>): AppliedState<State>;
 }
 
-export function replicated<Command extends Value, State extends Value>(
-  { command, state, start, apply }: StateMachine<Command, State>,
-): Replicated<Command, State> {
+export function replicated<Command extends Value, State extends Value>({
+  command,
+  state,
+  start,
+  apply,
+}: StateMachine<Command, State>): Replicated<Command, State> {
   return {
     raft: raftOf(contentsOf<Command, State>(start)),
     messages: raftMessages({ entry: { command: Schema.NullOr(command) }, checkpoint: { state } }),
     applyEntry: (before, entry) => ({
-      index: entry.index, term: entry.term, state: entry.command === null ? before.state : apply(before.state, entry.command),
+      index: entry.index,
+      term: entry.term,
+      state: entry.command === null ? before.state : apply(before.state, entry.command),
     }),
   };
 }
@@ -57,7 +61,9 @@ export function replicated<Command extends Value, State extends Value>(
 const commandOf = (entry: object) => ({ command: (entry as { readonly command: never }).command });
 const nothing = () => ({});
 
-function contentsOf<Command extends Value, State extends Value>(start: State): LogContents<ReplicaState<Command, State>> {
+function contentsOf<Command extends Value, State extends Value>(
+  start: State,
+): LogContents<ReplicaState<Command, State>> {
   return {
     beside: {},
     first: { index: 0, term: 0, state: start },
@@ -73,7 +79,10 @@ function contentsOf<Command extends Value, State extends Value>(start: State): L
     describe: ({ command }) => ({ command }),
     describeCheckpoint: nothing,
     split: ({ state }) => ({ header: {}, rows: piecesOf(encode(state)) }),
-    joined: (place, { rows }) => ({ ...place, state: decode(concatBytes(...(rows as readonly Uint8Array[]))) as State }),
+    joined: (place, { rows }) => ({
+      ...place,
+      state: decode(concatBytes(...(rows as readonly Uint8Array[]))) as State,
+    }),
   };
 }
 
@@ -83,8 +92,11 @@ const stateBytesMax = 60 * 1_024;
 const pieceBytesMax = 900;
 
 function piecesOf(bytes: Uint8Array): readonly Uint8Array[] {
-  assert(bytes.length <= stateBytesMax, () =>
-    `a replicated state has ${bytes.length} bytes, and ${stateBytesMax} fit one frame: keep less, or keep blobs (raft/contents.ts)`);
+  assert(
+    bytes.length <= stateBytesMax,
+    () =>
+      `a replicated state has ${bytes.length} bytes, and ${stateBytesMax} fit one frame: keep less, or keep blobs (raft/contents.ts)`,
+  );
   const count = Math.ceil(bytes.length / pieceBytesMax);
   return Array.from({ length: count }, (_, place) => bytes.slice(place * pieceBytesMax, (place + 1) * pieceBytesMax));
 }

@@ -1,18 +1,26 @@
-/** A member's persistence: restoring from disk at startup, and the messages that may be sent once a save is acknowledged. */
+/**
+ * A member's persistence: restoring from disk at startup, and the messages that may be sent once a save is
+ * acknowledged.
+ */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { completeCheckpoints, newestCheckpoint, takeCheckpointRecord } from './checkpoints.ts';
-import type { StoredCheckpoint } from './checkpoints.ts';
+import { completeCheckpoints, newestCheckpoint, takeCheckpointRecord, type StoredCheckpoint } from './checkpoints.ts';
 import { acknowledge, advanceCommit, noteReached } from './commitment.ts';
-import { indexOfLogKey, isVoteKey, leftoverKeys, newestVote, storedLog, storeVote } from './disk-records.ts';
-import type { VoteRecord } from './disk-records.ts';
+import {
+  indexOfLogKey,
+  isVoteKey,
+  leftoverKeys,
+  newestVote,
+  storedLog,
+  storeVote,
+  type VoteRecord,
+} from './disk-records.ts';
 import { takeStoredVote } from './elections.ts';
 import { sendStored } from './leading.ts';
 import type { OwedSave, RaftOptions, RaftState } from './member.ts';
 import { payStandings, withLife } from './returning.ts';
 import { acknowledgedIndex, heldIndex, voteIsStored } from './rules.ts';
-import { change, note, store } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, store, type Turn } from './turn.ts';
 
 /**
  * Restores the state saved by earlier incarnations. If that may be less than what was promised, the member is
@@ -46,7 +54,12 @@ export function restoreMember(
   for (const { index, term } of log) note(turn, 'entry-stored', { index, term });
 }
 
-function takeRecords(turn: Turn, records: ValueMap, vote: VoteRecord | undefined, chosen: StoredCheckpoint | undefined): void {
+function takeRecords(
+  turn: Turn,
+  records: ValueMap,
+  vote: VoteRecord | undefined,
+  chosen: StoredCheckpoint | undefined,
+): void {
   const checkpoint = chosen?.checkpoint ?? turn.state.checkpoint;
   const log = storedLog(records, checkpoint, turn.contents);
   const sequence = vote?.sequence ?? 0;
@@ -146,12 +159,15 @@ function takeStoredEntry(turn: Turn, index: number): void {
 /** The disk refused a save; it remains pending. */
 export function takeSaveFailed(turn: Turn, key: string, ticket: string): void {
   const { owedSaves } = turn.state;
-  change(turn, { owedSaves: owedSaves.map((owed) => (owed.key === key && owed.ticket === ticket ? { ...owed, failed: true } : owed)) });
+  change(turn, {
+    owedSaves: owedSaves.map((owed) => (owed.key === key && owed.ticket === ticket ? { ...owed, failed: true } : owed)),
+  });
 }
 
 /** Tries the saves again that the disk refused, in their order. */
 export function saveAgain(turn: Turn): void {
   const { owedSaves } = turn.state;
-  for (const { key, value, ticket, failed } of owedSaves) if (failed) turn.commands.push({ type: 'save', key, value, ticket });
+  for (const { key, value, ticket, failed } of owedSaves)
+    if (failed) turn.commands.push({ type: 'save', key, value, ticket });
   change(turn, { owedSaves: owedSaves.map((owed) => ({ ...owed, failed: false })) });
 }

@@ -15,8 +15,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { storeVote } from './disk-records.ts';
 import type { RaftOptions, Standing } from './member.ts';
 import { awaitsDisk } from './rules.ts';
-import { change, note } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { change, note, type Turn } from './turn.ts';
 
 /**
  * Enters a later term with a vote, or with none yet (Figure 2, Rules for Servers, All Servers 2). Resets the
@@ -33,7 +32,12 @@ export function enterTerm(turn: Turn, term: number, votedFor: NodeId | null, sta
     grantedBy: [],
     sequence: 0,
     agreedIndex: 0,
-    followers: turn.state.followers.map((follower) => ({ ...follower, nextIndex: 1, matchIndex: 0, repairSequence: 0 })),
+    followers: turn.state.followers.map((follower) => ({
+      ...follower,
+      nextIndex: 1,
+      matchIndex: 0,
+      repairSequence: 0,
+    })),
   });
   storeVote(turn);
 }

@@ -1,31 +1,42 @@
 /**
- * The agreement of a swarm. It is no consensus: a partition, or a crash during an all-reduce, can give one round several states. But a
- * group starts from one state, equal means give equal states, and each peer only moves up in one total order.
+ * The agreement of a swarm. It is no consensus: a partition, or a crash during an all-reduce, can give one round
+ * several states. But a group starts from one state, equal means give equal states, and each peer only moves up in one
+ * total order.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
-import type { Fact, Property } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Fact, type Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
-import { compareRanks } from './rules.ts';
-import type { Rank } from './rules.ts';
+import { compareRanks, type Rank } from './rules.ts';
 
 /** A fact as a plain value, which a property may keep. */
 type Kept = Pick<Fact, keyof Fact>;
 
-type Stepped = Rank & { readonly round: number; readonly group: string; readonly before: string; readonly isWhole: boolean };
+type Stepped = Rank & {
+  readonly round: number;
+  readonly group: string;
+  readonly before: string;
+  readonly isWhole: boolean;
+};
 type LastSteps = Record<NodeId, Stepped & { readonly fact: Kept }>;
 
 /** Each step is compared with the last step of every peer, so the memory does not grow with the run. */
 function amongMembers(name: string, conflict: (a: Stepped, b: Stepped) => string | false): Property<LastSteps> {
   return {
-    name, kind: 'always', watches: ['swarm-stepped'], start: () => ({}),
+    name,
+    kind: 'always',
+    watches: ['swarm-stepped'],
+    start: () => ({}),
     observe(last, observation) {
       const step = observation.data as Stepped;
       const fact = factOf(observation, `stepped from ${step.before} to ${step.digest}`);
-      const members = Object.keys(last).sort().map((peer) => last[peer]!).filter(({ group }) => group === step.group);
+      const members = Object.keys(last)
+        .sort()
+        .map((peer) => last[peer]!)
+        .filter(({ group }) => group === step.group);
       last[observation.node] = { ...step, fact };
       const other = members.find((member) => conflict(member, step));
-      if (other !== undefined) return violated(`members of the group ${step.group} ${conflict(other, step)}`, other.fact, fact);
+      if (other !== undefined)
+        return violated(`members of the group ${step.group} ${conflict(other, step)}`, other.fact, fact);
       return members.length === 0 ? irrelevant : satisfied;
     },
   };
@@ -42,9 +53,13 @@ const statesOnlyImprove: Property<Record<NodeId, Rank>> = {
     const { samples, digest } = data as Rank;
     const before = held[node];
     held[node] = { samples, digest };
-    if (kind === 'swarm-started' || kind === 'swarm-went-back' || data['yields'] === true || before === undefined) return irrelevant;
+    if (kind === 'swarm-started' || kind === 'swarm-went-back' || data['yields'] === true || before === undefined)
+      return irrelevant;
     if (compareRanks({ samples, digest }, before) > 0) return satisfied;
-    return violated(`${node} gave up a state of ${before.samples} samples`, factOf(observation, `took one of ${samples} samples`));
+    return violated(
+      `${node} gave up a state of ${before.samples} samples`,
+      factOf(observation, `took one of ${samples} samples`),
+    );
   },
 };
 
@@ -60,7 +75,8 @@ const statesAreMade: Property<Record<string, true>> = {
     const key = `d${digest.slice(0, 16)}`;
     if (observation.kind !== 'swarm-state-taken') made[key] = true;
     else if (made[key] === true) return satisfied;
-    else if (observation.honest) return violated('a state came from no step', factOf(observation, `took the state ${digest}`));
+    else if (observation.honest)
+      return violated('a state came from no step', factOf(observation, `took the state ${digest}`));
     return irrelevant;
   },
 };
@@ -68,21 +84,28 @@ const statesAreMade: Property<Record<string, true>> = {
 /** A Byzantine reducer can give each member another result, so the property ends when an adversary starts. */
 function unlessByzantine(property: Property<LastSteps>): Property<{ isOff: boolean; last: LastSteps }> {
   return {
-    name: property.name, kind: 'always', watches: ['swarm-started', ...property.watches], hearsAdversaries: true,
+    name: property.name,
+    kind: 'always',
+    watches: ['swarm-started', ...property.watches],
+    hearsAdversaries: true,
     start: () => ({ isOff: false, last: property.start() }),
     observe(state, observation) {
       state.isOff ||= !observation.honest;
-      return state.isOff || observation.kind === 'swarm-started' ? irrelevant : property.observe(state.last, observation);
+      return state.isOff || observation.kind === 'swarm-started'
+        ? irrelevant
+        : property.observe(state.last, observation);
     },
   };
 }
 
 export const swarmInvariants: readonly Property[] = [
   amongMembers('a group starts from one state', (a, b) => a.before !== b.before && 'started from different states'),
-  unlessByzantine(amongMembers(
-    'members that lost no part hold one state',
-    (a, b) => a.isWhole && b.isWhole && a.digest !== b.digest && 'got every part, and hold different states',
-  )),
+  unlessByzantine(
+    amongMembers(
+      'members that lost no part hold one state',
+      (a, b) => a.isWhole && b.isWhole && a.digest !== b.digest && 'got every part, and hold different states',
+    ),
+  ),
   statesOnlyImprove,
   statesAreMade,
 ];
@@ -96,7 +119,9 @@ const oneLastState: Property<{ first: { digest: string; fact: Kept } | null }> =
     const digest = String(observation.data['digest']);
     const fact = factOf(observation, `finished with ${digest}`);
     state.first ??= { digest, fact };
-    return state.first.digest === digest ? satisfied : violated('peers finished with different states', state.first.fact, fact);
+    return state.first.digest === digest
+      ? satisfied
+      : violated('peers finished with different states', state.first.fact, fact);
   },
 };
 
@@ -112,6 +137,10 @@ export const swarmPhrases: readonly Property[] = [
   oneLastState,
   finished,
   sometimes('a peer took the state from the shares', 'swarm-state-taken', ({ from }) => from === 'shares'),
-  sometimes('a peer took the state from a peer', 'swarm-state-taken', ({ from }) => from !== 'shares' && from !== 'disk'),
+  sometimes(
+    'a peer took the state from a peer',
+    'swarm-state-taken',
+    ({ from }) => from !== 'shares' && from !== 'disk',
+  ),
   sometimes('a peer rested after a failed task', 'swarm-peer-rested'),
 ];

@@ -1,8 +1,7 @@
 /** What peers tell each other beside matchmaking and all-reduce: where they stand, and their state. */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../define.ts';
-import type { MessageDefinition } from '../define.ts';
+import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema, type MessageDefinition } from '../define.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
@@ -35,5 +34,8 @@ const overtakes = { exact: true, isUrgent: () => true };
 export const swarmMessages: readonly MessageDefinition[] = [
   defineMessage('SwarmStanding', { standing: Schema.Struct(standing), wantsReply: Schema.Boolean }, [], overtakes),
   defineMessage('SwarmStateWanted', { round: CountSchema }),
-  defineMessage('SwarmState', { state: BlobRefSchema }, [], { exact: true, largestBlob: (config) => stateBytes(swarmOptionsOf(config)) }),
+  defineMessage('SwarmState', { state: BlobRefSchema }, [], {
+    exact: true,
+    largestBlob: (config) => stateBytes(swarmOptionsOf(config)),
+  }),
 ];

@@ -6,44 +6,80 @@ import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/te
 import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
-import { allReduceSettingsOf, allReduceWords } from './all-reduce/options.ts';
-import type { AllReduceSettings } from './all-reduce/options.ts';
 import { between, SectionRefused } from '../define.ts';
 import { idleIf, onlyWith } from '../idle-keys.ts';
-import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../learning/learner/options.ts';
-import type { LearnerOptions } from '../learning/learner/options.ts';
+import {
+  learnerOptionsOf,
+  learnerSection,
+  learnerWords,
+  lengthOf,
+  type LearnerOptions,
+} from '../learning/learner/options.ts';
+import { idleRuleKeys } from '../learning/training/idle-keys.ts';
+import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
+import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
 import { groupSizeMax } from './matchmaking/messages.ts';
 import { checkGroupSizes, matchmakingWords } from './matchmaking/options.ts';
-import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
-import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { stepsFactorMax } from './rules.ts';
 
-const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) => described(withDefault(schema, fallback), about);
+const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) =>
+  described(withDefault(schema, fallback), about);
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Period = DurationUs.check(Schema.makeFilter((us: number) => us >= 1_000, { expected: 'at least 1ms' }));
-const Bandwidth = BitsPerSecond.check(Schema.makeFilter((bits: number) => bits >= 1_000, { expected: 'at least 1 kbit/s' }));
+const Bandwidth = BitsPerSecond.check(
+  Schema.makeFilter((bits: number) => bits >= 1_000, { expected: 'at least 1 kbit/s' }),
+);
 
 const { minGroup, requestTimeout } = matchmakingWords;
 
 const Words = Schema.Struct({
-  method: key(Schema.Literals(['diloco', 'synchronous']), 'diloco', 'What a round averages: the result of local steps, or one gradient.'),
+  method: key(
+    Schema.Literals(['diloco', 'synchronous']),
+    'diloco',
+    'What a round averages: the result of local steps, or one gradient.',
+  ),
   ...learnerWords,
   localSteps: key(between(1, Math.floor(localStepsMax / stepsFactorMax)), 10, 'Inner steps of a round of diloco.'),
-  optimizer: key(learnerWords.optimizer.schema, 'adamw', 'The inner optimiser of diloco, or the shared one of synchronous steps.'),
+  optimizer: key(
+    learnerWords.optimizer.schema,
+    'adamw',
+    'The inner optimiser of diloco, or the shared one of synchronous steps.',
+  ),
   outerRate: key(number(0, 1_000), 0.7, 'Learning rate of the outer step of diloco.'),
   outerMomentum: key(number(0, 1), 0.9, 'Nesterov momentum of the outer step of diloco.'),
-  divideBySpeed: key(Schema.Boolean, false, 'Whether the inner steps of a round are divided in proportion to measured speed.'),
+  divideBySpeed: key(
+    Schema.Boolean,
+    false,
+    'Whether the inner steps of a round are divided in proportion to measured speed.',
+  ),
   ...allReduceWords,
   bandwidth: key(
-    Schema.Union([Bandwidth, Schema.Array(Bandwidth).check(Schema.isMinLength(1))]), '10 Mbit/s',
+    Schema.Union([Bandwidth, Schema.Array(Bandwidth).check(Schema.isMinLength(1))]),
+    '10 Mbit/s',
     'What a peer declares to its group; it sets parts and deadlines. A list is dealt to the peers in turn.',
   ),
   minGroup,
-  groupWait: key(Period, '5s', 'The least time that a group waits for slow peers. It grows to twice the median time of training.'),
+  groupWait: key(
+    Period,
+    '5s',
+    'The least time that a group waits for slow peers. It grows to twice the median time of training.',
+  ),
   requestTimeout,
-  heartbeatEvery: key(Period, '2s', 'How often a peer tells the others which state it holds. After three silent times it counts as gone.'),
-  stateTimeout: key(Period, '10s', 'How long a peer waits for the state of another. Repeated misses double it, up to 32 times.'),
-  linger: key(DurationUs, '30s', 'How long a finished peer stays for absent ones. For living ones it stays up to 20 times as long.'),
+  heartbeatEvery: key(
+    Period,
+    '2s',
+    'How often a peer tells the others which state it holds. After three silent times it counts as gone.',
+  ),
+  stateTimeout: key(
+    Period,
+    '10s',
+    'How long a peer waits for the state of another. Repeated misses double it, up to 32 times.',
+  ),
+  linger: key(
+    DurationUs,
+    '30s',
+    'How long a finished peer stays for absent ones. For living ones it stays up to 20 times as long.',
+  ),
 });
 
 export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
@@ -58,7 +94,11 @@ function withUntrained(settings: AllReduceSettings, model: Model): AllReduceSett
   const tensors = untrainedTensorsOf(model);
   const isRuleUnfit = rule.name !== 'mean' && (scalesUpdates(rule) || !tensors.every(isStatistic));
   if (tensors.length === 0 || (compression === null && !isRuleUnfit)) return settings;
-  const untrained = tensors.map((tensor) => ({ offset: tensor.offset, length: tensor.length, isSent: !isNeverSent(tensor) }));
+  const untrained = tensors.map((tensor) => ({
+    offset: tensor.offset,
+    length: tensor.length,
+    isSent: !isNeverSent(tensor),
+  }));
   return { ...settings, untrained };
 }
 
@@ -72,17 +112,29 @@ export const swarmSection = learnerSection({
     ...idleRuleKeys.filter(({ keys }) => !keys.includes('byzantine')),
     onlyWith('method', ['diloco'], ['localSteps', 'outerRate', 'outerMomentum']),
     idleIf(
-      ['crossCheckTolerance'], ({ at }) => !(at('crossCheck') ?? at('byzantine')),
-      'there is no cross-check', 'set crossCheck to true',
+      ['crossCheckTolerance'],
+      ({ at }) => !(at('crossCheck') ?? at('byzantine')),
+      'there is no cross-check',
+      'set crossCheck to true',
     ),
   ],
   prepare(options) {
-    const { method, compression, learners: { count: peers } } = options;
-    if (peers > groupSizeMax) throw new SectionRefused(`has ${peers} peers, and its one group can have at most ${groupSizeMax}`, []);
+    const {
+      method,
+      compression,
+      learners: { count: peers },
+    } = options;
+    if (peers > groupSizeMax)
+      throw new SectionRefused(`has ${peers} peers, and its one group can have at most ${groupSizeMax}`, []);
     if (method === 'synchronous' && options.divideBySpeed) {
-      throw new SectionRefused('a synchronous round is one step, which cannot be divided: take the method diloco', ['divideBySpeed']);
+      throw new SectionRefused('a synchronous round is one step, which cannot be divided: take the method diloco', [
+        'divideBySpeed',
+      ]);
     }
-    const allReduce = withUntrained(allReduceSettingsOf(options, { compression, length: lengthOf(options), peers }), options.model);
+    const allReduce = withUntrained(
+      allReduceSettingsOf(options, { compression, length: lengthOf(options), peers }),
+      options.model,
+    );
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);
     return method === 'diloco' ? { allReduce, moments: 1 } : { allReduce, moments: momentsOf(options), localSteps: 1 };
   },

@@ -11,7 +11,8 @@ export const swarmProtocol = defineProtocol({
   version: 1,
   transport: 'stream',
   tolerates: {
-    crash: 'any peers; training goes on wherever enough of them reach each other, and the state of most samples wins a fork',
+    crash:
+      'any peers; training goes on wherever enough of them reach each other, and the state of most samples wins a fork',
     byzantine: 'as many peers as byzantine gives cannot plant a false state; they can stall the others',
     liars: ['swarm-peer'],
   },
@@ -20,10 +21,13 @@ export const swarmProtocol = defineProtocol({
     ...learnerRecords,
     'swarm-started': 'a peer made the first state, with its `digest`',
     'swarm-trained': 'a peer took `steps` in a `round`, at a `speed` in samples a second',
-    'swarm-stepped': 'a member of a `group` went from the state `before` to that of a `round`; `isWhole` if it got every part',
-    'swarm-state-taken': 'a peer took the state of a `round` `from` the shares, its disk or a peer; it `yields` if its own lacked vouchers',
+    'swarm-stepped':
+      'a member of a `group` went from the state `before` to that of a `round`; `isWhole` if it got every part',
+    'swarm-state-taken':
+      'a peer took the state of a `round` `from` the shares, its disk or a peer; it `yields` if its own lacked vouchers',
     'swarm-state-missed': 'a peer got no better state `from` the peer that it asked, and says why in `words`',
-    'swarm-went-back': 'too few peers held the state of a peer, so it went back `to` the round before or to the checkpoint',
+    'swarm-went-back':
+      'too few peers held the state of a peer, so it went back `to` the round before or to the checkpoint',
     'swarm-peer-rested': 'a task of a peer failed, and the others go on without it until it tries again',
     'swarm-peer-left': 'the tasks of a peer failed too often, as it says in `words`',
     'swarm-lingered': 'a peer that has the last state stays for living peers that are `unfinished`',

@@ -1,7 +1,6 @@
 /** Which state wins, how long a group waits, and how work is divided. */
 import { compareText } from '../../kernel/ids.ts';
-import { microsPerSecond } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 
 export type Rank = { readonly samples: number; readonly digest: string };
 
@@ -23,7 +22,9 @@ const dayUs = 86_400 * microsPerSecond;
 /** Twice the time that a peer of the median speed needs for `samples`. Speeds of 0 are unknown, and do not count. */
 export function patienceUs(samples: number, speeds: readonly number[]): Micros {
   const known = speeds.filter((speed) => speed > 0).sort((a, b) => a - b);
-  return known.length === 0 ? 0 : Math.min(dayUs, Math.ceil((2 * samples * microsPerSecond) / known[known.length >> 1]!));
+  return known.length === 0
+    ? 0
+    : Math.min(dayUs, Math.ceil((2 * samples * microsPerSecond) / known[known.length >> 1]!));
 }
 
 /** A peer takes at most this multiple of `localSteps`, since steps far from the shared weights help less. */

@@ -5,25 +5,21 @@
  * checked against its hashes: a damaged run is refused before anything is written.
  */
 import type { SystemDefinition } from '../../actors/system.ts';
+import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
 import { TraceRefused } from '../../judge/trace-format.ts';
-import { microsPerSecond } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { openRunFolder } from '../../run/folder/open.ts';
-import type { OpenRun } from '../../run/folder/open.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { openRunFolder, type OpenRun } from '../../run/folder/open.ts';
 import type { ReadingWatch } from '../../run/folder/trace-files.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
+import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
 import { nodeMetricsReaders } from '../run-tables/node-metrics.ts';
 import { observationsIn } from '../run-tables/reading.ts';
-import { storedRunOf } from '../stored-run.ts';
-import type { StoredRun } from '../stored-run.ts';
+import { storedRunOf, type StoredRun } from '../stored-run.ts';
 import type { RunAbout, RunNumbers } from './run-about.ts';
-import { writeSteps } from './traced-steps.ts';
-import type { FormatWriter } from './traced-steps.ts';
+import { writeSteps, type FormatWriter } from './traced-steps.ts';
 
 type Writer = new (about: RunAbout) => FormatWriter;
 type NumbersWriter = (numbers: RunNumbers) => Iterable<Uint8Array>;
@@ -33,7 +29,10 @@ export const eventFileName = 'events.out.tfevents.orrery';
 
 /** The formats, each with the usual ending of its files; a writer is loaded when it is needed. */
 const formats = {
-  perfetto: { ending: 'perfetto-trace', writer: async (): Promise<Writer> => (await import('./perfetto.ts')).PerfettoWriter },
+  perfetto: {
+    ending: 'perfetto-trace',
+    writer: async (): Promise<Writer> => (await import('./perfetto.ts')).PerfettoWriter,
+  },
   shiviz: { ending: 'shiviz.log', writer: async (): Promise<Writer> => (await import('./shiviz.ts')).ShivizWriter },
   otel: { ending: 'otlp.jsonl', writer: async (): Promise<Writer> => (await import('./otlp-spans.ts')).OtlpWriter },
   jsonl: { ending: 'jsonl', writer: async (): Promise<Writer> => (await import('./json-lines.ts')).JsonLinesWriter },
@@ -74,14 +73,19 @@ const liveStepsMax = 1_024;
 export async function exportRun({ folder, format, systems, beginUnixUs, onRead }: ExportRequest): Promise<Export> {
   const chosen = formats[format];
   const { ending } = chosen;
-  const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true, ...(onRead === undefined ? {} : { onRead }) });
+  const run = openRunFolder(folder, {
+    sha256: sha256Node,
+    acceptPartial: true,
+    ...(onRead === undefined ? {} : { onRead }),
+  });
   try {
     const stored = storedRunOf(run, folder, true);
     const needed = await loadSystems(systems, Object.keys(stored.scenario.nodes));
     const vocabulary = vocabularyOfStored(createRegistry(needed), stored.scenario);
     const { verdict } = run;
     const about: RunAbout = {
-      verdict, beginUnixUs,
+      verdict,
+      beginUnixUs,
       scenario: stored.scenario,
       nodes: stored.trace.header.nodes,
       endUs: Math.round(verdict.virtualSeconds * microsPerSecond),
@@ -105,14 +109,21 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
 
 /** Reads the observations a first time. Throws `FolderRefused` where the export would be empty. */
 function numbersOf(
-  { observations }: StoredRun, about: RunAbout, { folder, format, systems }: Pick<ExportRequest, 'folder' | 'format' | 'systems'>,
+  { observations }: StoredRun,
+  about: RunAbout,
+  { folder, format, systems }: Pick<ExportRequest, 'folder' | 'format' | 'systems'>,
 ): RunNumbers {
   const readers = nodeMetricsReaders(systems, about.byzantine);
   for (const observation of observationsIn(observations)) for (const reader of readers) reader.observation(observation);
   const metrics = readers.filter(({ fields }) => fields.length > 0);
   if (metrics.length === 0 && (format === 'csv' || about.measures.length === 0)) {
-    const advice = readers.map(({ definition: { noun, setting } }) => `; a run with --set ${setting} records those of each ${noun}`);
-    throw new FolderRefused(`${folder} has no metrics of single nodes${advice.join('')}. Its measures are in measures.csv`, folder);
+    const advice = readers.map(
+      ({ definition: { noun, setting } }) => `; a run with --set ${setting} records those of each ${noun}`,
+    );
+    throw new FolderRefused(
+      `${folder} has no metrics of single nodes${advice.join('')}. Its measures are in measures.csv`,
+      folder,
+    );
   }
   return { about, metrics, observations: observationsIn(observations) };
 }

@@ -15,10 +15,23 @@ const formatVersion = 1;
 
 /** The prefix of each value in the line of a step. */
 const before = literals({
-  step: '{"kind":"step","step":', at: ',"atUs":', node: ',"node":', event: ',"event":',
-  cause: ',"cause":{"step":', waitedFor: ',"waitedFor":', causingFrame: ',"frame":',
-  sent: '},"sent":[', sentWithoutCause: ',"cause":null,"sent":[', frame: '{"frame":', to: ',"to":', message: ',"message":',
-  commands: '],"commands":[', observations: '],"observations":[', observation: '{"observation":', data: ',"data":', nextLine: ']}\n',
+  step: '{"kind":"step","step":',
+  at: ',"atUs":',
+  node: ',"node":',
+  event: ',"event":',
+  cause: ',"cause":{"step":',
+  waitedFor: ',"waitedFor":',
+  causingFrame: ',"frame":',
+  sent: '},"sent":[',
+  sentWithoutCause: ',"cause":null,"sent":[',
+  frame: '{"frame":',
+  to: ',"to":',
+  message: ',"message":',
+  commands: '],"commands":[',
+  observations: '],"observations":[',
+  observation: '{"observation":',
+  data: ',"data":',
+  nextLine: ']}\n',
 });
 
 export class JsonLinesWriter implements FormatWriter {
@@ -31,9 +44,14 @@ export class JsonLinesWriter implements FormatWriter {
   add(event: TracedEvent): void {
     if (event.kind === 'step') return this.#step(event);
     const { kind, at: atUs, node } = event;
-    if (event.kind === 'observation') return this.#line({ kind, atUs, node, observation: event.name, data: event.data });
+    if (event.kind === 'observation')
+      return this.#line({ kind, atUs, node, observation: event.name, data: event.data });
     const [first, second] = event.words;
-    this.#line(kind === 'hit' ? { kind, atUs, node, fault: first, what: second } : { kind, atUs, node, fate: first, frame: second });
+    this.#line(
+      kind === 'hit'
+        ? { kind, atUs, node, fault: first, what: second }
+        : { kind, atUs, node, fate: first, frame: second },
+    );
   }
 
   end(): void {}
@@ -59,7 +77,13 @@ export class JsonLinesWriter implements FormatWriter {
     commands.forEach((command, index) => output.commaBefore(index).json(commandEntry(command)));
     output.literal(before.observations);
     observations.forEach(({ name, data }, index) => {
-      output.commaBefore(index).literal(before.observation).jsonName(name).literal(before.data).json(data).byte(ascii.closeMap);
+      output
+        .commaBefore(index)
+        .literal(before.observation)
+        .jsonName(name)
+        .literal(before.data)
+        .json(data)
+        .byte(ascii.closeMap);
     });
     output.literal(before.nextLine);
   }
@@ -69,5 +93,11 @@ export class JsonLinesWriter implements FormatWriter {
 function commandEntry(command: Value): Value {
   if (!Array.isArray(command)) return command;
   const [type, id, generation, delayUs, event] = command as readonly Value[];
-  return { type: type ?? null, id: id ?? null, generation: generation ?? null, delayUs: delayUs ?? null, event: event ?? null };
+  return {
+    type: type ?? null,
+    id: id ?? null,
+    generation: generation ?? null,
+    delayUs: delayUs ?? null,
+    event: event ?? null,
+  };
 }

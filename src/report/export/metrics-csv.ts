@@ -18,7 +18,13 @@ export function* metricsCsv({ about, metrics, observations }: RunNumbers): Gener
     const source = metrics.find(({ definition }) => definition.kind === kind);
     const round = source === undefined ? undefined : roundIn(data, source.definition.roundField);
     if (round === undefined) continue;
-    rows.push([round, seconds(at), node, about.byzantine.has(node), ...fields.map((field) => numberIn(data, field) ?? null)]);
+    rows.push([
+      round,
+      seconds(at),
+      node,
+      about.byzantine.has(node),
+      ...fields.map((field) => numberIn(data, field) ?? null),
+    ]);
     if (rows.length === rowsPerPiece) yield takeRows();
   }
   yield takeRows();

@@ -1,3 +1,5 @@
+import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 /**
  * Exports a run as spans of OpenTelemetry: lines of OTLP's JSON, in the file format that collectors read.
  *
@@ -7,13 +9,9 @@
  * whose messages never end would otherwise be one trace.
  */
 import { printableJson } from '../../kernel/plain-words.ts';
-import { attributesOf, scope } from '../../live/node/telemetry/otlp-span.ts';
-import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { literal, literalCache, literals, Output } from '../../platform/output.ts';
-import type { Literal } from '../../platform/output.ts';
+import { attributesOf, scope } from '../../live/node/telemetry/otlp-span.ts';
+import { literal, literalCache, literals, Output, type Literal } from '../../platform/output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { StepMark } from './step-causes.ts';
 import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
@@ -39,7 +37,10 @@ interface Span extends Pick<TracedStep, 'mark' | 'cause'> {
 
 const traceOf = ({ note }: StepMark): Trace | undefined => note as Trace | undefined;
 
-/** The prefix of each value of a span. A test compares the result with the spans of live nodes (live/node/telemetry/otlp-span). */
+/**
+ * The prefix of each value of a span. A test compares the result with the spans of live nodes
+ * (live/node/telemetry/otlp-span).
+ */
 const before = literals({
   spanId: '","spanId":"',
   parent: '","parentSpanId":"',
@@ -145,7 +146,10 @@ export class OtlpWriter implements FormatWriter {
 
   /** The number of the step after a digit 1, since an id of zeros is not valid (W3C Trace Context, §3.2.2.4). */
   #id(head: Literal, step: number): void {
-    this.output.literal(head).hex32(0x1000_0000 + Math.floor(step / 0x1_0000_0000)).hex32(step);
+    this.output
+      .literal(head)
+      .hex32(0x1000_0000 + Math.floor(step / 0x1_0000_0000))
+      .hex32(step);
   }
 
   /** Nanoseconds since 1970. */
@@ -161,7 +165,10 @@ export class OtlpWriter implements FormatWriter {
 function resourceHead(node: NodeId, { verdict }: RunAbout): string {
   const role = parseNodeId(node)?.role ?? 'world';
   const attributes = attributesOf({
-    'service.name': role, 'service.instance.id': node, 'orrery.scenario': verdict.scenario, 'orrery.seed': verdict.seed,
+    'service.name': role,
+    'service.instance.id': node,
+    'orrery.scenario': verdict.scenario,
+    'orrery.seed': verdict.seed,
   });
   return `{"resource":${printableJson({ attributes, droppedAttributesCount: 0 })},"scopeSpans":[{"scope":${printableJson(scope)},"spans":[`;
 }

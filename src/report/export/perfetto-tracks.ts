@@ -1,3 +1,5 @@
+import type { Value } from '../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 /**
  * The tracks of a run in Perfetto: a group for each role with a track for each node, the faults, and the
  * measures.
@@ -8,10 +10,7 @@
  * An event is written in the order of its fields: `beginEvent`, its annotations, `describe`, its flows, `endEvent`.
  */
 import { abridged, printable } from '../../kernel/plain-words.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Value } from '../../kernel/codec.ts';
 import { literalCache, Output } from '../../platform/output.ts';
 import { ProtobufWriter } from './protobuf.ts';
 
@@ -25,7 +24,14 @@ export const perfettoFields = {
   TracePacket: { timestamp: 8, trustedPacketSequenceId: 10, trackEvent: 11, trackDescriptor: 60 },
   TrackDescriptor: { uuid: 1, name: 2, parentUuid: 5, counter: 8, childOrdering: 11 },
   TrackEvent: {
-    debugAnnotations: 4, type: 9, trackUuid: 11, categories: 22, name: 23, doubleCounterValue: 44, flowIds: 47, terminatingFlowIds: 48,
+    debugAnnotations: 4,
+    type: 9,
+    trackUuid: 11,
+    categories: 22,
+    name: 23,
+    doubleCounterValue: 44,
+    flowIds: 47,
+    terminatingFlowIds: 48,
   },
   DebugAnnotation: { intValue: 4, stringValue: 6, name: 10 },
 } as const;

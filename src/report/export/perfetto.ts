@@ -40,7 +40,8 @@ export class PerfettoWriter implements FormatWriter {
   #step({ mark: { number, at, node }, event, cause, sent, observations }: TracedStep): void {
     const tracks = this.#tracks;
     const track = tracks.node(node);
-    tracks.beginEvent(at)
+    tracks
+      .beginEvent(at)
       .annotateCount('event', number)
       .annotateText('given', inputWords(event, this.#about.keyFields))
       .annotateJson('input', event)
@@ -56,7 +57,8 @@ export class PerfettoWriter implements FormatWriter {
   #observed({ at, node, name, data }: TracedObservation): void {
     this.#faults.observation({ at, node, kind: name, data });
     const ofNode = this.#tracks.node(node);
-    this.#tracks.beginEvent(at)
+    this.#tracks
+      .beginEvent(at)
       .annotateText('said', observationWords(name, data))
       .describe(eventTypes.instant, ofNode, 'observation', name)
       .endEvent();
@@ -77,7 +79,8 @@ export class PerfettoWriter implements FormatWriter {
   end(): void {
     for (const { id, words, beginUs, endUs, hits, nodes } of this.#faults.inOrder()) {
       const track = this.#tracks.add(id, this.#tracks.group('faults'));
-      this.#tracks.beginEvent(beginUs)
+      this.#tracks
+        .beginEvent(beginUs)
         .annotateText('what', words)
         .annotateCount('hits', hits)
         .annotateText('nodes', nodes.join(', '))

@@ -1,4 +1,6 @@
-/** Writes fields in the wire format of Protocol Buffers: a tag with the field's number and wire type, then the value. */
+/**
+ * Writes fields in the wire format of Protocol Buffers: a tag with the field's number and wire type, then the value.
+ */
 import type { Literal, Output } from '../../platform/output.ts';
 
 const wireTypes = { varint: 0, fixed64: 1, delimited: 2, fixed32: 5 } as const;

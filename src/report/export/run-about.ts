@@ -4,8 +4,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Measure } from '../../protocols/define.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import type { StoredScenario } from '../run-tables/stored-scenario.ts';
 import type { NodeMetrics } from '../run-tables/node-metrics.ts';
+import type { StoredScenario } from '../run-tables/stored-scenario.ts';
 
 export interface RunAbout {
   readonly verdict: VerdictFile;

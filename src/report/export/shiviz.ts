@@ -9,8 +9,7 @@
 import { inputWords, observationWords } from '../../analysis/explain/step-words.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
-import { ascii, literal, literalCache, Output } from '../../platform/output.ts';
-import type { Literal } from '../../platform/output.ts';
+import { ascii, literal, literalCache, Output, type Literal } from '../../platform/output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 
@@ -42,7 +41,11 @@ export class ShivizWriter implements FormatWriter {
     const { output } = this;
     const { at, node } = step.mark;
     const seconds = Math.floor(at / microsPerSecond);
-    output.number(seconds).byte(ascii.point).digits(at - seconds * microsPerSecond, 6).literal(this.#hostOf(node));
+    output
+      .number(seconds)
+      .byte(ascii.point)
+      .digits(at - seconds * microsPerSecond, 6)
+      .literal(this.#hostOf(node));
     this.#writeClock(this.#tick(step));
     output.byte(ascii.space).text(inputWords(step.event, this.#keyFields));
     for (const { name, data } of step.observations) output.literal(separator).text(observationWords(name, data));
@@ -55,7 +58,8 @@ export class ShivizWriter implements FormatWriter {
   #tick({ mark, cause }: TracedStep): Clock {
     const clock = this.#latest.get(mark.node)?.slice() ?? new Uint32Array(this.#keys.length);
     const known = cause?.wait === 'message' ? (cause.step.note as Clock | undefined) : undefined;
-    if (known !== undefined) for (let place = 0; place < clock.length; place += 1) clock[place] = Math.max(clock[place]!, known[place]!);
+    if (known !== undefined)
+      for (let place = 0; place < clock.length; place += 1) clock[place] = Math.max(clock[place]!, known[place]!);
     clock[this.#places.get(mark.node)!]! += 1;
     this.#latest.set(mark.node, clock);
     mark.note = clock;

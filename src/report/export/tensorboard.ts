@@ -1,5 +1,6 @@
 /**
- * Exports the numbers of a run as an event file of TensorBoard: `Event` messages (event.proto, summary.proto) in TFRecord frames.
+ * Exports the numbers of a run as an event file of TensorBoard: `Event` messages (event.proto, summary.proto) in
+ * TFRecord frames.
  *
  * The step of a value is its round; a measure without rounds counts its values.
  */
@@ -19,13 +20,23 @@ const histogramFields = { min: 1, max: 2, count: 3, sum: 4, sumOfSquares: 5, buc
 
 const recordsPerPiece = 2_048;
 
-export function* tensorboardEvents({ about, metrics, observations }: RunNumbers): Generator<Uint8Array, void, undefined> {
+export function* tensorboardEvents({
+  about,
+  metrics,
+  observations,
+}: RunNumbers): Generator<Uint8Array, void, undefined> {
   const file = new EventFile(about.beginUnixUs);
   const lastSteps = new Map<Measure, number>();
-  const sources = metrics.map((source) => ({ ...source.definition, source, fields: source.fields, ends: new Map<number, Micros>() }));
+  const sources = metrics.map((source) => ({
+    ...source.definition,
+    source,
+    fields: source.fields,
+    ends: new Map<number, Micros>(),
+  }));
   for (const observation of observations) {
     const { at, node, kind, data } = observation;
-    if (!about.byzantine.has(node)) for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
+    if (!about.byzantine.has(node))
+      for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
     for (const { noun, roundField, fields, ends } of sources.filter((one) => one.kind === kind)) {
       const round = roundIn(data, roundField);
       if (round === undefined) continue;
@@ -36,15 +47,24 @@ export function* tensorboardEvents({ about, metrics, observations }: RunNumbers)
   }
   for (const { source, noun, fields, ends } of sources) {
     for (const field of fields) {
-      for (const { round, values } of source.distributions(field)) file.histogram(ends.get(round)!, round, `${noun}s/${field}`, values);
+      for (const { round, values } of source.distributions(field))
+        file.histogram(ends.get(round)!, round, `${noun}s/${field}`, values);
       yield file.take();
     }
   }
   yield file.take();
 }
 
-/** Several nodes may record one round, and TensorBoard takes a step that does not grow for a restart: the first value counts. */
-function addMeasure(file: EventFile, measure: Measure, { at, kind, data }: SeenObservation, lastSteps: Map<Measure, number>): void {
+/**
+ * Several nodes may record one round, and TensorBoard takes a step that does not grow for a restart: the first value
+ * counts.
+ */
+function addMeasure(
+  file: EventFile,
+  measure: Measure,
+  { at, kind, data }: SeenObservation,
+  lastSteps: Map<Measure, number>,
+): void {
   const value = kind === measure.kind ? numberIn(data, measure.field) : undefined;
   if (value === undefined) return;
   const last = lastSteps.get(measure) ?? -1;
@@ -85,8 +105,14 @@ class EventFile {
       writer.double(histogramFields.min, sorted[0]!);
       writer.double(histogramFields.max, sorted.at(-1)!);
       writer.double(histogramFields.count, sorted.length);
-      writer.double(histogramFields.sum, sorted.reduce((sum, value) => sum + value, 0));
-      writer.double(histogramFields.sumOfSquares, sorted.reduce((sum, value) => sum + value * value, 0));
+      writer.double(
+        histogramFields.sum,
+        sorted.reduce((sum, value) => sum + value, 0),
+      );
+      writer.double(
+        histogramFields.sumOfSquares,
+        sorted.reduce((sum, value) => sum + value * value, 0),
+      );
       for (const { to, nodes } of binsOf(sorted)) {
         writer.double(histogramFields.bucketLimit, to);
         writer.double(histogramFields.bucket, nodes);
@@ -99,7 +125,11 @@ class EventFile {
     const writer = this.#writer;
     writer.double(eventFields.wallTime, seconds(this.#beginUnixUs + at));
     writer.natural(eventFields.step, step);
-    const [summary, value, name] = [writer.open(eventFields.summary), writer.open(summaryFields.value), writer.open(valueFields.tag)];
+    const [summary, value, name] = [
+      writer.open(eventFields.summary),
+      writer.open(summaryFields.value),
+      writer.open(valueFields.tag),
+    ];
     this.#output.text(tag);
     writer.close(name);
     writeValue(writer);

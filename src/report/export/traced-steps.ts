@@ -12,11 +12,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Output } from '../../platform/output.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
-import { FrameLedger } from '../run-tables/frame-ledger.ts';
-import type { FollowedFrame, FrameListener } from '../run-tables/frame-ledger.ts';
+import { FrameLedger, type FollowedFrame, type FrameListener } from '../run-tables/frame-ledger.ts';
 import { isMap } from '../run-tables/reading.ts';
-import { StepCauses } from './step-causes.ts';
-import type { Cause, StepMark } from './step-causes.ts';
+import { StepCauses, type Cause, type StepMark } from './step-causes.ts';
 
 /** A message that a step sent. */
 export interface SentFrame {
@@ -95,7 +93,10 @@ function inOrder(trace: Iterator<TraceRecord>, observations: Iterator<TraceRecor
   let record: TraceRecord | undefined = trace.next().value;
   let observation: TraceRecord | undefined = observations.next().value;
   return () => {
-    const first = observation !== undefined && (record === undefined || observation.sequence < record.sequence) ? observation : record;
+    const first =
+      observation !== undefined && (record === undefined || observation.sequence < record.sequence)
+        ? observation
+        : record;
     if (first === record) record = trace.next().value;
     else observation = observations.next().value;
     return first;
@@ -132,10 +133,16 @@ class StepBuilder implements FrameListener {
     const parts = Array.isArray(value) ? (value as readonly Value[]) : [];
     if (kind === 'input') this.#begin(record, parts);
     else if (kind === 'commands') this.#command(record, parts);
-    else if (kind === 'observation') this.#observe({ kind, at, node, name: String(parts[0]), data: isMap(parts[1]) ? parts[1] : {} });
+    else if (kind === 'observation')
+      this.#observe({ kind, at, node, name: String(parts[0]), data: isMap(parts[1]) ? parts[1] : {} });
     else if (kind === 'faultHit' || kind === 'frameFate') {
       this.#ledger.record(record);
-      this.#enqueue({ kind: kind === 'faultHit' ? 'hit' : 'fate', at, node, words: [String(parts[0]), String(parts[1])] });
+      this.#enqueue({
+        kind: kind === 'faultHit' ? 'hit' : 'fate',
+        at,
+        node,
+        words: [String(parts[0]), String(parts[1])],
+      });
     }
   }
 

@@ -11,7 +11,11 @@ import { draftOf } from '../../platform/whole-file.ts';
  * Writes a temporary file and renames it; returns false when it was interrupted, after which no file is left.
  * The file contains the nodes' messages, so only its owner may read it. Throws `FolderRefused`.
  */
-export async function writeWholePieces(path: string, pieces: Iterable<Uint8Array>, signal: AbortSignal): Promise<boolean> {
+export async function writeWholePieces(
+  path: string,
+  pieces: Iterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<boolean> {
   const earlier = orRefuse('write', path, () => statSync(path, { throwIfNoEntry: false }));
   if (earlier?.isFile() === false) return writeStream(path, pieces, signal);
   const target = earlier === undefined ? path : realpathSync(path);

@@ -1,7 +1,6 @@
 /** Writes the two files of `hunt --coverage`: all data as JSON, and the same as a table of plain text beside it. */
 import type { RoleTally } from '../../host/intent.ts';
-import { refuseForeignFile, writeOwnFiles } from '../../platform/own-files.ts';
-import type { FileKind } from '../../platform/own-files.ts';
+import { refuseForeignFile, writeOwnFiles, type FileKind } from '../../platform/own-files.ts';
 import { coverageJson, coverageTable } from './coverage.ts';
 
 // Both files are blank after a hunt without runs.

@@ -1,3 +1,4 @@
+import type { RoleTally, TransitionTally } from '../../host/intent.ts';
 /**
  * Coverage of statecharts for the user: the parts of the roles' charts that no run of a hunt exercised.
  *
@@ -5,7 +6,6 @@
  * coverage is not a failure: a transition that no run took may be one that no run can take.
  */
 import { counted } from '../../kernel/plain-words.ts';
-import type { RoleTally, TransitionTally } from '../../host/intent.ts';
 
 /** Maximum number of unexercised parts that the hunt's table lists for one role. */
 const shownMax = 12;
@@ -26,8 +26,10 @@ interface Share {
 
 export function coverageShares({ states, transitions, points }: RoleTally): CoverageShares {
   const guarded = transitions.flatMap(({ guard }) => (guard === null ? [] : [guard]));
-  const share = <Item>(items: readonly Item[], isTaken: (item: Item) => boolean): Share =>
-    ({ taken: items.filter(isTaken).length, of: items.length });
+  const share = <Item>(items: readonly Item[], isTaken: (item: Item) => boolean): Share => ({
+    taken: items.filter(isTaken).length,
+    of: items.length,
+  });
   return {
     states: share(states, ({ runs }) => runs > 0),
     transitions: share(transitions, ({ runs }) => runs > 0),
@@ -71,31 +73,48 @@ function summaryOf(tally: RoleTally): string {
   const { states, transitions, guards, points } = coverageShares(tally);
   const words = ({ taken, of }: Share): string => `${taken} of ${of}`;
   const fired = points.of === 0 ? '' : `, buggify points ${words(points)}`;
-  return `coverage of ${tally.role} in ${counted(tally.runs, 'run')}: `
-    + `states ${words(states)}, transitions ${words(transitions)}, guards both ways ${words(guards)}${fired}`;
+  return (
+    `coverage of ${tally.role} in ${counted(tally.runs, 'run')}: ` +
+    `states ${words(states)}, transitions ${words(transitions)}, guards both ways ${words(guards)}${fired}`
+  );
 }
 
 /** All data, as a table of plain text: the number of runs in which each part was exercised. */
 export function coverageTable(tallies: readonly RoleTally[]): string {
   const lines = tallies.flatMap((tally) => [
     summaryOf(tally),
-    ...section('states, by runs that entered them', tally.states.map(({ name, runs }) => [runs, name])),
-    ...section('transitions, by runs that took them', tally.transitions.map(({ name, runs }) => [runs, name])),
+    ...section(
+      'states, by runs that entered them',
+      tally.states.map(({ name, runs }) => [runs, name]),
+    ),
+    ...section(
+      'transitions, by runs that took them',
+      tally.transitions.map(({ name, runs }) => [runs, name]),
+    ),
     ...section(
       'guards, by runs that saw them true and false',
-      tally.transitions.flatMap(({ name, guard }) => (guard === null ? [] : [[`${guard.seenTrue}/${guard.seenFalse}`, name] as const])),
+      tally.transitions.flatMap(({ name, guard }) =>
+        guard === null ? [] : [[`${guard.seenTrue}/${guard.seenFalse}`, name] as const],
+      ),
     ),
-    ...section('buggify points, by times that they fired', tally.points.map(({ name, fired }) => [fired, name])),
+    ...section(
+      'buggify points, by times that they fired',
+      tally.points.map(({ name, fired }) => [fired, name]),
+    ),
     '',
   ]);
   return `${lines.join('\n').trimEnd()}\n`;
 }
 
 function section(title: string, rows: readonly (readonly [string | number, string])[]): string[] {
-  return rows.length === 0 ? [] : [`  ${title}:`, ...rows.map(([count, name]) => `    ${String(count).padStart(9)}  ${name}`)];
+  return rows.length === 0
+    ? []
+    : [`  ${title}:`, ...rows.map(([count, name]) => `    ${String(count).padStart(9)}  ${name}`)];
 }
 
 /** All data, by role. */
 export function coverageJson(tallies: readonly RoleTally[]): Record<string, unknown> {
-  return Object.fromEntries(tallies.map((tally) => [tally.role, { ...coverageShares(tally), neverTaken: neverTaken(tally), tally }]));
+  return Object.fromEntries(
+    tallies.map((tally) => [tally.role, { ...coverageShares(tally), neverTaken: neverTaken(tally), tally }]),
+  );
 }

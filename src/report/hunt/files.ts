@@ -1,13 +1,11 @@
 /** The files of a hunt's results: hunt.json, failures.csv and runs.csv. */
 import type { LedgerEntry } from '../../analysis/results/entry.ts';
+import { tableOf, type Cell } from '../../kernel/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
+import { jsonKind, tableKind } from '../file-kinds.ts';
 import type { Files, ResultsKind } from '../study/files.ts';
 import { csvOf } from '../table.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Cell } from '../../kernel/table.ts';
-import { jsonKind, tableKind } from '../file-kinds.ts';
-import { huntJson } from './results.ts';
-import type { HuntResults } from './results.ts';
+import { huntJson, type HuntResults } from './results.ts';
 
 /** The folder of a hunt. */
 export const huntResultsKind: ResultsKind = {
@@ -21,11 +19,23 @@ export const huntResultsKind: ResultsKind = {
 
 const failureColumns = ['scenario', 'class', 'property', 'shape', 'runs', 'first-seed', 'message', 'replay', 'shrink'];
 const runColumns = [
-  'scenario', 'seed', 'verdict', 'shape', 'trace', 'id', 'events', 'virtual-seconds', 'wall-seconds', 'attempts',
+  'scenario',
+  'seed',
+  'verdict',
+  'shape',
+  'trace',
+  'id',
+  'events',
+  'virtual-seconds',
+  'wall-seconds',
+  'attempts',
 ];
 
 /** All files; `eachEntry` calls back for every run. */
-export function huntFiles(results: HuntResults, eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void): Files {
+export function huntFiles(
+  results: HuntResults,
+  eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void,
+): Files {
   const runs: Record<string, Cell>[] = [];
   eachEntry((scenario, entry) => runs.push(runRecord(results.plan.scenarios[scenario]!.name, entry)));
   return new Map([
@@ -38,15 +48,30 @@ export function huntFiles(results: HuntResults, eachEntry: (take: (scenario: num
 function failureRecords({ plan, tallies, pasteLines }: HuntResults): Record<string, Cell>[] {
   return plan.scenarios.flatMap((scenario, index) =>
     tallies[index]!.failures.map(({ verdict, property, shape, runs, firstSeed, message }) => ({
-      scenario: scenario.name, class: verdict, property, shape, runs, 'first-seed': firstSeed, message,
+      scenario: scenario.name,
+      class: verdict,
+      property,
+      shape,
+      runs,
+      'first-seed': firstSeed,
+      message,
       ...pasteLines(scenario, firstSeed),
-    })));
+    })),
+  );
 }
 
 function runRecord(scenario: string, entry: LedgerEntry): Record<string, Cell> {
   const { seed, verdict, shape, trace, id, events, virtualUs, wallSeconds, attempts } = entry;
   return {
-    scenario, seed, verdict, shape, trace, id, events, attempts,
-    'virtual-seconds': virtualUs / microsPerSecond, 'wall-seconds': Math.round(wallSeconds * 1_000) / 1_000,
+    scenario,
+    seed,
+    verdict,
+    shape,
+    trace,
+    id,
+    events,
+    attempts,
+    'virtual-seconds': virtualUs / microsPerSecond,
+    'wall-seconds': Math.round(wallSeconds * 1_000) / 1_000,
   };
 }

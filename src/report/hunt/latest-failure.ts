@@ -9,15 +9,23 @@ const failurePath = join('hunts', 'latest-failure.json');
 
 const format = 1;
 const HuntFailure = Schema.Struct({
-  format: Schema.Literal(format), file: Schema.String, seed: Schema.Int, set: Schema.Array(Schema.String),
+  format: Schema.Literal(format),
+  file: Schema.String,
+  seed: Schema.Int,
+  set: Schema.Array(Schema.String),
 });
 export type HuntFailure = typeof HuntFailure.Type;
 
 /** Stores the first failure of a hunt; a hunt without one removes the stored one. */
 export function storeHuntFailure(root: string, { plan, tallies }: Pick<HuntResults, 'plan' | 'tallies'>): void {
   const [failure] = plan.scenarios.flatMap(({ file, overrides, namesSeed }, index) =>
-    tallies[index]!.failures.filter(({ verdict }) => verdict !== 'lost').map(({ firstSeed: seed }): HuntFailure =>
-      ({ format, file, seed, set: namesSeed ? [...overrides, `seed=${seed}`] : overrides })));
+    tallies[index]!.failures.filter(({ verdict }) => verdict !== 'lost').map(({ firstSeed: seed }): HuntFailure => ({
+      format,
+      file,
+      seed,
+      set: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
+    })),
+  );
   const path = join(root, failurePath);
   try {
     rmSync(path, { force: true });
@@ -27,7 +35,10 @@ export function storeHuntFailure(root: string, { plan, tallies }: Pick<HuntResul
   }
 }
 
-/** The failure of the latest hunt; undefined if there is none, its file is damaged or of a later format, or its scenario is gone. */
+/**
+ * The failure of the latest hunt; undefined if there is none, its file is damaged or of a later format, or its scenario
+ * is gone.
+ */
 export function huntFailure(): HuntFailure | undefined {
   try {
     const failure = Schema.decodeUnknownSync(HuntFailure)(JSON.parse(readFileSync(failurePath, 'utf8')));

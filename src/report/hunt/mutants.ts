@@ -1,3 +1,4 @@
+import { killShare, type HuntedMutant, type MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
 /**
  * Prints the results of mutation testing: each mutant with the property that killed it, the survivors, and
  * the last line.
@@ -6,8 +7,6 @@
  */
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { writePercentage } from '../../kernel/units.ts';
-import { killShare } from '../../analysis/mutation/hunt-mutants.ts';
-import type { HuntedMutant, MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
 
 /** The data for the output besides the results. */
 export interface MutantReport extends MutantResults {
@@ -23,7 +22,8 @@ export interface MutantReport extends MutantResults {
 /** Maximum length of the text about a killed mutant. */
 const lettersMax = 140;
 
-export const survivorsOf = (hunted: readonly HuntedMutant[]): readonly HuntedMutant[] => hunted.filter(({ killing }) => killing === null);
+export const survivorsOf = (hunted: readonly HuntedMutant[]): readonly HuntedMutant[] =>
+  hunted.filter(({ killing }) => killing === null);
 
 /** Whether enough mutants were killed. */
 export function enoughKilled({ hunted, killShareMin }: Pick<MutantReport, 'hunted' | 'killShareMin'>): boolean {
@@ -36,13 +36,22 @@ export function mutantLines({ hunted, declared, all, role }: MutantReport): stri
   const missed = survivors.filter(({ reached }) => !reached);
   return [
     ...hunted.map((one) => `${one.killing === null ? 'survived' : 'killed  '} ${one.mutant.name}${deathWords(one)}`),
-    `${role}: ${counted(all.length, 'mutant')}, ${hunted.length} hunted, `
-      + `${hunted.length - survivors.length} killed, `
-      + `${survivors.length} survived, ${missed.length} of them in code that no run reaches`,
+    `${role}: ${counted(all.length, 'mutant')}, ${hunted.length} hunted, ` +
+      `${hunted.length - survivors.length} killed, ` +
+      `${survivors.length} survived, ${missed.length} of them in code that no run reaches`,
     ...section('killed by', byProperty(hunted)),
-    ...section('survived', survivors.filter(({ reached }) => reached).map(({ mutant }) => mutant.name)),
-    ...section('survived, since no run reaches the code', missed.map(({ mutant }) => mutant.name)),
-    ...section('declared equivalent', [...declared].map(([name, reason]) => `${name}: ${reason}`)),
+    ...section(
+      'survived',
+      survivors.filter(({ reached }) => reached).map(({ mutant }) => mutant.name),
+    ),
+    ...section(
+      'survived, since no run reaches the code',
+      missed.map(({ mutant }) => mutant.name),
+    ),
+    ...section(
+      'declared equivalent',
+      [...declared].map(([name, reason]) => `${name}: ${reason}`),
+    ),
   ];
 }
 
@@ -68,13 +77,18 @@ function byProperty(hunted: readonly HuntedMutant[]): string[] {
 const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [`  ${title}:`, ...lines.map((line) => `    ${line}`)];
 
-/** `mutation=killed scenario=A,B role=worker mutants=80 equivalent=2 hunted=78 killed=74 share=94.9% runs=410 wall=61.204` */
+/**
+ * `mutation=killed scenario=A,B role=worker mutants=80 equivalent=2 hunted=78 killed=74 share=94.9% runs=410
+ * wall=61.204`
+ */
 export function mutantLastLine(report: MutantReport): string {
   const { hunted, declared, all, role, scenarios, runs, wallSeconds } = report;
   const killed = hunted.length - survivorsOf(hunted).length;
   const share = writePercentage(Math.round(killShare(hunted) * 1_000) / 1_000);
-  return `mutation=${enoughKilled(report) ? 'killed' : 'survived'} scenario=${scenarios.join(',')} role=${role} mutants=${all.length} `
-    + `equivalent=${declared.size} hunted=${hunted.length} killed=${killed} share=${share} runs=${runs} wall=${wallSeconds.toFixed(3)}`;
+  return (
+    `mutation=${enoughKilled(report) ? 'killed' : 'survived'} scenario=${scenarios.join(',')} role=${role} mutants=${all.length} ` +
+    `equivalent=${declared.size} hunted=${hunted.length} killed=${killed} share=${share} runs=${runs} wall=${wallSeconds.toFixed(3)}`
+  );
 }
 
 /** The results as plain data. */
@@ -82,7 +96,12 @@ export function mutantJson(report: MutantReport): Record<string, unknown> {
   const { hunted, declared, all, role, scenarios, runs, wallSeconds, interrupted } = report;
   return {
     mutation: enoughKilled(report) ? 'killed' : 'survived',
-    role, scenarios, mutants: all.length, share: killShare(hunted), runs, interrupted,
+    role,
+    scenarios,
+    mutants: all.length,
+    share: killShare(hunted),
+    runs,
+    interrupted,
     wallSeconds: Math.round(wallSeconds * 1_000) / 1_000,
     hunted: hunted.map(({ mutant, killing, reached }) => ({ name: mutant.name, reached, killing })),
     equivalent: Object.fromEntries(declared),

@@ -1,6 +1,6 @@
 /**
- * Summaries of recent hunts, in `hunts/recent`, for the explorer: the ledger knows a scenario only by its digest, and cannot say
- * which file to run. A summary has a subset of the keys of hunt.json, so one schema reads both.
+ * Summaries of recent hunts, in `hunts/recent`, for the explorer: the ledger knows a scenario only by its digest, and
+ * cannot say which file to run. A summary has a subset of the keys of hunt.json, so one schema reads both.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,11 @@ const recentFolder = 'hunts/recent';
 const recentMax = 100;
 const fileBytesMax = 16 * 1_048_576;
 
-export function huntSummaryOf({ plan, tallies, interrupted }: Pick<HuntResults, 'plan' | 'tallies' | 'interrupted'>): HuntSummary {
+export function huntSummaryOf({
+  plan,
+  tallies,
+  interrupted,
+}: Pick<HuntResults, 'plan' | 'tallies' | 'interrupted'>): HuntSummary {
   const scenarios = plan.scenarios.map(({ name, file, overrides }, index) => {
     const { runs, failures, never } = tallies[index]!;
     return { name, file, set: overrides, runs, failures, never };
@@ -45,23 +49,30 @@ export function storeRecentHunt(root: string, summary: HuntSummary): void {
   });
 }
 
-/** The recent hunts and those of `otherFiles`, the newest first. Files that cannot be read or have a later format are skipped. */
+/**
+ * The recent hunts and those of `otherFiles`, the newest first. Files that cannot be read or have a later format are
+ * skipped.
+ */
 export function readHunts(root: string, otherFiles: readonly string[]): HuntSummary[] {
-  return newestFirst([...recentFiles(root), ...otherFiles]).slice(0, recentMax).flatMap((path) => {
-    try {
-      if (statSync(path).size > fileBytesMax) return [];
-      const stored = JSON.parse(readFileSync(path, 'utf8')) as { readonly format?: unknown };
-      return (stored.format ?? 1) === format ? [Schema.decodeUnknownSync(HuntSummary)(stored)] : [];
-    } catch {
-      return [];
-    }
-  });
+  return newestFirst([...recentFiles(root), ...otherFiles])
+    .slice(0, recentMax)
+    .flatMap((path) => {
+      try {
+        if (statSync(path).size > fileBytesMax) return [];
+        const stored = JSON.parse(readFileSync(path, 'utf8')) as { readonly format?: unknown };
+        return (stored.format ?? 1) === format ? [Schema.decodeUnknownSync(HuntSummary)(stored)] : [];
+      } catch {
+        return [];
+      }
+    });
 }
 
 function recentFiles(root: string): string[] {
   const folder = join(root, recentFolder);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
-  return readdirSync(folder).filter((name) => /^[0-9a-f]{16}\.json$/u.test(name)).map((name) => join(folder, name));
+  return readdirSync(folder)
+    .filter((name) => /^[0-9a-f]{16}\.json$/u.test(name))
+    .map((name) => join(folder, name));
 }
 
 function newestFirst(paths: readonly string[]): string[] {

@@ -1,3 +1,6 @@
+import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
+import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
+import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 /**
  * The results of a hunt as data: its class as a whole, and the contents of hunt.json and `--json`.
  *
@@ -5,9 +8,6 @@
  */
 import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
-import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
-import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
-import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 import { coverageJson } from './coverage.ts';
 
 /** The class of a hunt: there was a failure, there was none, or a required `sometimes` never held. */
@@ -80,7 +80,13 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
     runs: tally.runs,
     verdicts: Object.fromEntries(tally.verdicts),
     failures: tally.failures.map((failure) => ({ ...failure, ...pasteLines(scenario, failure.firstSeed) })),
-    sometimes: tally.sometimes.map(({ name, rate }) => ({ name, runs: rate.n, share: rate.mean, low: rate.low, high: rate.high })),
+    sometimes: tally.sometimes.map(({ name, rate }) => ({
+      name,
+      runs: rate.n,
+      share: rate.mean,
+      low: rate.low,
+      high: rate.high,
+    })),
     faultKinds: tally.kinds,
     never: tally.never,
     unexercised: tally.unexercised,

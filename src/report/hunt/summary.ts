@@ -5,17 +5,27 @@ const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
 /** The failed runs of one shape. */
 const Failure = Schema.Struct({
-  shape: Schema.String, verdict: Schema.String, property: Schema.String, message: Schema.String, runs: Count, firstSeed: Count,
+  shape: Schema.String,
+  verdict: Schema.String,
+  property: Schema.String,
+  message: Schema.String,
+  runs: Count,
+  firstSeed: Count,
 });
 
 export const HuntSummary = Schema.Struct({
   seeds: Schema.String,
   interrupted: Schema.Boolean,
-  scenarios: Schema.Array(Schema.Struct({
-    name: Schema.String, file: Schema.String, set: Schema.Array(Schema.String), runs: Count,
-    failures: Schema.Array(Failure),
-    /** Each `sometimes` that held in no run, and each fault that hit in none. */
-    never: Schema.Array(Schema.String),
-  })),
+  scenarios: Schema.Array(
+    Schema.Struct({
+      name: Schema.String,
+      file: Schema.String,
+      set: Schema.Array(Schema.String),
+      runs: Count,
+      failures: Schema.Array(Failure),
+      /** Each `sometimes` that held in no run, and each fault that hit in none. */
+      never: Schema.Array(Schema.String),
+    }),
+  ),
 });
 export type HuntSummary = typeof HuntSummary.Type;

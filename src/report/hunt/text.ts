@@ -1,11 +1,10 @@
+import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
+import type { HuntScenario } from '../../analysis/hunt/work.ts';
 /** A hunt on a terminal: its table, and the last line in its fixed form. */
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
-import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import { coverageLines } from './coverage.ts';
-import { huntClass, huntCounts, runsOfClass } from './results.ts';
-import type { HuntResults, PasteLines } from './results.ts';
+import { huntClass, huntCounts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
 
 /** Maximum number of distinct failures that are shown; hunt.json has all of them. */
 const toldFailuresMax = 20;
@@ -25,11 +24,16 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
   const verdicts = [...tally.verdicts].sort((a, b) => b[1] - a[1]).map(([verdict, runs]) => `${verdict} ${runs}`);
   return [
     `${scenario.name}: ${counted(tally.runs, 'run')}${verdicts.length === 0 ? '' : `: ${verdicts.join(', ')}`}`,
-    ...(tally.copies === 0 ? [] : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
+    ...(tally.copies === 0
+      ? []
+      : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
     ...failureLines(scenario, tally, pasteLines),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),
-    ...section('kinds of faults never drawn', tally.kinds.filter(({ runsWith }) => runsWith === 0).map(({ kind }) => kind)),
+    ...section(
+      'kinds of faults never drawn',
+      tally.kinds.filter(({ runsWith }) => runsWith === 0).map(({ kind }) => kind),
+    ),
     ...section(
       'kinds of faults drawn, and never a hit',
       tally.kinds.filter(({ runsWith, runsHit }) => runsWith > 0 && runsHit === 0).map(({ kind }) => kind),
@@ -56,7 +60,11 @@ function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLine
     ];
   });
   const hidden = failures.length - toldFailuresMax;
-  return [`  ${counted(failures.length, 'distinct failure')}:`, ...told, ...(hidden > 0 ? [`    … and ${hidden} more`] : [])];
+  return [
+    `  ${counted(failures.length, 'distinct failure')}:`,
+    ...told,
+    ...(hidden > 0 ? [`    … and ${hidden} more`] : []),
+  ];
 }
 
 /** `kill: in 95 runs, hit in 88` */

@@ -1,11 +1,9 @@
 /** The charge and the temperature of simulated devices by time. */
 import type { SeenObservation } from '../../actors/system.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { numberIn, seconds } from './reading.ts';
-import type { RunReader } from './reading.ts';
+import { numberIn, seconds, type RunReader } from './reading.ts';
 
 /** A chart has eight colours. */
 export const devicesShownMax = 8;
@@ -26,14 +24,26 @@ export class DeviceReadings implements RunReader {
     }
   }
 
-  /** Columns: time_s, node, value. It has the devices whose readings span the widest range, each until the end of the run. */
+  /**
+   * Columns: time_s, node, value. It has the devices whose readings span the widest range, each until the end of the
+   * run.
+   */
   table(field: 'batteryPercent' | 'celsius', endUs: Micros): Table {
-    const shown = [...this.#curves[field]].map(([node, curve]) => ({ node, curve, range: rangeOf(curve) }))
-      .sort((a, b) => b.range - a.range).slice(0, devicesShownMax);
-    return tableOf(['time_s', 'node', 'value'], shown.flatMap(({ node, curve }) => {
-      const points = curve.filter((_, index) => index % Math.ceil(curve.length / pointsMax) === 0);
-      return [...points, { ...curve.at(-1)!, at: endUs }].map(({ at, value }) => ({ time_s: seconds(at), node: printable(node), value }));
-    }));
+    const shown = [...this.#curves[field]]
+      .map(([node, curve]) => ({ node, curve, range: rangeOf(curve) }))
+      .sort((a, b) => b.range - a.range)
+      .slice(0, devicesShownMax);
+    return tableOf(
+      ['time_s', 'node', 'value'],
+      shown.flatMap(({ node, curve }) => {
+        const points = curve.filter((_, index) => index % Math.ceil(curve.length / pointsMax) === 0);
+        return [...points, { ...curve.at(-1)!, at: endUs }].map(({ at, value }) => ({
+          time_s: seconds(at),
+          node: printable(node),
+          value,
+        }));
+      }),
+    );
   }
 }
 

@@ -1,3 +1,4 @@
+import type { SeenObservation } from '../../actors/system.ts';
 /**
  * Finds when each fault of a run began and ended, and what it affected.
  *
@@ -12,10 +13,8 @@ import { faultWords } from '../../faults/naming.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import { TriggerMatches } from '../../faults/trigger-matches.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
-import { compareText, inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { compareText, inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { SeenObservation } from '../../actors/system.ts';
 import type { RunReader } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 
@@ -94,13 +93,16 @@ export class FaultTimes implements RunReader {
     if (faultKindNamed(what)?.nodeState !== undefined) this.lastingHits.push({ fault, what, node, at });
   }
 
-  /** Faults in the order of their beginnings, adversaries first. An adversary ends with its last act; a curious one watches to the end. */
+  /**
+   * Faults in the order of their beginnings, adversaries first. An adversary ends with its last act; a curious one
+   * watches to the end.
+   */
   inOrder(isCurious: (adversary: string) => boolean = () => false): FaultTime[] {
     const faults = this.#scenario.faults.flatMap((fault) => this.#timeOf(fault) ?? []);
     const wraps = this.#scenario.wrap.flatMap(({ id, as, nodes }): FaultTime[] => {
       const hits = this.#hits.get(id);
       if (nodes.length === 0) return [];
-      const times = { beginUs: hits?.firstUs ?? 0, endUs: isCurious(as) ? this.#endUs : hits?.lastUs ?? 0 };
+      const times = { beginUs: hits?.firstUs ?? 0, endUs: isCurious(as) ? this.#endUs : (hits?.lastUs ?? 0) };
       return [{ id, words: `${as} by ${nodes.join(', ')}`, fault: undefined, ...times, hits: hits?.count ?? 0, nodes }];
     });
     return [...wraps, ...faults.sort((a, b) => a.beginUs - b.beginUs || compareText(a.id, b.id))];
@@ -118,7 +120,10 @@ export class FaultTimes implements RunReader {
     const beginUs = faultKindOf(effect).fromStart === true ? hits?.firstUs : (planned ?? hits?.firstUs);
     if (beginUs === undefined || beginUs > this.#endUs) return undefined;
     return {
-      id, words: faultWords(fault), fault, beginUs,
+      id,
+      words: faultWords(fault),
+      fault,
+      beginUs,
       endUs: Math.min(this.#endUs, this.#endOf(fault, beginUs)),
       hits: hits?.count ?? 0,
       nodes: inIdOrder(hits?.nodes ?? []),

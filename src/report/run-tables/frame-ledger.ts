@@ -12,18 +12,22 @@ import { envelopeBytes } from '../../host/frames.ts';
 import { asReceived } from '../../host/sealing.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { forEachBlobRef, namesBlobs } from '../../kernel/blobs.ts';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
 import { carriedBlobsMax } from '../../simulator/connections.ts';
-import { FramesByContent } from './frames-by-content.ts';
-import type { Entry, SentMessage } from './frames-by-content.ts';
-import { isMap } from './reading.ts';
-import type { RunReader } from './reading.ts';
+import { FramesByContent, type Entry, type SentMessage } from './frames-by-content.ts';
+import { isMap, type RunReader } from './reading.ts';
 
 /** Fates after which a frame still continues; any other one ends it. */
-const passingFates: ReadonlySet<string> = new Set(['retransmitted', 'stalled', 'held', 'altered', 'reordered', 'duplicated']);
+const passingFates: ReadonlySet<string> = new Set([
+  'retransmitted',
+  'stalled',
+  'held',
+  'altered',
+  'reordered',
+  'duplicated',
+]);
 
 /**
  * Maximum number of frames that are followed at once; above it the oldest are dropped, as frames that will never
@@ -98,7 +102,17 @@ export class FrameLedger implements RunReader {
     const kind = String(message['kind']);
     const incarnation = this.#incarnations.get(from) ?? 0;
     const arriving = asReceived(message, this.#definitions.get(kind)?.private);
-    const frame: InTransit = { kind, from, to, at, incarnation, sequence, message: arriving, entry: undefined, note: undefined };
+    const frame: InTransit = {
+      kind,
+      from,
+      to,
+      at,
+      incarnation,
+      sequence,
+      message: arriving,
+      entry: undefined,
+      note: undefined,
+    };
     if (this.#onTheWay.size >= framesOnTheWayMax) this.#forgetOldest();
     if (sequence >= this.#copiedUntil + 2 * recordsUntilCopy) this.#copyMessages(sequence - recordsUntilCopy);
     this.#onTheWay.set(sequence, frame);
@@ -109,7 +123,8 @@ export class FrameLedger implements RunReader {
   #copyMessages(until: number): void {
     for (const frame of this.#onTheWay.values()) {
       if (frame.sequence >= until) break;
-      if (frame.sequence >= this.#copiedUntil && frame.message !== undefined) frame.message = decode(encode(frame.message)) as ValueMap;
+      if (frame.sequence >= this.#copiedUntil && frame.message !== undefined)
+        frame.message = decode(encode(frame.message)) as ValueMap;
     }
     this.#copiedUntil = until;
   }
@@ -149,7 +164,8 @@ export class FrameLedger implements RunReader {
 
   #fate({ frame: sending }: TraceRecord, fate: string, identity: string): void {
     if (passingFates.has(fate)) return;
-    const frame = sending === undefined ? this.#index().withIdentity(identity, this.#wereAllIndexed) : this.#onTheWay.get(sending);
+    const frame =
+      sending === undefined ? this.#index().withIdentity(identity, this.#wereAllIndexed) : this.#onTheWay.get(sending);
     if (frame === undefined) return;
     this.#forget(frame);
     this.#listener.ended(frame.kind, frame);

@@ -40,7 +40,9 @@ interface Path<Frame> {
   readonly entries: Map<string | number, Entry<Frame>[]>;
 }
 
-/** Sender, its life, receiver, kind, key and occurrence of an identity. A key may have texts of any form as its values. */
+/**
+ * Sender, its life, receiver, kind, key and occurrence of an identity. A key may have texts of any form as its values.
+ */
 const identityPattern = /^([^#]*)#(\d+)>(\S+) (\S+)(?: (.*))? \/(\d+)$/su;
 
 export class FramesByContent<Frame extends SentMessage> {
@@ -57,7 +59,13 @@ export class FramesByContent<Frame extends SentMessage> {
     const path = this.#pathOf(frame);
     const name = nameOf(path.definition, message);
     const isKey = typeof name === 'string';
-    const entry = { frame, path, name, occurrence: isKey ? path.counts.next(name) : 0, content: isKey ? undefined : message };
+    const entry = {
+      frame,
+      path,
+      name,
+      occurrence: isKey ? path.counts.next(name) : 0,
+      content: isKey ? undefined : message,
+    };
     const alike = path.entries.get(name);
     if (alike === undefined) path.entries.set(name, [entry]);
     else alike.push(entry);
@@ -78,14 +86,20 @@ export class FramesByContent<Frame extends SentMessage> {
     return alike?.find(({ content }) => content === undefined || equalValues(content, message))?.frame;
   }
 
-  /** Occurrences are right only if every frame of the run was added; otherwise the oldest frame with the key is taken. */
+  /**
+   * Occurrences are right only if every frame of the run was added; otherwise the oldest frame with the key is taken.
+   */
   withIdentity(identity: string, wereAllAdded: boolean): Frame | undefined {
     const [, from = '', life, to = '', kind = '', key = '', count] = identityPattern.exec(identity) ?? [];
     const path = this.#paths.get(kind)?.get(from)?.get(to);
     if (path === undefined) return undefined;
     if (path.definition === undefined) return oldestWith(path, key);
-    return path.entries.get(key)
-      ?.find(({ frame, occurrence }) => frame.incarnation === Number(life) && (!wereAllAdded || occurrence === Number(count)))?.frame;
+    return path.entries
+      .get(key)
+      ?.find(
+        ({ frame, occurrence }) =>
+          frame.incarnation === Number(life) && (!wereAllAdded || occurrence === Number(count)),
+      )?.frame;
   }
 
   #pathOf({ from, incarnation, to, kind }: Frame): Path<Frame> {
@@ -109,7 +123,9 @@ function innerMap<Item>(maps: Map<string, Map<string, Item>>, key: string): Map<
 }
 
 function nameOf(definition: MessageDefinition | undefined, message: ValueMap): string | number {
-  return definition === undefined ? hashOf(message, 0) : definition.key.map((field) => `${field}=${String(message[field])}`).join(' ');
+  return definition === undefined
+    ? hashOf(message, 0)
+    : definition.key.map((field) => `${field}=${String(message[field])}`).join(' ');
 }
 
 /** A step of FNV-1a, on words. */
@@ -120,8 +136,10 @@ function hashOf(value: Value, before: number): number {
   if (typeof value === 'number') return mixed(mixed(before, value), value * 0x1_0000_0000);
   if (typeof value === 'boolean' || value === null) return mixed(before, value === true ? 1 : 2);
   let hash = before;
-  if (typeof value === 'string') for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value.charCodeAt(index));
-  else if (value instanceof Uint8Array) for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value[index]!);
+  if (typeof value === 'string')
+    for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value.charCodeAt(index));
+  else if (value instanceof Uint8Array)
+    for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value[index]!);
   else if (Array.isArray(value)) for (const element of value) hash = hashOf(element, hash);
   else for (const key in value) hash = hashOf((value as ValueMap)[key]!, hash);
   return hash;
@@ -129,8 +147,10 @@ function hashOf(value: Value, before: number): number {
 
 function equalValues(a: Value, b: Value | undefined): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b || Object.is(a, b);
-  if (a instanceof Uint8Array || b instanceof Uint8Array) return a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b);
-  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((element, index) => equalValues(element, b[index]));
+  if (a instanceof Uint8Array || b instanceof Uint8Array)
+    return a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b);
+  if (Array.isArray(a))
+    return Array.isArray(b) && a.length === b.length && a.every((element, index) => equalValues(element, b[index]));
   for (const key in a) if (!equalValues((a as ValueMap)[key]!, (b as ValueMap)[key])) return false;
   return !Array.isArray(b) && Object.keys(a).length === Object.keys(b).length;
 }

@@ -1,12 +1,10 @@
-/** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
-import type { Measure } from '../../protocols/define.ts';
+import type { SeenObservation } from '../../actors/system.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Cell, Table } from '../../kernel/table.ts';
-import { numberIn, seconds } from './reading.ts';
-import type { RunReader } from './reading.ts';
-import type { SeenObservation } from '../../actors/system.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+/** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
+import type { Measure } from '../../protocols/define.ts';
+import { numberIn, seconds, type RunReader } from './reading.ts';
 
 /** A measure with its recorded values. */
 export interface MeasuredTable {
@@ -49,8 +47,14 @@ export class Measures implements RunReader {
   scores(): Table {
     const rows = [...this.#kept].flatMap(([scorer, kept]) => {
       const figures = scorer.score(kept);
-      return [...this.#rows.keys()].filter((measure) => measure.scorer === scorer && measure.field in figures)
-        .map(({ name, field, unit = '', about }) => ({ measure: name, value: Number(figures[field]!.toFixed(3)), unit, meaning: about }));
+      return [...this.#rows.keys()]
+        .filter((measure) => measure.scorer === scorer && measure.field in figures)
+        .map(({ name, field, unit = '', about }) => ({
+          measure: name,
+          value: Number(figures[field]!.toFixed(3)),
+          unit,
+          meaning: about,
+        }));
     });
     return tableOf(['measure', 'value', 'unit', 'meaning'], rows);
   }

@@ -1,3 +1,4 @@
+import type { LeadershipDefinition, SeenObservation } from '../../actors/system.ts';
 /**
  * The lives of nodes: when each was up, down, leading, cut off, paused or slow.
  *
@@ -7,15 +8,11 @@
 import type { Selection } from '../../faults/faults.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
-import { inIdOrder, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
 import type { FaultHit, FaultTime } from './fault-times.ts';
-import { isMap, seconds } from './reading.ts';
-import type { RunReader } from './reading.ts';
-import type { LeadershipDefinition, SeenObservation } from '../../actors/system.ts';
+import { isMap, seconds, type RunReader } from './reading.ts';
 
 export type NodeState = 'up' | 'adversary' | 'leader' | 'cut off' | 'paused' | 'slow' | 'down';
 
@@ -77,7 +74,8 @@ export class NodeLives implements RunReader {
     const byNode = new Map<NodeId, Moment[]>(nodes.map((node) => [node, []]));
     // A start at the same time as an end comes after it: that is a restart.
     const rank = (moment: Moment): number => (moment.change === 'start' ? 1 : 0);
-    for (const moment of [...this.#moments].sort((a, b) => a.at - b.at || rank(a) - rank(b))) byNode.get(moment.node)?.push(moment);
+    for (const moment of [...this.#moments].sort((a, b) => a.at - b.at || rank(a) - rank(b)))
+      byNode.get(moment.node)?.push(moment);
     const own = nodes.flatMap((node) => this.#ownSpans(node, byNode.get(node)!));
     const [leading, living] = [true, false].map((leads) => own.filter(({ state }) => (state === 'leader') === leads));
     return [...living!, ...leading!, ...this.#pauses(faults, lasting), ...this.#cuts(faults, own)];
@@ -89,7 +87,8 @@ export class NodeLives implements RunReader {
     let since: { state: NodeState; at: Micros } | undefined;
     let leadsSince: Micros | undefined;
     const close = (at: Micros): void => {
-      if (since !== undefined && at > since.at) spans.push({ node, state: since.state, beginUs: since.at, endUs: at, words: '' });
+      if (since !== undefined && at > since.at)
+        spans.push({ node, state: since.state, beginUs: since.at, endUs: at, words: '' });
       since = undefined;
     };
     const follow = (at: Micros): void => {
@@ -128,8 +127,10 @@ export class NodeLives implements RunReader {
   /** The nodes that a selection meant; of the states of charts, only leadership is known from observations. */
   #selected(selection: Selection, at: Micros, own: readonly LifeSpan[]): readonly NodeId[] {
     if (selection.kind === 'nodes') return selection.nodes;
-    const leaders = own.filter(({ node, state, beginUs, endUs }) =>
-      state === selection.state && parseNodeId(node)?.role === selection.role && beginUs <= at && at < endUs);
+    const leaders = own.filter(
+      ({ node, state, beginUs, endUs }) =>
+        state === selection.state && parseNodeId(node)?.role === selection.role && beginUs <= at && at < endUs,
+    );
     return leaders.map(({ node }) => node);
   }
 
@@ -137,14 +138,24 @@ export class NodeLives implements RunReader {
   table(spans: readonly LifeSpan[]): Table {
     const shown = shownNodes(this.#context.nodes, spans);
     const order = new Map(shown.map((node, index) => [node, index]));
-    const rows = spans.filter(({ node }) => order.has(node)).map(({ node, state, beginUs, endUs, words }) => ({
-      node, order: order.get(node)!, state, begin_s: seconds(beginUs), end_s: seconds(endUs), detail: words,
-    }));
+    const rows = spans
+      .filter(({ node }) => order.has(node))
+      .map(({ node, state, beginUs, endUs, words }) => ({
+        node,
+        order: order.get(node)!,
+        state,
+        begin_s: seconds(beginUs),
+        end_s: seconds(endUs),
+        detail: words,
+      }));
     return tableOf(['node', 'order', 'state', 'begin_s', 'end_s', 'detail'], rows);
   }
 }
 
-function nodesCutOff(selections: readonly Selection[], selected: (selection: Selection) => readonly NodeId[]): NodeId[] {
+function nodesCutOff(
+  selections: readonly Selection[],
+  selected: (selection: Selection) => readonly NodeId[],
+): NodeId[] {
   const sides = selections.map(selected);
   const largest = sides.reduce((best, side) => (side.length > best.length ? side : best), []);
   return inIdOrder(sides.filter((side) => side !== largest).flat());

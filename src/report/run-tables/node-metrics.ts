@@ -1,11 +1,11 @@
-/** Tables of the numbers that each node records in each round. Those for charts do not grow with the number of nodes. */
+/**
+ * Tables of the numbers that each node records in each round. Those for charts do not grow with the number of nodes.
+ */
 import type { NodeMetricsDefinition, SeenObservation, SystemDefinition } from '../../actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
-import { numberIn } from './reading.ts';
-import type { RunReader } from './reading.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
+import { numberIn, type RunReader } from './reading.ts';
 
 /** Observations that are held for the distributions of rounds, at about 200 bytes each. */
 const heldMax = 1_000_000;
@@ -48,10 +48,12 @@ export class NodeMetrics implements RunReader {
     const round = kind === this.definition.kind ? roundIn(data, roundField) : undefined;
     if (round === undefined) return;
     for (const field in data) {
-      if (field !== roundField && typeof data[field] === 'number' && this.#fields.size < fieldsMax) this.#fields.add(field);
+      if (field !== roundField && typeof data[field] === 'number' && this.#fields.size < fieldsMax)
+        this.#fields.add(field);
     }
     const before = this.#latest.get(node) ?? { round: -1, rounds: 0 };
-    if (round >= before.round) this.#latest.set(node, { node, round, rounds: before.rounds + (round > before.round ? 1 : 0), data });
+    if (round >= before.round)
+      this.#latest.set(node, { node, round, rounds: before.rounds + (round > before.round ? 1 : 0), data });
     if (!this.byzantine.has(node) && round % this.#stride === 0) this.#hold(round, node, data);
   }
 
@@ -79,36 +81,60 @@ export class NodeMetrics implements RunReader {
   /** The finite values of honest nodes, in ascending order, for each round that has any. */
   distributions(field: string): { readonly round: number; readonly values: Float64Array }[] {
     return Array.from(this.#rounds, ([round, nodes]) => ({ round, values: sortedValues(nodes.values(), field) }))
-      .filter(({ values }) => values.length > 0).sort((a, b) => a.round - b.round);
+      .filter(({ values }) => values.length > 0)
+      .sort((a, b) => a.round - b.round);
   }
 
   spreadTable(field: string): Table {
-    const rows = this.distributions(field).map(({ round, values }) =>
-      [round, values.length, ...[0, 0.1, 0.5, 0.9, 1].map((share) => quantile(values, share))]);
+    const rows = this.distributions(field).map(({ round, values }) => [
+      round,
+      values.length,
+      ...[0, 0.1, 0.5, 0.9, 1].map((share) => quantile(values, share)),
+    ]);
     return { columns: ['round', 'nodes', 'min', 'p10', 'median', 'p90', 'max'], rows };
   }
 
   /** The histogram of the last value of each honest node. */
   histogramTable(field: string): Table {
     const honest = [...this.#latest.values()].filter(({ node }) => !this.byzantine.has(node));
-    return tableOf(['from', 'to', 'nodes'], binsOf(sortedValues(honest.map(({ data }) => data), field)));
+    return tableOf(
+      ['from', 'to', 'nodes'],
+      binsOf(
+        sortedValues(
+          honest.map(({ data }) => data),
+          field,
+        ),
+      ),
+    );
   }
 
   latestTable(): Table {
     const { fields } = this;
-    const rows = this.latest().map(({ node, round, rounds, data }) =>
-      [node, this.byzantine.has(node), rounds, round, ...fields.map((field) => numberIn(data, field) ?? null)]);
+    const rows = this.latest().map(({ node, round, rounds, data }) => [
+      node,
+      this.byzantine.has(node),
+      rounds,
+      round,
+      ...fields.map((field) => numberIn(data, field) ?? null),
+    ]);
     return { columns: ['node', 'byzantine', 'rounds', 'last_round', ...fields], rows };
   }
 }
 
 /** A reader for each system that defines such numbers. */
-export function nodeMetricsReaders(systems: readonly SystemDefinition[], byzantine: ReadonlySet<string>): NodeMetrics[] {
-  return systems.flatMap(({ report }) => (report?.nodeMetrics === undefined ? [] : [new NodeMetrics(report.nodeMetrics, byzantine)]));
+export function nodeMetricsReaders(
+  systems: readonly SystemDefinition[],
+  byzantine: ReadonlySet<string>,
+): NodeMetrics[] {
+  return systems.flatMap(({ report }) =>
+    report?.nodeMetrics === undefined ? [] : [new NodeMetrics(report.nodeMetrics, byzantine)],
+  );
 }
 
 function sortedValues(records: Iterable<ValueMap>, field: string): Float64Array {
-  return Float64Array.from(records, (data) => numberIn(data, field) ?? Number.NaN).filter((value) => Number.isFinite(value)).sort();
+  return Float64Array.from(records, (data) => numberIn(data, field) ?? Number.NaN)
+    .filter((value) => Number.isFinite(value))
+    .sort();
 }
 
 /** Interpolates linearly between two values, as NumPy does. */
@@ -126,5 +152,9 @@ export function binsOf(sorted: Float64Array): Bin[] {
   if (width === 0 || width === Infinity) return [{ from: min, to: max, nodes: sorted.length }];
   const counts = new Uint32Array(binCount);
   for (const value of sorted) counts[Math.min(binCount - 1, Math.floor((value - min) / width))]! += 1;
-  return Array.from(counts, (nodes, bin) => ({ from: min + bin * width, to: bin === binCount - 1 ? max : min + (bin + 1) * width, nodes }));
+  return Array.from(counts, (nodes, bin) => ({
+    from: min + bin * width,
+    to: bin === binCount - 1 ? max : min + (bin + 1) * width,
+    nodes,
+  }));
 }

@@ -1,11 +1,9 @@
+import type { SeenObservation } from '../../actors/system.ts';
 /** Tables of observations by kind, for any roles. */
 import { compareText } from '../../kernel/ids.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
-import { seconds } from './reading.ts';
-import type { RunReader } from './reading.ts';
-import type { SeenObservation } from '../../actors/system.ts';
+import { seconds, type RunReader } from './reading.ts';
 import { bucketWidthUs } from './traffic.ts';
 
 /** Observations of worlds; the kinds of roles are described by their protocols. */
@@ -40,7 +38,8 @@ export class ObservationCounts implements RunReader {
 
   observation({ at, kind }: SeenObservation): void {
     let known = this.#kinds.get(kind);
-    if (known === undefined) this.#kinds.set(kind, (known = { count: 0, firstUs: at, lastUs: at, byBucket: new Map() }));
+    if (known === undefined)
+      this.#kinds.set(kind, (known = { count: 0, firstUs: at, lastUs: at, byBucket: new Map() }));
     known.count += 1;
     known.lastUs = at;
     const bucket = Math.floor(at / this.#widthUs);
@@ -54,7 +53,11 @@ export class ObservationCounts implements RunReader {
   /** Columns: kind, count, first_s, last_s, about. One row for each kind, in the order of their first times. */
   byKind(): Table {
     const rows = this.#inOrder().map(([kind, { count, firstUs, lastUs }]) => ({
-      kind, count, first_s: seconds(firstUs), last_s: seconds(lastUs), about: this.#descriptions.get(kind) ?? worldKinds[kind] ?? '',
+      kind,
+      count,
+      first_s: seconds(firstUs),
+      last_s: seconds(lastUs),
+      about: this.#descriptions.get(kind) ?? worldKinds[kind] ?? '',
     }));
     return tableOf(['kind', 'count', 'first_s', 'last_s', 'about'], rows);
   }
@@ -63,7 +66,11 @@ export class ObservationCounts implements RunReader {
   byTime(): Table {
     const rows = this.#inOrder().flatMap(([kind, { byBucket }], order) =>
       [...byBucket].map(([bucket, count]) => ({
-        kind, order, start_s: seconds(bucket * this.#widthUs), end_s: seconds((bucket + 1) * this.#widthUs), count,
+        kind,
+        order,
+        start_s: seconds(bucket * this.#widthUs),
+        end_s: seconds((bucket + 1) * this.#widthUs),
+        count,
       })),
     );
     return tableOf(['kind', 'order', 'start_s', 'end_s', 'count'], rows);

@@ -6,10 +6,9 @@
  * read up to a limit, which the report mentions.
  */
 import type { SeenObservation } from '../../actors/system.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { microsPerMs, microsPerSecond } from '../../kernel/time.ts';
-import type { Micros } from '../../kernel/time.ts';
 import type { TraceReader, TraceRecord } from '../../judge/trace-reader.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 
 /** The maker of a table; it receives the records for which it has a method. */
 export interface RunReader {

@@ -1,23 +1,17 @@
 /** Makes all tables of a run while reading its folder once; a table without data has no rows. */
 import type { ReportChart, ReportFacts } from '../../actors/system.ts';
-import { present } from '../../kernel/assert.ts';
 import type { TraceReader } from '../../judge/trace-reader.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { microsPerSecond } from '../../kernel/time.ts';
+import { present } from '../../kernel/assert.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
+import { messagesByKind, vocabularyOfStored, type Registry } from '../../scenario/registry.ts';
 import { DeviceReadings } from './device-readings.ts';
-import { FaultTimes } from './fault-times.ts';
-import type { FaultTime } from './fault-times.ts';
+import { FaultTimes, type FaultTime } from './fault-times.ts';
 import { FrameLedger } from './frame-ledger.ts';
-import { Measures } from './measures.ts';
-import type { MeasuredTable } from './measures.ts';
+import { Measures, type MeasuredTable } from './measures.ts';
 import { NodeLives, shownNodes } from './node-lives.ts';
-import { nodeMetricsReaders } from './node-metrics.ts';
-import type { NodeMetrics } from './node-metrics.ts';
+import { nodeMetricsReaders, type NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
 import { qualityCostOf } from './quality-cost.ts';
 import { isMap, readRun } from './reading.ts';
@@ -40,7 +34,12 @@ export interface RunTables {
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
   /** The tables of the known systems that are shown as text, where they have rows. */
-  readonly listings: readonly { readonly title: string; readonly lead: string; readonly table: Table; readonly isInSummary?: boolean }[];
+  readonly listings: readonly {
+    readonly title: string;
+    readonly lead: string;
+    readonly table: Table;
+    readonly isInSummary?: boolean;
+  }[];
   /** One entry for each system whose nodes recorded metrics. */
   readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;
@@ -83,15 +82,28 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const traffic = new Traffic(endUs);
   const faultTimes = new FaultTimes(scenario, endUs, byzantine);
   const { systems } = registry;
-  const lives = new NodeLives({ nodes, byzantine, endUs, leaderships: systems.flatMap(({ leadership }) => leadership ?? []) });
-  const reports = systems.flatMap(({ report }) =>
-    (report === undefined ? [] : [{ ...report, reader: report.read() }]));
+  const lives = new NodeLives({
+    nodes,
+    byzantine,
+    endUs,
+    leaderships: systems.flatMap(({ leadership }) => leadership ?? []),
+  });
+  const reports = systems.flatMap(({ report }) => (report === undefined ? [] : [{ ...report, reader: report.read() }]));
   const measures = new Measures(vocabulary.measures.values(), byzantine);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const devices = new DeviceReadings();
-  const readers = [ledger, faultTimes, lives, devices, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
+  const readers = [
+    ledger,
+    faultTimes,
+    lives,
+    devices,
+    ...reports.map(({ reader }) => reader),
+    measures,
+    counts,
+    ...nodeMetrics,
+  ];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
@@ -100,23 +112,33 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const quality = measured.find(({ measure }) => measure.name === vocabulary.progress?.quality);
   const cost = quality && qualityCostOf(quality, traffic, endUs, traceReadUntilUs);
   const costListing = cost && {
-    title: `Traffic and ${quality.measure.name}`, table: cost.totals,
+    title: `Traffic and ${quality.measure.name}`,
+    table: cost.totals,
     lead: 'What all nodes together had sent: messages, the blobs that they name, envelopes and signatures.',
     isInSummary: vocabulary.progress?.isTrafficInSummary?.(scenario.sections) === true,
   };
   const listings = read.flatMap(({ listings: own = [], tables }) =>
-    own.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) })));
+    own.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) })),
+  );
   return {
     endUs,
-    timeline: timelineTable(faults, spans, reports.map(({ reader }) => reader.spans(endUs)), verdict.findings),
+    timeline: timelineTable(
+      faults,
+      spans,
+      reports.map(({ reader }) => reader.spans(endUs)),
+      verdict.findings,
+    ),
     measures: measured,
     scores: measures.scores(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
     qualityByTraffic: cost?.curve ?? tableOf([], []),
     facts: systems.flatMap(({ report }) => report?.facts ?? []).flatMap((facts) => factsIn(scenario, facts)),
     ofSystems: read.flatMap(({ charts, tables }) =>
-      charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
-    listings: [...listings, ...(costListing === undefined ? [] : [costListing])].filter(({ table }) => table.rows.length > 0),
+      charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) })),
+    ),
+    listings: [...listings, ...(costListing === undefined ? [] : [costListing])].filter(
+      ({ table }) => table.rows.length > 0,
+    ),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),
@@ -137,7 +159,9 @@ function factsIn({ sections }: StoredScenario, facts: ReportFacts): RunTables['f
   const section = sections[facts.section];
   if (section === undefined) return [];
   const shown = facts.keys.filter((key) => factText(section[key]) !== '');
-  return [{ name: facts.section, value: shown.map((key) => `${key} ${factText(section[key])}`).join(', '), form: 'long' }];
+  return [
+    { name: facts.section, value: shown.map((key) => `${key} ${factText(section[key])}`).join(', '), form: 'long' },
+  ];
 }
 
 /** A value with options is shown by its name. */
@@ -148,6 +172,8 @@ function factText(value: unknown): string {
 }
 
 function rejectedTable({ rejected }: VerdictFile): Table {
-  const rows = Object.entries(rejected).sort(([, a], [, b]) => b - a).map(([reason, count]) => ({ reason, count }));
+  const rows = Object.entries(rejected)
+    .sort(([, a], [, b]) => b - a)
+    .map(([reason, count]) => ({ reason, count }));
   return tableOf(['reason', 'count'], rows);
 }

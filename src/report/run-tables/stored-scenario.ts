@@ -18,7 +18,10 @@ const Selection = Schema.Union([
 const Trigger = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('time'), atUs: Count }),
   Schema.Struct({
-    kind: Schema.Literal('record'), record: Schema.String, where: Schema.Record(Schema.String, Schema.Unknown), offsetUs: Count,
+    kind: Schema.Literal('record'),
+    record: Schema.String,
+    where: Schema.Record(Schema.String, Schema.Unknown),
+    offsetUs: Count,
   }),
 ]);
 const Effect = Schema.Struct({
@@ -58,6 +61,7 @@ const isScenario = Schema.is(Scenario);
 /** The scenario in a trace's header; undefined when it is not valid for this version. */
 export function storedScenarioOf(value: Value): StoredScenario | undefined {
   if (!isScenario(value)) return undefined;
-  const scenario = value as unknown as Omit<StoredScenario, 'wrap' | 'roles'> & Partial<Pick<StoredScenario, 'wrap' | 'roles'>>;
+  const scenario = value as unknown as Omit<StoredScenario, 'wrap' | 'roles'> &
+    Partial<Pick<StoredScenario, 'wrap' | 'roles'>>;
   return { ...scenario, wrap: scenario.wrap ?? [], roles: scenario.roles ?? [] };
 }

@@ -5,11 +5,10 @@
  * only marks with enough room have a label.
  */
 import type { TimelineSpan } from '../../actors/system.ts';
-import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { counted, truncated } from '../../kernel/plain-words.ts';
 import { findingTitle } from '../../judge/verdict.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Cell, Table } from '../../kernel/table.ts';
+import { counted, truncated } from '../../kernel/plain-words.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { FaultTime } from './fault-times.ts';
 import type { LifeSpan } from './node-lives.ts';
 import { seconds } from './reading.ts';
@@ -34,11 +33,19 @@ export function timelineTable(
     ...faultLanes(faults),
     leaderLane(lives),
     ...systems.map(laneOf),
-    findings.filter((finding) => finding.class !== 'vacuous').map((finding): Entry => ({
-      lane: 'findings', what: 'finding', moment_s: seconds(finding.at), detail: findingTitle(finding),
-    })),
+    findings
+      .filter((finding) => finding.class !== 'vacuous')
+      .map((finding): Entry => ({
+        lane: 'findings',
+        what: 'finding',
+        moment_s: seconds(finding.at),
+        detail: findingTitle(finding),
+      })),
   ].filter((lane) => lane.length > 0);
-  return tableOf(columns, lanes.flatMap((lane, order) => lane.map((entry) => ({ label: '', ...entry, order }))));
+  return tableOf(
+    columns,
+    lanes.flatMap((lane, order) => lane.map((entry) => ({ label: '', ...entry, order }))),
+  );
 }
 
 function faultLanes(faults: readonly FaultTime[]): Entry[][] {
@@ -59,13 +66,21 @@ function faultEntry({ id, words, beginUs, endUs, hits, nodes }: FaultTime, lane:
 function leaderLane(lives: readonly LifeSpan[]): Entry[] {
   const leaders = lives.filter(({ state }) => state === 'leader').sort((a, b) => a.beginUs - b.beginUs);
   return leaders.map(({ node, beginUs, endUs }, index) => ({
-    lane: 'leader', what: index % 2 === 0 ? 'leader' : 'next leader', begin_s: seconds(beginUs), end_s: seconds(endUs),
-    label: leaders.length <= leaderLabelsMax ? node : '', detail: `${node} leads`,
+    lane: 'leader',
+    what: index % 2 === 0 ? 'leader' : 'next leader',
+    begin_s: seconds(beginUs),
+    end_s: seconds(endUs),
+    label: leaders.length <= leaderLabelsMax ? node : '',
+    detail: `${node} leads`,
   }));
 }
 
 function laneOf(spans: readonly TimelineSpan[]): Entry[] {
-  return spans.map(({ beginUs, endUs, ...others }) => ({ ...others, begin_s: seconds(beginUs), end_s: seconds(endUs) }));
+  return spans.map(({ beginUs, endUs, ...others }) => ({
+    ...others,
+    begin_s: seconds(beginUs),
+    end_s: seconds(endUs),
+  }));
 }
 
 const wordsMax = 90;

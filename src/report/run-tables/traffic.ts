@@ -5,9 +5,8 @@
  * kinds with little traffic as "other kinds"; the table of totals has all of them.
  */
 import { compareText } from '../../kernel/ids.ts';
+import { tableOf, type Table } from '../../kernel/table.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { tableOf } from '../../kernel/table.ts';
-import type { Table } from '../../kernel/table.ts';
 import type { FrameListener } from './frame-ledger.ts';
 import { milliseconds, seconds } from './reading.ts';
 
@@ -16,7 +15,9 @@ const shownKindsMax = 7;
 export const otherKinds = 'other kinds';
 
 /** Round widths of a bucket, in microseconds. */
-const bucketWidthsUs = [1, 2, 5, 10, 20, 50, 100, 200, 500].flatMap((step) => [step * 1_000, step * 1_000_000]).sort((a, b) => a - b);
+const bucketWidthsUs = [1, 2, 5, 10, 20, 50, 100, 200, 500]
+  .flatMap((step) => [step * 1_000, step * 1_000_000])
+  .sort((a, b) => a - b);
 const bucketsWanted = 120;
 
 /** The narrowest width that divides a run into at most `bucketsWanted` buckets. */
@@ -92,9 +93,17 @@ export class Traffic implements FrameListener {
   /** Columns: kind, frames, bytes, bytes_per_frame, arrived, lost. One row for each kind, the largest traffic first. */
   byKind(): Table {
     const columns = ['kind', 'frames', 'bytes', 'bytes_per_frame', 'arrived', 'lost'];
-    return tableOf(columns, this.#heaviest().map(([kind, { frames, bytes, ended, delaysUs }]) => ({
-      kind, frames, bytes, bytes_per_frame: Math.round(bytes / Math.max(1, frames)), arrived: delaysUs.length, lost: ended,
-    })));
+    return tableOf(
+      columns,
+      this.#heaviest().map(([kind, { frames, bytes, ended, delaysUs }]) => ({
+        kind,
+        frames,
+        bytes,
+        bytes_per_frame: Math.round(bytes / Math.max(1, frames)),
+        arrived: delaysUs.length,
+        lost: ended,
+      })),
+    );
   }
 
   /**
@@ -112,10 +121,16 @@ export class Traffic implements FrameListener {
       groups.set(name, sums);
     }
     const rows = [...groups].flatMap(([kind, sums], order) =>
-      [...sums].sort(([a], [b]) => a - b).map(([bucket, bytes]) => ({
-        start_s: seconds(bucket * this.#widthUs), end_s: seconds((bucket + 1) * this.#widthUs), kind, order, bytes,
-        kilobytes_per_second: Math.round((bytes / this.#widthUs) * 1_000_000) / 1_000,
-      })),
+      [...sums]
+        .sort(([a], [b]) => a - b)
+        .map(([bucket, bytes]) => ({
+          start_s: seconds(bucket * this.#widthUs),
+          end_s: seconds((bucket + 1) * this.#widthUs),
+          kind,
+          order,
+          bytes,
+          kilobytes_per_second: Math.round((bytes / this.#widthUs) * 1_000_000) / 1_000,
+        })),
     );
     return tableOf(['start_s', 'end_s', 'kind', 'order', 'bytes', 'kilobytes_per_second'], rows);
   }
@@ -125,11 +140,21 @@ export class Traffic implements FrameListener {
    * fastest first.
    */
   delays(): Table {
-    const rows = [...this.#kinds].filter(([, { delaysUs }]) => delaysUs.length > 0).map(([kind, { delaysUs }]) => {
-      const sorted = Float64Array.from(delaysUs).sort();
-      const at = (share: number): number => milliseconds(quantile(sorted, share));
-      return { kind, arrived: sorted.length, p10_ms: at(0.1), median_ms: at(0.5), p90_ms: at(0.9), p99_ms: at(0.99), max_ms: at(1) };
-    });
+    const rows = [...this.#kinds]
+      .filter(([, { delaysUs }]) => delaysUs.length > 0)
+      .map(([kind, { delaysUs }]) => {
+        const sorted = Float64Array.from(delaysUs).sort();
+        const at = (share: number): number => milliseconds(quantile(sorted, share));
+        return {
+          kind,
+          arrived: sorted.length,
+          p10_ms: at(0.1),
+          median_ms: at(0.5),
+          p90_ms: at(0.9),
+          p99_ms: at(0.99),
+          max_ms: at(1),
+        };
+      });
     rows.sort((a, b) => a.median_ms - b.median_ms || compareText(a.kind, b.kind));
     return tableOf(['kind', 'arrived', 'p10_ms', 'median_ms', 'p90_ms', 'p99_ms', 'max_ms'], rows);
   }

@@ -1,3 +1,7 @@
+import { columnsOf } from '../../analysis/study/contrasts.ts';
+import type { Axis } from '../../analysis/study/grid.ts';
+import type { StudySummary } from '../../analysis/study/summary.ts';
+import type { ChartWords } from '../../analysis/study/words.ts';
 /**
  * The charts of a study: specifications from reports/charts/study-*.json with the study's own titles.
  *
@@ -5,12 +9,7 @@
  * as a whole by a value, so that no text of a study can change the structure of a specification.
  */
 import { present } from '../../kernel/assert.ts';
-import { columnsOf } from '../../analysis/study/contrasts.ts';
-import type { StudySummary } from '../../analysis/study/summary.ts';
-import type { Axis } from '../../analysis/study/grid.ts';
-import type { ChartWords } from '../../analysis/study/words.ts';
-import { readChart } from '../chart.ts';
-import type { ChartSpecification } from '../chart.ts';
+import { readChart, type ChartSpecification } from '../chart.ts';
 import type { PageChart } from '../figure.ts';
 import { regionsCaption, regionScale, regionsTable } from './regions.ts';
 import { heatTable, measureTitle, missingTable, seriesTable, tradeOffTable } from './tables.ts';
@@ -27,7 +26,11 @@ export async function studyCharts(summary: StudySummary): Promise<PageChart[]> {
 async function studyChart(summary: StudySummary, words: ChartWords, index: number): Promise<PageChart> {
   const specification = await readChart(words.chart);
   const { plan } = summary;
-  const axis = (name: string): Axis => present(plan.axes.find((one) => one.name === name), `the axis "${name}"`);
+  const axis = (name: string): Axis =>
+    present(
+      plan.axes.find((one) => one.name === name),
+      `the axis "${name}"`,
+    );
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
   const colour = words.colour === undefined || words.chart === 'study-heat' ? undefined : axis(words.colour);
   if (words.chart === 'study-trade-off') {
@@ -35,16 +38,25 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
     return {
       name: `${index + 1}-${words.y}`,
       title: words.title ?? `${words.y} against ${words.x}`,
-      caption: `${y} against ${x}: a point for each cell, the mean over ${seeds}${plan.seeds.length > 1 ? ' with 95 % intervals' : ''}. ` +
+      caption:
+        `${y} against ${x}: a point for each cell, the mean over ${seeds}${plan.seeds.length > 1 ? ' with 95 % intervals' : ''}. ` +
         'A cell in which runs failed or lack a figure has no point.',
-      specification: withWords(specification, { x, y, colour: colour?.title ?? 'series', legend: colour ? legendOf(colour) : null }),
+      specification: withWords(specification, {
+        x,
+        y,
+        colour: colour?.title ?? 'series',
+        legend: colour ? legendOf(colour) : null,
+      }),
       tables: { table: tradeOffTable(summary, words.x, words.y, colour) },
     };
   }
   const x = axis(words.x);
   if (words.chart === 'study-regions') {
     const y = axis(words.y);
-    const [xOrder, yOrder] = [x.values.map(({ label }) => String(label)), y.values.map(({ label }) => `${y.title}: ${label}`)];
+    const [xOrder, yOrder] = [
+      x.values.map(({ label }) => String(label)),
+      y.values.map(({ label }) => `${y.title}: ${label}`),
+    ];
     return {
       name: `${index + 1}-regions`,
       title: words.title ?? `Regions by ${x.title} and ${y.title}`,
@@ -70,7 +82,8 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   return {
     name: `${index + 1}-${words.y}`,
     title: words.title ?? `${words.y} by ${x.title}`,
-    caption: `${titleOf(summary, words.y)}: the mean over ${seeds}${plan.seeds.length > 1 ? ' with its 95 % interval' : ''}.` +
+    caption:
+      `${titleOf(summary, words.y)}: the mean over ${seeds}${plan.seeds.length > 1 ? ' with its 95 % interval' : ''}.` +
       missingWords(summary, words.y),
     specification: withWords(specification, {
       x: x.title,
@@ -87,7 +100,9 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
 
 /** The reasons why some settings have no point; empty where all of them have one. */
 function missingWords({ estimates }: StudySummary, column: string): string {
-  const isWhole = estimates.every(({ measure, missing, failed }) => measure.column !== column || missing + failed === 0);
+  const isWhole = estimates.every(
+    ({ measure, missing, failed }) => measure.column !== column || missing + failed === 0,
+  );
   return isWhole ? '' : ' Where runs failed or never reached the figure, their count is shown instead of a mean.';
 }
 
@@ -97,13 +112,19 @@ function legendOf(colour: Axis | undefined): Words {
 }
 
 function titleOf({ plan }: StudySummary, column: string): string {
-  return measureTitle(present(columnsOf(plan).find((measure) => measure.column === column), `the measure "${column}"`));
+  return measureTitle(
+    present(
+      columnsOf(plan).find((measure) => measure.column === column),
+      `the measure "${column}"`,
+    ),
+  );
 }
 
 /** The specification with every text `$word` replaced by that word's value. */
 function withWords(specification: ChartSpecification, words: Words): ChartSpecification {
   const replaced = (value: unknown): unknown => {
-    if (typeof value === 'string') return value.startsWith('$') && Object.hasOwn(words, value.slice(1)) ? words[value.slice(1)] : value;
+    if (typeof value === 'string')
+      return value.startsWith('$') && Object.hasOwn(words, value.slice(1)) ? words[value.slice(1)] : value;
     if (Array.isArray(value)) return value.map(replaced);
     if (typeof value !== 'object' || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, replaced(part)]));

@@ -6,8 +6,7 @@
  */
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { isReplaceable } from '../../platform/own-files.ts';
-import type { FileKind } from '../../platform/own-files.ts';
+import { isReplaceable, type FileKind } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { draftOf } from '../../platform/whole-file.ts';
 import { chartKind, pageKind, tableKind } from '../file-kinds.ts';

@@ -1,8 +1,7 @@
 /** A gallery: the results of several studies in a folder that is kept under version control. */
 import { join } from 'node:path';
 import type { StudySummary } from '../../analysis/study/summary.ts';
-import { writeOwnFiles } from '../../platform/own-files.ts';
-import type { FileKind } from '../../platform/own-files.ts';
+import { writeOwnFiles, type FileKind } from '../../platform/own-files.ts';
 
 const indexKind: FileKind = { name: 'page of a gallery', head: /^# Gallery of studies[^]*npx orrery study /u };
 

@@ -1,19 +1,26 @@
-/** A study as Markdown, for a gallery under version control: text, charts as files, tables. */
-import { failureText } from '../../analysis/study/summary.ts';
-import type { StudySummary } from '../../analysis/study/summary.ts';
 import { seedsText } from '../../analysis/study/seeds.ts';
+/** A study as Markdown, for a gallery under version control: text, charts as files, tables. */
+import { failureText, type StudySummary } from '../../analysis/study/summary.ts';
 import { unreadText } from '../../analysis/study/unread.ts';
 import type { PageChart } from '../figure.ts';
-import { readerTables } from './tables.ts';
-import type { ReaderTable } from './tables.ts';
+import { readerTables, type ReaderTable } from './tables.ts';
 
 /** The text of a study's page. Charts are the files NAME.svg beside it. */
 export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[], command: string): string {
   const { plan, verdicts, unread, failures } = summary;
-  const ends = Object.entries(verdicts).map(([verdict, count]) => `${verdict} ${count}`).join(', ');
-  const figures = charts.flatMap(({ name, title, caption }) => [`## ${escaped(title)}`, picture(name, title), escaped(caption)]);
-  const tables = readerTables(summary).flatMap((table) =>
-    [`## ${escaped(table.title)}`, ...(table.lead === undefined ? [] : [escaped(table.lead)]), tableText(table)]);
+  const ends = Object.entries(verdicts)
+    .map(([verdict, count]) => `${verdict} ${count}`)
+    .join(', ');
+  const figures = charts.flatMap(({ name, title, caption }) => [
+    `## ${escaped(title)}`,
+    picture(name, title),
+    escaped(caption),
+  ]);
+  const tables = readerTables(summary).flatMap((table) => [
+    `## ${escaped(table.title)}`,
+    ...(table.lead === undefined ? [] : [escaped(table.lead)]),
+    tableText(table),
+  ]);
   const notes = [...unread.map(unreadText), ...failures.map(failureText)];
   const parts = [
     `# ${plan.name}`,

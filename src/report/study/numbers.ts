@@ -3,8 +3,8 @@
  * same bytes.
  */
 
-import { grouped } from '../../kernel/plain-words.ts';
 import type { Estimate } from '../../analysis/study/statistics.ts';
+import { grouped } from '../../kernel/plain-words.ts';
 
 /** Number of digits in tables: more than the precision of any interval of a study. */
 const tableDigits = 6;
@@ -30,12 +30,14 @@ const skewMax = 0.02;
  * (0.376–0.964)`.
  */
 export function estimateText(
-  { n = 0, mean, low, high }: Pick<Estimate, 'mean' | 'low' | 'high'> & { readonly n?: number }, isShare: boolean,
+  { n = 0, mean, low, high }: Pick<Estimate, 'mean' | 'low' | 'high'> & { readonly n?: number },
+  isShare: boolean,
 ): string {
   // Only a ratio whose divisor may be 0 has several values and no interval.
   if (n > 1 && low === null) return `${figureText(mean)} (unbounded)`;
   if (mean === null || low === null || high === null) return figureText(mean);
   const isSkewed = Math.abs(mean - (low + high) / 2) > skewMax * (high - low);
-  if (isShare || isSkewed) return `${figureText(mean)} (${figureText(low)}${low < 0 ? ' to ' : '–'}${figureText(high)})`;
+  if (isShare || isSkewed)
+    return `${figureText(mean)} (${figureText(low)}${low < 0 ? ' to ' : '–'}${figureText(high)})`;
   return `${figureText(mean)} ± ${figureText((high - low) / 2)}`;
 }

@@ -1,28 +1,29 @@
 /** study.html: the question of a study, its results as charts and tables, and the command that repeats it. */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { failureText } from '../../analysis/study/summary.ts';
-import type { StudySummary } from '../../analysis/study/summary.ts';
 import { seedsText } from '../../analysis/study/seeds.ts';
+import { failureText, type StudySummary } from '../../analysis/study/summary.ts';
 import { unreadText } from '../../analysis/study/unread.ts';
 import type { PageChart } from '../figure.ts';
-import { pageOf } from '../page.ts';
-import type { PageSection } from '../page.ts';
-import { readerTables } from './tables.ts';
-import type { ReaderTable } from './tables.ts';
+import { pageOf, type PageSection } from '../page.ts';
+import { readerTables, type ReaderTable } from './tables.ts';
 
 /** Maximum number of failed runs that are listed. */
 const toldFailuresMax = 20;
 
-const smallGridNote = 'This is the small grid, a quick trial of the study. Run it without --grid small for its findings.';
+const smallGridNote =
+  'This is the small grid, a quick trial of the study. Run it without --grid small for its findings.';
 
 /** The page as HTML. `command` repeats the study. */
 export function studyPage(summary: StudySummary, charts: readonly PageChart[], command: string): Promise<string> {
   const { plan } = summary;
   const figures: PageSection[] = charts.length === 0 ? [] : [{ title: 'Charts', charts }];
   const lead = plan.seeds.length > 1 ? 'Mean over seeds ± half of its 95 % interval.' : 'One seed.';
-  const tables = readerTables(summary).map((table): PageSection =>
-    ({ title: table.title, lead: table.lead ?? lead, body: tableNode(table) }));
+  const tables = readerTables(summary).map((table): PageSection => ({
+    title: table.title,
+    lead: table.lead ?? lead,
+    body: tableNode(table),
+  }));
   const title = plan.grid === 'small' ? `${plan.name} (small grid)` : plan.name;
   const about = plan.grid === 'small' ? `${smallGridNote} ${plan.about}` : plan.about;
   return pageOf({
@@ -54,7 +55,9 @@ function notes({ unread, failures }: StudySummary): PageSection[] {
 }
 
 function howTo({ plan, verdicts }: StudySummary, command: string): PageSection {
-  const ends = Object.entries(verdicts).map(([verdict, count]) => `${verdict} ${count}`).join(', ');
+  const ends = Object.entries(verdicts)
+    .map(([verdict, count]) => `${verdict} ${count}`)
+    .join(', ');
   const size = `${plan.cells.length} cells × ${plan.seeds.length} seeds (${seedsText(plan.seeds)}) of ${plan.scenarioFile}`;
   const body = html`<p>${size}; verdicts: ${ends}.</p><pre><code>${command}</code></pre>`;
   return { title: 'How to reproduce it', body: html`<div>${body}</div>` as VNode };

@@ -10,7 +10,10 @@ const signs = ['*', '†', '‡'];
 const regionColours = ['series-2', 'series-5', 'series-4', 'series-7'];
 
 /** Undefined if the interval holds the bound, or if runs are missing. */
-function holds({ above, below }: ClaimWords, { estimate: { low, high }, missing, failed }: CellEstimate): boolean | undefined {
+function holds(
+  { above, below }: ClaimWords,
+  { estimate: { low, high }, missing, failed }: CellEstimate,
+): boolean | undefined {
   if (low === null || high === null || missing + failed > 0) return undefined;
   if (above === undefined) return high < below! ? true : low >= below! ? false : undefined;
   return low > above ? true : high <= above ? false : undefined;
@@ -27,13 +30,20 @@ export function regionsTable({ plan, estimates }: StudySummary, words: ChartWord
   const panelOf = (cell: Cell, axes: readonly Axis[]): string =>
     axes.map(({ name, title }) => `${title}: ${cell.labels[name]}`).join(' · ') || ' ';
   const rows = plan.cells.map((cell) => {
-    const of = (claim: ClaimWords): CellEstimate => byCell.get(cell)!.find(({ measure }) => measure.column === claim.of)!;
+    const of = (claim: ClaimWords): CellEstimate =>
+      byCell.get(cell)!.find(({ measure }) => measure.column === claim.of)!;
     const verdicts = regions.map((claim) => holds(claim, of(claim)));
-    const region = regions[verdicts.indexOf(true)]?.label ?? (verdicts.includes(undefined) ? undecided : otherwiseOf(words));
+    const region =
+      regions[verdicts.indexOf(true)]?.label ?? (verdicts.includes(undefined) ? undecided : otherwiseOf(words));
     const marked = marks.map((claim, index) => (isMarked(claim, of(claim)) ? signs[index]! : '')).join('');
     return [
-      String(cell.labels[x.name]), panelOf(cell, [y]), panelOf(cell, across === undefined ? [] : [across]), panelOf(cell, down),
-      cell.index, region, `${figureText(of(regions[0]!).estimate.mean)}${region === undecided ? ' ?' : ''}${marked && ` ${marked}`}`,
+      String(cell.labels[x.name]),
+      panelOf(cell, [y]),
+      panelOf(cell, across === undefined ? [] : [across]),
+      panelOf(cell, down),
+      cell.index,
+      region,
+      `${figureText(of(regions[0]!).estimate.mean)}${region === undecided ? ' ?' : ''}${marked && ` ${marked}`}`,
       [...regions, ...marks].map((claim) => `${claim.of} ${estimateText(of(claim).estimate, false)}`).join('; '),
     ];
   });

@@ -21,7 +21,7 @@ export interface ResultsRequest {
 }
 
 const sensitivityFile = (summary: StudySummary): [name: string, csv: string][] =>
-  (summary.sensitivities.length === 0 ? [] : [['sensitivity.csv', csvOf(sensitivityTable(summary))]]);
+  summary.sensitivities.length === 0 ? [] : [['sensitivity.csv', csvOf(sensitivityTable(summary))]];
 
 /** The files of a study's own folder. */
 export async function studyFiles({ summary, command }: ResultsRequest): Promise<Files> {

@@ -6,11 +6,9 @@
  * the same bytes on every machine.
  */
 import { columnsOf, contrastText } from '../../analysis/study/contrasts.ts';
-import { figureName } from '../../analysis/study/measures/define.ts';
-import type { ChosenMeasure } from '../../analysis/study/measures/define.ts';
 import type { Axis, Label } from '../../analysis/study/grid.ts';
-import { intervalSeedsMin } from '../../analysis/study/sensitivity.ts';
-import type { Index } from '../../analysis/study/sensitivity.ts';
+import { figureName, type ChosenMeasure } from '../../analysis/study/measures/define.ts';
+import { intervalSeedsMin, type Index } from '../../analysis/study/sensitivity.ts';
 import type { CellEstimate, Sensitivity, StudySummary } from '../../analysis/study/summary.ts';
 import type { Cell as TableCell, Table } from '../../kernel/table.ts';
 import { estimateText, figureText, tableNumber } from './numbers.ts';
@@ -24,9 +22,12 @@ export function estimatesTable({ plan, estimates }: StudySummary): Table {
   const columns = [...axes, 'measure', 'unit', 'n', 'mean', 'low', 'high', 'min', 'max', 'missing', 'failed'];
   const rows = estimates.map(({ cell, measure, estimate, missing, failed }): TableCell[] => [
     ...axes.map((axis) => cell.labels[axis]!),
-    measure.column, measure.unit, estimate.n,
+    measure.column,
+    measure.unit,
+    estimate.n,
     ...[estimate.mean, estimate.low, estimate.high, estimate.min, estimate.max].map(tableNumber),
-    missing, failed,
+    missing,
+    failed,
   ]);
   return { columns, rows };
 }
@@ -39,7 +40,10 @@ export function runsTable({ plan, entries }: StudySummary): Table {
     const { verdict, trace, virtualUs, measures } = entries[index]!;
     return [
       ...axes.map((axis) => cell.labels[axis]!),
-      seed, verdict, trace, virtualUs / 1_000_000,
+      seed,
+      verdict,
+      trace,
+      virtualUs / 1_000_000,
       ...plan.measures.map((measure) => tableNumber(measures[figureName(measure)] ?? null)),
     ];
   });
@@ -48,8 +52,16 @@ export function runsTable({ plan, entries }: StudySummary): Table {
 
 /** One row for each figure, factor and kind of index. */
 export function sensitivityTable({ sensitivities }: StudySummary): Table {
-  const rows = sensitivities.flatMap(({ column, factors }) => factors.flatMap(({ factor, ...indices }) =>
-    Object.entries(indices).map(([index, { mean, low, high }]) => [column, factor, index, ...[mean, low, high].map(tableNumber)])));
+  const rows = sensitivities.flatMap(({ column, factors }) =>
+    factors.flatMap(({ factor, ...indices }) =>
+      Object.entries(indices).map(([index, { mean, low, high }]) => [
+        column,
+        factor,
+        index,
+        ...[mean, low, high].map(tableNumber),
+      ]),
+    ),
+  );
   return { columns: ['measure', 'factor', 'index', 'mean', 'low', 'high'], rows };
 }
 
@@ -69,7 +81,10 @@ export interface ChartFields {
 export function seriesTable(summary: StudySummary, fields: ChartFields): Table {
   const columns = ['x', 'y', 'low', 'high', 'n', 'colour'];
   const rows = seriesOf(summary, fields).map(({ x, name, estimate: { mean, low, high, n }, lacks }): TableCell[] => [
-    x, ...[mean, low, high].map((value) => (lacks === '' ? tableNumber(value) : null)), n, name,
+    x,
+    ...[mean, low, high].map((value) => (lacks === '' ? tableNumber(value) : null)),
+    n,
+    name,
   ]);
   return { columns, rows };
 }
@@ -98,32 +113,49 @@ interface SeriesCell {
 
 function seriesOf(summary: StudySummary, { x, colour, column }: ChartFields): SeriesCell[] {
   const others = summary.plan.axes.filter((axis) => axis !== x && axis !== colour && axis.values.length > 1);
-  return estimatesOf(summary, column).filter(({ estimate, missing, failed }) => estimate.n + missing + failed > 0).map((one) => {
-    const { cell, estimate } = one;
-    const names = [...(colour === undefined ? [] : [colour]), ...others].map(({ name }) => cell.labels[name]!);
-    return { x: cell.labels[x.name]!, name: names.join(' · '), estimate, lacks: lacksOf(one) };
-  });
+  return estimatesOf(summary, column)
+    .filter(({ estimate, missing, failed }) => estimate.n + missing + failed > 0)
+    .map((one) => {
+      const { cell, estimate } = one;
+      const names = [...(colour === undefined ? [] : [colour]), ...others].map(({ name }) => cell.labels[name]!);
+      return { x: cell.labels[x.name]!, name: names.join(' · '), estimate, lacks: lacksOf(one) };
+    });
 }
 
 /** `3 of 4 never, 1 of 4 failed` */
 function lacksOf({ estimate: { n }, missing, failed }: CellEstimate): string {
   const all = n + missing + failed;
-  return [...(missing > 0 ? [`${missing} of ${all} never`] : []), ...(failed > 0 ? [`${failed} of ${all} failed`] : [])].join(', ');
+  return [
+    ...(missing > 0 ? [`${missing} of ${all} never`] : []),
+    ...(failed > 0 ? [`${failed} of ${all} failed`] : []),
+  ].join(', ');
 }
 
 /** The data of a chart with two axes. */
 export function heatTable(summary: StudySummary, x: Axis, y: Axis, column: string): Table {
   const columns = ['x', 'y', 'colour', 'low', 'high', 'n', 'text'];
   const rows = estimatesOf(summary, column).map((one): TableCell[] => {
-    const { cell, estimate: { mean, low, high, n } } = one;
+    const {
+      cell,
+      estimate: { mean, low, high, n },
+    } = one;
     const lacks = lacksOf(one);
     const values = [mean, low, high].map((value) => (lacks === '' ? tableNumber(value) : null));
-    return [String(cell.labels[x.name]), String(cell.labels[y.name]), ...values, n, lacks === '' ? figureText(mean) : lacks];
+    return [
+      String(cell.labels[x.name]),
+      String(cell.labels[y.name]),
+      ...values,
+      n,
+      lacks === '' ? figureText(mean) : lacks,
+    ];
   });
   return { columns, rows };
 }
 
-/** The data of a chart of two measures: a row for each cell that has both in all its runs. `cell` names its values of the other axes. */
+/**
+ * The data of a chart of two measures: a row for each cell that has both in all its runs. `cell` names its values of
+ * the other axes.
+ */
 export function tradeOffTable(summary: StudySummary, x: string, y: string, colour: Axis | undefined): Table {
   const others = summary.plan.axes.filter((axis) => axis !== colour && axis.values.length > 1);
   const ofY = new Map(estimatesOf(summary, y).map((one) => [one.cell, one]));
@@ -132,7 +164,13 @@ export function tradeOffTable(summary: StudySummary, x: string, y: string, colou
     const both = [across, ofY.get(across.cell)!];
     if (both.some((one) => lacksOf(one) !== '' || one.estimate.n === 0)) return [];
     const figures = both.flatMap(({ estimate: { mean, low, high } }) => [mean, low, high].map(tableNumber));
-    return [[...figures, colour === undefined ? '' : String(labels[colour.name]), others.map(({ name }) => labels[name]).join(' · ')]];
+    return [
+      [
+        ...figures,
+        colour === undefined ? '' : String(labels[colour.name]),
+        others.map(({ name }) => labels[name]).join(' · '),
+      ],
+    ];
   });
   return { columns: ['x', 'xLow', 'xHigh', 'y', 'low', 'high', 'colour', 'cell'], rows };
 }
@@ -159,31 +197,48 @@ const indexText = ({ mean, low, high }: Index): string =>
   `${mean.toFixed(2)}${low === null || high === null ? '' : ` (${low.toFixed(2)}–${high.toFixed(2)})`}`;
 
 function indicesTable({ plan }: StudySummary, { column, factors }: Sensitivity): ReaderTable {
-  const intervals = plan.seeds.length < intervalSeedsMin ? `. An interval needs at least ${intervalSeedsMin} seeds.`
-    : ', with the 95 % interval of a bootstrap over the seeds.';
+  const intervals =
+    plan.seeds.length < intervalSeedsMin
+      ? `. An interval needs at least ${intervalSeedsMin} seeds.`
+      : ', with the 95 % interval of a bootstrap over the seeds.';
   const lack = plan.runs.length === 1 ? 'The study has one run' : 'Some runs have no value';
-  const lead = factors.length === 0 ? `${lack}, so its variance cannot be divided.`
-    : `The share of its variance that each factor explains${intervals}`;
+  const lead =
+    factors.length === 0
+      ? `${lack}, so its variance cannot be divided.`
+      : `The share of its variance that each factor explains${intervals}`;
   const rows = factors.map(({ factor, first, total }) => [factor, indexText(first), indexText(total)] as const);
-  return { title: `Sensitivity of ${column}`, lead, corner: 'factor', across: ['alone (first order)', 'with interactions (total)'], rows };
+  return {
+    title: `Sensitivity of ${column}`,
+    lead,
+    corner: 'factor',
+    across: ['alone (first order)', 'with interactions (total)'],
+    rows,
+  };
 }
 
 function leadOf({ plan: { contrasts = [] } }: StudySummary, measures: readonly ChosenMeasure[]): { lead?: string } {
   const shown = contrasts.filter(({ as }) => measures.some(({ column }) => column === as));
-  return shown.length === 0 ? {} : { lead: `${shown.map(contrastText).join(' ')} Runs are paired by seed, and intervals are of 95 %.` };
+  return shown.length === 0
+    ? {}
+    : { lead: `${shown.map(contrastText).join(' ')} Runs are paired by seed, and intervals are of 95 %.` };
 }
 
 function figureTables(summary: StudySummary): ReaderTable[] {
   const { axes } = summary.plan;
   const measures = columnsOf(summary.plan).filter((measure) => !alwaysPassed(summary, measure));
   const [only] = axes;
-  if (axes.length > 1) return measures.map((measure) => ({ ...crossTable(summary, measure), ...leadOf(summary, [measure]) }));
+  if (axes.length > 1)
+    return measures.map((measure) => ({ ...crossTable(summary, measure), ...leadOf(summary, [measure]) }));
   const rows = only!.values.map(({ label }): [string, ...string[]] => {
-    const ofCell = summary.estimates.filter(({ cell, measure }) =>
-      cell.labels[only!.name] === label && measures.some(({ column }) => column === measure.column));
+    const ofCell = summary.estimates.filter(
+      ({ cell, measure }) =>
+        cell.labels[only!.name] === label && measures.some(({ column }) => column === measure.column),
+    );
     return [String(label), ...ofCell.map(cellText)];
   });
-  return [{ title: 'Figures', ...leadOf(summary, measures), corner: only!.title, across: measures.map(measureTitle), rows }];
+  return [
+    { title: 'Figures', ...leadOf(summary, measures), corner: only!.title, across: measures.map(measureTitle), rows },
+  ];
 }
 
 /** Whether every run passed, which the verdicts show already. */

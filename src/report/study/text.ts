@@ -1,6 +1,5 @@
 /** The results of a study on a terminal: a line for each cell. */
-import { cellText } from '../../analysis/study/grid.ts';
-import type { Cell } from '../../analysis/study/grid.ts';
+import { cellText, type Cell } from '../../analysis/study/grid.ts';
 import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
 import { estimateText } from './numbers.ts';
 

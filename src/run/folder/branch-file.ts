@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { runFiles } from './place.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { runFiles } from './place.ts';
 
 export const BranchFile = Schema.Struct({
   /** The trace hash of the parent run, which identifies it wherever its folder is. */

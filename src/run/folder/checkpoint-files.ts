@@ -1,14 +1,19 @@
-/** Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no partial checkpoint. */
+/**
+ * Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no
+ * partial checkpoint.
+ */
 import { mkdirSync, readdirSync, renameSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
-import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
-import type { StoredCheckpoint } from '../../protocols/checkpoints.ts';
+import { checkpointFile, checkpointsFolder, type StoredCheckpoint } from '../../protocols/checkpoints.ts';
 import { runFiles } from './place.ts';
 
-/** Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws `FolderRefused`. */
+/**
+ * Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws
+ * `FolderRefused`.
+ */
 export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, stays: boolean): void {
   const { round, pieces, modelFile, bestModelFile } = checkpoint;
   const all = join(run, checkpointsFolder);

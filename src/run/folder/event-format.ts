@@ -2,12 +2,12 @@
  * `events`: receiver, kind and cause of each input, a few bytes an event, so that a run can be
  * drawn without reading its trace.
  *
- * The file is a head of 16 bytes, blocks of `eventsPerBlock` events (the last one may have fewer), and a tail. A block holds
- * its events column by column, in the order of `EventBlock`, as little-endian numbers. The tail is JSON (`EventTail`), then its
- * length as u32 and the magic text once more: a file without it belongs to a run that never ended.
+ * The file is a head of 16 bytes, blocks of `eventsPerBlock` events (the last one may have fewer), and a tail. A block
+ * holds its events column by column, in the order of `EventBlock`, as little-endian numbers. The tail is JSON
+ * (`EventTail`), then its length as u32 and the magic text once more: a file without it belongs to a run that never
+ * ended.
  */
 import * as Schema from 'effect/Schema';
-
 
 /** The number of the format described above. */
 export const eventFormat = 2;
@@ -40,9 +40,15 @@ export const EventTail = Schema.Struct({
   nodes: Schema.Array(Schema.String),
   kinds: Schema.Array(Schema.String),
   /** What each fault struck, by its id. */
-  hits: Schema.Array(Schema.Struct({
-    fault: Schema.String, count: Count, firstUs: Count, lastUs: Count, nodes: Schema.Array(Schema.String),
-  })),
+  hits: Schema.Array(
+    Schema.Struct({
+      fault: Schema.String,
+      count: Count,
+      firstUs: Count,
+      lastUs: Count,
+      nodes: Schema.Array(Schema.String),
+    }),
+  ),
   /** When incarnations of nodes began. */
   starts: Schema.Array(Schema.Struct({ node: Schema.String, at: Count })),
   /** When incarnations ended, and how: `leave`, `kill`, `powerOff`. */
@@ -50,7 +56,9 @@ export const EventTail = Schema.Struct({
 });
 export type EventTail = typeof EventTail.Type;
 
-/** How an event came about. `lost` is not an input: it marks a message that never arrived, at the time it was dropped. */
+/**
+ * How an event came about. `lost` is not an input: it marks a message that never arrived, at the time it was dropped.
+ */
 export const eventOrigins = ['world', 'message', 'timer', 'save', 'task', 'start', 'lost'] as const;
 export type EventOrigin = (typeof eventOrigins)[number];
 

@@ -1,20 +1,30 @@
 /**
  * Reads the file of events (event-format.ts) block by block, however large it is.
  *
- * Events are found by index, counted from 0, or by bisection over sequence numbers or times, both of which only grow. The most
- * recently used blocks are cached.
+ * Events are found by index, counted from 0, or by bisection over sequence numbers or times, both of which only grow.
+ * The most recently used blocks are cached.
  */
 import * as Schema from 'effect/Schema';
+import type { ByteSource } from '../../judge/trace-reader.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import {
-  eventBlockOf, eventEndBytes, eventFormat, eventHeadBytes, eventMagic, eventOrigins, eventRowBytes, eventsPerBlock, EventTail,
-  eventTailBytesMax, noCause,
-} from './event-format.ts';
-import type { EventBlock, EventOrigin } from './event-format.ts';
-import type { ByteSource } from '../../judge/trace-reader.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import {
+  eventBlockOf,
+  eventEndBytes,
+  eventFormat,
+  eventHeadBytes,
+  eventMagic,
+  eventOrigins,
+  eventRowBytes,
+  eventsPerBlock,
+  EventTail,
+  eventTailBytesMax,
+  noCause,
+  type EventBlock,
+  type EventOrigin,
+} from './event-format.ts';
 
 /** One decoded event. */
 export interface StoredEvent {
@@ -77,7 +87,9 @@ export class EventReader {
   #blockOf(index: number): EventBlock {
     const known = this.#blocks.get(index);
     const count = Math.min(eventsPerBlock, this.length - index * eventsPerBlock);
-    const block = known ?? eventBlockOf(this.#read(eventHeadBytes + index * eventsPerBlock * eventRowBytes, count * eventRowBytes), count);
+    const block =
+      known ??
+      eventBlockOf(this.#read(eventHeadBytes + index * eventsPerBlock * eventRowBytes, count * eventRowBytes), count);
     this.#blocks.delete(index);
     this.#blocks.set(index, block);
     if (this.#blocks.size > blocksMax) this.#blocks.delete(this.#blocks.keys().next().value!);
@@ -86,7 +98,8 @@ export class EventReader {
 
   #read(offset: number, length: number): ArrayBuffer {
     const bytes = this.#source.read(offset, length);
-    if (bytes.length < length) throw new FolderRefused(`${this.#source.path} was cut short while it was read`, this.#source.path);
+    if (bytes.length < length)
+      throw new FolderRefused(`${this.#source.path} was cut short while it was read`, this.#source.path);
     return bytes.buffer as ArrayBuffer;
   }
 
@@ -111,7 +124,9 @@ export class EventReader {
   placeOf(sequence: number): number | undefined {
     const place = this.#nearby(sequence) ?? this.firstFrom('sequence', sequence);
     if (place >= this.length) return undefined;
-    return this.block(Math.floor(place / eventsPerBlock)).sequence[place % eventsPerBlock] === sequence ? place : undefined;
+    return this.block(Math.floor(place / eventsPerBlock)).sequence[place % eventsPerBlock] === sequence
+      ? place
+      : undefined;
   }
 
   /** A shortcut for `firstFrom` when the number lies in the most recently used block. */
@@ -159,15 +174,18 @@ function readTail(source: EventSource): EventTail {
   const { path, length } = source;
   const refuse = (what: string): FolderRefused => new FolderRefused(`cannot use ${path}: ${what}`, path);
   const head = source.read(0, eventHeadBytes);
-  if (head.length < eventHeadBytes || text.decode(head.subarray(0, eventMagic.length)) !== eventMagic) throw refuse('it holds no events');
+  if (head.length < eventHeadBytes || text.decode(head.subarray(0, eventMagic.length)) !== eventMagic)
+    throw refuse('it holds no events');
   const format = numberAt(head, eventMagic.length);
-  if (format !== eventFormat) throw refuse(`it has format ${format} and this version reads ${eventFormat}; run it again`);
+  if (format !== eventFormat)
+    throw refuse(`it has format ${format} and this version reads ${eventFormat}; run it again`);
   const end = source.read(length - eventEndBytes, eventEndBytes);
   if (text.decode(end.subarray(4)) !== eventMagic) throw refuse('it is truncated');
   const tailBytes = numberAt(end, 0);
   if (tailBytes > eventTailBytesMax) throw refuse(`it announces names of ${tailBytes} bytes`);
   const tail = tailOf(text.decode(source.read(length - eventEndBytes - tailBytes, tailBytes)));
-  const whole = tail === undefined ? undefined : eventHeadBytes + tail.events * eventRowBytes + tailBytes + eventEndBytes;
+  const whole =
+    tail === undefined ? undefined : eventHeadBytes + tail.events * eventRowBytes + tailBytes + eventEndBytes;
   if (tail === undefined || whole !== length) throw refuse('it is damaged');
   return tail;
 }

@@ -3,25 +3,44 @@ import type { Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
 import type { Input } from '../../kernel/contract.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Witness } from '../../simulator/recorder.ts';
-import { DirectCauses } from '../direct-causes.ts';
-import type { CauseKind } from '../direct-causes.ts';
+import { DirectCauses, type CauseKind } from '../direct-causes.ts';
 import {
-  eventBlockOf, eventFormat, eventMagic, eventOrigins, eventRowBytes, eventsPerBlock, kindsMax, livesMax, noCause,
+  eventBlockOf,
+  eventFormat,
+  eventMagic,
+  eventOrigins,
+  eventRowBytes,
+  eventsPerBlock,
+  kindsMax,
+  livesMax,
+  noCause,
+  type EventOrigin,
+  type EventTail,
 } from './event-format.ts';
-import type { EventOrigin, EventTail } from './event-format.ts';
 
 const text = new TextEncoder();
 
 /** Fates after which a frame is still in transit; any other fate drops it. */
-const passingFates: ReadonlySet<string> = new Set(['retransmitted', 'stalled', 'held', 'altered', 'reordered', 'duplicated']);
+const passingFates: ReadonlySet<string> = new Set([
+  'retransmitted',
+  'stalled',
+  'held',
+  'altered',
+  'reordered',
+  'duplicated',
+]);
 
 const originOf: Readonly<Record<CauseKind, EventOrigin>> = {
-  none: 'world', message: 'message', timer: 'timer', save: 'save', task: 'task', life: 'start',
+  none: 'world',
+  message: 'message',
+  timer: 'timer',
+  save: 'save',
+  task: 'task',
+  life: 'start',
 };
 
 interface Hits {
@@ -121,11 +140,14 @@ export class EventWriter implements Witness {
   /** The unfinished block, column by column, as views. */
   #columns(): Uint8Array[] {
     const { sequence, at, cause, node, kind, origin } = this.#block;
-    return [sequence, at, cause, node, kind, origin].map((column) =>
-      new Uint8Array(column.buffer, column.byteOffset, this.#used * column.BYTES_PER_ELEMENT));
+    return [sequence, at, cause, node, kind, origin].map(
+      (column) => new Uint8Array(column.buffer, column.byteOffset, this.#used * column.BYTES_PER_ELEMENT),
+    );
   }
 
-  /** The bytes that would follow the last full block if the list ended now. They make the data written so far readable. */
+  /**
+   * The bytes that would follow the last full block if the list ended now. They make the data written so far readable.
+   */
   ending(): Uint8Array {
     const whole: EventTail = {
       events: this.#total,

@@ -1,22 +1,27 @@
 /**
  * journal.jsonl: every input of a run, one line each, in the order in which they were given.
  *
- * A line is { sequence, at, mono, node, dice, event }. Folding the lines of one node through its role gives the same commands and
- * snapshots, so a journal is as private as the node's inputs: the file has mode 0600. Reading is by streaming, since a journal may
- * be larger than memory.
+ * A line is { sequence, at, mono, node, dice, event }. Folding the lines of one node through its role gives the same
+ * commands and snapshots, so a journal is as private as the node's inputs: the file has mode 0600. Reading is by
+ * streaming, since a journal may be larger than memory.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { JournalEntry } from '../recorder.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { jsonToValue } from '../../platform/json-value.ts';
 import { literal, literals, Output } from '../../platform/output.ts';
-import type { PartOfFile } from './progress-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import type { JournalEntry } from '../recorder.ts';
+import type { PartOfFile } from './progress-file.ts';
 
 const before = literals({
-  sequence: '{"sequence":', at: ',"at":', mono: ',"mono":', node: ',"node":', dice: ',"dice":', event: ',"event":',
+  sequence: '{"sequence":',
+  at: ',"at":',
+  mono: ',"mono":',
+  node: ',"node":',
+  dice: ',"dice":',
+  event: ',"event":',
 });
 const lineEnd = literal('}\n');
 
@@ -36,7 +41,14 @@ export class JournalWriter {
   append({ sequence, at, mono, node, dice, event }: JournalEntry): void {
     const line = this.#line;
     line.literal(before.sequence).number(sequence).literal(before.at).number(at).literal(before.mono).number(mono);
-    line.literal(before.node).jsonName(node).literal(before.dice).json(dice).literal(before.event).json(event).literal(lineEnd);
+    line
+      .literal(before.node)
+      .jsonName(node)
+      .literal(before.dice)
+      .json(dice)
+      .literal(before.event)
+      .json(event)
+      .literal(lineEnd);
     if (line.length >= pendingBytesMax) this.#passOn();
   }
 

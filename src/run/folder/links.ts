@@ -7,7 +7,16 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
 import { draftOf, replaceFile } from '../../platform/whole-file.ts';
 
-const unsupportedCodes: ReadonlySet<unknown> = new Set(['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL', 'EIO', 'EISDIR', 'EOPNOTSUPP']);
+const unsupportedCodes: ReadonlySet<unknown> = new Set([
+  'EPERM',
+  'EACCES',
+  'ENOTSUP',
+  'ENOSYS',
+  'EINVAL',
+  'EIO',
+  'EISDIR',
+  'EOPNOTSUPP',
+]);
 
 const linkFileOf = (link: string): string => `${resolve(link)}.link`;
 

@@ -1,12 +1,12 @@
+import type { MeasureSource } from '../../judge/measures.ts';
 /**
  * measures.csv: the numbers of a run by round, as comma-separated values (RFC 4180, LF line ends).
  *
- * The columns are round, at (µs), node, and one for each measure. Values of one round share a line as long as they are consecutive;
- * a cell that is already taken, or another round, begins a new line, so that nothing is averaged or thrown away and only one line is
- * ever held.
+ * The columns are round, at (µs), node, and one for each measure. Values of one round share a line as long as they are
+ * consecutive; a cell that is already taken, or another round, begins a new line, so that nothing is averaged or thrown
+ * away and only one line is ever held.
  */
 import type { Observation } from '../../kernel/properties.ts';
-import type { MeasureSource } from '../../judge/measures.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import type { PartOfFile } from './progress-file.ts';
 

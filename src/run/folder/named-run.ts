@@ -2,11 +2,14 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isOfOtherMachine } from '../../live/node/storage/lock.ts';
-import { latestPath, recoverKilled } from './place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { followLink } from './links.ts';
+import { latestPath, recoverKilled } from './place.ts';
 
-/** The path of what the user names: a run folder, a file, or `latest`. A killed run at that path is recovered, so that it can be read. */
+/**
+ * The path of what the user names: a run folder, a file, or `latest`. A killed run at that path is recovered, so that
+ * it can be read.
+ */
 export function namedRun(run: string): string {
   const path = followLink(run === 'latest' ? latestPath('.') : run);
   const written = `${resolve(path)}.tmp`;

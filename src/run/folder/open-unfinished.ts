@@ -3,14 +3,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainName } from '../../judge/trace-format.ts';
 import type { Sha256 } from '../../kernel/blobs.ts';
+import { orRefuse } from '../../platform/refused.ts';
 import { JoinedBytes } from '../joined-bytes.ts';
 import { EventReader } from './event-reader.ts';
-import { storedTraceOf } from './open.ts';
-import type { StoredTrace } from './open.ts';
+import { storedTraceOf, type StoredTrace } from './open.ts';
 import { runFiles } from './place.ts';
-import { readProgress } from './progress-file.ts';
-import type { PartOfFile, RunProgressFile } from './progress-file.ts';
-import { orRefuse } from '../../platform/refused.ts';
+import { readProgress, type PartOfFile, type RunProgressFile } from './progress-file.ts';
 import { FileSource, traceFileNames } from './trace-files.ts';
 
 export interface UnfinishedRun {
@@ -37,7 +35,12 @@ export function openUnfinished(folder: string, sha256: Sha256): UnfinishedRun {
   const traceOf = (chain: ChainName): StoredTrace => {
     const { records, segments } = traceFileNames[chain];
     const table = partOf(segments, progress[chain].segments);
-    return storedTraceOf(partOf(records, progress[chain].records), new TextDecoder().decode(table.read(0, table.length)), chain, sha256);
+    return storedTraceOf(
+      partOf(records, progress[chain].records),
+      new TextDecoder().decode(table.read(0, table.length)),
+      chain,
+      sha256,
+    );
   };
   try {
     const path = join(folder, runFiles.scenario);

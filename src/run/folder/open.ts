@@ -1,25 +1,21 @@
 /**
  * Opens the folder of a finished run, for replay and for users' tools.
  *
- * The folder may be half copied, edited or not a run at all, and each of these has its own error message. Hashes are not checked on
- * opening: `verify` does that, and replay must be able to open an edited trace in order to name the record at fault.
+ * The folder may be half copied, edited or not a run at all, and each of these has its own error message. Hashes are
+ * not checked on opening: `verify` does that, and replay must be able to open an edited trace in order to name the
+ * record at fault.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { shellWord } from '../../kernel/plain-words.ts';
+import { contradiction, parseSegmentTable, type SegmentTable } from '../../judge/segment-table.ts';
+import { TraceOfOtherFormat, TraceRefused, type ChainName } from '../../judge/trace-format.ts';
+import { TraceReader, type ByteSource } from '../../judge/trace-reader.ts';
 import type { Sha256 } from '../../kernel/blobs.ts';
-import type { ChainName } from '../../judge/trace-format.ts';
-import { TraceOfOtherFormat, TraceRefused } from '../../judge/trace-format.ts';
-import { TraceReader } from '../../judge/trace-reader.ts';
-import type { ByteSource } from '../../judge/trace-reader.ts';
-import { contradiction, parseSegmentTable } from '../../judge/segment-table.ts';
-import type { SegmentTable } from '../../judge/segment-table.ts';
-import { runFiles } from './place.ts';
+import { shellWord } from '../../kernel/plain-words.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
-import { FileSource, traceFileNames } from './trace-files.ts';
-import type { ReadingWatch } from './trace-files.ts';
-import { parseVerdictFile } from './verdict-file.ts';
-import type { VerdictFile } from './verdict-file.ts';
+import { runFiles } from './place.ts';
+import { FileSource, traceFileNames, type ReadingWatch } from './trace-files.ts';
+import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';
 
 /** One chain of a stored run. */
 export interface StoredTrace {
@@ -110,12 +106,18 @@ function readText(folder: string, name: string): string {
 function readVerdict(folder: string): VerdictFile {
   const parsed = parseVerdictFile(readText(folder, runFiles.verdict));
   if ('verdict' in parsed) return parsed.verdict;
-  throw new FolderRefused(`${join(folder, runFiles.verdict)} is not a verdict of this version: ${parsed.wrong}`, folder);
+  throw new FolderRefused(
+    `${join(folder, runFiles.verdict)} is not a verdict of this version: ${parsed.wrong}`,
+    folder,
+  );
 }
 
 /** Opens one chain; its file is added to `sources`, which the caller closes. */
 function openTrace(
-  folder: string, chain: ChainName, { sha256, onRead }: Pick<OpenOptions, 'sha256' | 'onRead'>, sources: FileSource[],
+  folder: string,
+  chain: ChainName,
+  { sha256, onRead }: Pick<OpenOptions, 'sha256' | 'onRead'>,
+  sources: FileSource[],
 ): StoredTrace {
   const path = present(folder, traceFileNames[chain].records);
   const source = new FileSource(path, onRead);
@@ -125,7 +127,10 @@ function openTrace(
 
 /** Opens a chain from its records and the text of its table. Throws `FolderRefused` for invalid data. */
 export function storedTraceOf(
-  source: ByteSource & { readonly path: string }, tableText: string, chain: ChainName, sha256: Sha256,
+  source: ByteSource & { readonly path: string },
+  tableText: string,
+  chain: ChainName,
+  sha256: Sha256,
 ): StoredTrace {
   const { path } = source;
   try {

@@ -1,28 +1,47 @@
 /**
  * The location of a run folder, and how it is moved into place.
  *
- * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of an earlier
- * run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever replaced, moved or removed:
- * `--out` may name another folder by mistake.
+ * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of
+ * an earlier run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever
+ * replaced, moved or removed: `--out` may name another folder by mistake.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  rmdirSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
-import { againFrom, finishKilled } from './killed.ts';
+import { answersFolder } from '../../platform/programs/kept-answers.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { isDraft } from '../../platform/whole-file.ts';
+import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import { rolesFolder } from '../../scenario/stored-roles.ts';
+import { againFrom, finishKilled } from './killed.ts';
+import { linkTo } from './links.ts';
 import { nextProgress } from './progress-file.ts';
 import { replaceVerdict } from './replace-verdict.ts';
 import {
-  discard, fateOf, fateOfFolder, isRepeatablePart, leadsToLiveRun, livePaths, mayGiveWay, placeBeside, storedVerdict,
+  discard,
+  fateOf,
+  fateOfFolder,
+  isRepeatablePart,
+  leadsToLiveRun,
+  livePaths,
+  mayGiveWay,
+  placeBeside,
+  storedVerdict,
+  type Fate,
+  type StoredVerdict,
 } from './succession.ts';
-import type { Fate, StoredVerdict } from './succession.ts';
 import { traceFileNames } from './trace-files.ts';
-import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
-import { FolderRefused, orRefuse } from '../../platform/refused.ts';
-import { answersFolder } from '../../platform/programs/kept-answers.ts';
-import { isDraft } from '../../platform/whole-file.ts';
-import { linkTo } from './links.ts';
 
 /** The files of a run folder; anything else in a folder means that it is not ours. */
 export const runFiles = Object.freeze({
@@ -73,7 +92,10 @@ const ownNames = new Set<string>([
 const tellingNames = new Set<string>([runFiles.scenario, runFiles.verdict, lockFileName]);
 const remnantNames = [runFiles.journal, traceFileNames.trace.records];
 
-/** Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not checked. */
+/**
+ * Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not
+ * checked.
+ */
 const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, dataFolder]);
 
 /** Where a run is written, and which links will point to it. */
@@ -92,8 +114,8 @@ interface RunName {
 }
 
 /**
- * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, which cannot be reproduced,
- * have folders of their own beside it, and the newest is found under that path too.
+ * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, which cannot be
+ * reproduced, have folders of their own beside it, and the newest is found under that path too.
  */
 export function defaultPlace(root: string, { name, seed, world }: RunName, ending = ''): RunPaths {
   const path = `${defaultRunPath(root, name, seed)}${ending}`;
@@ -120,7 +142,11 @@ function look(path: string): Stats | undefined {
 
 /** Whether a path is a link to a live run beside it, which may be pointed elsewhere. */
 const isLinkToLiveRun = (path: string): boolean =>
-  look(path)?.isSymbolicLink() === true && leadsToLiveRun(path, orRefuse('read', path, () => readlinkSync(path)));
+  look(path)?.isSymbolicLink() === true &&
+  leadsToLiveRun(
+    path,
+    orRefuse('read', path, () => readlinkSync(path)),
+  );
 
 /** Whether a name is that of a run's file which a killed command was replacing. */
 const isOwnDraft = (name: string): boolean => isDraft(name) && ownNames.has(name.split('.').slice(0, -2).join('.'));
@@ -131,8 +157,10 @@ function foreignIn(path: string): string | undefined {
   const isOurs = names.includes(runFiles.scenario) || names.includes(lockFileName);
   // Earlier releases removed a run under these names, so a kill may have left a part of it.
   const isRemnant = /\.(?:old|tmp)$/u.test(path) && remnantNames.some((name) => names.includes(name));
-  return names.find((name) => !ownNames.has(name) || (!isOurs && folderNames.has(name))) ??
-    (isRemnant || names.some((name) => tellingNames.has(name)) ? undefined : names[0]);
+  return (
+    names.find((name) => !ownNames.has(name) || (!isOurs && folderNames.has(name))) ??
+    (isRemnant || names.some((name) => tellingNames.has(name)) ? undefined : names[0])
+  );
 }
 
 /** A message if something other than a run folder is at the path; otherwise undefined. */
@@ -153,7 +181,10 @@ function refuseForeign(path: string): void {
 export interface Settled {
   /** Its final path. */
   readonly path: string;
-  /** What happened to the earlier run at the target path; `foreign` if something other than a run appeared there meanwhile. */
+  /**
+   * What happened to the earlier run at the target path; `foreign` if something other than a run appeared there
+   * meanwhile.
+   */
   readonly fate: Fate | 'foreign';
   /** The path of the earlier run, if it still exists. */
   readonly earlier?: string;
@@ -267,7 +298,8 @@ function putInPlace(from: string, path: string): Settled {
 
 /** Moves a run next to its target path, because what is at that path must stay. */
 function putBeside(from: string, path: string, fate: 'stays' | 'foreign'): Settled {
-  const beside = fate === 'stays' ? placeBeside(path, 'partial', mayGo(isRepeatablePart)) : placeBeside(path, 'kept', () => false);
+  const beside =
+    fate === 'stays' ? placeBeside(path, 'partial', mayGo(isRepeatablePart)) : placeBeside(path, 'kept', () => false);
   orRefuse('make', beside, () => renameSync(from, beside));
   rmSync(join(beside, lockFileName), { force: true });
   if (fate === 'stays') markReplaceable(beside);
@@ -285,9 +317,15 @@ function markReplaceable(folder: string): void {
   orRefuse('write', path, () => writeFileSync(path, replaceableText));
 }
 
-/** Whether a sibling folder may be deleted: it is marked replaceable, holds no foreign files, and its verdict allows it. */
-const mayGo = (givesWay: (there: StoredVerdict) => boolean) => (folder: string): boolean =>
-  existsSync(join(folder, runFiles.replaceable)) && foreignIn(folder) === undefined && givesWay(storedVerdict(folder));
+/**
+ * Whether a sibling folder may be deleted: it is marked replaceable, holds no foreign files, and its verdict allows it.
+ */
+const mayGo =
+  (givesWay: (there: StoredVerdict) => boolean) =>
+  (folder: string): boolean =>
+    existsSync(join(folder, runFiles.replaceable)) &&
+    foreignIn(folder) === undefined &&
+    givesWay(storedVerdict(folder));
 
 /** Links the path of a scenario and seed to a live run, unless that run was cut short and a complete one is there. */
 function nameNewest(settled: Settled, newest: string): Settled {
@@ -307,8 +345,8 @@ function nameNewest(settled: Settled, newest: string): Settled {
 }
 
 /**
- * Recovers the folder of a killed run. If it is readable up to some point, it is moved into place as a partial run; if the run had
- * already ended, as a complete one. Does nothing while a run is being written there.
+ * Recovers the folder of a killed run. If it is readable up to some point, it is moved into place as a partial run; if
+ * the run had already ended, as a complete one. Does nothing while a run is being written there.
  */
 export function recoverKilled(run: string): void {
   const path = resolve(run);
@@ -316,18 +354,20 @@ export function recoverKilled(run: string): void {
   if (look(left)?.isDirectory() === true && livingOwner(left) !== undefined) return;
   if (look(left) === undefined || foreignIn(left) !== undefined) return;
   // It was killed between the two renamings of `putInPlace`.
-  if (look(path) === undefined && typeof storedVerdict(old) === 'object') orRefuse('move', old, () => renameSync(old, path));
+  if (look(path) === undefined && typeof storedVerdict(old) === 'object')
+    orRefuse('move', old, () => renameSync(old, path));
   const verdict = finishKilled(left, path);
   if (verdict === undefined) return;
   const settled = putInPlace(left, path);
   // Update the replay command: the original target path may hold another run's scenario.
-  if (settled.path !== path && verdict.partial === true) replaceVerdict(settled.path, { ...verdict, replay: againFrom(settled.path) });
+  if (settled.path !== path && verdict.partial === true)
+    replaceVerdict(settled.path, { ...verdict, replay: againFrom(settled.path) });
 }
 
 /**
- * Creates DIR.tmp with this process's lock in it, and gives its inode. It is created under another name and renamed, which fails
- * while a non-empty folder is there; so of two runs that begin at one moment, one gets the place and the other is refused. Throws
- * `FolderRefused`.
+ * Creates DIR.tmp with this process's lock in it, and gives its inode. It is created under another name and renamed,
+ * which fails while a non-empty folder is there; so of two runs that begin at one moment, one gets the place and the
+ * other is refused. Throws `FolderRefused`.
  */
 function takeTemporary(path: string): number {
   const prepared = `${path}.${process.pid}`;
@@ -355,7 +395,10 @@ function refusedToSecond(path: string, pid?: number): FolderRefused {
   return new FolderRefused(`${path} is being written by ${who} of the same path; use --out for a second one`, path);
 }
 
-/** Removes the leftovers of a killed run; those of a live run are moved aside instead. Throws if the owner is still running. */
+/**
+ * Removes the leftovers of a killed run; those of a live run are moved aside instead. Throws if the owner is still
+ * running.
+ */
 function removeAbandoned(path: string): void {
   if (look(path) === undefined) return;
   const owner = livingOwner(path);

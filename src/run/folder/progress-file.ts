@@ -1,14 +1,13 @@
 /**
  * `progress`: the data needed to read the files of a run in progress.
  *
- * The files of a run are only appended to. So a reader that knows how long each was at one moment, and which bytes would follow if
- * the run had ended then, can read a whole run, however far the files have grown since. The file is replaced atomically and is gone
- * when the run is over.
+ * The files of a run are only appended to. So a reader that knows how long each was at one moment, and which bytes
+ * would follow if the run had ended then, can read a whole run, however far the files have grown since. The file is
+ * replaced atomically and is gone when the run is over.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
-import { decode, encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { FindingEntry } from './verdict-file.ts';
 

@@ -1,15 +1,15 @@
 /**
  * Decides what happens to an existing run when a new one is written to the same path.
  *
- * A simulated run can be reproduced from its scenario and seed, so it may be replaced. Runs that cannot be reproduced are kept: live
- * runs, nondeterministic runs, and runs ended by a failure of the machine. A complete run is never replaced by a partial one.
+ * A simulated run can be reproduced from its scenario and seed, so it may be replaced. Runs that cannot be reproduced
+ * are kept: live runs, nondeterministic runs, and runs ended by a failure of the machine. A complete run is never
+ * replaced by a partial one.
  */
 import { existsSync, lstatSync, readFileSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
 import { draftOf } from '../../platform/whole-file.ts';
-import { parseVerdictFile } from './verdict-file.ts';
-import type { VerdictFile } from './verdict-file.ts';
+import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';
 
 /** What is known of a run by its folder; `unreadable` for a verdict of another version. */
 export type StoredVerdict = VerdictFile | 'none' | 'unreadable';
@@ -27,13 +27,14 @@ const isWhole = (run: VerdictFile): boolean => run.partial !== true && run.verdi
 /** Whether the same scenario, seed and code reproduce the run. */
 function isRepeatable({ world, verdict, findings }: VerdictFile): boolean {
   // A crash in a role's step names its node; any other crash is attributed to the machine.
-  const isOfMachine = verdict === 'crash' && findings.some((finding) => finding.class === 'crash' && finding.node === '');
+  const isOfMachine =
+    verdict === 'crash' && findings.some((finding) => finding.class === 'crash' && finding.node === '');
   return world === 'sim' && verdict !== 'nondeterministic' && !isOfMachine;
 }
 
 /**
- * The fate of the earlier run. `replaced`: it is removed. `before`: it is moved aside until the next such run replaces it. `kept`:
- * it is moved aside permanently. `stays`: it stays, and the new run is put next to it.
+ * The fate of the earlier run. `replaced`: it is removed. `before`: it is moved aside until the next such run replaces
+ * it. `kept`: it is moved aside permanently. `stays`: it stays, and the new run is put next to it.
  */
 export type Fate = 'replaced' | 'before' | 'kept' | 'stays';
 
@@ -87,7 +88,10 @@ function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
   return earlier.id === now.id && earlier.trace === now.trace;
 }
 
-/** A free path next to a run: `1-partial`, or `1-partial-2` if that is taken. A folder that `mayGo` accepts is removed to free it. */
+/**
+ * A free path next to a run: `1-partial`, or `1-partial-2` if that is taken. A folder that `mayGo` accepts is removed
+ * to free it.
+ */
 export function placeBeside(path: string, word: string, mayGo: (folder: string) => boolean): string {
   for (let number = 1; ; number += 1) {
     const place = number === 1 ? `${path}-${word}` : `${path}-${word}-${number}`;
@@ -106,12 +110,17 @@ export const isRepeatablePart = (there: StoredVerdict): boolean => mayGiveWay(th
 
 const liveWord = 'live';
 
-/** The folder of the newest live run of a scenario and seed, whether it has ended or not, and that of the next one: `1-live-3`. */
+/**
+ * The folder of the newest live run of a scenario and seed, whether it has ended or not, and that of the next one:
+ * `1-live-3`.
+ */
 export function livePaths(path: string): { readonly newest: string | undefined; readonly next: string } {
   const folder = dirname(path);
   const names = existsSync(folder) ? orRefuse('read', folder, () => readdirSync(folder)) : [];
   const begin = `${basename(path)}-${liveWord}-`;
-  const numbers = names.filter((one) => one.startsWith(begin)).map((one) => Number.parseInt(one.slice(begin.length), 10) || 0);
+  const numbers = names
+    .filter((one) => one.startsWith(begin))
+    .map((one) => Number.parseInt(one.slice(begin.length), 10) || 0);
   const last = Math.max(0, ...numbers);
   const numbered = (number: number): string => `${path}-${liveWord}-${number}`;
   return { newest: last === 0 ? undefined : numbered(last), next: numbered(last + 1) };

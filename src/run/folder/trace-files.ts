@@ -1,18 +1,19 @@
 /**
  * The trace of a run on disk: `trace` and `observations` with their segment tables.
  *
- * Segments arrive from the judge's writer as views that are valid during the call, and go straight into batches, so memory use does
- * not grow with the run. A table's last line is written when the run is over; a table without one belongs to a run that never ended.
+ * Segments arrive from the judge's writer as views that are valid during the call, and go straight into batches, so
+ * memory use does not grow with the run. A table's last line is written when the run is over; a table without one
+ * belongs to a run that never ended.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { segmentLine, segmentTableEnd, segmentTableHead } from '../../judge/segment-table.ts';
-import type { TraceSegment } from '../../judge/trace.ts';
 import type { ChainName } from '../../judge/trace-format.ts';
 import type { ByteSource } from '../../judge/trace-reader.ts';
+import type { TraceSegment } from '../../judge/trace.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
-import type { PartOfTrace } from './progress-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import type { PartOfTrace } from './progress-file.ts';
 
 /** Names of the two files of a chain inside a run folder. */
 export const traceFileNames: Readonly<Record<ChainName, { readonly records: string; readonly segments: string }>> = {

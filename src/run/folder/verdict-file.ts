@@ -1,12 +1,11 @@
 /**
  * verdict.json: the result of a run, as one JSON object; `--json` prints the same on one line.
  *
- * The schema is the contract with programs that read verdicts. Keys that are not listed are refused on reading, so that a misspelt
- * or foreign file is reported rather than half understood.
+ * The schema is the contract with programs that read verdicts. Keys that are not listed are refused on reading, so that
+ * a misspelt or foreign file is reported rather than half understood.
  */
 import * as Schema from 'effect/Schema';
-import { exitCodes } from '../../judge/verdict.ts';
-import type { VerdictClass } from '../../judge/verdict.ts';
+import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Seconds = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
@@ -27,7 +26,9 @@ export const FindingEntry = Schema.Struct({
   facts: Schema.optionalKey(Schema.Array(FactEntry)),
 });
 
-/** The version of the format below. It grows when a key changes its meaning or is removed, and not when one is added. */
+/**
+ * The version of the format below. It grows when a key changes its meaning or is removed, and not when one is added.
+ */
 export const verdictFormat = 1;
 
 export const VerdictFile = Schema.Struct({
@@ -55,16 +56,24 @@ export const VerdictFile = Schema.Struct({
   /** The command that repeats the run. */
   replay: Schema.String,
   /**
-   * Present for a re-created live run: counts of recorded events, of those reproduced at their recorded time, and of unmatched
-   * events, which followed the simulator's model.
+   * Present for a re-created live run: counts of recorded events, of those reproduced at their recorded time, and of
+   * unmatched events, which followed the simulator's model.
    */
   recreation: Schema.optionalKey(Schema.Struct({ recorded: Count, recreated: Count, unmatched: Count })),
   /** Present when nodes were told to train through WebGPU: the numerics tag. Other runs are bit-exact. */
   numerics: Schema.optionalKey(Schema.String.check(Schema.isPattern(/^[\w.-]{1,64}$/u))),
   /** With `numerics`: where each node trained (judge/acceleration). */
-  devices: Schema.optionalKey(Schema.Record(Schema.String, Schema.Struct({
-    trainings: Count, fallbacks: Count, device: Schema.optionalKey(Schema.String), failure: Schema.optionalKey(Schema.String),
-  }))),
+  devices: Schema.optionalKey(
+    Schema.Record(
+      Schema.String,
+      Schema.Struct({
+        trainings: Count,
+        fallbacks: Count,
+        device: Schema.optionalKey(Schema.String),
+        failure: Schema.optionalKey(Schema.String),
+      }),
+    ),
+  ),
   /** Present when the run was cut short. */
   partial: Schema.optionalKey(Schema.Literal(true)),
 });
@@ -81,7 +90,8 @@ export function parseVerdictFile(text: string): { readonly verdict: VerdictFile 
     return { wrong: 'it is not JSON' };
   }
   const format = (json as { readonly format?: unknown } | null)?.format;
-  if (Number(format) > verdictFormat) return { wrong: `it has format ${Number(format)}, and this version reads format ${verdictFormat}` };
+  if (Number(format) > verdictFormat)
+    return { wrong: `it has format ${Number(format)}, and this version reads format ${verdictFormat}` };
   try {
     return { verdict: decodeVerdict(json) };
   } catch (error) {

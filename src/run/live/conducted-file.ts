@@ -1,5 +1,6 @@
 /**
- * What the fault injector of a live run does to nodes, one line each while it happens, for programs that follow the run.
+ * What the fault injector of a live run does to nodes, one line each while it happens, for programs that follow the
+ * run.
  *
  * The nodes cannot record it themselves, because it kills them. When the run is over all of it is in the trace.
  */
@@ -20,5 +21,8 @@ export function noteConducted(path: string, event: InjectorEvent): void {
 /** All events so far; an incomplete last line is left for the next call. */
 export function readConducted(path: string): InjectorEvent[] {
   if (!existsSync(path)) return [];
-  return readFileSync(path, 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line) as InjectorEvent);
+  return readFileSync(path, 'utf8')
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line) as InjectorEvent);
 }

@@ -1,19 +1,18 @@
+import { signatureBytes } from '../../crypto/identity.ts';
+import type { Frame } from '../../host/frames.ts';
 /**
  * Folds one incarnation of a live node offline, with the same host; the output must match its journal.
  *
- * The host writes its actor's commands into a journal of its own, with the writer that the live node had, and the two are compared
- * entry by entry. Nothing is carried out.
+ * The host writes its actor's commands into a journal of its own, with the writer that the live node had, and the two
+ * are compared entry by entry. Nothing is carried out.
  */
-import { HostedNode } from '../../host/node.ts';
-import type { NodeSpecification } from '../../host/node.ts';
+import { HostedNode, type NodeSpecification } from '../../host/node.ts';
 import type { HostPorts } from '../../host/ports.ts';
-import type { Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
-import { signatureBytes } from '../../crypto/identity.ts';
+import type { Timer } from '../../host/timers.ts';
 import { firstDifferingPath, partAt, valueText } from '../../judge/first-difference.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
-import type { Timer } from '../../host/timers.ts';
 import type { InputTaken, JournalEntry, LifeBegun } from '../../live/node/host/journal-entry.ts';
 import { NodeJournal } from '../../live/node/host/node-journal.ts';
 
@@ -43,15 +42,19 @@ export class FoldedLife {
   /** Whether an entry comes from the actor, rather than from its host or the fault injector. */
   #isAskedFor(entry: JournalEntry): boolean {
     if (entry.entry === 'observed') return !entry.kind.startsWith('world-');
-    return entry.entry === 'command' || entry.entry === 'sent' || (entry.entry === 'hit' && entry.fault === this.#adversary);
+    return (
+      entry.entry === 'command' || entry.entry === 'sent' || (entry.entry === 'hit' && entry.fault === this.#adversary)
+    );
   }
 
   /** Applies the next input; returns a message if the previous step issued commands that the journal lacks. */
   take({ input, cause, frame }: InputTaken): string | undefined {
     const [missing] = this.#asked;
-    if (missing !== undefined) return `the journal does not have what the step before it asks for: ${valueText(withoutTime(missing))}`;
+    if (missing !== undefined)
+      return `the journal does not have what the step before it asks for: ${valueText(withoutTime(missing))}`;
     this.#journal.input(input, { at: 0, cause, frame });
-    this.fired = frame === undefined ? this.#hosted.timers.armed().find((timer) => timer.event === input.event.type) : undefined;
+    this.fired =
+      frame === undefined ? this.#hosted.timers.armed().find((timer) => timer.event === input.event.type) : undefined;
     if (this.fired !== undefined) this.#hosted.timers.fire(this.fired.id, this.fired.generation);
     if (input.event.type === 'start') this.#hosted.start(input);
     else this.#hosted.handle(input);
@@ -63,7 +66,8 @@ export class FoldedLife {
     if (stored.entry === 'state') return differenceOf('snapshot', stored.snapshot, this.#hosted.persisted);
     if (!this.#isAskedFor(stored)) return undefined;
     const asked = this.#asked.shift();
-    if (asked === undefined) return `the journal has ${valueText(withoutTime(stored))}, and the actor asks for nothing more`;
+    if (asked === undefined)
+      return `the journal has ${valueText(withoutTime(stored))}, and the actor asks for nothing more`;
     // A fold has no keys, so it cannot know the size of a ciphertext.
     const size = stored.entry === 'sent' && stored.session !== undefined ? { sizeBytes: stored.sizeBytes } : {};
     return differenceOf('what it asks for', withoutTime(stored), withoutTime({ ...asked, ...size }));
@@ -78,14 +82,15 @@ function withoutTime(entry: JournalEntry): Value {
 function differenceOf(what: string, stored: Value, folded: Value | undefined): string | undefined {
   const path = firstDifferingPath(stored, folded);
   if (path === undefined) return undefined;
-  if (path === '') return `${what} is ${valueText(stored)} in the journal, and ${valueText(folded)} when its inputs are folded`;
+  if (path === '')
+    return `${what} is ${valueText(stored)} in the journal, and ${valueText(folded)} when its inputs are folded`;
   const [left, right] = [partAt(stored, path), folded === undefined ? undefined : partAt(folded, path)];
   return `${what} differs in ${path}: the journal has ${valueText(left)}, and its inputs give ${valueText(right)}`;
 }
 
 /**
- * Ports that journal commands without executing them. Signatures are dummies: the keys were discarded after the run, and no journal
- * holds a signature of its own node.
+ * Ports that journal commands without executing them. Signatures are dummies: the keys were discarded after the run,
+ * and no journal holds a signature of its own node.
  */
 function portsOf(journal: NodeJournal, hear: HearCommand): HostPorts {
   const nothing = (): void => {};

@@ -1,12 +1,12 @@
+import { frameIdentityText } from '../../host/frames.ts';
 /**
  * All journals of a live run, folded side by side in order of time.
  *
- * Each incarnation must issue the commands in its journal, and every received frame must follow from its sender's inputs: its
- * identity and sending step are looked up among the frames that folding produced. A frame that a killed node had no time to journal
- * counts as sent, because its step had been taken.
+ * Each incarnation must issue the commands in its journal, and every received frame must follow from its sender's
+ * inputs: its identity and sending step are looked up among the frames that folding produced. A frame that a killed
+ * node had no time to journal counts as sent, because its step had been taken.
  */
 import type { NodeSpecification } from '../../host/node.ts';
-import { frameIdentityText } from '../../host/frames.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Sha256 } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -15,11 +15,13 @@ import type { Message } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { InputTaken, LifeBegun } from '../../live/node/host/journal-entry.ts';
-import { FoldedLife } from './folded-life.ts';
-import type { HearCommand } from './folded-life.ts';
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { FoldedLife, type HearCommand } from './folded-life.ts';
 
-export type HearCommandOf = (life: Pick<PlacedEntry, 'node' | 'incarnation'>, ...heard: Parameters<HearCommand>) => void;
+export type HearCommandOf = (
+  life: Pick<PlacedEntry, 'node' | 'incarnation'>,
+  ...heard: Parameters<HearCommand>
+) => void;
 
 interface Following {
   readonly life: FoldedLife;
@@ -39,7 +41,12 @@ export class FoldedRun {
   readonly #sent = new Map<string, number>();
 
   /** `hear` is called for each command of each incarnation. */
-  constructor(cast: ReadonlyMap<NodeId, NodeSpecification>, root: DrawKey, sha256: Sha256, hear: HearCommandOf = () => {}) {
+  constructor(
+    cast: ReadonlyMap<NodeId, NodeSpecification>,
+    root: DrawKey,
+    sha256: Sha256,
+    hear: HearCommandOf = () => {},
+  ) {
     this.#cast = cast;
     this.#root = root;
     this.#sha256 = sha256;
@@ -56,7 +63,8 @@ export class FoldedRun {
     const { node, incarnation, entry } = placed;
     if (entry.entry === 'life') return this.#begin(placed, entry);
     const following = this.#lives.get(`${node}#${incarnation}`);
-    if (following === undefined) return placeOf(placed, 0, `its journal does not begin with a life, but with ${entry.entry}`);
+    if (following === undefined)
+      return placeOf(placed, 0, `its journal does not begin with a life, but with ${entry.entry}`);
     const difference = this.#follow(following, placed);
     return difference === undefined ? undefined : placeOf(placed, Math.max(0, following.inputs - 1), difference);
   }
@@ -68,7 +76,11 @@ export class FoldedRun {
     const configuration = toHex(this.#sha256(encode(specification.config)));
     if (life.configuration !== configuration) {
       const words = 'its configuration does not match the scenario, data and roster';
-      return placeOf(placed, 0, `${words}: the configuration's digest is ${life.configuration} in its journal, and ${configuration} now`);
+      return placeOf(
+        placed,
+        0,
+        `${words}: the configuration's digest is ${life.configuration} in its journal, and ${configuration} now`,
+      );
     }
     const hear: HearCommand = (command, generation, frame) => {
       if (frame !== undefined) this.#sent.set(frameIdentityText(frame), frame.cause);
@@ -82,10 +94,13 @@ export class FoldedRun {
 
   #follow(following: Following, { node, entry }: PlacedEntry): string | undefined {
     if (following.thrown !== '') {
-      return entry.entry === 'end' ? undefined : `its step throws "${following.thrown}", and the journal goes on with ${entry.entry}`;
+      return entry.entry === 'end'
+        ? undefined
+        : `its step throws "${following.thrown}", and the journal goes on with ${entry.entry}`;
     }
     if (entry.entry !== 'input') return following.life.compare(entry);
-    if (entry.number !== following.inputs) return `the journal goes on with input ${entry.number}: those between are missing`;
+    if (entry.number !== following.inputs)
+      return `the journal goes on with input ${entry.number}: those between are missing`;
     following.inputs += 1;
     try {
       return this.#withoutSender(node, entry) ?? following.life.take(entry);

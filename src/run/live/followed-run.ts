@@ -1,27 +1,28 @@
 /**
  * Follows a live run in progress, as far as its nodes have written their journals.
  *
- * The journals grow concurrently, and are merged in the same way as after the run (merged-journals.ts). An entry is reported at the
- * second poll after it was written: by then all earlier entries of other nodes are in their journals too, unless a node is stalled.
- * Entries that such a node writes late are reported late. So this is only a preview, and no verdict is based on it.
+ * The journals grow concurrently, and are merged in the same way as after the run (merged-journals.ts). An entry is
+ * reported at the second poll after it was written: by then all earlier entries of other nodes are in their journals
+ * too, unless a node is stalled. Entries that such a node writes late are reported late. So this is only a preview, and
+ * no verdict is based on it.
  */
 import { join } from 'node:path';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 import { JournalTail } from '../../live/node/storage/journal-reader.ts';
 import { countLives, journalPath } from '../../live/node/storage/journals.ts';
-import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
+import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { castOf } from '../../live/service/live-network.ts';
+import { sha256Node } from '../../platform/sha256.ts';
 import type { Counters } from '../../simulator/recorder.ts';
 import { nodesFolder } from '../folder/place.ts';
 import { JudgedRun } from '../judged-run.ts';
 import { RunInMemory } from '../run-in-memory.ts';
-import { sha256Node } from '../../platform/sha256.ts';
 import type { StoredScenario } from '../stored-scenario.ts';
 import { conductedFile, readConducted } from './conducted-file.ts';
-import { castOf } from '../../live/service/live-network.ts';
-import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 import { castingAgain } from './replay-live.ts';
 import { ToldRun } from './told-run.ts';
 
@@ -65,7 +66,9 @@ export class FollowedRun {
   }
 
   private constructor(
-    nodes: string, { scenario, registry }: StoredScenario, cast: FollowedRun['cast'],
+    nodes: string,
+    { scenario, registry }: StoredScenario,
+    cast: FollowedRun['cast'],
     sections: Awaited<ReturnType<typeof castingAgain>>['sections'],
   ) {
     this.#nodes = nodes;
@@ -123,7 +126,13 @@ export class FollowedRun {
     const count = countLives(folder);
     while (lives.length < count) {
       const incarnation = lives.length;
-      lives.push({ node, incarnation, journal: new JournalTail(journalPath(folder, incarnation)), hasMore: true, at: 0 });
+      lives.push({
+        node,
+        incarnation,
+        journal: new JournalTail(journalPath(folder, incarnation)),
+        hasMore: true,
+        at: 0,
+      });
     }
     return lives;
   }
@@ -148,7 +157,9 @@ export class FollowedRun {
     const inOrder = this.#waiting.toSorted((a, b) => a.at - b.at);
     const due = inOrder.filter(({ at }) => at <= until);
     this.#waiting = inOrder.slice(due.length);
-    const done = readConducted(join(this.#nodes, conductedFile)).slice(this.#conducted).filter(({ at }) => at <= until);
+    const done = readConducted(join(this.#nodes, conductedFile))
+      .slice(this.#conducted)
+      .filter(({ at }) => at <= until);
     this.#conducted += done.length;
     for (let next = 0; next < due.length && !this.#isFull; next += entriesPerTurn) {
       const part = due.slice(next, next + entriesPerTurn);

@@ -7,14 +7,12 @@ import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { HearReport, Launcher } from './fault-injection/launcher.ts';
-import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
+import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { keepingBestModel } from '../../live/service/best-model.ts';
-import { beginLife } from '../../live/service/life.ts';
-import type { Life, LifeOptions } from '../../live/service/life.ts';
-import { castOf } from '../../live/service/live-network.ts';
-import type { LiveNetwork } from '../../live/service/live-network.ts';
+import { beginLife, type Life, type LifeOptions } from '../../live/service/life.ts';
+import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
+import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 
 export interface LocalLauncherOptions {
   readonly network: LiveNetwork;
@@ -53,7 +51,8 @@ export class LocalLauncher implements Launcher {
     const usesWebGpu = network.webGpu?.includes(id) === true;
     if (usesWebGpu) this.#accelerator.warmUp();
     const runnerFor = usesWebGpu
-      ? (blobs: BlobStore) => this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
+      ? (blobs: BlobStore) =>
+          this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
       : exact;
     let started: NodeReport | undefined;
     const specification = present(this.#cast.get(id), `the node ${id}`);
@@ -61,13 +60,20 @@ export class LocalLauncher implements Launcher {
       specification,
       folder: join(folder, id),
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
-      runnerFor, standing, ...this.#options.journaling,
+      runnerFor,
+      standing,
+      ...this.#options.journaling,
       ...keepingBestModel(specification.role, () => this.#lives.get(id), this.#options.journaling?.watcher),
       report: (report) => {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);
       },
-      transportOptions: { listen: present(network.peers.find((peer) => peer.id === id), `the address of ${id}`).addresses },
+      transportOptions: {
+        listen: present(
+          network.peers.find((peer) => peer.id === id),
+          `the address of ${id}`,
+        ).addresses,
+      },
     });
     this.#lives.set(id, life);
     // The listener may send orders at once, so the node must be registered first.

@@ -1,11 +1,11 @@
 /** The parent's handle on one process of a live run: the messages in both directions, and how the process ended. */
 import type { ChildProcess } from 'node:child_process';
 import type { NodeId } from '../../kernel/ids.ts';
+import { lastLinesMax, withLastLines } from '../../live/service/last-lines.ts';
+import { nodeEnvironment } from '../../live/service/node-environment.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
-import { lastLinesMax, withLastLines } from '../../live/service/last-lines.ts';
-import { nodeEnvironment } from '../../live/service/node-environment.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 
 /** The end of what a process wrote, kept to be shown when it fails. */
@@ -52,8 +52,11 @@ export class NodeChild {
     }
     forwardLogs(this.#process);
     // Only at `close` have all its output and reports arrived; at `exit` some may be in transit.
-    this.#process.on('close', (code, signal) => this.#over(`its process ended with ${signal ?? `code ${code}`}`, events));
-    // Errors from sending to an exiting process are ignored, as `close` says more. A process that never started has no exit to report.
+    this.#process.on('close', (code, signal) =>
+      this.#over(`its process ended with ${signal ?? `code ${code}`}`, events),
+    );
+    // Errors from sending to an exiting process are ignored, as `close` says more. A process that never started has no
+    // exit to report.
     this.#process.on('error', ({ message }) => {
       if (this.#process.pid === undefined) this.#over(`its process could not be started: ${message}`, events);
     });
@@ -89,10 +92,12 @@ export class NodeChild {
   /** Asks the process to start, kill or stop a node. Rejects with the reason if that fails. */
   async ask(message: Extract<ToNodeProcess, { kind: 'start' | 'kill' | 'stop' }>): Promise<void> {
     await this.#ready.promise;
-    const words = this.#end ?? await new Promise<string>((answer) => {
-      this.#answers.set(message.node, answer);
-      this.tell(message);
-    });
+    const words =
+      this.#end ??
+      (await new Promise<string>((answer) => {
+        this.#answers.set(message.node, answer);
+        this.tell(message);
+      }));
     this.#answers.delete(message.node);
     if (words !== '') throw new Error(words);
   }
@@ -117,7 +122,8 @@ export class NodeChild {
   /** Asks the process to exit gracefully, and kills it if it does not. */
   async leave(): Promise<void> {
     this.#mayEnd = true;
-    // A process that is still loading its code has no node that could lose anything, and one without power must not wake up for this.
+    // A process that is still loading its code has no node that could lose anything, and one without power must not
+    // wake up for this.
     if (!this.#isReady || this.#isDark) return this.kill();
     this.signal('SIGCONT'); // A stopped process handles no messages.
     this.tell({ kind: 'leave' });

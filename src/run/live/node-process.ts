@@ -1,3 +1,6 @@
+import { ownThreadRunners } from '../../compute/own-thread.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 /**
  * A process of a live run that hosts one node or several: the module that the run forks.
  *
@@ -5,18 +8,15 @@
  */
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { ownRolesOf } from '../../scenario/role-files.ts';
-import { ownThreadRunners } from '../../compute/own-thread.ts';
-import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
-import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { LocalLauncher } from './local-launcher.ts';
 import { readNetwork } from '../../live/service/network-file.ts';
-import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../live/service/spare-memory.ts';
-import { ProgramRunner } from '../../compute/program-runner.ts';
+import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';
 import { programOfNodes } from '../../scenario/programs.ts';
+import { ownRolesOf } from '../../scenario/role-files.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
+import { LocalLauncher } from './local-launcher.ts';
+import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { isJudged, VitalsWatcher } from './vitals.ts';
 
 let launcher: LocalLauncher | undefined;
@@ -33,16 +33,25 @@ async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProce
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
   const program = new ProgramRunner(programOfNodes(network.scenario, network.registry, scenarioFile));
-  const pool = computeThreads(1, ownRolesOf(network.scenario, scenarioFile), pack === 1, Object.keys(network.scenario.nodes));
+  const pool = computeThreads(
+    1,
+    ownRolesOf(network.scenario, scenarioFile),
+    pack === 1,
+    Object.keys(network.scenario.nodes),
+  );
   // Several nodes must not wait for one that trains.
   const runnerFor = pack === 1 ? ownThreadRunners(pool) : cachedRunners(pool);
   const watcher = isSoaked ? new VitalsWatcher(network.now) : undefined;
-  measure = watcher && ((collects) => {
-    say({ kind: 'measured', heardAt: network.now(), vitals: watcher.sample(collects) });
-    launcher?.expectGarbage(); // At a slow pace, the blobs that wait for their collection would look like a leak.
-  });
+  measure =
+    watcher &&
+    ((collects) => {
+      say({ kind: 'measured', heardAt: network.now(), vitals: watcher.sample(collects) });
+      launcher?.expectGarbage(); // At a slow pace, the blobs that wait for their collection would look like a leak.
+    });
   launcher = new LocalLauncher({
-    network, folder, secrets,
+    network,
+    folder,
+    secrets,
     ...(watcher === undefined ? {} : { journaling: { watcher, isJournaled: isJudged } }),
     runnerFor: program.beside(runnerFor),
     closed: () => program.close(),
@@ -54,7 +63,9 @@ async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProce
   say({ kind: 'ready' });
 }
 
-async function carryOut(message: Exclude<ToNodeProcess, { kind: 'host' | 'leave' | 'order' | 'measure' }>): Promise<void> {
+async function carryOut(
+  message: Exclude<ToNodeProcess, { kind: 'host' | 'leave' | 'order' | 'measure' }>,
+): Promise<void> {
   const here = present(launcher, 'the network');
   const { node } = message;
   if (message.kind === 'kill') return here.kill(node);
@@ -77,6 +88,6 @@ process.on('message', (message: ToNodeProcess) => {
   }
 });
 process.on('disconnect', () => process.exit(0));
-// The run alone decides when its nodes end: a terminal's Ctrl-C and its closing reach every process of its group, and so
-// does the SIGTERM of `timeout` and of supervisors.
+// The run alone decides when its nodes end: a terminal's Ctrl-C and its closing reach every process of its group, and
+// so does the SIGTERM of `timeout` and of supervisors.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});

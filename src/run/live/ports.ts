@@ -5,10 +5,8 @@
  * reserves ports sees it, and it ends with its process. Other programs do not look for it, and may still take the port.
  */
 import { randomInt } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
-import { once } from 'node:events';
-import type { EventEmitter } from 'node:events';
+import { createSocket, type Socket } from 'node:dgram';
+import { once, type EventEmitter } from 'node:events';
 import { createServer } from 'node:net';
 import { assert } from '../../kernel/assert.ts';
 
@@ -25,7 +23,8 @@ export interface PortReservation {
 
 /** Reserves the next free ports from `firstPort` on. Its default is random, so that runs seldom try the same ones. */
 export async function reservePorts(
-  count: number, firstPort: number = lowestPort + randomInt(portCount),
+  count: number,
+  firstPort: number = lowestPort + randomInt(portCount),
 ): Promise<PortReservation> {
   const ports: number[] = [];
   const sockets: Socket[] = [];
@@ -40,7 +39,7 @@ export async function reservePorts(
       sockets.push(socket);
       // The reservation comes first: a trial of another run's TCP port could keep its node from listening.
       const isReserved = await isListening(socket.bind(port, host));
-      if (isReserved && await isPortFree(port)) ports.push(port);
+      if (isReserved && (await isPortFree(port))) ports.push(port);
       else sockets.pop()!.close();
     }
   } catch (error) {

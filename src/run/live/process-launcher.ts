@@ -1,16 +1,15 @@
 /**
- * Nodes of the world `tcp` as processes of this machine. With one node per process, a kill is SIGKILL and a pause is SIGSTOP; a
- * process with several nodes emulates these for one node. Only a power failure cannot be emulated, so a node that may lose its power
- * has a process of its own.
+ * Nodes of the world `tcp` as processes of this machine. With one node per process, a kill is SIGKILL and a pause is
+ * SIGSTOP; a process with several nodes emulates these for one node. Only a power failure cannot be emulated, so a node
+ * that may lose its power has a process of its own.
  */
 import { selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { present } from '../../kernel/assert.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import type { HearReport, Launcher } from './fault-injection/launcher.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
+import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';
 import type { FromNodeProcess } from './process-messages.ts';
 
@@ -72,17 +71,20 @@ export class ProcessLauncher implements Launcher {
   #fork(place: number): NodeChild {
     const { networkFile, folder, hear, measured } = this.#options;
     const hosted = this.#hosted(place);
-    return new NodeChild({ networkFile, folder, pack: hosted.length, isSoaked: measured !== undefined }, {
-      measured: (answer) => measured?.(hosted[0]!, answer),
-      said: ({ node, report }) => {
-        // Its only node has ended, so the process is no longer needed.
-        if (report.kind === 'ended' && hosted.length === 1) void this.#children.get(place)?.leave();
-        hear(node, report);
+    return new NodeChild(
+      { networkFile, folder, pack: hosted.length, isSoaked: measured !== undefined },
+      {
+        measured: (answer) => measured?.(hosted[0]!, answer),
+        said: ({ node, report }) => {
+          // Its only node has ended, so the process is no longer needed.
+          if (report.kind === 'ended' && hosted.length === 1) void this.#children.get(place)?.leave();
+          hear(node, report);
+        },
+        died: (words) => {
+          for (const node of hosted) hear(node, { kind: 'ended', how: 'crashed', words });
+        },
       },
-      died: (words) => {
-        for (const node of hosted) hear(node, { kind: 'ended', how: 'crashed', words });
-      },
-    });
+    );
   }
 
   order(node: NodeId, order: NodeOrder): void {
@@ -123,12 +125,21 @@ export class ProcessLauncher implements Launcher {
   }
 }
 
-/** The number of the process that hosts each node: in order, `pack` nodes per process, except those that a fault requires to run alone. */
-export function placesOf(nodes: readonly NodeId[], { pack, faults }: Pick<ProcessLauncherOptions, 'pack' | 'faults'>): Map<NodeId, number> {
-  const needsOwn = (node: NodeId): boolean => faults.some(({ effect }) => {
-    if (faultKindOf(effect).needsOwnProcess !== true) return false;
-    return selectionsOf(effect).some((who) => (who.kind === 'nodes' ? who.nodes.includes(node) : who.role === parseNodeId(node)?.role));
-  });
+/**
+ * The number of the process that hosts each node: in order, `pack` nodes per process, except those that a fault
+ * requires to run alone.
+ */
+export function placesOf(
+  nodes: readonly NodeId[],
+  { pack, faults }: Pick<ProcessLauncherOptions, 'pack' | 'faults'>,
+): Map<NodeId, number> {
+  const needsOwn = (node: NodeId): boolean =>
+    faults.some(({ effect }) => {
+      if (faultKindOf(effect).needsOwnProcess !== true) return false;
+      return selectionsOf(effect).some((who) =>
+        who.kind === 'nodes' ? who.nodes.includes(node) : who.role === parseNodeId(node)?.role,
+      );
+    });
   const alone = nodes.filter(needsOwn);
   const shared = nodes.filter((node) => !alone.includes(node));
   const sharedPlaces = Math.ceil(shared.length / pack);

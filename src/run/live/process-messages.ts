@@ -1,12 +1,18 @@
 /** Messages between a run and the processes of its nodes, over Node's IPC channel to a forked child. */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import type { NodeVitals } from './vitals.ts';
 
 /** To a process. The first one names the network; secrets travel here and never as command-line arguments. */
 export type ToNodeProcess =
-  | { readonly kind: 'host'; readonly networkFile: string; readonly folder: string; readonly pack: number; readonly isSoaked: boolean }
+  | {
+      readonly kind: 'host';
+      readonly networkFile: string;
+      readonly folder: string;
+      readonly pack: number;
+      readonly isSoaked: boolean;
+    }
   | { readonly kind: 'measure'; readonly collects: boolean }
   | { readonly kind: 'start'; readonly node: NodeId; readonly secret: Uint8Array; readonly standing: Standing }
   | { readonly kind: 'order'; readonly node: NodeId; readonly order: NodeOrder }

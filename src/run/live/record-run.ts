@@ -1,29 +1,26 @@
 /**
  * Makes the recording of a live run, from which the simulator re-creates it, out of the journals of its nodes.
  *
- * The journals are folded on the way, so that what they lack is known too: a killed node may have issued commands that it had no
- * time to journal.
+ * The journals are folded on the way, so that what they lack is known too: a killed node may have issued commands that
+ * it had no time to journal.
  */
 import { join } from 'node:path';
 import { faultKindNamed } from '../../faults/registry.ts';
-import type { NodeSpecification } from '../../host/node.ts';
 import type { Frame } from '../../host/frames.ts';
+import type { NodeSpecification } from '../../host/node.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { assert } from '../../kernel/assert.ts';
-import { seedKey } from '../../kernel/draws.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { RecordedLife, Recording } from '../../simulator/recording.ts';
-import { sourceOfFrame } from '../../simulator/recording.ts';
+import { mergedJournals, type PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { sourceOfFrame, type RecordedLife, type Recording } from '../../simulator/recording.ts';
 import type { OpenRun } from '../folder/open.ts';
 import { nodesFolder } from '../folder/place.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { FoldedRun } from './folded-run.ts';
-import type { HearCommandOf } from './folded-run.ts';
-import { mergedJournals } from '../../live/node/storage/merged-journals.ts';
-import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { FoldedRun, type HearCommandOf } from './folded-run.ts';
 import { LifeInRecording } from './recorded-life.ts';
 
 /** An incarnation that was killed, and the moment at which the next one began. */
@@ -50,7 +47,11 @@ interface Underway {
 }
 
 /** Reads a stored live run that replays. */
-export function recordRun(stored: OpenRun, { seed, salt }: ResolvedScenario, cast: ReadonlyMap<NodeId, NodeSpecification>): RecordedRun {
+export function recordRun(
+  stored: OpenRun,
+  { seed, salt }: ResolvedScenario,
+  cast: ReadonlyMap<NodeId, NodeSpecification>,
+): RecordedRun {
   const maker = new RecordingMaker();
   const folded = new FoldedRun(cast, seedKey(seed, salt), sha256Node, maker.hear);
   for (const placed of mergedJournals(join(stored.path, nodesFolder))) {
@@ -67,14 +68,19 @@ function killsOf({ observations, trace }: OpenRun): ReadonlyMap<string, Kill> {
   const kills = new Map<string, Kill>();
   const hits: TraceRecord[] = [];
   for (const record of trace?.reader.records() ?? []) {
-    if (record.kind === 'faultHit' && faultKindNamed((record.value as string[])[1]!)?.endsLives === true) hits.push(record);
+    if (record.kind === 'faultHit' && faultKindNamed((record.value as string[])[1]!)?.endsLives === true)
+      hits.push(record);
   }
   for (const { at, node, value } of observations?.reader.records() ?? []) {
     const [kind, data] = value as unknown as [string, { incarnation: number; how: Death['how'] }];
     if (kind !== 'world-killed') continue;
     // A fault counts its hit when it strikes, and the node is dead a moment later.
     const hit = hits.findLast((one) => one.node === node && one.at <= at);
-    kills.set(`${node}#${data.incarnation}`, { at, how: data.how, fault: (hit?.value as string[] | undefined)?.[0] ?? '' });
+    kills.set(`${node}#${data.incarnation}`, {
+      at,
+      how: data.how,
+      fault: (hit?.value as string[] | undefined)?.[0] ?? '',
+    });
   }
   return kills;
 }
@@ -117,7 +123,10 @@ class RecordingMaker {
     if (entry.entry !== 'input') return;
     const { event } = entry.input;
     const kind = (event['message'] as Message | undefined)?.kind;
-    const source = entry.frame === undefined ? '' : sourceOfFrame({ ...entry.frame, from: event['from'] as NodeId, to: node, kind: kind! });
+    const source =
+      entry.frame === undefined
+        ? ''
+        : sourceOfFrame({ ...entry.frame, from: event['from'] as NodeId, to: node, kind: kind! });
     life.take(entry, folded.lifeOf(placed)?.fired, this.#sent.get(source)?.message);
     this.#sent.delete(source);
   }
@@ -139,12 +148,16 @@ class RecordingMaker {
     return { recording: { format: 1, ...this.#withUnheardFrames(lives) }, deaths };
   }
 
-  /** A frame that no node received was under way to the incarnation that lived when it was sent; without one it is lost. */
+  /**
+   * A frame that no node received was under way to the incarnation that lived when it was sent; without one it is lost.
+   */
   #withUnheardFrames(lives: readonly RecordedLife[]): Pick<Recording, 'lives' | 'lost'> {
     const lost: string[] = [];
     const unheard = new Map(lives.map((life) => [life, [...life.unheard]]));
     for (const [source, { to, at }] of this.#sent) {
-      const life = lives.find(({ node, inputs, until }) => node === to && (inputs[0]?.at ?? until) <= at && at <= until);
+      const life = lives.find(
+        ({ node, inputs, until }) => node === to && (inputs[0]?.at ?? until) <= at && at <= until,
+      );
       if (life === undefined) lost.push(source);
       else unheard.get(life)!.push({ source, occurrence: 0, until: life.until });
     }

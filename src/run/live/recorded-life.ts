@@ -2,14 +2,22 @@
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InputTaken } from '../../live/node/host/journal-entry.ts';
-import { peerOfEvent, sourceOfEvent, sourceOfFrame, sourceOfSave, sourceOfTask, sourceOfTimer } from '../../simulator/recording.ts';
-import type { RecordedInput, RecordedLife, UnheardInput } from '../../simulator/recording.ts';
+import {
+  peerOfEvent,
+  sourceOfEvent,
+  sourceOfFrame,
+  sourceOfSave,
+  sourceOfTask,
+  sourceOfTimer,
+  type RecordedInput,
+  type RecordedLife,
+  type UnheardInput,
+} from '../../simulator/recording.ts';
 
 /** What is restored from disk at the start of an incarnation. */
 interface Restored {
@@ -71,8 +79,13 @@ export class LifeInRecording {
     const isAltered = message !== undefined && sent !== undefined && !equalBytes(encode(message), encode(sent));
     if (event.type === 'restored') this.#restore(event as unknown as Restored);
     this.inputs.push({
-      at: this.lastAt, stamp: { at, mono, dice }, source, occurrence,
-      ...(frame === undefined && (peerOfEvent(event) !== undefined || event.type === 'deviceRead') ? { told: event } : {}),
+      at: this.lastAt,
+      stamp: { at, mono, dice },
+      source,
+      occurrence,
+      ...(frame === undefined && (peerOfEvent(event) !== undefined || event.type === 'deviceRead')
+        ? { told: event }
+        : {}),
       ...(typeof event['reason'] === 'string' && source !== event.type ? { reason: event['reason'] } : {}),
       ...(isAltered ? { altered: message } : {}),
     });
@@ -114,7 +127,8 @@ export class LifeInRecording {
       this.generations.set(command.id, count);
       this.#armed.set(command.id, sourceOfTimer(command.id, count));
     } else if (command.type === 'cancel') this.#takeBack(command.id);
-    else if (command.type === 'save') this.#ask(sourceOfSave(command.key, command.ticket), { key: command.key, value: command.value });
+    else if (command.type === 'save')
+      this.#ask(sourceOfSave(command.key, command.ticket), { key: command.key, value: command.value });
     else if (command.type === 'compute') this.#ask(sourceOfTask(command.task, command.key));
   }
 
@@ -132,10 +146,23 @@ export class LifeInRecording {
 
   /** The incarnation in recorded form; `after` is what the next incarnation restored from disk. */
   recorded(until: Micros, after: Restored | undefined): RecordedLife {
-    const { node, incarnation, inputs, restored: { damaged } } = this;
+    const {
+      node,
+      incarnation,
+      inputs,
+      restored: { damaged },
+    } = this;
     const open = [...[...this.#armed.values()].map((source) => ({ source, occurrence: 0 })), ...this.#asked.values()];
     const unheard = [...this.#unheard, ...open.map(({ source, occurrence }) => ({ source, occurrence, until }))];
-    return { node, incarnation, until, damaged, savesKept: after === undefined ? 0 : this.#savesKept(after), inputs, unheard };
+    return {
+      node,
+      incarnation,
+      until,
+      damaged,
+      savesKept: after === undefined ? 0 : this.#savesKept(after),
+      inputs,
+      unheard,
+    };
   }
 
   /** How many of the unacknowledged saves were persisted: the shortest prefix that yields the restored records. */
@@ -152,6 +179,10 @@ export class LifeInRecording {
   }
 }
 
-function frameOf(to: NodeId, { event }: Input, frame: NonNullable<InputTaken['frame']>): Parameters<typeof sourceOfFrame>[0] {
+function frameOf(
+  to: NodeId,
+  { event }: Input,
+  frame: NonNullable<InputTaken['frame']>,
+): Parameters<typeof sourceOfFrame>[0] {
   return { ...frame, from: event['from'] as NodeId, to, kind: (event['message'] as Message).kind };
 }

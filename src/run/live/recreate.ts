@@ -1,25 +1,23 @@
 /**
  * From a live run and a scenario to the scenario that re-creates the run in the simulator: `--from-journal`.
  *
- * The effects of the live run's own faults are in its recording, so those faults are not injected again; only node deaths are, each
- * as a fault at its recorded time. Other faults of the scenario strike the re-created run too, and a fault that was removed from it
- * kills no node.
+ * The effects of the live run's own faults are in its recording, so those faults are not injected again; only node
+ * deaths are, each as a fault at its recorded time. Other faults of the scenario strike the re-created run too, and a
+ * fault that was removed from it kills no node.
  */
 import type { SystemDefinition } from '../../actors/system.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { Fault } from '../../faults/faults.ts';
+import { freeId } from '../../faults/naming.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { openRunFolder } from '../folder/open.ts';
 import { runFiles } from '../folder/place.ts';
-import { FolderRefused } from '../../platform/refused.ts';
 import { loadAgain } from '../stored-scenario.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { freeId } from '../../faults/naming.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { recordRun } from './record-run.ts';
-import type { Death, RecordedRun } from './record-run.ts';
+import { recordRun, type Death, type RecordedRun } from './record-run.ts';
 import { castAgain, replayLive } from './replay-live.ts';
 
 /** A live run that can be re-created. */
@@ -46,12 +44,18 @@ export async function openLiveRun(
     const again = await loadAgain(stored, systems, dataFolder);
     const cast = await castAgain(stored, again);
     if ([...cast.values()].some(usesVault)) {
-      throw new FolderRefused(`${path} cannot be re-created, because no journal holds its nodes' secrets: use \`orrery replay\``, path);
+      throw new FolderRefused(
+        `${path} cannot be re-created, because no journal holds its nodes' secrets: use \`orrery replay\``,
+        path,
+      );
     }
     const request = { dataFolder, signal: new AbortController().signal, onProgress: () => {}, replayLine: '' };
     const { verdict } = await replayLive(stored, again, request, path);
     if (verdict.verdict === 'nondeterministic' || verdict.verdict === 'invalid') {
-      throw new FolderRefused(`${path} cannot be re-created, because it does not replay: ${verdict.findings[0]!.message}`, path);
+      throw new FolderRefused(
+        `${path} cannot be re-created, because it does not replay: ${verdict.findings[0]!.message}`,
+        path,
+      );
     }
     return { ...recordRun(stored, again.scenario, cast), scenario: again.scenario };
   } finally {
@@ -70,7 +74,8 @@ export interface Recreated {
 /** The scenario that re-creates the live run. */
 export function recreate(scenario: ResolvedScenario, { scenario: live, recording, deaths }: RecordedSource): Recreated {
   const known = live.faults.map((fault) => encode(fault as unknown as Value));
-  const isSpent = (fault: Fault): boolean => known.some((other) => equalBytes(other, encode(fault as unknown as Value)));
+  const isSpent = (fault: Fault): boolean =>
+    known.some((other) => equalBytes(other, encode(fault as unknown as Value)));
   const own = scenario.faults.filter((fault) => !isSpent(fault));
   const spent = scenario.faults.filter(isSpent).map(({ id }) => id);
   const taken = new Set(own.map(({ id }) => id));

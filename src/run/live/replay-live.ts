@@ -1,9 +1,9 @@
 /**
  * Replays a live run. It cannot be executed again identically, but what its nodes did must follow from their inputs.
  *
- * The journals are folded in order of time (folded-run.ts) and compared with the run's own trace, which has every input too, so that
- * nothing can be missing at the end of a journal. The verdict is that of the run, unless something differs: then it is
- * `nondeterministic`, and the first difference is named.
+ * The journals are folded in order of time (folded-run.ts) and compared with the run's own trace, which has every input
+ * too, so that nothing can be missing at the end of a journal. The verdict is that of the run, unless something
+ * differs: then it is `nondeterministic`, and the first difference is named.
  */
 import { join } from 'node:path';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -11,47 +11,54 @@ import { stopAtNextStep } from '../../host/step.ts';
 import { firstDifferingPath, partAt, valueText } from '../../judge/first-difference.ts';
 import { TraceRefused } from '../../judge/trace-format.ts';
 import type { TraceReader, TraceRecord } from '../../judge/trace-reader.ts';
-import { inOrderOfWeight, verdictOf } from '../../judge/verdict.ts';
-import type { Finding } from '../../judge/verdict.ts';
+import { inOrderOfWeight, verdictOf, type Finding } from '../../judge/verdict.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { JournalRefused } from '../../live/node/storage/refused.ts';
 import type { InputTaken } from '../../live/node/host/journal-entry.ts';
-import { TracedInputs } from '../traced-input.ts';
-import type { OpenRun } from '../folder/open.ts';
-import { nodesFolder, runFiles } from '../folder/place.ts';
-import { FolderRefused } from '../../platform/refused.ts';
+import {
+  journaledNodes,
+  mergedJournals,
+  type JournalEnded,
+  type PlacedEntry,
+} from '../../live/node/storage/merged-journals.ts';
+import { JournalRefused } from '../../live/node/storage/refused.ts';
+import { castOf, type Casting } from '../../live/service/live-network.ts';
+import { readRoster } from '../../live/service/roster.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
-import { endOfOtherCode, isMadeByOtherCode } from '../other-code.ts';
-import { prepareSections } from '../../scenario/prepare.ts';
-import type { ReplayRequest, StoredScenario } from '../stored-scenario.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { RunResult } from '../result.ts';
-import { problemText } from '../../scenario/problems.ts';
+import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { prepareSections } from '../../scenario/prepare.ts';
+import { problemText } from '../../scenario/problems.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { OpenRun } from '../folder/open.ts';
+import { nodesFolder, runFiles } from '../folder/place.ts';
+import { endOfOtherCode, isMadeByOtherCode } from '../other-code.ts';
+import type { RunResult } from '../result.ts';
+import type { ReplayRequest, StoredScenario } from '../stored-scenario.ts';
+import { TracedInputs } from '../traced-input.ts';
 import { FoldedRun } from './folded-run.ts';
-import { castOf } from '../../live/service/live-network.ts';
-import type { Casting } from '../../live/service/live-network.ts';
-import { journaledNodes, mergedJournals } from '../../live/node/storage/merged-journals.ts';
-import type { JournalEnded, PlacedEntry } from '../../live/node/storage/merged-journals.ts';
-import { readRoster } from '../../live/service/roster.ts';
 
 /** Folds a stored live run. Throws `FolderRefused` if something needed for the comparison is missing. */
 export async function replayLive(
-  stored: OpenRun, scenario: StoredScenario, request: ReplayRequest, shownFolder: string,
+  stored: OpenRun,
+  scenario: StoredScenario,
+  request: ReplayRequest,
+  shownFolder: string,
 ): Promise<RunResult> {
   installNodeTripwires();
   const cast = await castAgain(stored, scenario);
   const began = performance.now();
   const found = await new LiveReplay(stored, cast, scenario.scenario, request).run();
-  if (found?.class === 'nondeterministic' && isMadeByOtherCode(stored, scenario)) return endOfOtherCode(stored, shownFolder, found);
+  if (found?.class === 'nondeterministic' && isMadeByOtherCode(stored, scenario))
+    return endOfOtherCode(stored, shownFolder, found);
   const earlier = stored.verdict.findings.map((one) => ({ facts: [], ...one }));
   const findings = inOrderOfWeight(found === undefined ? earlier : [found, ...earlier]);
   const verdict = {
-    ...stored.verdict, findings,
+    ...stored.verdict,
+    findings,
     verdict: verdictOf(findings),
     wallSeconds: Math.round(performance.now() - began) / 1_000,
     replay: request.replayLine,
@@ -68,7 +75,10 @@ export async function castAgain(stored: Pick<OpenRun, 'path'>, scenario: StoredS
 }
 
 /** The inputs from which the node specifications are built. */
-export async function castingAgain({ path }: Pick<OpenRun, 'path'>, { scenario, registry, files }: StoredScenario): Promise<Casting> {
+export async function castingAgain(
+  { path }: Pick<OpenRun, 'path'>,
+  { scenario, registry, files }: StoredScenario,
+): Promise<Casting> {
   const file = join(path, runFiles.roster);
   const roster = await readRoster(file, scenario.nodes);
   if (roster.kind === 'refused') throw new FolderRefused(roster.problems.map(problemText).join('\n'), file);
@@ -76,9 +86,14 @@ export async function castingAgain({ path }: Pick<OpenRun, 'path'>, { scenario, 
   return { scenario, registry, sections, peers: roster.peers };
 }
 
-function reportOf({ verdict, scenario, seed, replay, findings }: RunResult['verdict'], found: Finding | undefined): string | null {
+function reportOf(
+  { verdict, scenario, seed, replay, findings }: RunResult['verdict'],
+  found: Finding | undefined,
+): string | null {
   if (found?.class === 'nondeterministic') {
-    return [`NONDETERMINISTIC  ${scenario}, seed ${seed}`, found.message, 'to look at it again:', `  ${replay}`].join('\n');
+    return [`NONDETERMINISTIC  ${scenario}, seed ${seed}`, found.message, 'to look at it again:', `  ${replay}`].join(
+      '\n',
+    );
   }
   if (verdict === 'pass') return null;
   return [`${verdict.toUpperCase()}  ${scenario}, seed ${seed}`, ...findings.map(({ message }) => message)].join('\n');
@@ -111,7 +126,8 @@ class LiveReplay {
     const place = join(this.#stored.path, nodesFolder);
     try {
       const missing = this.#withoutJournal(place);
-      if (missing !== undefined) return finding(undefined, `${missing} has no journal in ${nodesFolder}: what it did cannot be checked`);
+      if (missing !== undefined)
+        return finding(undefined, `${missing} has no journal in ${nodesFolder}: what it did cannot be checked`);
       return await this.#follow(place);
     } catch (error) {
       if (error instanceof JournalRefused || error instanceof TraceRefused) return finding(undefined, error.message);
@@ -157,14 +173,19 @@ class LiveReplay {
     if (placed.entry.entry === 'input') {
       this.#events += 1;
       const next = inputs?.next();
-      const difference = next === undefined ? undefined : this.#againstTrace(placed, placed.entry, next.value ?? undefined);
+      const difference =
+        next === undefined ? undefined : this.#againstTrace(placed, placed.entry, next.value ?? undefined);
       if (difference !== undefined) return difference;
     }
     return this.#folded.take(placed);
   }
 
   /** The run's trace was built from the journals, so it has the same inputs in the same order. */
-  #againstTrace({ node, incarnation }: PlacedEntry, { number, input }: InputTaken, record?: TraceRecord): string | undefined {
+  #againstTrace(
+    { node, incarnation }: PlacedEntry,
+    { number, input }: InputTaken,
+    record?: TraceRecord,
+  ): string | undefined {
     const where = `${node}, life ${incarnation}, input ${number}`;
     if (record === undefined) return `${where}: the run's trace ends before it`;
     const { breakPoint } = this.#request;
@@ -200,5 +221,13 @@ function finding(placed: PlacedEntry | undefined, message: string): Finding {
 }
 
 function interrupted(): Finding {
-  return { class: 'interrupted', property: '', at: 0, node: '', event: 0, message: 'the replay was interrupted before its end', facts: [] };
+  return {
+    class: 'interrupted',
+    property: '',
+    at: 0,
+    node: '',
+    event: 0,
+    message: 'the replay was interrupted before its end',
+    facts: [],
+  };
 }

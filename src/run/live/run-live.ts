@@ -1,68 +1,66 @@
 /**
  * Runs a scenario in a live world: the same actors, in real time, over real connections.
  *
- * While it runs, nodes write their journals and a fault injector strikes them. When it is over the journals are fed in order to the
- * same judge as for simulated runs, and the folder is of the same form.
+ * While it runs, nodes write their journals and a fault injector strikes them. When it is over the journals are fed in
+ * order to the same judge as for simulated runs, and the folder is of the same form.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { Accelerator } from '../../compute/webgpu/accelerator.ts';
 import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
-import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { secretBytes } from '../../crypto/identity.ts';
 import { PlacementTally } from '../../judge/acceleration.ts';
-import type { Finding } from '../../judge/verdict.ts';
+import { concludedWords, type Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { seedKey } from '../../kernel/draws.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { webGpuNumerics } from '../../ml/backend.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
 import { mergedJournals } from '../../live/node/storage/merged-journals.ts';
 import { openNodeFolder } from '../../live/node/storage/open-node-folder.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
+import { liveRefusals } from '../../live/service/honoured.ts';
+import { lastLogLines, withLastLines } from '../../live/service/last-lines.ts';
+import { attachedFor, castOf, runClock, type LiveNetwork } from '../../live/service/live-network.ts';
+import { writeNetwork } from '../../live/service/network-file.ts';
+import { nodeIdsOf, rosterText } from '../../live/service/roster.ts';
+import { webGpuNumerics } from '../../ml/backend.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
+import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
+import { codeId } from '../../scenario/identity.ts';
+import { prepareSections } from '../../scenario/prepare.ts';
+import { programOf } from '../../scenario/programs.ts';
+import type { Registry } from '../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { ownRolesOf } from '../../scenario/role-files.ts';
 import { concludeRun, takeFolder } from '../conclude.ts';
 import type { RunFolder } from '../folder.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
-import { JudgedRun } from '../judged-run.ts';
-import type { FinishedRun } from '../judged-run.ts';
+import { JudgedRun, type FinishedRun } from '../judged-run.ts';
 import { keepInputs } from '../keep-inputs.ts';
+import { OutcomeWatch } from '../outcome.ts';
+import type { RunOptions, RunResult, Standing } from '../result.ts';
 import { conductedFile, noteConducted } from './conducted-file.ts';
-import { FaultInjector } from './fault-injection/fault-injector.ts';
-import type { InjectedEnd, InjectorEvent } from './fault-injection/fault-injector.ts';
+import { FaultInjector, type InjectedEnd, type InjectorEvent } from './fault-injection/fault-injector.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeBackups } from './fault-injection/node-backups.ts';
 import { LocalLauncher } from './local-launcher.ts';
 import { isPortFree, reservePorts } from './ports.ts';
 import { ProcessLauncher } from './process-launcher.ts';
 import { ToldRun } from './told-run.ts';
-import { OutcomeWatch } from '../outcome.ts';
-import type { RunOptions, RunResult, Standing } from '../result.ts';
-import { codeId } from '../../scenario/identity.ts';
-import { prepareSections } from '../../scenario/prepare.ts';
-import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { ownRolesOf } from '../../scenario/role-files.ts';
-import { liveRefusals } from '../../live/service/honoured.ts';
-import { lastLogLines, withLastLines } from '../../live/service/last-lines.ts';
-import { attachedFor, castOf, runClock } from '../../live/service/live-network.ts';
-import type { LiveNetwork } from '../../live/service/live-network.ts';
-import { writeNetwork } from '../../live/service/network-file.ts';
-import { nodeIdsOf, rosterText } from '../../live/service/roster.ts';
-import { ProgramRunner } from '../../compute/program-runner.ts';
-import { concludedWords } from '../../judge/verdict.ts';
-import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
-import { programOf } from '../../scenario/programs.ts';
 
-/** Executes a scenario live. Throws `FolderRefused`, `SectionRefused` or `BackendUnavailable`, after which nothing is left. */
+/**
+ * Executes a scenario live. Throws `FolderRefused`, `SectionRefused` or `BackendUnavailable`, after which nothing is
+ * left.
+ */
 export async function runLive(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
   assert(options.folder !== undefined, 'a live run needs a folder for its journals');
   const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
@@ -84,7 +82,10 @@ const portChoicesMax = 3;
 
 /** Starts again on other ports if another program took one before its node listened. No actor has stepped by then. */
 async function runOnFreePorts(
-  scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder,
+  scenario: ResolvedScenario,
+  registry: Registry,
+  options: RunOptions,
+  folder: RunFolder,
 ): Promise<FinishedRun> {
   const portCount = scenario.world === 'tcp' ? nodeIdsOf(scenario.nodes).length : 0;
   for (let choice = 1; ; choice += 1) {
@@ -102,11 +103,17 @@ async function runOnFreePorts(
 
 /** A network with new keys, and their secret seeds. `ports` has one for each node in the world `tcp`. */
 export function networkOnThisMachine(
-  scenario: ResolvedScenario, registry: Registry, options: Pick<RunOptions, 'files' | 'webGpu'>, ports: readonly number[], originNs: bigint,
+  scenario: ResolvedScenario,
+  registry: Registry,
+  options: Pick<RunOptions, 'files' | 'webGpu'>,
+  ports: readonly number[],
+  originNs: bigint,
 ): { readonly network: LiveNetwork; readonly secrets: ReadonlyMap<NodeId, Uint8Array> } {
   const shared = new BlobStore(sha256Node);
   const sections = prepareSections(scenario, registry, { files: options.files, gunzip: gunzipData }, shared);
-  const secrets = new Map(nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]));
+  const secrets = new Map(
+    nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]),
+  );
   const medium = scenario.world === 'tcp' ? 'tcp' : 'memory';
   // Runs in one process share the memory transport, so each needs its own addresses.
   const addressOf = (id: NodeId, index: number): string =>
@@ -118,7 +125,10 @@ export function networkOnThisMachine(
   const { webGpu = [] } = options;
   const casting = { scenario, registry, sections, peers };
   const attached = attachedFor(casting, [...secrets.keys()], options.files);
-  return { secrets, network: { ...casting, shared, attached, medium, webGpu, now: runClock(originNs), code: codeId() } };
+  return {
+    secrets,
+    network: { ...casting, shared, attached, medium, webGpu, now: runClock(originNs), code: codeId() },
+  };
 }
 
 /** How a live run ended, or why it was ended. */
@@ -137,7 +147,13 @@ class LiveRun {
   readonly #placements = new PlacementTally(webGpuNumerics);
   #haveAllStarted = false;
 
-  constructor(scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder, ports: readonly number[]) {
+  constructor(
+    scenario: ResolvedScenario,
+    registry: Registry,
+    options: RunOptions,
+    folder: RunFolder,
+    ports: readonly number[],
+  ) {
     this.#options = options;
     this.#folder = folder;
     this.#ports = ports;
@@ -160,21 +176,28 @@ class LiveRun {
       injector.hear(node, report);
     };
     const launcher = launcherOf({
-      network: this.#network, originNs: this.#originNs, runFolder: this.#folder.writtenPath, folder: place,
-      secrets: this.#secrets, options: this.#options, hear,
+      network: this.#network,
+      originNs: this.#originNs,
+      runFolder: this.#folder.writtenPath,
+      folder: place,
+      secrets: this.#secrets,
+      options: this.#options,
+      hear,
     });
     const injector = this.#injectorOf(launcher);
     let end: LiveEnd;
     try {
       end = await this.#conduct(injector);
-      // A terminal's Ctrl-C also reaches processes that are still loading their code, and their exit may be noticed first.
+      // A terminal's Ctrl-C also reaches processes that are still loading their code, and their exit may be noticed
+      // first.
       if (this.#options.signal.aborted) end = { kind: 'interrupted' };
     } finally {
       injector.close();
       await launcher.close();
     }
-    if (end.kind === 'crashed' && mayChooseAgain && await this.#wasPortTaken()) return 'portTaken';
-    if (end.kind === 'crashed') end = { ...end, words: withLastLines(end.words, lastLogLines(join(place, end.node), end.node)) };
+    if (end.kind === 'crashed' && mayChooseAgain && (await this.#wasPortTaken())) return 'portTaken';
+    if (end.kind === 'crashed')
+      end = { ...end, words: withLastLines(end.words, lastLogLines(join(place, end.node), end.node)) };
     const finished = this.#judge(place, end, injector);
     // The keys were made for this run alone, and are not needed any more.
     for (const node of this.#secrets.keys()) rmSync(join(place, node, 'identity.pem'), { force: true });
@@ -229,7 +252,11 @@ class LiveRun {
     const cast = castOf(this.#network);
     const data = Object.fromEntries([...this.#options.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
     const prepared = { specifications: [...cast.values()], sections, data, pinned: [] };
-    const judged = new JudgedRun(scenario, registry, prepared, { sha256: sha256Node, recorder: this.#folder, blobs: shared });
+    const judged = new JudgedRun(scenario, registry, prepared, {
+      sha256: sha256Node,
+      recorder: this.#folder,
+      blobs: shared,
+    });
     const told = new ToldRun(judged.watcher, cast);
     told.tell(mergedJournals(place), this.#events);
     const { now, counters } = told;
@@ -241,7 +268,8 @@ class LiveRun {
     return {
       ...judged.finish(shared, { at: now, complete, because: endWords[end.kind] }),
       findings: finding === undefined ? [] : [finding],
-      complete, data,
+      complete,
+      data,
       events: counters.inputs,
       messages: counters.messages,
       virtualUs: now,
@@ -261,10 +289,15 @@ const endWords: Readonly<Record<LiveEnd['kind'], string>> = {
 };
 
 /** The finding, if any, that follows from how the run ended. */
-function findingOf(end: LiveEnd, unfinished: readonly NodeId[], { at, event }: { at: number; event: number }): Finding | undefined {
+function findingOf(
+  end: LiveEnd,
+  unfinished: readonly NodeId[],
+  { at, event }: { at: number; event: number },
+): Finding | undefined {
   const base = { property: '', at, event, facts: [] };
   if (end.kind === 'crashed') return { ...base, class: 'crash', node: end.node, message: end.words };
-  if (end.kind === 'interrupted') return { ...base, class: 'interrupted', node: '', message: 'the run was interrupted before its end' };
+  if (end.kind === 'interrupted')
+    return { ...base, class: 'interrupted', node: '', message: 'the run was interrupted before its end' };
   if (end.kind !== 'time' || unfinished.length === 0) return undefined;
   const message = `${unfinished.join(', ')} had not finished when ${endWords.time}`;
   return { ...base, class: 'stalled', node: unfinished[0]!, message };
@@ -305,12 +338,25 @@ function processesOf({ network, originNs, runFolder, folder, secrets, options, h
   void stopIdlePrograms(); // Each node process starts its own.
   const networkFile = join(folder, 'network.cbor');
   const closed = writeNetwork(networkFile, network, join(runFolder, runFiles.scenario), originNs);
-  return new ProcessLauncher({ networkFile, folder, secrets, pack: options.pack ?? 1, faults: network.scenario.faults, hear, closed });
+  return new ProcessLauncher({
+    networkFile,
+    folder,
+    secrets,
+    pack: options.pack ?? 1,
+    faults: network.scenario.faults,
+    hear,
+    closed,
+  });
 }
 
 function ownProcessOf({ network, folder, secrets, options, hear }: LaunchRequest): Launcher {
   const ownRoles = ownRolesOf(network.scenario, options.scenarioFile);
-  const pool = computeThreads(options.threads ?? availableParallelism(), ownRoles, false, Object.keys(network.scenario.nodes));
+  const pool = computeThreads(
+    options.threads ?? availableParallelism(),
+    ownRoles,
+    false,
+    Object.keys(network.scenario.nodes),
+  );
   const program = new ProgramRunner(programOf(options.files));
   const closed = (): Promise<void> => program.close().then(() => pool.close());
   return new LocalLauncher({ network, folder, secrets, hear, runnerFor: program.beside(cachedRunners(pool)), closed });
@@ -340,6 +386,12 @@ export class LiveProgress {
     this.#options.onObservation?.(observation);
     const wallSeconds = (performance.now() - this.#began) / 1_000;
     const virtualUs = this.#network.now();
-    this.#options.onProgress({ virtualUs, events: this.#observations, wallSeconds, standing, ...this.#outcome.progress() });
+    this.#options.onProgress({
+      virtualUs,
+      events: this.#observations,
+      wallSeconds,
+      standing,
+      ...this.#outcome.progress(),
+    });
   }
 }

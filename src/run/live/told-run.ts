@@ -1,28 +1,33 @@
+import { envelopeBytes, type Frame } from '../../host/frames.ts';
 /**
  * Reports a live run to the judge in the simulator's own terms.
  *
  * What comes out is what a simulated run leaves behind: one trace, one chain of observations, one journal, and
  * findings of the same properties.
  */
-import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import { envelopeBytes } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 import type { FrameSent, InputTaken, JournalEntry, StepName } from '../../live/node/host/journal-entry.ts';
-import { Recorder } from '../../simulator/recorder.ts';
-import type { Counters, Watcher } from '../../simulator/recorder.ts';
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { Recorder, type Counters, type Watcher } from '../../simulator/recorder.ts';
+import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 
 /** What the report needs of a frame's identity; its draws were made while it was sent. */
 type Named = Pick<Frame, 'from' | 'incarnation' | 'to' | 'kind' | 'key' | 'occurrence'>;
 
 /** Journals do not say which step sent a frame that got lost. */
-const told = { drawKey: { low: 0, high: 0 }, protocol: '', transport: 'stream', blobBytes: 0, urgent: false, cause: -1 } as const;
+const told = {
+  drawKey: { low: 0, high: 0 },
+  protocol: '',
+  transport: 'stream',
+  blobBytes: 0,
+  urgent: false,
+  cause: -1,
+} as const;
 
 export class ToldRun {
   readonly #recorder: Recorder;
@@ -103,7 +108,12 @@ export class ToldRun {
       case 'command':
         return recorder.command(named, entry.command as unknown as StepCommand, entry.generation, undefined);
       case 'sent':
-        return recorder.command(named, { type: 'send', to: entry.to, message: entry.message }, 0, sentFrame(node, incarnation, entry));
+        return recorder.command(
+          named,
+          { type: 'send', to: entry.to, message: entry.message },
+          0,
+          sentFrame(node, incarnation, entry),
+        );
       case 'observed':
         return recorder.observe(node, entry.kind, entry.data, entry.kind.startsWith('world-') || this.#isHonest(node));
       case 'fate':
@@ -125,12 +135,28 @@ export class ToldRun {
 
   #tellAdversary(node: NodeId): void {
     const wrapping = this.#cast.get(node)?.wrapping;
-    if (wrapping !== undefined) this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name }, true);
+    if (wrapping !== undefined)
+      this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name }, true);
   }
 }
 
-function sentFrame(from: NodeId, incarnation: number, { to, key, occurrence, message, sizeBytes, session }: FrameSent): Frame {
-  const frame = { ...told, from, incarnation, to, kind: message.kind, key, occurrence, message, bytes: encode(message), sizeBytes };
+function sentFrame(
+  from: NodeId,
+  incarnation: number,
+  { to, key, occurrence, message, sizeBytes, session }: FrameSent,
+): Frame {
+  const frame = {
+    ...told,
+    from,
+    incarnation,
+    to,
+    kind: message.kind,
+    key,
+    occurrence,
+    message,
+    bytes: encode(message),
+    sizeBytes,
+  };
   return session === undefined ? frame : { ...frame, plain: { session, message, bytes: frame.bytes } };
 }
 

@@ -2,8 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { createHistogram } from 'node:perf_hooks';
 import * as Schema from 'effect/Schema';
-import { encode } from '../../kernel/codec.ts';
-import type { Value } from '../../kernel/codec.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 import type { NodeWatcher } from '../../live/node/host/watcher.ts';

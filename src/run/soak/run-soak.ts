@@ -1,5 +1,6 @@
 /**
- * Supervises a soak: runs networks side by side, each node in a process of its own, and appends samples to the soak's folder.
+ * Supervises a soak: runs networks side by side, each node in a process of its own, and appends samples to the soak's
+ * folder.
  *
  * It keeps no history in memory and judges nothing; judge-soak.ts reads the files.
  */
@@ -7,18 +8,17 @@ import { appendFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Micros } from '../../kernel/time.ts';
+import { runClock } from '../../live/service/live-network.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
-import { runClock } from '../../live/service/live-network.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
 import { reservePorts } from '../live/ports.ts';
 import { processVitals } from '../live/vitals.ts';
 import type { StoredScenario } from '../stored-scenario.ts';
 import type { ReferenceAnswer } from './reference-process.ts';
-import { networkFolder, soakFiles } from './soak-files.ts';
-import type { SoakLine, SoakPlan } from './soak-files.ts';
+import { networkFolder, soakFiles, type SoakLine, type SoakPlan } from './soak-files.ts';
 import { SoakedNetwork } from './soaked-network.ts';
 
 export interface SoakRequest {
@@ -36,7 +36,10 @@ export interface SoakRequest {
 /** Each node is sampled this often in a soak of any duration, so that files and judging stay small. */
 const samplesPerNode = 480;
 
-/** The least time between two samples, so that measuring does not load the machine. A short soak of many nodes has fewer samples. */
+/**
+ * The least time between two samples, so that measuring does not load the machine. A short soak of many nodes has fewer
+ * samples.
+ */
 const turnUsMin = 60_000;
 
 /** A full collection costs too much for every sample. */
@@ -80,7 +83,11 @@ export async function runSoak(request: SoakRequest): Promise<void> {
     write({ kind: 'begun', at: now() });
     for (const network of running) network.injector.begin();
     await sample(running, request, now, write);
-    write({ kind: 'ended', at: now(), how: signal.aborted ? 'interrupted' : running.size === 0 ? 'no network left' : 'time' });
+    write({
+      kind: 'ended',
+      at: now(),
+      how: signal.aborted ? 'interrupted' : running.size === 0 ? 'no network left' : 'time',
+    });
   } finally {
     running.clear();
     await Promise.all(all.map((network) => network.close())).finally(() => reservation.release());
@@ -89,25 +96,40 @@ export async function runSoak(request: SoakRequest): Promise<void> {
 
 function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true }));
-  if (readdirSync(folder).length > 0) throw new FolderRefused(`${folder} is not empty: delete it, or name another with --out`, folder);
+  if (readdirSync(folder).length > 0)
+    throw new FolderRefused(`${folder} is not empty: delete it, or name another with --out`, folder);
   const plan: SoakPlan = {
-    format: 1, seed, durationUs, code: codeId(), startedAt: new Date().toISOString(),
-    networks: networks.map(({ scenario, file, work }) =>
-      ({ name: scenario.name, work, ownCode: roleFilesOf(scenario, file).map(ownCodeId) })),
+    format: 1,
+    seed,
+    durationUs,
+    code: codeId(),
+    startedAt: new Date().toISOString(),
+    networks: networks.map(({ scenario, file, work }) => ({
+      name: scenario.name,
+      work,
+      ownCode: roleFilesOf(scenario, file).map(ownCodeId),
+    })),
   };
   orRefuse('write', folder, () => writeFileSync(join(folder, soakFiles.plan), `${JSON.stringify(plan, null, 2)}\n`));
 }
 
-/** Samples the nodes in turn, spread over each period so that probes do not wait for each other, until the soak is over. */
+/**
+ * Samples the nodes in turn, spread over each period so that probes do not wait for each other, until the soak is over.
+ */
 async function sample(
-  running: ReadonlySet<SoakedNetwork>, { durationUs, signal }: SoakRequest, now: () => Micros, write: (line: SoakLine) => void,
+  running: ReadonlySet<SoakedNetwork>,
+  { durationUs, signal }: SoakRequest,
+  now: () => Micros,
+  write: (line: SoakLine) => void,
 ): Promise<void> {
   const entry = ownModule('./reference-process', import.meta.url);
   const reference = forkOwn(entry, [], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
   reference.on('error', () => {}); // Without its samples, latencies are judged as inconclusive.
   reference.on('message', ({ probeNs, stepNs }: ReferenceAnswer) =>
-    write({ kind: 'reference', at: now(), probeUs: Math.round(probeNs / 1_000), stepUs: Math.round(stepNs / 1_000) }));
-  const turns = [...running].flatMap((network) => network.nodes.map((node) => ({ network, node })))
+    write({ kind: 'reference', at: now(), probeUs: Math.round(probeNs / 1_000), stepUs: Math.round(stepNs / 1_000) }),
+  );
+  const turns = [...running]
+    .flatMap((network) => network.nodes.map((node) => ({ network, node })))
     .flatMap(({ network, node }, index): ((round: number) => void)[] => [
       (round) => running.has(network) && network.measure(node, (round + index) % samplesPerCollection === 0),
       ...(index % nodesPerReference === 0 ? [() => void reference.send({ askedNs: process.hrtime.bigint() })] : []),

@@ -18,7 +18,11 @@ import type { InjectorEvent } from '../live/fault-injection/fault-injector.ts';
 import { NodeVitals, ProcessVitals } from '../live/vitals.ts';
 
 export const soakFiles = {
-  plan: 'soak.json', samples: 'samples.jsonl', networks: 'networks', verdict: 'verdict.json', report: 'report.html',
+  plan: 'soak.json',
+  samples: 'samples.jsonl',
+  networks: 'networks',
+  verdict: 'verdict.json',
+  report: 'report.html',
 } as const;
 
 const Positive = Schema.Finite.check(Schema.isGreaterThan(0));
@@ -31,13 +35,15 @@ const SoakPlan = Schema.Struct({
   code: Schema.String,
   /** In ISO 8601. */
   startedAt: Schema.String,
-  networks: Schema.Array(Schema.Struct({
-    name: Schema.String.check(Schema.isPattern(/^[a-z0-9-]+$/u)),
-    /** The observation kinds that must keep coming. */
-    work: Schema.Array(Schema.String).check(Schema.isMinLength(1)),
-    /** A digest of each file of the user's code that the scenario names. */
-    ownCode: Schema.optionalKey(Schema.Array(Schema.String)),
-  })).check(Schema.isMinLength(1)),
+  networks: Schema.Array(
+    Schema.Struct({
+      name: Schema.String.check(Schema.isPattern(/^[a-z0-9-]+$/u)),
+      /** The observation kinds that must keep coming. */
+      work: Schema.Array(Schema.String).check(Schema.isMinLength(1)),
+      /** A digest of each file of the user's code that the scenario names. */
+      ownCode: Schema.optionalKey(Schema.Array(Schema.String)),
+    }),
+  ).check(Schema.isMinLength(1)),
 });
 export type SoakPlan = typeof SoakPlan.Type;
 
@@ -49,7 +55,10 @@ const SoakLine = Schema.Union([
   /** All nodes are up, and their actors start. */
   line('begun', {}),
   line('node', {
-    network: Schema.String, node: Schema.String, incarnation: Schema.Finite, ...NodeVitals.fields,
+    network: Schema.String,
+    node: Schema.String,
+    incarnation: Schema.Finite,
+    ...NodeVitals.fields,
     /** From the supervisor's request until the node's event loop handled it. */
     probeUs: Schema.Finite,
     /** Its folder without the journals. */
@@ -60,7 +69,10 @@ const SoakLine = Schema.Union([
   line('reference', { probeUs: Schema.Finite, stepUs: Schema.Finite }),
   /** A network ended before its time. */
   line('network-ended', {
-    network: Schema.String, how: Schema.Literals(['crashed', 'concluded']), node: Schema.String, words: Schema.String,
+    network: Schema.String,
+    how: Schema.Literals(['crashed', 'concluded']),
+    node: Schema.String,
+    words: Schema.String,
   }),
   line('ended', { how: Schema.Literals(['time', 'interrupted', 'no network left']) }),
 ]);
@@ -74,13 +86,15 @@ const fileBytesMax = 256 * 1_048_576;
 /** A pipe or a device may never end. */
 function checkFile(file: string): void {
   const status = orRefuse('read', file, () => statSync(file));
-  if (!status.isFile() || status.size > fileBytesMax) throw new FolderRefused(`${file} is not a file of at most 256 MiB`, file);
+  if (!status.isFile() || status.size > fileBytesMax)
+    throw new FolderRefused(`${file} is not a file of at most 256 MiB`, file);
 }
 
 /** Throws `FolderRefused`. */
 export function readPlan(folder: string): SoakPlan {
   const file = join(folder, soakFiles.plan);
-  if (!existsSync(file)) throw new FolderRefused(`${folder} is not the folder of a soak: it has no ${soakFiles.plan}`, folder);
+  if (!existsSync(file))
+    throw new FolderRefused(`${folder} is not the folder of a soak: it has no ${soakFiles.plan}`, folder);
   checkFile(file);
   const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
   const plan = Schema.decodeUnknownOption(Schema.fromJsonString(SoakPlan))(text);
@@ -113,7 +127,8 @@ async function* linesOf<Line>(file: string, decode: (text: string) => Option.Opt
   let number = 0;
   let isCut = false;
   for await (const text of createInterface({ input })) {
-    if (isCut) throw new FolderRefused(`line ${number} of ${file} is damaged; delete that line to judge the rest`, file);
+    if (isCut)
+      throw new FolderRefused(`line ${number} of ${file} is damaged; delete that line to judge the rest`, file);
     number += 1;
     const read = decode(text);
     if (Option.isSome(read)) yield read.value;

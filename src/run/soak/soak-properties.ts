@@ -11,13 +11,17 @@ import type { Finding } from '../../judge/verdict.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { journaledNodes, mergedJournals } from '../../live/node/storage/merged-journals.ts';
-import type { JournalEnded, PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import {
+  journaledNodes,
+  mergedJournals,
+  type JournalEnded,
+  type PlacedEntry,
+} from '../../live/node/storage/merged-journals.ts';
+import { castOf } from '../../live/service/live-network.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { castOf } from '../../live/service/live-network.ts';
 import { nodesFolder } from '../folder/place.ts';
 import type { InjectorEvent } from '../live/fault-injection/fault-injector.ts';
 import { castingAgain } from '../live/replay-live.ts';
@@ -108,12 +112,22 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
   const own = new Set(scenario.faults.filter(({ drawn }) => !drawn).map(({ id }) => id));
   const struck = events.filter((event) => event.kind === 'hit' && own.has(event.fault)).map(({ node }) => node);
   const notes: JournalNotes = { excused: new Set(struck), unread: [] };
-  new ToldRun({ trace, observe, watches: (kind) => evaluation.watches(kind) }, cast)
-    .tell(entriesUntil(endAt, join(folder, nodesFolder), header.nodes, notes), events);
-  const { findings, faultHits, unexercised } = evaluation.finish({ sequence, at: endAt, complete, because: 'the soak was over' });
-  const names = new Set([...options.invariants, ...options.expectations.map(({ property }) => property)].map(({ name }) => name));
+  new ToldRun({ trace, observe, watches: (kind) => evaluation.watches(kind) }, cast).tell(
+    entriesUntil(endAt, join(folder, nodesFolder), header.nodes, notes),
+    events,
+  );
+  const { findings, faultHits, unexercised } = evaluation.finish({
+    sequence,
+    at: endAt,
+    complete,
+    because: 'the soak was over',
+  });
+  const names = new Set(
+    [...options.invariants, ...options.expectations.map(({ property }) => property)].map(({ name }) => name),
+  );
   return {
-    scenario, ...notes,
+    scenario,
+    ...notes,
     findings: findings.map((finding) => ({ ...finding, at: Math.max(0, finding.at - begunAt) })),
     work: [...work.values()],
     hitFaults: scenario.faults.filter(({ id, drawn }) => drawn && faultHits[id]! > 0).map(({ id }) => id),
@@ -129,9 +143,15 @@ interface JournalNotes {
 }
 
 /** Reads to the end, so that every file is closed. Adds to the notes. */
-function* entriesUntil(endAt: Micros, place: string, nodes: readonly NodeId[], { excused, unread }: JournalNotes): Generator<PlacedEntry> {
+function* entriesUntil(
+  endAt: Micros,
+  place: string,
+  nodes: readonly NodeId[],
+  { excused, unread }: JournalNotes,
+): Generator<PlacedEntry> {
   const stranger = orRefuse('read', place, () => journaledNodes(place)).find((node) => !nodes.includes(node));
-  if (stranger !== undefined) throw new FolderRefused(`${place} holds ${stranger}, which is not a node of its scenario`, place);
+  if (stranger !== undefined)
+    throw new FolderRefused(`${place} holds ${stranger}, which is not a node of its scenario`, place);
   const missing = new Set(nodes);
   const ended: JournalEnded = (_node, _incarnation, { isDamaged, torn }) => {
     if (isDamaged === true) unread.push(torn);

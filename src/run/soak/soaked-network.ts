@@ -2,14 +2,13 @@
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { seedKey } from '../../kernel/draws.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
-import { orRefuse } from '../../platform/refused.ts';
 import type { LiveNetwork } from '../../live/service/live-network.ts';
 import { writeNetwork } from '../../live/service/network-file.ts';
 import { rosterText } from '../../live/service/roster.ts';
+import { orRefuse } from '../../platform/refused.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
 import { keepInputs } from '../keep-inputs.ts';
 import { conductedFile, noteConducted } from '../live/conducted-file.ts';
@@ -51,14 +50,22 @@ export class SoakedNetwork {
     this.#keepInputs();
     const networkFile = join(place, networkFileName);
     const launcher = (this.#launcher = new ProcessLauncher({
-      networkFile, secrets, folder: place, pack: 1, faults: scenario.faults,
+      networkFile,
+      secrets,
+      folder: place,
+      pack: 1,
+      faults: scenario.faults,
       closed: writeNetwork(networkFile, network, join(folder, runFiles.scenario), originNs),
       hear: (node, report) => this.#hear(node, report),
       measured: (node, { heardAt, vitals }) => this.#measured(node, heardAt, vitals),
     }));
     const roleOf = (id: NodeId) => registry.roles.get(parseNodeId(id)!.role)!;
     this.injector = new FaultInjector({
-      launcher, nodes: this.nodes, faults: scenario.faults, root: seedKey(scenario.seed, scenario.salt), now: network.now,
+      launcher,
+      nodes: this.nodes,
+      faults: scenario.faults,
+      root: seedKey(scenario.seed, scenario.salt),
+      now: network.now,
       concluding: this.nodes.filter((id) => roleOf(id).concludes === true),
       backups: new NodeBackups(place, (id) => roleOf(id).recovery),
       note: (event) => noteConducted(join(place, conductedFile), event),
@@ -71,16 +78,24 @@ export class SoakedNetwork {
 
   #keepInputs(): void {
     const { scenario, registry, file, files, folder } = this.#options;
-    const write = (name: string, content: string | Uint8Array): void => orRefuse('write', join(folder, name), () => {
-      mkdirSync(dirname(join(folder, name)), { recursive: true });
-      writeFileSync(join(folder, name), content, { mode: 0o600 });
-    });
+    const write = (name: string, content: string | Uint8Array): void =>
+      orRefuse('write', join(folder, name), () => {
+        mkdirSync(dirname(join(folder, name)), { recursive: true });
+        writeFileSync(join(folder, name), content, { mode: 0o600 });
+      });
     orRefuse('make', this.#place, () => mkdirSync(this.#place, { recursive: true }));
-    keepInputs({
-      path: folder, writtenPath: folder, writeInput: write,
-      writeScenario: (text) => write(runFiles.scenario, text),
-      writeRecording: (bytes) => write(runFiles.recording, bytes),
-    }, scenario, registry, { scenarioFile: file, files });
+    keepInputs(
+      {
+        path: folder,
+        writtenPath: folder,
+        writeInput: write,
+        writeScenario: (text) => write(runFiles.scenario, text),
+        writeRecording: (bytes) => write(runFiles.recording, bytes),
+      },
+      scenario,
+      registry,
+      { scenarioFile: file, files },
+    );
     write(runFiles.roster, rosterText(this.#network.peers.map((peer) => ({ ...peer, addresses: [] }))));
   }
 
@@ -109,7 +124,16 @@ export class SoakedNetwork {
     this.#asked.delete(node);
     if (askedAt === undefined || incarnation === undefined || askedAt > at) return;
     const diskBytes = bytesOfFiles(join(this.#place, node));
-    this.#options.write({ kind: 'node', at, network: this.name, node, incarnation, ...vitals, probeUs: at - askedAt, diskBytes });
+    this.#options.write({
+      kind: 'node',
+      at,
+      network: this.name,
+      node,
+      incarnation,
+      ...vitals,
+      probeUs: at - askedAt,
+      diskBytes,
+    });
   }
 
   /** Stops all nodes and deletes their keys. */
@@ -124,6 +148,7 @@ export class SoakedNetwork {
 
 /** Of the files directly in a node's folder, which leaves out its journals. */
 function bytesOfFiles(folder: string): number {
-  return readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())
+  return readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isFile())
     .reduce((sum, { name }) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0), 0);
 }

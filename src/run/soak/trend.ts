@@ -1,17 +1,20 @@
 /**
  * Decides whether a series is flat.
  *
- * The first quarter of a soak is its warm-up. The rest is cut into eight windows, each represented by its median, so that faults and
- * bursts of load do not count. The slope is the median of the slopes between all pairs of windows (P. K. Sen, "Estimates of the
- * Regression Coefficient Based on Kendall's Tau", JASA 63, 1968), and the test of H. B. Mann ("Nonparametric Tests Against Trend",
- * Econometrica 13, 1945) tells a rise from noise.
+ * The first quarter of a soak is its warm-up. The rest is cut into eight windows, each represented by its median, so
+ * that faults and bursts of load do not count. The slope is the median of the slopes between all pairs of windows (P.
+ * K. Sen, "Estimates of the Regression Coefficient Based on Kendall's Tau", JASA 63, 1968), and the test of H. B. Mann
+ * ("Nonparametric Tests Against Trend", Econometrica 13, 1945) tells a rise from noise.
  */
 import type { Micros } from '../../kernel/time.ts';
 
 export const warmUpShare = 0.25;
 export const windowCount = 8;
 
-/** A process of a shorter soak is still compiling code and filling caches. Such a soak is never flat, and fails only by gross growth. */
+/**
+ * A process of a shorter soak is still compiling code and filling caches. Such a soak is never flat, and fails only by
+ * gross growth.
+ */
 export const conclusiveUs: Micros = 30 * 60_000_000;
 export const shortSoakFactor = 5;
 
@@ -55,7 +58,9 @@ export function windowsOf(points: readonly Point[], durationUs: Micros, samplesM
 }
 
 export function trendOf(windows: readonly number[], { share, amount }: Tolerance, durationUs: Micros): Trend {
-  const slopes = windows.flatMap((later, to) => windows.slice(0, to).map((earlier, from) => (later - earlier) / (to - from)));
+  const slopes = windows.flatMap((later, to) =>
+    windows.slice(0, to).map((earlier, from) => (later - earlier) / (to - from)),
+  );
   // The robust slope would ignore a rise that begins late, so the last window is also compared with the others.
   const growth = Math.max(medianOf(slopes) * windowCount, windows.at(-1)! - medianOf(windows));
   const tolerated = Math.max(share * windows[0]!, amount) * (durationUs < conclusiveUs ? shortSoakFactor : 1);

@@ -10,17 +10,13 @@ import type { ChaosField, StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
 import { assert } from '../../kernel/assert.ts';
-import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
-import type { DrawKey, DrawsVersion } from '../../kernel/draws.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { childKey, drawUniform, purposes, type DrawKey, type DrawsVersion } from '../../kernel/draws.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { chaosFromUs, stopsNodes } from './read.ts';
-import type { ChaosPlan, StruckRole } from './read.ts';
-import type { ChaosKind } from './words.ts';
-import { allNodes } from '../resolve-context.ts';
-import type { ResolveContext } from '../resolve-context.ts';
+import { allNodes, type ResolveContext } from '../resolve-context.ts';
 import { rankedByHash } from '../selectors.ts';
+import { chaosFromUs, stopsNodes, type ChaosPlan, type StruckRole } from './read.ts';
+import type { ChaosKind } from './words.ts';
 
 /** How a seed strikes a role. */
 type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations';
@@ -50,7 +46,10 @@ const deathChance = 0.15;
 
 /** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
 export function drawChaos(
-  plan: ChaosPlan, context: ResolveContext, fromUs: Micros = 0, version: DrawsVersion = 1,
+  plan: ChaosPlan,
+  context: ResolveContext,
+  fromUs: Micros = 0,
+  version: DrawsVersion = 1,
 ): Fault[] {
   return new Drawing(plan, context, fromUs, version).faults();
 }
@@ -89,7 +88,10 @@ class Drawing {
   faults(): Fault[] {
     const { min, max } = this.#plan.strikes;
     const numbers = Array.from({ length: this.#draws.between('strikes', min, max) }, (_, index) => index + 1);
-    const standing = this.#kinds.filter(stands).sort((a, b) => a.number - b.number).map((kind) => this.#standing(kind));
+    const standing = this.#kinds
+      .filter(stands)
+      .sort((a, b) => a.number - b.number)
+      .map((kind) => this.#standing(kind));
     return [...standing, ...numbers.flatMap((number) => this.#strike(number))];
   }
 
@@ -103,16 +105,24 @@ class Drawing {
   }
 
   #standing(kind: ChaosKind): Fault {
-    const nodes = inIdOrder(this.#plan.roles.flatMap((role) => (kind.sameNodes === true ? this.#same(role) : role.nodes)));
+    const nodes = inIdOrder(
+      this.#plan.roles.flatMap((role) => (kind.sameNodes === true ? this.#same(role) : role.nodes)),
+    );
     const who: Selection = { kind: 'nodes', nodes };
     const trigger: Trigger = { kind: 'time', atUs: this.#fromUs };
-    const effect = this.#effect(kind.name, kind, who, { trigger, forUs: this.#plan.untilUs - this.#fromUs, dies: false })!;
+    const effect = this.#effect(kind.name, kind, who, {
+      trigger,
+      forUs: this.#plan.untilUs - this.#fromUs,
+      dies: false,
+    })!;
     return { id: `chaos-${kind.name}`, drawn: true, trigger, effect };
   }
 
   /** The nodes of a role that this seed strikes over and over: as many as may be struck at one time. */
   #same({ role, nodes, atOnceMax }: StruckRole): readonly NodeId[] {
-    const same = this.#sameNodes.get(role) ?? rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`)).slice(0, atOnceMax);
+    const same =
+      this.#sameNodes.get(role) ??
+      rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`)).slice(0, atOnceMax);
     this.#sameNodes.set(role, same);
     return same;
   }
@@ -121,7 +131,8 @@ class Drawing {
     if (atOnceMax === Infinity && aim === null) return 'anybody';
     // A lying disk may lose records at any later time, so this kind strikes only the same few nodes.
     if (this.#kinds.some(({ sameNodes }) => sameNodes === true)) return 'the same';
-    const byState: readonly Manner[] = this.#plan.records.length === 0 ? ['by state'] : ['by state', 'by state at observations'];
+    const byState: readonly Manner[] =
+      this.#plan.records.length === 0 ? ['by state'] : ['by state', 'by state at observations'];
     const aimed = aim === null ? [] : byState;
     return this.#draws.pick(`manner of ${role}`, ['anybody', 'the same', ...aimed] as const);
   }
@@ -140,7 +151,9 @@ class Drawing {
     if (begun === undefined) return [];
     const effect = this.#effect(name, kind, who, begun);
     if (effect === undefined) return [];
-    return [{ id: `chaos-${kind.name}-${String(number).padStart(2, '0')}`, drawn: true, trigger: begun.trigger, effect }];
+    return [
+      { id: `chaos-${kind.name}-${String(number).padStart(2, '0')}`, drawn: true, trigger: begun.trigger, effect },
+    ];
   }
 
   /** What a strike does, as strong as its draws say; undefined where its kind can do nothing here. */
@@ -150,7 +163,9 @@ class Drawing {
     return fields === undefined ? undefined : effectOf(kind.of, fields, lasting);
   }
 
-  /** Whether a strike begins at an observation: its time is unknown, so not where others of the role may be struck then. */
+  /**
+   * Whether a strike begins at an observation: its time is unknown, so not where others of the role may be struck then.
+   */
   #awaits(name: string, { atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
     if (this.#plan.records.length === 0 || !kinds.some(mayAwait)) return false;
     if (manner === 'by state at observations') return true;
@@ -159,7 +174,8 @@ class Drawing {
   }
 
   #victim(name: string, role: StruckRole, manner: Manner): Selection {
-    if (manner === 'by state' || manner === 'by state at observations') return { kind: 'state', role: role.role, state: role.aim! };
+    if (manner === 'by state' || manner === 'by state at observations')
+      return { kind: 'state', role: role.role, state: role.aim! };
     const nodes = manner === 'the same' ? this.#same(role) : role.nodes;
     return { kind: 'nodes', nodes: [this.#draws.pick(`${name} victim`, nodes)] };
   }
@@ -181,7 +197,8 @@ class Drawing {
     // The nodes in a state may be others at the next strike.
     const names = who.kind === 'nodes' ? who.nodes : [`${name}: in the state`, `${name}: in the state before`];
     const dead = this.#dead.get(role.role) ?? 0;
-    const dies = stopsNodes(kind) && dead + names.length <= role.deadMax && this.#draws.chance(`${name} dies`, deathChance);
+    const dies =
+      stopsNodes(kind) && dead + names.length <= role.deadMax && this.#draws.chance(`${name} dies`, deathChance);
     const toUs = dies ? Infinity : atUs + forUs + (stopsNodes(kind) ? recoveryUs : 0);
     if (!this.#occupied.get(role.role)!.take(names, kind.name, { fromUs: atUs, toUs })) return undefined;
     if (dies) this.#dead.set(role.role, dead + names.length);
@@ -207,7 +224,9 @@ class Drawing {
     return { trigger, forUs, dies: false };
   }
 
-  /** The first observation of a drawn round, or of the run if no role counts rounds. Strikes by state take one a round. */
+  /**
+   * The first observation of a drawn round, or of the run if no role counts rounds. Strikes by state take one a round.
+   */
   #firstOfRound(name: string, role: string, manner: Manner, record: string): Match | undefined {
     const { rounds } = this.#plan;
     const round = rounds === null ? null : this.#draws.between(`${name} round`, rounds.min, rounds.max);

@@ -1,3 +1,4 @@
+import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 /**
  * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
  * drawn told at its place. Draws nothing.
@@ -5,14 +6,11 @@
 import type { Strength } from '../../faults/drawn-kind.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
-import { reportUnknown } from '../resolve-context.ts';
-import type { ResolveContext } from '../resolve-context.ts';
+import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import { resolveSelector } from '../selectors.ts';
-import { chaosKinds, chaosKindsDefault } from './words.ts';
-import type { ChaosKind, ChaosWords, Range } from './words.ts';
+import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
 
 /** One role that chaos strikes. */
 export interface StruckRole {
@@ -72,7 +70,9 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
   const rounds = recordBounds.get(progress?.opened ?? '')?.(context.sections) ?? null;
   return {
     untilUs: words.until,
-    roles: Object.keys(words.atOnce).sort().map((role) => struckRole(role, words, context)),
+    roles: Object.keys(words.atOnce)
+      .sort()
+      .map((role) => struckRole(role, words, context)),
     kinds,
     swarm: words.swarm,
     strikes: words.strikes,
@@ -84,28 +84,42 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
   };
 }
 
-function checkTimes({ until, lasting, strength, strikes }: ChaosWords, virtualTimeMaxUs: Micros, { report }: ResolveContext): void {
+function checkTimes(
+  { until, lasting, strength, strikes }: ChaosWords,
+  virtualTimeMaxUs: Micros,
+  { report }: ResolveContext,
+): void {
   if (until > virtualTimeMaxUs) {
     report(['chaos', 'until'], `is after the end of the run: limits.virtualTime is ${spanText(virtualTimeMaxUs)}`);
   }
   if (lasting.min < 1) report(['chaos', 'lasting'], 'a fault must last longer than 0us');
   if (strikes.min < 1) report(['chaos', 'strikes'], 'at least 1 fault must be drawn: expected a range such as 4..12');
   if (until < chaosFromUs + lasting.min) {
-    report(['chaos', 'until'], `leaves no time for a fault of ${spanText(lasting.min)}: the first begins after ${spanText(chaosFromUs)}`);
+    report(
+      ['chaos', 'until'],
+      `leaves no time for a fault of ${spanText(lasting.min)}: the first begins after ${spanText(chaosFromUs)}`,
+    );
   }
   checkSpan(strength.delay, networkSpanUsMax, ['chaos', 'strength', 'delay'], report);
   checkSpan(strength.jump, limits.virtualTimeUsMax, ['chaos', 'strength', 'jump'], report);
   checkDrift(strength.drift, ['chaos', 'strength', 'drift'], report);
-  if (strength.drift < 0) report(['chaos', 'strength', 'drift'], 'is the largest drift in either direction: write it without a sign');
+  if (strength.drift < 0)
+    report(['chaos', 'strength', 'drift'], 'is the largest drift in either direction: write it without a sign');
 }
 
-function checkKinds({ kinds: given, dead = {} }: ChaosWords, kinds: readonly ChaosKind[], { report }: ResolveContext): void {
+function checkKinds(
+  { kinds: given, dead = {} }: ChaosWords,
+  kinds: readonly ChaosKind[],
+  { report }: ResolveContext,
+): void {
   if (kinds.length === 0) report(['chaos', 'kinds'], 'is empty, so nothing would be drawn');
   for (const [index, kind] of (given ?? []).entries()) {
     if (given!.indexOf(kind) < index) report(['chaos', 'kinds', index], `"${kind}" appears twice`);
   }
   if (Object.keys(dead).length > 0 && !kinds.some(stopsNodes)) {
-    const deadly = chaosKinds().filter(stopsNodes).map(({ name }) => name);
+    const deadly = chaosKinds()
+      .filter(stopsNodes)
+      .map(({ name }) => name);
     report(['chaos', 'dead'], `no node can die: kinds has neither ${deadly.join(' nor ')}`);
   }
 }
@@ -122,7 +136,8 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
   }
   for (const [role, count] of Object.entries(dead)) {
     const limit = atOnce[role];
-    if (limit === undefined) report(['chaos', 'dead', role], `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
+    if (limit === undefined)
+      report(['chaos', 'dead', role], `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
     else if (typeof limit === 'number' && count! > limit) {
       report(['chaos', 'dead', role], `lets ${count} die, but atOnce allows faults on only ${limit} at a time`);
     }
@@ -131,8 +146,10 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
     const limit = atOnce[role];
     const path = ['chaos', 'aim', role];
     if (limit === undefined) report(path, `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
-    else if (limit === 1) report(path, 'may affect two nodes at a time, the old and the new holder of the state: atOnce must allow 2');
-    else if (/^(?:all|\d.*)$/u.test(state!)) report(path, `"${state}" is not a state: expected a state of the role's statechart`);
+    else if (limit === 1)
+      report(path, 'may affect two nodes at a time, the old and the new holder of the state: atOnce must allow 2');
+    else if (/^(?:all|\d.*)$/u.test(state!))
+      report(path, `"${state}" is not a state: expected a state of the role's statechart`);
     else resolveSelector({ [role]: state! }, { path: ['chaos', 'aim'], drawName: '', taken: new Set() }, context);
   }
 }

@@ -9,8 +9,7 @@ import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
 import * as Issue from 'effect/SchemaIssue';
 import type { DrawnKind, Strength } from '../../faults/drawn-kind.ts';
-import { faultKinds } from '../../faults/registry.ts';
-import type { AnyFaultKind, FaultEffect } from '../../faults/registry.ts';
+import { faultKinds, type AnyFaultKind, type FaultEffect } from '../../faults/registry.ts';
 import { dimensions, quantityPattern, readQuantity, writeQuantity } from '../../kernel/units.ts';
 import { DurationUs, Ppm, Share, withDefault } from '../../protocols/quantities.ts';
 
@@ -24,7 +23,8 @@ export function chaosKinds(): readonly ChaosKind[] {
 }
 
 /** What is drawn where a file names no kinds. */
-export const chaosKindsDefault = (): readonly ChaosKind[] => chaosKinds().filter(({ byNameOnly }) => byNameOnly !== true);
+export const chaosKindsDefault = (): readonly ChaosKind[] =>
+  chaosKinds().filter(({ byNameOnly }) => byNameOnly !== true);
 
 /** Both ends are included. */
 export interface Range {
@@ -33,17 +33,26 @@ export interface Range {
 }
 
 /** `4..12` or `4`, as text or number; `read` gives the number of one end. */
-function rangeOf(form: string, end: RegExp, read: (text: string) => number | undefined, write: (value: number) => string) {
+function rangeOf(
+  form: string,
+  end: RegExp,
+  read: (text: string) => number | undefined,
+  write: (value: number) => string,
+) {
   const source = end.source.replaceAll(/^\^|\$$/gu, '').replaceAll(/\((?!\?)/gu, '(?:');
   const pattern = new RegExp(`^${source}(?:\\.\\.${source})?$`, 'u');
-  const text = Schema.String.annotate({ expected: form, description: form }).check(Schema.isPattern(pattern, { expected: form }));
+  const text = Schema.String.annotate({ expected: form, description: form }).check(
+    Schema.isPattern(pattern, { expected: form }),
+  );
   const ends = Schema.Struct({ min: Schema.Finite, max: Schema.Finite });
   return text.pipe(
     Schema.decodeTo(ends, {
       decode: Getter.transformEffect((words: string) => {
         const [min, max = min] = words.split('..').map(read);
         if (min !== undefined && max !== undefined && min <= max) return Exit.succeed({ min, max });
-        return Exit.fail(new Issue.InvalidValue({ message: `"${words}" ends before it begins, or is too large` }, words));
+        return Exit.fail(
+          new Issue.InvalidValue({ message: `"${words}" ends before it begins, or is too large` }, words),
+        );
       }),
       encode: Getter.transform(({ min, max }: Range) => (min === max ? write(min) : `${write(min)}..${write(max)}`)),
     }),
@@ -56,10 +65,13 @@ const countForm = `a number up to ${strikesMax}, or a range such as 4..12`;
 const readCount = (text: string): number | undefined => (Number(text) <= strikesMax ? Number(text) : undefined);
 const oneCount = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: strikesMax }, { expected: countForm })).pipe(
   // The check leaves a true range to the other member of the union when it is encoded.
-  Schema.decodeTo(Schema.Struct({ min: Schema.Finite, max: Schema.Finite }).check(Schema.makeFilter(({ min, max }) => min === max)), {
-    decode: Getter.transform((count: number) => ({ min: count, max: count })),
-    encode: Getter.transform(({ max }: Range) => max),
-  }),
+  Schema.decodeTo(
+    Schema.Struct({ min: Schema.Finite, max: Schema.Finite }).check(Schema.makeFilter(({ min, max }) => min === max)),
+    {
+      decode: Getter.transform((count: number) => ({ min: count, max: count })),
+      encode: Getter.transform(({ max }: Range) => max),
+    },
+  ),
 );
 const CountRange = Schema.Union([oneCount, rangeOf(countForm, /^\d+$/u, readCount, String)]);
 
@@ -73,13 +85,16 @@ const DurationRange = rangeOf(
 const about = (text: string) => ({ description: text });
 const optional = Schema.optionalKey;
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1 node' }));
-const Factor = Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }, { expected: 'a factor from 1 to 1000000' }));
+const Factor = Schema.Finite.check(
+  Schema.isBetween({ minimum: 1, maximum: 1_000_000 }, { expected: 'a factor from 1 to 1000000' }),
+);
 
 const strengthWords: Schema.Codec<Strength, unknown> = Schema.Struct({
   loss: withDefault(Share, '30%').annotateKey(about('Most loss of a bad link, and most duplication and reordering.')),
   delay: withDefault(DurationUs, '300ms').annotateKey(about('Longest delay that a bad link adds.')),
-  break: withDefault(Share, '2%')
-    .annotateKey(about('Greatest chance that a frame breaks its connection; half of the bad links break none.')),
+  break: withDefault(Share, '2%').annotateKey(
+    about('Greatest chance that a frame breaks its connection; half of the bad links break none.'),
+  ),
   slow: withDefault(Factor, 500).annotateKey(about('Greatest factor of a slow processor.')),
   fail: withDefault(Share, '50%').annotateKey(about('Greatest chance that a task fails.')),
   slowDisk: withDefault(Factor, 20).annotateKey(about('Greatest factor of a slow disk.')),
@@ -90,26 +105,35 @@ const strengthWords: Schema.Codec<Strength, unknown> = Schema.Struct({
 /** The key `chaos`, for the roles of a registry. */
 export function chaosWords(roleNames: readonly string[]) {
   const ofRoles = <S extends Schema.Top>(schema: S, text: string) =>
-    Schema.Struct(Object.fromEntries(roleNames.map((role) => [role, optional(schema)])))
-      .annotate({ title: 'role', description: text });
+    Schema.Struct(Object.fromEntries(roleNames.map((role) => [role, optional(schema)]))).annotate({
+      title: 'role',
+      description: text,
+    });
   return Schema.Struct({
-    until: DurationUs.annotateKey(about('The end of the safety phase: every drawn fault but a death or a clock jump is over by then.')),
+    until: DurationUs.annotateKey(
+      about('The end of the safety phase: every drawn fault but a death or a clock jump is over by then.'),
+    ),
     atOnce: ofRoles(
       Schema.Union([Count, Schema.Literal('all')]).annotate({ expected: 'a number of nodes, or all' }),
       'How many nodes of a role are struck at one time, at most. Other roles lose only links to these.',
     ),
-    kinds: optional(Schema.Array(Schema.Literals(chaosKinds().map(({ name }) => name)).annotate({ title: 'kind of fault' })))
-      .annotateKey(about('What may be drawn; everything but lyingSync and compute when left out.')),
+    kinds: optional(
+      Schema.Array(Schema.Literals(chaosKinds().map(({ name }) => name)).annotate({ title: 'kind of fault' })),
+    ).annotateKey(about('What may be drawn; everything but lyingSync and compute when left out.')),
     swarm: withDefault(Share, '50%').annotateKey(about('Chance that a seed leaves a kind out.')),
-    strikes: withDefault(CountRange, '4..12')
-      .annotateKey(about('How many faults are drawn; those that would strike too many at once are left out.')),
+    strikes: withDefault(CountRange, '4..12').annotateKey(
+      about('How many faults are drawn; those that would strike too many at once are left out.'),
+    ),
     lasting: withDefault(DurationRange, '100ms..3s').annotateKey(about('How long a fault lasts.')),
-    recovery: withDefault(DurationUs, '0s')
-      .annotateKey(about('How long after its restart a node still counts as struck.')),
+    recovery: withDefault(DurationUs, '0s').annotateKey(
+      about('How long after its restart a node still counts as struck.'),
+    ),
     dead: optional(ofRoles(Count, 'How many nodes of a role may stay dead for good.')),
     aim: optional(ofRoles(Schema.String, 'A state of a role: some seeds strike the nodes that are in it.')),
     at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin.')),
-    buggify: optional(Share).annotateKey(about('The share of buggify points that are enabled in a run; none when left out.')),
+    buggify: optional(Share).annotateKey(
+      about('The share of buggify points that are enabled in a run; none when left out.'),
+    ),
     strength: withDefault(strengthWords, {}).annotateKey(about('Upper bounds on the strength of drawn faults.')),
   }).annotate({ description: 'Faults that each seed draws for itself.', shortForm: {} });
 }

@@ -2,9 +2,9 @@
  * The data files that a scenario's sections ask for.
  *
  * A file of one's own is looked for where the scenario says (`dataFolder`), then in the data folders, then from the
- * scenario's folder; published ones are in data folders alone. Those are the folders of data-folders.ts or what the caller
- * names. A missing folder or file is a problem of the scenario's section that asks for it. What is inside the files is for
- * the sections to judge (`prepare`).
+ * scenario's folder; published ones are in data folders alone. Those are the folders of data-folders.ts or what the
+ * caller names. A missing folder or file is a problem of the scenario's section that asks for it. What is inside the
+ * files is for the sections to judge (`prepare`).
  *
  * A file that has the name of a published one and other bytes is used, since people make splits of
  * their own, and is noted: figures from it are not comparable. The run's id and the trace's header
@@ -17,16 +17,15 @@ import { equalBytes } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { folderRequestOf } from '../../ml/data/packed-folder.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
-import { decodeRecording, recordingName } from '../../simulator/recording.ts';
-import { isPublished, knownDataFile } from './data-catalogue.ts';
-import { splitFolders } from './data-folders.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
+import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import type { ModelPlaces } from '../language-models/model-data-file.ts';
+import type { KeyPath, Problem } from '../problems.ts';
+import { openProgram, warningsOfProgram, type OpenOptions } from '../programs.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import type { KeyPath, Problem } from '../problems.ts';
-import { openProgram, warningsOfProgram } from '../programs.ts';
-import type { OpenOptions } from '../programs.ts';
+import { isPublished, knownDataFile } from './data-catalogue.ts';
+import { splitFolders } from './data-folders.ts';
 
 export type DataFiles =
   | {
@@ -39,13 +38,18 @@ export type DataFiles =
 
 /** Names of the files that a scenario asks for. */
 export function dataFileNames({ sections, recording }: ResolvedScenario, registry: Registry): string[] {
-  const names = Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.files?.(section) ?? []);
+  const names = Object.entries(sections).flatMap(
+    ([key, section]) => registry.sections.get(key)?.files?.(section) ?? [],
+  );
   return recording === undefined ? names : [...names, recordingName];
 }
 
-/** The same as a person names them: those of one's own, and the published ones, which are only read from a data folder. */
+/**
+ * The same as a person names them: those of one's own, and the published ones, which are only read from a data folder.
+ */
 export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): { own: string[]; published: string[] } {
-  const names = [...new Set(dataFileNames(scenario, registry))].filter((name) => !isModel(name))
+  const names = [...new Set(dataFileNames(scenario, registry))]
+    .filter((name) => !isModel(name))
     .map((name) => (name === recordingName ? scenario.recording! : name));
   const isOwn = (name: string): boolean => knownDataFile(name) === undefined;
   return { own: names.filter(isOwn).map(shownName), published: names.filter((name) => !isOwn(name)) };
@@ -53,7 +57,8 @@ export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): 
 
 const isModel = (name: string): boolean => modelRequestOf(name) !== undefined;
 
-interface ReadOptions extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {
+interface ReadOptions
+  extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {
   /** The deployed node that reads them. It may need fewer than all. */
   readonly node?: NodeId;
 }
@@ -82,18 +87,30 @@ export async function readDataFiles(
     for (const name of names.filter(isModel)) {
       const { readModelFile } = await import('../language-models/model-data-file.ts');
       const bases = named === undefined ? [own] : [named, own];
-      const model = await readModelFile(name, ofNode === undefined, { bases, isForeign, isOffline, tell, signal: opening.signal });
+      const model = await readModelFile(name, ofNode === undefined, {
+        bases,
+        isForeign,
+        isOffline,
+        tell,
+        signal: opening.signal,
+      });
       if (typeof model === 'string') problems.push({ ...place([key]), message: model });
       else files.set(name, model);
     }
-    const read = await readNamedFiles(names.filter((name) => !isModel(name)), places, definition?.optionalFiles?.(section));
+    const read = await readNamedFiles(
+      names.filter((name) => !isModel(name)),
+      places,
+      definition?.optionalFiles?.(section),
+    );
     for (const [name, bytes] of read.files) files.set(name, bytes);
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
-    if (read.problems.length === 0) said.push(...(definition?.notesOnFiles?.(section, { files: read.files, gunzip: gunzipData }) ?? []));
+    if (read.problems.length === 0)
+      said.push(...(definition?.notesOnFiles?.(section, { files: read.files, gunzip: gunzipData }) ?? []));
   }
   const notes = [...notesOf(files), ...said];
-  const unopened = problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
+  const unopened =
+    problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
   if (unopened !== undefined) problems.push({ ...unopened, ...place(unopened.path) });
   notes.push(...warningsOfProgram(files));
   if (scenario.recording !== undefined) {
@@ -135,12 +152,19 @@ export interface FoundFile {
   readonly notes: readonly string[];
 }
 
-/** The files of some names, and of each that cannot be read why, in words that begin with its name. `optional` ones may be missing. */
+/**
+ * The files of some names, and of each that cannot be read why, in words that begin with its name. `optional` ones may
+ * be missing.
+ */
 export async function readNamedFiles(
   names: readonly string[],
   places: DataPlaces,
   optional: readonly string[] = [],
-): Promise<{ readonly files: ReadonlyMap<string, Uint8Array>; readonly problems: readonly string[]; readonly notes: readonly string[] }> {
+): Promise<{
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly problems: readonly string[];
+  readonly notes: readonly string[];
+}> {
   const files = new Map<string, Uint8Array>();
   const problems: string[] = [];
   const notes: string[] = [];
@@ -170,9 +194,17 @@ function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
 
 /** A file, or why there is none, in words that go on from its name; undefined for an optional one that is nowhere. */
 async function readDataFile(
-  name: string, { mounted, named, folders, beside }: DataPlaces, advice: string, isOptional: boolean,
+  name: string,
+  { mounted, named, folders, beside }: DataPlaces,
+  advice: string,
+  isOptional: boolean,
 ): Promise<FoundFile | string | undefined> {
-  if (isAbsolute(name) || shownName(name).split('/').some((part) => part === '' || part === '..')) {
+  if (
+    isAbsolute(name) ||
+    shownName(name)
+      .split('/')
+      .some((part) => part === '' || part === '..')
+  ) {
     return 'which is not a path under a data folder';
   }
   if (mounted !== undefined && name.startsWith(`${mounted.name}/`)) {
@@ -200,7 +232,10 @@ async function readDataFile(
   return `which is ${which} ${dataFolders.join(', ')}${advice}${nor}`;
 }
 
-/** The file of a name in one folder. A packed folder is a file in a stored run, and is made from the folder anywhere else. */
+/**
+ * The file of a name in one folder. A packed folder is a file in a stored run, and is made from the folder anywhere
+ * else.
+ */
 async function readUnder(folder: string, name: string): Promise<FoundFile | string | undefined> {
   const bytes = await readRegularFile(join(folder, name));
   if (bytes !== undefined) return typeof bytes === 'string' ? bytes : { bytes, notes: [] };
@@ -213,13 +248,17 @@ async function readUnder(folder: string, name: string): Promise<FoundFile | stri
 /** Larger files are refused before they fill the memory. */
 const fileBytesMax = 1024 * 1024 * 1024;
 
-/** The bytes of a file, why it cannot be read, or undefined where there is none. Devices and pipes may never end, and are not read. */
+/**
+ * The bytes of a file, why it cannot be read, or undefined where there is none. Devices and pipes may never end, and
+ * are not read.
+ */
 async function readRegularFile(path: string): Promise<Uint8Array | string | undefined> {
   try {
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await file.stat();
-      if (!stats.isFile()) return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
+      if (!stats.isFile())
+        return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();
     } finally {

@@ -1,11 +1,13 @@
-/** Decodes PNG and JPEG files by WebAssembly, which gives the same pixels on every machine. Loaded only where a folder has images. */
+/**
+ * Decodes PNG and JPEG files by WebAssembly, which gives the same pixels on every machine. Loaded only where a folder
+ * has images.
+ */
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import decodeJpeg, { init as startJpeg } from '@jsquash/jpeg/decode.js';
 import { decode as decodePng, init as startPng } from '@jsquash/png/decode.js';
 import { viewOf } from '../../ml/data/arrays/stored-array.ts';
-import { upright } from '../../ml/data/images/pixel-planes.ts';
-import type { DecodedImage } from '../../ml/data/images/pixel-planes.ts';
+import { upright, type DecodedImage } from '../../ml/data/images/pixel-planes.ts';
 import type { ImageSize } from '../../ml/data/own-options.ts';
 import { orientationOf } from './image-orientation.ts';
 
@@ -16,7 +18,8 @@ const sideMax = 65_535;
 const pngDepthAt = 24;
 const damaged = 'the image is cut short or damaged';
 
-const binary = (path: string): Promise<Uint8Array<ArrayBuffer>> => readFile(createRequire(import.meta.url).resolve(path));
+const binary = (path: string): Promise<Uint8Array<ArrayBuffer>> =>
+  readFile(createRequire(import.meta.url).resolve(path));
 const jpegBinary = await binary('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm');
 await startPng(await binary('@jsquash/png/codec/pkg/squoosh_png_bg.wasm'));
 
@@ -67,7 +70,8 @@ function jpegSize(view: DataView): ImageSize | string {
       if (view.getUint8(at + 9) === 4) return 'a JPEG image in CMYK is not read: convert it to RGB';
       return { height: view.getUint16(at + 5), width: view.getUint16(at + 7) };
     }
-    if (marker > 0xffc2 && marker <= 0xffcf && marker !== 0xffc4) return 'only baseline and progressive JPEG images are read';
+    if (marker > 0xffc2 && marker <= 0xffcf && marker !== 0xffc4)
+      return 'only baseline and progressive JPEG images are read';
     const hasLength = marker === 0xffc4 || (marker >= 0xffda && marker < 0xffff);
     at += hasLength ? 2 + view.getUint16(at + 2) : 1;
   }

@@ -11,8 +11,7 @@ import { FolderRefused } from '../../platform/refused.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { fetchedDataFolder } from '../data/data-folders.ts';
-import { below, huggingFaceHome, pathIn } from './hub-settings.ts';
-import type { Environment } from './hub-settings.ts';
+import { below, huggingFaceHome, pathIn, type Environment } from './hub-settings.ts';
 
 export const isCommit = (text: string): boolean => /^[0-9a-f]{40}$/u.test(text);
 
@@ -43,12 +42,17 @@ export class HubCache {
     const name = repository.replace('/', '--');
     const named = pathIn(environment, 'HF_HUB_CACHE') ?? pathIn(environment, 'HUGGINGFACE_HUB_CACHE');
     const usual = below(fetchedDataFolder(environment), '../models');
-    this.#own = [below(named, 'orrery'), below(pathIn(environment, 'HF_HOME'), 'orrery'), usual]
-      .flatMap((cache) => below(cache, name) ?? []);
-    this.#shared = [named ?? below(huggingFaceHome(environment), 'hub'), pathIn(environment, 'TRANSFORMERS_CACHE')]
-      .flatMap((cache) => below(cache, `models--${name}`) ?? []);
-    this.#written = this.#own.find(isWritable) ?? this.#own[0]
-      ?? refuse('there is no home folder for the cache of models: set HF_HOME or XDG_CACHE_HOME');
+    this.#own = [below(named, 'orrery'), below(pathIn(environment, 'HF_HOME'), 'orrery'), usual].flatMap(
+      (cache) => below(cache, name) ?? [],
+    );
+    this.#shared = [
+      named ?? below(huggingFaceHome(environment), 'hub'),
+      pathIn(environment, 'TRANSFORMERS_CACHE'),
+    ].flatMap((cache) => below(cache, `models--${name}`) ?? []);
+    this.#written =
+      this.#own.find(isWritable) ??
+      this.#own[0] ??
+      refuse('there is no home folder for the cache of models: set HF_HOME or XDG_CACHE_HOME');
   }
 
   /** Where a download goes. */
@@ -75,8 +79,10 @@ export class HubCache {
   }
 
   isAbsent(commit: string, name: string): boolean {
-    return existing(this.#own, commit, `${name}.absent`).length > 0
-      || existing(this.#shared, '.no_exist', commit, name).length > 0;
+    return (
+      existing(this.#own, commit, `${name}.absent`).length > 0 ||
+      existing(this.#shared, '.no_exist', commit, name).length > 0
+    );
   }
 
   /** `hf download` does not note which files a repository lacks. Offline, transformers takes the snapshot as whole. */
@@ -95,7 +101,8 @@ export class HubCache {
     const commits = [
       ...existing(this.#own, 'refs', encodeURIComponent(revision)),
       ...(revision.includes('..') ? [] : existing(this.#shared, 'refs', revision)),
-    ].map((ref) => orRefuseAs(LanguageModelRefused, 'read', ref, () => readFileSync(ref, 'utf8').trim()))
+    ]
+      .map((ref) => orRefuseAs(LanguageModelRefused, 'read', ref, () => readFileSync(ref, 'utf8').trim()))
       .filter(isCommit);
     return commits.find((commit) => this.find(commit, weightsName) ?? this.find(commit, indexName)) ?? commits[0];
   }

@@ -12,13 +12,15 @@ const isTrue = (value = ''): boolean => /^(?:1|true|yes|on)$/iu.test(value);
 const homeOf = (environment: Environment): string | undefined => environment['HOME'] || environment['USERPROFILE'];
 
 export const below = (folder: string | undefined, name: string): string | undefined =>
-  (folder ? join(folder, name) : undefined);
+  folder ? join(folder, name) : undefined;
 
 /** Expands `~` and `$NAME`, which no shell has done for a value from a unit or an env file. */
 export function pathIn(environment: Environment, variable: string): string | undefined {
-  return environment[variable]
-    ?.replace(/^~(?=$|[/\\])/u, (tilde) => homeOf(environment) ?? tilde)
-    .replaceAll(/\$\w+|\$\{\w+\}/gu, (written) => environment[written.replaceAll(/\W/gu, '')] ?? written) || undefined;
+  return (
+    environment[variable]
+      ?.replace(/^~(?=$|[/\\])/u, (tilde) => homeOf(environment) ?? tilde)
+      .replaceAll(/\$\w+|\$\{\w+\}/gu, (written) => environment[written.replaceAll(/\W/gu, '')] ?? written) || undefined
+  );
 }
 
 export function huggingFaceHome(environment: Environment): string | undefined {
@@ -61,5 +63,8 @@ export function givenAuthorization(environment: Environment): string | undefined
 export function storedAuthorization(environment: Environment): string | undefined {
   const path = pathIn(environment, 'HF_TOKEN_PATH') ?? below(huggingFaceHome(environment), 'token');
   if (isTrue(environment['HF_HUB_DISABLE_IMPLICIT_TOKEN']) || path === undefined || !existsSync(path)) return undefined;
-  return bearer(orRefuseAs(LanguageModelRefused, 'read', path, () => readFileSync(path, 'utf8')), path);
+  return bearer(
+    orRefuseAs(LanguageModelRefused, 'read', path, () => readFileSync(path, 'utf8')),
+    path,
+  );
 }

@@ -1,8 +1,9 @@
 /**
  * A model's files from a Hugging Face hub, through a cache.
  *
- * The hub answers `HEAD /OWNER/NAME/resolve/REVISION/FILE` with the commit and the file's digest (huggingface_hub, file_download.py).
- * All files come from one commit. A file gets its name in the cache only after its digest was checked.
+ * The hub answers `HEAD /OWNER/NAME/resolve/REVISION/FILE` with the commit and the file's digest (huggingface_hub,
+ * file_download.py). All files come from one commit. A file gets its name in the cache only after its digest was
+ * checked.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, statSync } from 'node:fs';
@@ -11,8 +12,7 @@ import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
 import { fetchOutside } from '../../platform/outgoing-http.ts';
 import { downloadChecked } from '../data/fetch/checked-download.ts';
 import { AttemptFailed, DownloadRefused, reasonOf, withRetries } from '../data/fetch/download.ts';
-import { usualPatience } from '../data/fetch/fetch-data.ts';
-import type { FetchOptions } from '../data/fetch/fetch-data.ts';
+import { usualPatience, type FetchOptions } from '../data/fetch/fetch-data.ts';
 import { isTransient } from '../data/fetch/retry-after.ts';
 import { HubCache, isCommit } from './hub-cache.ts';
 import { endpointOf, givenAuthorization, offlineVariable, storedAuthorization, timeoutMsIn } from './hub-settings.ts';
@@ -33,7 +33,8 @@ export interface HubName {
 
 /** `owner/name` or `owner/name@revision`; undefined for any other text. */
 export function hubNameOf(text: string): HubName | undefined {
-  const [, repository, revision = 'main'] = /^(\w[\w.-]{0,95}\/\w[\w.-]{0,95})(?:@(\w[\w./-]{0,63}))?$/u.exec(text) ?? [];
+  const [, repository, revision = 'main'] =
+    /^(\w[\w.-]{0,95}\/\w[\w.-]{0,95})(?:@(\w[\w./-]{0,63}))?$/u.exec(text) ?? [];
   return repository === undefined || repository.includes('--') ? undefined : { repository, revision };
 }
 
@@ -62,8 +63,14 @@ export async function hubFiles({ repository, revision }: HubName, options: HubOp
   const offline = offlineVariable(environment);
   if (offline !== undefined) return cachedFiles(cache, revision, offline);
   const hub: Hub = {
-    environment, signal, patience, tell, cache, hasFailed: false,
-    url: `${endpointOf(environment)}/${repository}`, authorization: givenAuthorization(environment),
+    environment,
+    signal,
+    patience,
+    tell,
+    cache,
+    hasFailed: false,
+    url: `${endpointOf(environment)}/${repository}`,
+    authorization: givenAuthorization(environment),
   };
   const commit = isCommit(revision) ? revision : await commitOf(hub, revision);
   return async (name, bytesMax) => {
@@ -77,7 +84,7 @@ export async function hubFiles({ repository, revision }: HubName, options: HubOp
 
 function cachedFiles(cache: HubCache, revision: string, variable: string): ModelFiles {
   const missing = `is not in the cache, and ${variable} forbids downloads`;
-  const commit = isCommit(revision) ? revision : cache.commitOf(revision) ?? refuse(`it is no folder and ${missing}`);
+  const commit = isCommit(revision) ? revision : (cache.commitOf(revision) ?? refuse(`it is no folder and ${missing}`));
   return async (name) => {
     const cached = cache.find(commit, name);
     if (cached !== undefined || cache.isAbsent(commit, name) || cache.seemsAbsent(commit, name)) return cached;
@@ -92,8 +99,9 @@ const urlOf = (hub: Hub, revision: string, name: string): string =>
 async function commitOf(hub: Hub, revision: string): Promise<string> {
   const known = hub.cache.commitOf(revision);
   try {
-    const headers = await describe(hub, urlOf(hub, revision, 'config.json'), known === undefined)
-      ?? refuse(`it is no folder, and ${hub.url} has no config.json at the revision ${revision}`);
+    const headers =
+      (await describe(hub, urlOf(hub, revision, 'config.json'), known === undefined)) ??
+      refuse(`it is no folder, and ${hub.url} has no config.json at the revision ${revision}`);
     const commit = headers.get('x-repo-commit') ?? '';
     if (!isCommit(commit)) {
       throw new HubUnavailable(`${hub.url} names no commit in its answer: is HF_ENDPOINT a model hub?`);
@@ -166,7 +174,9 @@ async function head(hub: Hub, url: URL, retries: boolean): Promise<Response> {
   };
   const attempt = async (): Promise<Response> => {
     const ended = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    const answer = await fetchOutside(url, { method: 'HEAD', headers, redirect: 'manual', signal: ended }).catch(failed);
+    const answer = await fetchOutside(url, { method: 'HEAD', headers, redirect: 'manual', signal: ended }).catch(
+      failed,
+    );
     if (!retries || !isTransient(answer.status)) return answer;
     throw new AttemptFailed(`the hub answers with the status ${answer.status}`, answer.headers);
   };
@@ -176,16 +186,20 @@ async function head(hub: Hub, url: URL, retries: boolean): Promise<Response> {
   });
 }
 
-const retryNotice = (hub: Hub, name: string) => (reason: string): void => hub.tell(`${name}: ${reason}; trying again`);
+const retryNotice =
+  (hub: Hub, name: string) =>
+  (reason: string): void =>
+    hub.tell(`${name}: ${reason}; trying again`);
 
 const deniesAccess = (status: number, code: string | null): boolean =>
   code === 'RepoNotFound' || status === 401 || status === 403;
 
 /** Returns only for a file that the repository does not have. */
 function refuseStatus({ url, authorization }: Hub, status: number, code: string | null): undefined {
-  const token = authorization === undefined
-    ? 'set HF_TOKEN to a token that may read it'
-    : 'check that HF_TOKEN, or else the stored login, may read it';
+  const token =
+    authorization === undefined
+      ? 'set HF_TOKEN to a token that may read it'
+      : 'check that HF_TOKEN, or else the stored login, may read it';
   if (code === 'GatedRepo') throw new HubUnavailable(`it is gated: accept its terms at ${url}, and ${token}`);
   if (code === 'RevisionNotFound') refuse(`${url} has no such revision`);
   if (deniesAccess(status, code)) {
@@ -218,9 +232,17 @@ async function fetchFile(hub: Hub, { commit, name, bytesMax, digest }: HubFile):
     return `${name} arrived damaged and was deleted: its digest is ${found}, and the hub names ${digest}`;
   };
   await downloadChecked({
-    url: urlOf(hub, commit, name), isImmutable: true, authorization, path, bytesMax, damageOf, signal, ...patience,
+    url: urlOf(hub, commit, name),
+    isImmutable: true,
+    authorization,
+    path,
+    bytesMax,
+    damageOf,
+    signal,
+    ...patience,
     silenceMsMax: timeoutMsIn(hub.environment, 'HF_HUB_DOWNLOAD_TIMEOUT') ?? patience.silenceMsMax,
-    onProgress: progressOf(name, tell), onRetry: retryNotice(hub, name),
+    onProgress: progressOf(name, tell),
+    onRetry: retryNotice(hub, name),
   }).catch((error: unknown) => {
     throw error instanceof DownloadRefused ? new LanguageModelRefused(error.message) : error;
   });

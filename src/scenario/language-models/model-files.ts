@@ -5,8 +5,7 @@ import * as Schema from 'effect/Schema';
 import { grouped } from '../../kernel/plain-words.ts';
 import { decodeJson, parseJsonObject } from '../../ml/language/json-files.ts';
 import { LanguageModelRefused, refuse, refusingAs } from '../../ml/language/refused.ts';
-import { checkpointTypes } from '../../ml/language/stored-tensors.ts';
-import type { StoredTensor } from '../../ml/language/stored-tensors.ts';
+import { checkpointTypes, type StoredTensor } from '../../ml/language/stored-tensors.ts';
 import { headerExtent, headerOf, placedTensors, quotedName } from '../../ml/models/safetensors-reader.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
 
@@ -23,7 +22,8 @@ const pointerStart = 'version https://git-lfs';
 function sizeOf(path: string, bytesMax: number): number {
   const status = orRefuseAs(LanguageModelRefused, 'read', path, () => statSync(path));
   if (!status.isFile()) refuse(`${basename(path)} is not a file`);
-  if (status.size > bytesMax) refuse(`${basename(path)} has ${grouped(status.size)} bytes, and at most ${grouped(bytesMax)} are read`);
+  if (status.size > bytesMax)
+    refuse(`${basename(path)} has ${grouped(status.size)} bytes, and at most ${grouped(bytesMax)} are read`);
   if (new TextDecoder().decode(readRange(path, 0, Math.min(status.size, pointerStart.length))) === pointerStart) {
     refuse(`${basename(path)} is only a pointer of Git LFS: run "git lfs pull" in the model's folder`);
   }
@@ -31,11 +31,14 @@ function sizeOf(path: string, bytesMax: number): number {
 }
 
 function readRange(path: string, from: number, length: number): Uint8Array {
-  const bytes = refusingAs(`${grouped(length)} bytes of ${basename(path)} do not fit into memory`, () => new Uint8Array(length));
+  const bytes = refusingAs(
+    `${grouped(length)} bytes of ${basename(path)} do not fit into memory`,
+    () => new Uint8Array(length),
+  );
   orRefuseAs(LanguageModelRefused, 'read', path, () => {
     const file = openSync(path, 'r');
     try {
-      for (let done = 0; done < length; ) {
+      for (let done = 0; done < length;) {
         const count = readSync(file, bytes.subarray(done), 0, Math.min(readBytesMax, length - done), from + done);
         if (count === 0) refuse(`${basename(path)} became shorter while it was read`);
         done += count;
@@ -61,14 +64,20 @@ const Index = Schema.Struct({ weight_map: Schema.Record(Schema.String, Schema.St
 export async function readCheckpoint(files: ModelFiles): Promise<StoredTensor[]> {
   const single = await files('model.safetensors', weightFileBytesMax);
   if (single !== undefined) return tensorsIn(single);
-  const index = await readText(files, indexName)
-    ?? refuse(`it has neither model.safetensors nor ${indexName}; convert other weights with save_pretrained of transformers`);
+  const index =
+    (await readText(files, indexName)) ??
+    refuse(
+      `it has neither model.safetensors nor ${indexName}; convert other weights with save_pretrained of transformers`,
+    );
   const shards = new Set(Object.values(decodeJson(indexName, Index, parseJsonObject(indexName, index)).weight_map));
   if (shards.size > shardsMax) refuse(`${indexName} names more than ${grouped(shardsMax)} files`);
   const tensors: StoredTensor[][] = [];
   for (const shard of shards) {
-    if (!/^\w[\w.-]{0,150}\.safetensors$/u.test(shard)) refuse(`${indexName} names ${quotedName(shard)}, not a safetensors file beside it`);
-    tensors.push(tensorsIn(await files(shard, weightFileBytesMax) ?? refuse(`${shard} is missing, and ${indexName} names it`)));
+    if (!/^\w[\w.-]{0,150}\.safetensors$/u.test(shard))
+      refuse(`${indexName} names ${quotedName(shard)}, not a safetensors file beside it`);
+    tensors.push(
+      tensorsIn((await files(shard, weightFileBytesMax)) ?? refuse(`${shard} is missing, and ${indexName} names it`)),
+    );
   }
   return tensors.flat();
 }

@@ -1,4 +1,7 @@
-/** Opens a language model by its name: `tiny`, a folder in the format of Hugging Face, or `owner/name[@revision]` on a hub. */
+/**
+ * Opens a language model by its name: `tiny`, a folder in the format of Hugging Face, or `owner/name[@revision]` on a
+ * hub.
+ */
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,12 +12,9 @@ import { tensorSources } from '../../ml/language/stored-tensors.ts';
 import type { Deadline, Tokenizer, TokenizerFiles } from '../../ml/language/tokenizer.ts';
 import { ModelRefused } from '../../ml/models/model-refused.ts';
 import { packLayer } from '../../ml/transformer/packing.ts';
-import { shapeProblem } from '../../ml/transformer/shape.ts';
-import type { Precision, TransformerShape } from '../../ml/transformer/shape.ts';
-import { hubFiles, hubNameOf } from './hub.ts';
-import type { HubOptions } from './hub.ts';
-import { readCheckpoint, readText } from './model-files.ts';
-import type { ModelFiles } from './model-files.ts';
+import { shapeProblem, type Precision, type TransformerShape } from '../../ml/transformer/shape.ts';
+import { hubFiles, hubNameOf, type HubOptions } from './hub.ts';
+import { readCheckpoint, readText, type ModelFiles } from './model-files.ts';
 
 export interface OpenOptions extends HubOptions {
   /** The folder from which a relative path starts; by default the working directory. */
@@ -41,7 +41,9 @@ const tinyFolder = fileURLToPath(new URL('../../../models/tiny', import.meta.url
 /** Throws `LanguageModelRefused`, or `DownloadInterrupted` when `signal` aborts. So do `weights` and its result. */
 export async function openModel(name: string, options: OpenOptions): Promise<LanguageModel> {
   const named = (error: unknown): never => {
-    throw error instanceof ModelRefused ? new LanguageModelRefused(`the model ${name} cannot be used: ${error.message}`) : error;
+    throw error instanceof ModelRefused
+      ? new LanguageModelRefused(`the model ${name} cannot be used: ${error.message}`)
+      : error;
   };
   const files = await filesOf(name, options).catch(named);
   const within = deadlineOf(options.tokenizerMsMax ?? 10_000);
@@ -73,12 +75,15 @@ async function readTexts(files: ModelFiles): Promise<ReadonlyMap<string, string 
 async function filesOf(name: string, options: OpenOptions): Promise<ModelFiles> {
   const folder = name === 'tiny' ? tinyFolder : resolve(options.base ?? '', name);
   if (existsSync(folder)) {
-    if (!statSync(folder).isDirectory()) refuse('it is a file: name the folder that has config.json, tokenizer.json and the weights');
+    if (!statSync(folder).isDirectory())
+      refuse('it is a file: name the folder that has config.json, tokenizer.json and the weights');
     return (file) => Promise.resolve(existsSync(join(folder, file)) ? join(folder, file) : undefined);
   }
   const hubName = hubNameOf(name);
   if (hubName !== undefined) return await hubFiles(hubName, options);
-  return refuse('there is no such folder; a model is "tiny", a folder, or a name on the hub such as openai-community/gpt2');
+  return refuse(
+    'there is no such folder; a model is "tiny", a folder, or a name on the hub such as openai-community/gpt2',
+  );
 }
 
 /** A timeout of node:vm also ends a regular expression that backtracks without end. */

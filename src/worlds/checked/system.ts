@@ -1,6 +1,15 @@
 /** The former place of checker/actors/system: models written for it keep working. */
-export { nodesOf } from '../../checker/actors/system.ts';
-export type {
-  BudgetName, Budgets, CheckedNode, CheckedSystem, FrameInFlight, NetworkKind, Population,
-  ScenarioFrame, StatePredicate, SystemView, TaskAnswer,
+export {
+  nodesOf,
+  type BudgetName,
+  type Budgets,
+  type CheckedNode,
+  type CheckedSystem,
+  type FrameInFlight,
+  type NetworkKind,
+  type Population,
+  type ScenarioFrame,
+  type StatePredicate,
+  type SystemView,
+  type TaskAnswer,
 } from '../../checker/actors/system.ts';

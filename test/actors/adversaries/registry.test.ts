@@ -1,8 +1,7 @@
 /** What every adversary of the house says of itself has to fit together, and to what a scenario may set. */
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { optionSchemas } from '../../../src/actors/adversaries/options.ts';
-import type { OptionName } from '../../../src/actors/adversaries/options.ts';
+import { optionSchemas, type OptionName } from '../../../src/actors/adversaries/options.ts';
 import { builtinAdversaries } from '../../../src/actors/adversaries/registry.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { toHex } from '../../../src/kernel/bytes.ts';
@@ -16,7 +15,8 @@ import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
 
 const adversaries = [...builtinAdversaries.values()];
 const config = {
-  sessions: { handshake: 'hardened', pattern: 'XX' }, mixnet: { format: 'nike', layers: 3, size: 64 },
+  sessions: { handshake: 'hardened', pattern: 'XX' },
+  mixnet: { format: 'nike', layers: 3, size: 64 },
   asynchronous: { model: { name: 'bowl', dimensions: 4 }, compression: null },
   inference: { manifest: { shape: { width: 4, vocabulary: 8 } } },
   known: { validator: [], mix: [], 'mix-directory': [] },
@@ -24,20 +24,67 @@ const config = {
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
 /** A value of each option, as a scenario file would say it. */
 const words: Readonly<Record<OptionName, unknown>> = {
-  factor: 2.5, deviation: 0.5, deviations: 1.2, share: 0.25, lag: 4, patience: '250ms',
-  perturbation: 'sign', victim: 1, against: 'krum', evaluations: 5, search: 'wide',
-  sides: [['worker-00'], ['worker-01', 'aggregator-00']], sidesByView: [[['worker-00'], []]],
+  factor: 2.5,
+  deviation: 0.5,
+  deviations: 1.2,
+  share: 0.25,
+  lag: 4,
+  patience: '250ms',
+  perturbation: 'sign',
+  victim: 1,
+  against: 'krum',
+  evaluations: 5,
+  search: 'wide',
+  sides: [['worker-00'], ['worker-01', 'aggregator-00']],
+  sidesByView: [[['worker-00'], []]],
 };
 
 it('all attacks that are known have an adversary that makes them, and the plan has all its adversaries', () => {
-  const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins', 'split-view', 'curious'];
-  expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
-  expected.push('conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins');
+  const expected = [
+    ...attacks.map(({ name }) => name),
+    'stale-replay',
+    'equivocation',
+    'silence',
+    'twins',
+    'split-view',
+    'curious',
+  ];
+  expected.push(
+    'identity-flood',
+    'slow-handshakes',
+    'bad-keys',
+    'other-version',
+    'handshake-replay',
+    'handshake-reflection',
+  );
+  expected.push(
+    'conflicter',
+    'equivocator',
+    'forger',
+    'forker',
+    'impersonator',
+    'nullifier',
+    'outdated',
+    'validator-twins',
+  );
   expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier', 'active-prober', 'captive-portal', 'frame-garbler');
   expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
-  expected.push('async-sign-flip', 'async-wrong-length', 'async-non-finite', 'async-future-version', 'async-too-late', 'async-stuffing');
+  expected.push(
+    'async-sign-flip',
+    'async-wrong-length',
+    'async-non-finite',
+    'async-future-version',
+    'async-too-late',
+    'async-stuffing',
+  );
   expected.push('negated-model', 'false-memory', 'overcharger', 'non-payer');
-  expected.push('false-activations', 'rare-false-activations', 'subtle-false-activations', 'false-token', 'malformed-activations');
+  expected.push(
+    'false-activations',
+    'rare-false-activations',
+    'subtle-false-activations',
+    'false-token',
+    'malformed-activations',
+  );
   expected.push('colluding-servers');
   expected.push('false-shares', 'false-state');
   expected.push('silent-sender', 'silent-reducer', 'wrong-part-length', 'corrupt-parts');
@@ -48,7 +95,9 @@ it('all attacks that are known have an adversary that makes them, and the plan h
 describe.each(adversaries)('$name', ({ roles, tap, overhears, reads, copies, about, notice, start }) => {
   it('wraps roles that there are, and overhears what some role says', () => {
     for (const role of roles ?? []) expect(builtinRoles.map((one) => one.name)).toContain(role);
-    const kinds = builtinRoles.flatMap(({ protocols }) => protocols.flatMap(({ messages }) => messages.map(({ kind }) => kind)));
+    const kinds = builtinRoles.flatMap(({ protocols }) =>
+      protocols.flatMap(({ messages }) => messages.map(({ kind }) => kind)),
+    );
     for (const kind of overhears) expect(kinds).toContain(kind);
     expect(tap === 'own').toBe(overhears.length === 0);
     expect(tap === 'own' || notice !== undefined).toBe(true);
@@ -68,20 +117,32 @@ describe.each(adversaries)('$name', ({ roles, tap, overhears, reads, copies, abo
     const valueOf = (option: string) => Schema.decodeUnknownSync(schemaOf(option))(words[option as OptionName]);
     const given = Object.fromEntries(Object.keys(reads).map((option) => [option, valueOf(option)]));
     const [usual, changed] = [reads, given].map((options) =>
-      toHex(encode(start({ self: 'worker-00', incarnation: 0, config, ...stamp, liars: [], honest: [], options }))));
+      toHex(encode(start({ self: 'worker-00', incarnation: 0, config, ...stamp, liars: [], honest: [], options }))),
+    );
     expect(changed === usual).toBe(Object.keys(reads).length === 0);
   });
 });
 
 it.each([
-  ['factor', -1], ['factor', 1e7], ['deviation', '1'], ['deviations', 101], ['share', 2], ['lag', 0], ['lag', 1.5], ['patience', 5],
-  ['sides', [['worker-00']]], ['sides', [['worker-00'], ['worker-01'], []]], ['sides', ['worker-00', 'worker-01']],
+  ['factor', -1],
+  ['factor', 1e7],
+  ['deviation', '1'],
+  ['deviations', 101],
+  ['share', 2],
+  ['lag', 0],
+  ['lag', 1.5],
+  ['patience', 5],
+  ['sides', [['worker-00']]],
+  ['sides', [['worker-00'], ['worker-01'], []]],
+  ['sides', ['worker-00', 'worker-01']],
 ])('the option %s refuses %j', (option, value) => {
   expect(() => Schema.decodeUnknownSync(schemaOf(option))(value)).toThrow(/Expected/u);
 });
 
 it('what a forger asks for is what the task of forging takes', () => {
-  const forgers = adversaries.filter(({ name }) => attacks.some((attack) => attack.name === name && attack.usual !== null));
+  const forgers = adversaries.filter(({ name }) =>
+    attacks.some((attack) => attack.name === name && attack.usual !== null),
+  );
   expect(forgers).toHaveLength(13);
   for (const { name } of forgers) {
     const liar = new SteppedLiar(name);
@@ -93,7 +154,8 @@ it('what a forger asks for is what the task of forging takes', () => {
 });
 
 it.each([
-  ['a name that is none', { name: 'Sign flip' }], ['a tap that hears nothing', { tap: 'allHonest' as const }],
+  ['a name that is none', { name: 'Sign flip' }],
+  ['a tap that hears nothing', { tap: 'allHonest' as const }],
   ['something to overhear without a tap', { overhears: ['UpdateSubmitted'] }],
 ])('%s is a mistake of who defines it', (_, parts) => {
   expect(() => planted({ start: () => null, ...parts })).toThrow(/adversary/u);

@@ -17,7 +17,12 @@ const reaching = (twins: SteppedLiar, peer: string): number[] =>
   [0, 1].filter((copy) => twins.says(to(peer), copy).some(({ type }) => type === 'send'));
 
 describe('twins with sides', () => {
-  const expected = [['aggregator-00', [0]], ['worker-01', [0]], ['aggregator-01', [1]], ['client-00', [0, 1]]] as const;
+  const expected = [
+    ['aggregator-00', [0]],
+    ['worker-01', [0]],
+    ['aggregator-01', [1]],
+    ['client-00', [0, 1]],
+  ] as const;
   it.each(expected)('speak with %s as %j', (peer, copies) => {
     expect([hearing(given, from(peer)), reaching(given, peer)]).toEqual([copies, copies]);
     expect(hearing(given, { type: 'linkDown', peer, reason: 'closed' })).toEqual(copies);
@@ -26,7 +31,10 @@ describe('twins with sides', () => {
 
   it('let a peer that stands on both sides speak with both', () => {
     const both = new SteppedLiar('twins', { options: { sides: [['worker-01'], ['worker-01']] } });
-    expect([hearing(both, from('worker-01')), reaching(both, 'worker-01')]).toEqual([[0, 1], [0, 1]]);
+    expect([hearing(both, from('worker-01')), reaching(both, 'worker-01')]).toEqual([
+      [0, 1],
+      [0, 1],
+    ]);
   });
 });
 
@@ -45,7 +53,9 @@ describe('twins without sides', () => {
 
 it('learn each of their own host, and ask it for what they want', () => {
   const events: readonly InputEvent[] = [
-    { type: 'restored', records: {}, damaged: [] }, { type: 'saved', key: 'page', ticket: '' }, { type: 'xstate.after.250.clerk' },
+    { type: 'restored', records: {}, damaged: [] },
+    { type: 'saved', key: 'page', ticket: '' },
+    { type: 'xstate.after.250.clerk' },
     { type: 'computed', task: 'test/read', key: 'page', result: 1 },
   ];
   for (const event of events) expect(hearing(given, event)).toEqual([0, 1]);
@@ -56,5 +66,8 @@ it('learn each of their own host, and ask it for what they want', () => {
 
 it('count what the second copy says as a lie, and nothing of the first', () => {
   expect(given.says(to('client-00'), 0)).toEqual([to('client-00')]);
-  expect(given.says(to('client-00'), 1)).toEqual([to('client-00'), { type: 'act', what: 'spoke as the second of two' }]);
+  expect(given.says(to('client-00'), 1)).toEqual([
+    to('client-00'),
+    { type: 'act', what: 'spoke as the second of two' },
+  ]);
 });

@@ -12,15 +12,29 @@ const underForgery = {
   lightClients: { transfers: { payers: 2, count: 40, every: '30ms' } },
   limits: { virtualTime: '6s' },
   expect: [
-    { sometimes: 'block-finalized' }, { eventually: 'every transfer is confirmed' },
+    { sometimes: 'block-finalized' },
+    { eventually: 'every transfer is confirmed' },
     { eventually: 'every validator has the blocks that were final 3 s before the end' },
   ],
 };
 
 test(`the forger is refused, and transfers go on (seed ${seed})`, async () => {
   const unseen = new Set([
-    'badBlock', 'badCertificate', 'badEvidence', 'badSignature', 'badVoteSignature', 'duplicate', 'malformedVote', 'muted', 'noQuorum',
-    'rateLimited', 'tooFarAhead', 'proposal badSignature', 'proposal blockTooLarge', 'proposal wrongParent', 'proposal wrongState',
+    'badBlock',
+    'badCertificate',
+    'badEvidence',
+    'badSignature',
+    'badVoteSignature',
+    'duplicate',
+    'malformedVote',
+    'muted',
+    'noQuorum',
+    'rateLimited',
+    'tooFarAhead',
+    'proposal badSignature',
+    'proposal blockTooLarge',
+    'proposal wrongParent',
+    'proposal wrongState',
   ]);
   // Forgeries are drawn, so one run may miss some.
   for (let attempt = 0; attempt < 20 && unseen.size > 0; attempt += 1) {
@@ -32,17 +46,29 @@ test(`the forger is refused, and transfers go on (seed ${seed})`, async () => {
   expect([...unseen]).toEqual([]);
 });
 
-const adversaries = ['conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins'];
+const adversaries = [
+  'conflicter',
+  'equivocator',
+  'forger',
+  'forker',
+  'impersonator',
+  'nullifier',
+  'outdated',
+  'validator-twins',
+];
 
 test.each(adversaries)(`the %s with crashes and partitions (seed ${seed})`, async (as) => {
-  const run = await withLiar({ as }, {
-    ledger: { signatures: seed % 2 === 0 ? 'ed25519' : 'bls' },
-    simplex: { delta: '250ms' },
-    network: { profile: 'wan' },
-    disk: { save: '20ms' },
-    chaos: { until: '8s', strikes: '6..20', lasting: '50ms..2s', atOnce: { validator: 'all' }, recovery: '0s' },
-    limits: { virtualTime: '30s' },
-    expect: [{ sometimes: 'block-finalized' }, recovers],
-  });
+  const run = await withLiar(
+    { as },
+    {
+      ledger: { signatures: seed % 2 === 0 ? 'ed25519' : 'bls' },
+      simplex: { delta: '250ms' },
+      network: { profile: 'wan' },
+      disk: { save: '20ms' },
+      chaos: { until: '8s', strikes: '6..20', lasting: '50ms..2s', atOnce: { validator: 'all' }, recovery: '0s' },
+      limits: { virtualTime: '30s' },
+      expect: [{ sometimes: 'block-finalized' }, recovers],
+    },
+  );
   expect(run.findings).toEqual([]);
 });

@@ -1,18 +1,21 @@
-/** Validators that come late, lose their vault, or are shown a fork. Signatures are real, and every step is taken twice. */
+/**
+ * Validators that come late, lose their vault, or are shown a fork. Signatures are real, and every step is taken twice.
+ */
 import { describe, expect, test } from 'vitest';
 import { blsOf } from '../../../src/crypto/bls.ts';
 import { scenarioKey } from '../../../src/crypto/scenario-keys.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import { decode, encode } from '../../../src/kernel/codec.ts';
-import type { Value } from '../../../src/kernel/codec.ts';
+import { decode, encode, type Value } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
-import type { Snapshot } from '../../../src/protocols/chain/validator-acts.ts';
 import { voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { ballotBytes, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
+import type { Snapshot } from '../../../src/protocols/chain/validator-acts.ts';
 import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
 
-const sections = (chain = {}, ledger = {}) =>
-  ({ chain: { statusEvery: '200ms', snapshotEvery: 3, keepBlocks: 3, ...chain }, ledger: { validators: 4, epochBlocks: 2, ...ledger } });
+const sections = (chain = {}, ledger = {}) => ({
+  chain: { statusEvery: '200ms', snapshotEvery: 3, keepBlocks: 3, ...chain },
+  ledger: { validators: 4, epochBlocks: 2, ...ledger },
+});
 const standing = (cluster: Cluster, index: number) => cluster.operate(index, 'chain.status').result!['standing'];
 
 function grown(height: number, chain = {}, ledger = {}): Cluster {
@@ -35,7 +38,9 @@ test('old blocks are pruned, and a restart begins at the last final block, also 
 
 test('a newcomer follows handovers to a snapshot, refuses a changed one, drops padding, and then serves the handovers itself', () => {
   const cluster = grown(1);
-  cluster.operate(0, 'chain.submit', { transaction: cluster.transaction(node(0), 0, { type: 'stake', amount: 1_000 }) });
+  cluster.operate(0, 'chain.submit', {
+    transaction: cluster.transaction(node(0), 0, { type: 'stake', amount: 1_000 }),
+  });
   cluster.until(() => cluster.height(0) >= 9);
   let forged = 0;
   cluster.passes = (letter) => {
@@ -52,7 +57,9 @@ test('a newcomer follows handovers to a snapshot, refuses a changed one, drops p
   cluster.until(() => cluster.height(4) >= 10 && cluster.height(4) === cluster.height(0));
   expect([forged, Object.keys(cluster.context(4).muted).length, cluster.of('state-synced').length]).toEqual([2, 1, 1]);
   expect(cluster.context(4).tip.digest).toBe(cluster.context(0).tip.digest);
-  expect(cluster.operate(4, 'chain.handover', { epoch: 0 })).toMatchObject({ result: { next: cluster.context(0).tip.set } });
+  expect(cluster.operate(4, 'chain.handover', { epoch: 0 })).toMatchObject({
+    result: { next: cluster.context(0).tip.set },
+  });
   expect(standing(cluster, 4)).toBe('following');
 });
 
@@ -61,7 +68,9 @@ describe('a checkpoint as old as the unbonding period', () => {
 
   test('one honest validator defeats a fork that all old keys have signed, and the owner gives a new checkpoint', () => {
     const [honest, fork] = [grown(10, {}, ledger), new Cluster(5, sections({}, ledger), 4).deliver()];
-    fork.operate(0, 'chain.submit', { transaction: fork.transaction(node(0), 0, { type: 'transfer', to: accountOf('thief'), amount: 9 }) });
+    fork.operate(0, 'chain.submit', {
+      transaction: fork.transaction(node(0), 0, { type: 'transfer', to: accountOf('thief'), amount: 9 }),
+    });
     fork.until(() => fork.height(0) >= 1);
     const mixed = new Cluster(5, sections({}, ledger), 0);
     mixed.nodes.push(...fork.nodes.slice(0, 3), honest.nodes[3]);
@@ -72,7 +81,9 @@ describe('a checkpoint as old as the unbonding period', () => {
 
     honest.nodes[4] = mixed.nodes[4];
     const checkpoint = honest.operate(0, 'chain.checkpoint').result! as object;
-    expect(honest.operate(4, 'chain.trust', { checkpoint: { ...checkpoint, chain: 'a'.repeat(64) } })).toEqual({ declined: 'otherChain' });
+    expect(honest.operate(4, 'chain.trust', { checkpoint: { ...checkpoint, chain: 'a'.repeat(64) } })).toEqual({
+      declined: 'otherChain',
+    });
     honest.operate(4, 'chain.trust', { checkpoint });
     honest.until(() => honest.height(4) >= 10 && honest.height(4) === honest.height(0));
     expect(honest.context(4).tip.digest).toBe(honest.context(0).tip.digest);
@@ -113,7 +124,9 @@ test('a BLS vote that cancels the others is found', () => {
   const bytes = ballotBytes(cluster.chain, ballot);
   const honest = [0, 1].map((signer) => bls.sign(scenarioKey(primitivesNode, `${node(signer)} for its vote`), bytes));
   const negated = bls.aggregate(honest)!.map((byte, index) => (index === 0 ? byte ^ 0x20 : byte));
-  const reasons = [...honest, negated].map((signature, signer) => cluster.hear(3, node(signer), voteCast({ ballot, signer, signature })));
+  const reasons = [...honest, negated].map((signature, signer) =>
+    cluster.hear(3, node(signer), voteCast({ ballot, signer, signature })),
+  );
   expect(reasons).toEqual([[], [], ['badVoteSignature']]);
 });
 

@@ -2,8 +2,7 @@
 import { expect, test } from 'vitest';
 import { childKey, drawWord, purposes, seedKey } from '../../../src/kernel/draws.ts';
 import { randomInt } from '../../support/random.ts';
-import { runTwinCase, twinCases, twinCaseText, twinViews } from '../../support/twin-cases.ts';
-import type { TwinCase } from '../../support/twin-cases.ts';
+import { runTwinCase, twinCases, twinCaseText, twinViews, type TwinCase } from '../../support/twin-cases.ts';
 
 const seed = randomInt(1, 1_000_000);
 
@@ -23,8 +22,11 @@ test(`all cases of two views are safe and live (seed ${seed})`, async () => {
 });
 
 test(`random cases of four views are safe and live (seed ${seed})`, async () => {
-  const draw = (name: string) => twinViews[drawWord(childKey(seedKey(seed, 0), name), purposes.rank) % twinViews.length]!;
-  const cases = Array.from({ length: 60 }, (_, index) => [1, 2, 3, 4].map((view) => draw(`case ${index} view ${view}`)));
+  const draw = (name: string) =>
+    twinViews[drawWord(childKey(seedKey(seed, 0), name), purposes.rank) % twinViews.length]!;
+  const cases = Array.from({ length: 60 }, (_, index) =>
+    [1, 2, 3, 4].map((view) => draw(`case ${index} view ${view}`)),
+  );
   expect(await failuresOf(cases)).toEqual([]);
 });
 

@@ -43,7 +43,9 @@ describe('transactions', () => {
   ])('a client is told %s, and nothing is passed on', (reason, make) => {
     const cluster = lonely();
     cluster.letters.length = 0;
-    expect(cluster.hear(3, 'light-client-00', { kind: 'TransactionSubmitted', transaction: make(cluster) })).toEqual([reason]);
+    expect(cluster.hear(3, 'light-client-00', { kind: 'TransactionSubmitted', transaction: make(cluster) })).toEqual([
+      reason,
+    ]);
     expect(cluster.letters).toMatchObject([{ to: 'light-client-00', message: { kind: 'TransactionRefused', reason } }]);
   });
 
@@ -54,7 +56,10 @@ describe('transactions', () => {
     expect(pass({ ...first, action: { ...first.action, note: 'x'.repeat(2_000) } })).toEqual(['schema']);
     expect(pass({ ...first, nonce: -1 })).toEqual(['schema']);
     expect([pass(first), pass(first)]).toEqual([[], ['duplicate']]);
-    expect([1, 2].map((sender) => pass(cluster.transaction(node(sender), 0, transfer(), 5)))).toEqual([[], ['mempoolFull']]);
+    expect([1, 2].map((sender) => pass(cluster.transaction(node(sender), 0, transfer(), 5)))).toEqual([
+      [],
+      ['mempoolFull'],
+    ]);
   });
 });
 
@@ -68,7 +73,11 @@ test('a repeated transaction is passed on again once in a status period', () => 
 describe('proposals', () => {
   test('signatures in a block are verified only once it has executed', () => {
     const cluster = lonely();
-    cluster.hear(3, node(0), proposal(cluster, [{ ...cluster.transaction(node(0), 0, transfer()), fee: 11 }], { state: 'a'.repeat(64) }));
+    cluster.hear(
+      3,
+      node(0),
+      proposal(cluster, [{ ...cluster.transaction(node(0), 0, transfer()), fee: 11 }], { state: 'a'.repeat(64) }),
+    );
     expect(cluster.of('proposal-refused')).toMatchObject([{ reason: 'wrongState' }]);
   });
 
@@ -76,7 +85,8 @@ describe('proposals', () => {
     const cluster = lonely();
     const { block, digest } = proposal(cluster);
     for (const vote of ['notarize', 'finalize'] as const) {
-      for (const signer of [0, 1, 2]) cluster.hear(3, node(signer), voteCast(cluster.vote(signer, { ...notarize(digest), vote })));
+      for (const signer of [0, 1, 2])
+        cluster.hear(3, node(signer), voteCast(cluster.vote(signer, { ...notarize(digest), vote })));
     }
     cluster.act(3, (harness) => harness.pass(260));
     const asked = cluster.letters.filter(({ message }) => message.kind === 'BlockWanted').map(({ to }) => to);
@@ -109,7 +119,11 @@ describe('proposals', () => {
     ['badBlock', 0, (good) => ({ ...good, block: { ...good.block, transactions: [] } })],
     ['tooFarAhead', 0, (good) => ({ ...good, view: 9 })],
     ['malformedVote', 0, (good) => ({ ...good, parent: 1 })],
-    ['schema', 0, (good) => ({ ...good, block: { ...good.block, transactions: Array(513).fill(good.block.transactions[0]) } })],
+    [
+      'schema',
+      0,
+      (good) => ({ ...good, block: { ...good.block, transactions: Array(513).fill(good.block.transactions[0]) } }),
+    ],
   ])('%s: no vote', (reason, from, alter) => {
     const cluster = lonely();
     expect(cluster.hear(3, node(from), alter(proposal(cluster)))).toEqual([reason]);
@@ -131,7 +145,8 @@ describe('votes and certificates', () => {
 
   test('a wrong signature does not count, its sender is muted for a while, and the others still make a quorum', () => {
     const cluster = lonely();
-    const cast = (signer: number, by = signer) => cluster.hear(3, node(signer), voteCast(cluster.vote(signer, nullify, by)));
+    const cast = (signer: number, by = signer) =>
+      cluster.hear(3, node(signer), voteCast(cluster.vote(signer, nullify, by)));
     expect([cast(0, 1), cast(1), cast(2), cast(0)]).toEqual([[], [], ['badVoteSignature'], ['muted']]);
     expect(cluster.of('certificate-accepted')).toEqual([]);
     cluster.pass(1_000);
@@ -143,16 +158,26 @@ describe('votes and certificates', () => {
   test('a vote counts only from its signer, and only validators vote', () => {
     const cluster = lonely();
     const vote = voteCast(cluster.vote(1, nullify));
-    expect([node(0), 'light-client-00'].map((from) => cluster.hear(3, from, vote))).toEqual([['notTheSigner'], ['notAValidator']]);
+    expect([node(0), 'light-client-00'].map((from) => cluster.hear(3, from, vote))).toEqual([
+      ['notTheSigner'],
+      ['notAValidator'],
+    ]);
   });
 
   test.each<[string | undefined, number, number[]]>([
-    [undefined, 0b0111, [0, 1, 2]], ['noQuorum', 0b0011, [0, 1]], ['noQuorum', 0b10011, [0, 1, 2]],
-    ['badCertificate', 0b0111, [0, 1, 1]], ['badCertificate', 0b0111, [0, 1]],
+    [undefined, 0b0111, [0, 1, 2]],
+    ['noQuorum', 0b0011, [0, 1]],
+    ['noQuorum', 0b10011, [0, 1, 2]],
+    ['badCertificate', 0b0111, [0, 1, 1]],
+    ['badCertificate', 0b0111, [0, 1]],
   ])('a certificate: %s for the signers %i with signatures of %j', (reason, bitmap, signers) => {
     const cluster = lonely();
     const signatures = signers.map((signer) => cluster.vote(signer, nullify).signature);
-    const reasons = cluster.hear(3, node(0), certified({ ballot: nullify, signers: Uint8Array.of(bitmap), signatures }));
+    const reasons = cluster.hear(
+      3,
+      node(0),
+      certified({ ballot: nullify, signers: Uint8Array.of(bitmap), signatures }),
+    );
     expect([reasons, cluster.context(3).voter.view]).toEqual(reason === undefined ? [[], 2] : [[reason], 1]);
   });
 
@@ -213,12 +238,22 @@ test('the owner submits a transfer, and reads its block and a proof of the balan
   expect(cluster.operate(1, 'chain.prove', { key: 'any' })).toEqual({ declined: 'noFinalBlock' });
   expect(cluster.operate(1, 'chain.submit', { transaction })).toMatchObject({ result: { id: expect.any(String) } });
   cluster.deliver();
-  expect(cluster.operate(2, 'chain.block', { height: 1 })).toMatchObject({ result: { block: { transactions: [transaction] } } });
+  expect(cluster.operate(2, 'chain.block', { height: 1 })).toMatchObject({
+    result: { block: { transactions: [transaction] } },
+  });
   const key = accountKey(accountOf('bob'));
   const { header, value, proof } = cluster.operate(3, 'chain.prove', { key }).result! as Record<string, never>;
   expect([value, verifyProof(header!['state'], key, value!, proof!)]).toMatchObject([{ balance: 7 }, true]);
   expect(cluster.operate(1, 'chain.submit', { transaction })).toEqual({ declined: 'staleNonce' });
   expect(cluster.operate(1, 'chain.status')).toMatchObject({ result: { standing: 'voting', height: 1, mempool: 0 } });
-  const declined = [['chain.block', { height: 2 }], ['chain.block', { height: 'x' }], ['constructor', {}]] as const;
-  expect(declined.map(([name, input]) => cluster.operate(1, name, input).declined)).toEqual(['notFinal', 'badInput', 'unknownOperation']);
+  const declined = [
+    ['chain.block', { height: 2 }],
+    ['chain.block', { height: 'x' }],
+    ['constructor', {}],
+  ] as const;
+  expect(declined.map(([name, input]) => cluster.operate(1, name, input).declined)).toEqual([
+    'notFinal',
+    'badInput',
+    'unknownOperation',
+  ]);
 });

@@ -9,7 +9,10 @@ import { inputOf, startedSnapshot } from '../../support/planted-role.ts';
 import { lamp } from './charts.ts';
 
 /** Steps a lamp through events; gives where it stands and what the last step asked for. */
-function after(role: RoleDefinition, ...events: readonly InputEvent[]): { value: Snapshot['value']; types: readonly string[] } {
+function after(
+  role: RoleDefinition,
+  ...events: readonly InputEvent[]
+): { value: Snapshot['value']; types: readonly string[] } {
   let snapshot = startedSnapshot(role);
   let commands: readonly StepCommand[] = [];
   for (const event of events) ({ snapshot, commands } = step(role, 'planted-00', snapshot, inputOf(event)));
@@ -23,7 +26,9 @@ const soon: InputEvent = { type: 'xstate.after.soon.lamp.light.on' };
 describe('an altered chart', () => {
   it('has a guard that always answers in one way', () => {
     const worn = 'light.off → light.broken on press if isWorn';
-    expect(after(alteredRole(lamp, { kind: 'guard', transition: worn, answer: true }), press).value).toMatchObject({ light: 'broken' });
+    expect(after(alteredRole(lamp, { kind: 'guard', transition: worn, answer: true }), press).value).toMatchObject({
+      light: 'broken',
+    });
     const waits = 'light.waiting → light.on on saved if isSwitch';
     const deaf = alteredRole(lamp, { kind: 'guard', transition: waits, answer: false });
     expect(after(deaf, press, saved).value).toMatchObject({ light: 'waiting' });
@@ -57,6 +62,8 @@ describe('an altered chart', () => {
   it('is altered where there is something to alter', () => {
     const unguarded = { kind: 'guard', transition: 'light.off → light.waiting on press', answer: true } as const;
     expect(() => alteredRole(lamp, unguarded)).toThrow(/no guarded transition/u);
-    expect(() => alteredRole(lamp, { kind: 'timer', timer: 'after tea at light.on' })).toThrow(/the timer "after tea at light.on"/u);
+    expect(() => alteredRole(lamp, { kind: 'timer', timer: 'after tea at light.on' })).toThrow(
+      /the timer "after tea at light.on"/u,
+    );
   });
 });

@@ -1,7 +1,6 @@
 /** A small role whose chart has one of everything that coverage and mutation look at. */
 import { not } from 'xstate';
-import { act, record, roleSetup, save, send } from '../../../src/actors/define.ts';
-import type { RoleDefinition, RoleEvent } from '../../../src/actors/define.ts';
+import { act, record, roleSetup, save, send, type RoleDefinition, type RoleEvent } from '../../../src/actors/define.ts';
 import { buggify } from '../../../src/kernel/buggify.ts';
 import { roleOf } from '../../support/planted-role.ts';
 
@@ -35,7 +34,14 @@ const machine = roleSetup<LampContext, LampEvent>()
       light: {
         initial: 'off',
         states: {
-          off: { on: { press: [{ guard: 'isWorn', target: 'broken' }, { target: 'waiting', actions: 'count' }] } },
+          off: {
+            on: {
+              press: [
+                { guard: 'isWorn', target: 'broken' },
+                { target: 'waiting', actions: 'count' },
+              ],
+            },
+          },
           waiting: { on: { saved: { guard: 'isSwitch', target: 'on' } } },
           on: { entry: 'tell', after: { soon: 'off' }, on: { glare: { guard: not('isWorn'), target: 'off' } } },
           broken: { type: 'final' },
@@ -45,4 +51,6 @@ const machine = roleSetup<LampContext, LampEvent>()
     },
   });
 
-export const lamp: RoleDefinition = roleOf(machine, { buggifyPoints: { flicker: 'the lamp flickers', dim: 'nobody passes this one' } });
+export const lamp: RoleDefinition = roleOf(machine, {
+  buggifyPoints: { flicker: 'the lamp flickers', dim: 'nobody passes this one' },
+});

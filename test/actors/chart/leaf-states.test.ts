@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { client } from '../../../src/actors/learning/client.ts';
 import { leafStatesOf } from '../../../src/actors/chart/leaf-states.ts';
+import { client } from '../../../src/actors/learning/client.ts';
 
 it('a node is in the innermost states of its chart, and not in their groups', () => {
   const leaves = leafStatesOf(client);

@@ -9,7 +9,14 @@ describe('the places of a chart', () => {
 
   it('are its states, and those in which it begins', () => {
     expect(places.states).toEqual([
-      'light', 'light.off', 'light.waiting', 'light.on', 'light.broken', 'wear', 'wear.new', 'wear.old',
+      'light',
+      'light.off',
+      'light.waiting',
+      'light.on',
+      'light.broken',
+      'wear',
+      'wear.new',
+      'wear.old',
     ]);
     expect(places.first).toEqual(['light', 'light.off', 'wear', 'wear.new']);
   });
@@ -23,7 +30,12 @@ describe('the places of a chart', () => {
       'light.on → light.off on after soon',
       'wear.new → wear.old on always if isWorn',
     ]);
-    expect(places.transitions[1]).toMatchObject({ source: 'light.off', event: 'press', guard: null, enters: ['light', 'light.waiting'] });
+    expect(places.transitions[1]).toMatchObject({
+      source: 'light.off',
+      event: 'press',
+      guard: null,
+      enters: ['light', 'light.waiting'],
+    });
   });
 
   it('are its timers', () => {
@@ -32,10 +44,13 @@ describe('the places of a chart', () => {
     ]);
   });
 
-  it.each(builtinRoles.map((role) => [role.name, role] as const))('have names of their own in the chart of the %s', (_, { machine }) => {
-    const { states, transitions, timers } = placesOf(machine);
-    const names = [...states, ...transitions.map(({ name }) => name), ...timers.map(({ name }) => name)];
-    expect(new Set(names).size).toBe(names.length);
-    for (const { enters } of transitions) for (const state of enters) expect(states).toContain(state);
-  });
+  it.each(builtinRoles.map((role) => [role.name, role] as const))(
+    'have names of their own in the chart of the %s',
+    (_, { machine }) => {
+      const { states, transitions, timers } = placesOf(machine);
+      const names = [...states, ...transitions.map(({ name }) => name), ...timers.map(({ name }) => name)];
+      expect(new Set(names).size).toBe(names.length);
+      for (const { enters } of transitions) for (const state of enters) expect(states).toContain(state);
+    },
+  );
 });

@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { gossiper } from '../../../src/actors/gossip/gossiper.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { gossipMessages } from '../../../src/protocols/gossip/messages.ts';
-import { runScenario } from '../../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { SteppedActor } from '../../support/stepped-actor.ts';
 import { configurationWith, emptyDisk } from '../learning/configurations.ts';
 
@@ -12,10 +11,18 @@ function started(self: string, section: Readonly<Record<string, unknown>> = {}, 
   return new SteppedActor(gossiper, self, { ...configurationWith({ gossip: section }), known }, life).tell(emptyDisk);
 }
 
-const passed = (number: number, hopsLeft = 3) =>
-  ({ kind: 'RumourPassed', teller: 'gossiper-00', number, hopsLeft, text: `rumour ${number}` });
-const compared = (count: number, back = false) =>
-  ({ kind: 'HeardCompared', heard: count === 0 ? [] : [{ teller: 'gossiper-00', count }], back });
+const passed = (number: number, hopsLeft = 3) => ({
+  kind: 'RumourPassed',
+  teller: 'gossiper-00',
+  number,
+  hopsLeft,
+  text: `rumour ${number}`,
+});
+const compared = (count: number, back = false) => ({
+  kind: 'HeardCompared',
+  heard: count === 0 ? [] : [{ teller: 'gossiper-00', count }],
+  back,
+});
 
 describe('a gossiper', () => {
   it('tells as many rumours as it has, to as many neighbours as the fan-out says', () => {
@@ -28,9 +35,10 @@ describe('a gossiper', () => {
     expect(teller.sent[0]!.message).toMatchObject({ number: 2 });
   });
 
-  it.each([['that is not among the tellers', 'gossiper-01', 0], ['in a later life', 'gossiper-00', 1]])(
-    '%s tells none', (_, self, life) => expect(started(self, {}, life).isIn('silent')).toBe(true),
-  );
+  it.each([
+    ['that is not among the tellers', 'gossiper-01', 0],
+    ['in a later life', 'gossiper-00', 1],
+  ])('%s tells none', (_, self, life) => expect(started(self, {}, life).isIn('silent')).toBe(true));
 
   it('passes a new rumour on once, and none after its last hop', () => {
     const listener = started('gossiper-05').hear('gossiper-00', passed(1));
@@ -68,9 +76,13 @@ describe('a network of gossipers', () => {
     gossip: { tellers: 2, rumours: 5, tellEvery: '500ms' },
     network: { profile: 'wan', loss: '20%', duplicate: '10%', reorder: '10%' },
     limits: { virtualTime: '15s' },
-    expect: [{ sometimes: 'a rumour was heard from another' }, { eventually: 'every rumour reaches every living node' }],
+    expect: [
+      { sometimes: 'a rumour was heard from another' },
+      { eventually: 'every rumour reaches every living node' },
+    ],
   };
-  const by = (way: string, { observations }: ScenarioRun) => observations.filter(({ data }) => data['by'] === way).length;
+  const by = (way: string, { observations }: ScenarioRun) =>
+    observations.filter(({ data }) => data['by'] === way).length;
 
   it.each([1, 2, 3, 4, 5])('hears everything over bad links, with seed %i', async (seed) => {
     const run = await runScenario(story, { seed, records: ['rumour-heard'] });
@@ -80,13 +92,18 @@ describe('a network of gossipers', () => {
   });
 
   it('hears everything by comparing alone', async () => {
-    const run = await runScenario(story, { set: { 'gossip.fanOut': 'off', 'gossip.compareEvery': '300ms' }, records: ['rumour-heard'] });
+    const run = await runScenario(story, {
+      set: { 'gossip.fanOut': 'off', 'gossip.compareEvery': '300ms' },
+      records: ['rumour-heard'],
+    });
     expect(run.findings).toEqual([]);
     expect(by('passing', run)).toBe(0);
   });
 
   it('does not hear everything by passing on alone, and says who missed what', async () => {
-    const run = await runScenario(story, { set: { 'gossip.compareEvery': 'off', 'gossip.fanOut': 2, 'gossip.ttl': 3 } });
+    const run = await runScenario(story, {
+      set: { 'gossip.compareEvery': 'off', 'gossip.fanOut': 2, 'gossip.ttl': 3 },
+    });
     expect(run.verdict).toBe('stalled');
     expect(run.findings[0]!.message).toMatch(/living nodes have not heard rumour \d of gossiper-0[01]$/u);
   });

@@ -1,13 +1,15 @@
 /** Short properties, and kinds of observations as phrases, in runs of examples/ping. */
-import { always, eventually, role, sometimes, violated } from 'orrery';
-import type { Fact, Property } from 'orrery';
+import { always, eventually, role, sometimes, violated, type Fact, type Property } from 'orrery';
 import { expect, test } from 'vitest';
 import { ping, pinger } from '../../../examples/ping/ping.ts';
-import { runScenario } from '../../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 
 function run(properties: Property[], set: Record<string, unknown> = {}): Promise<ScenarioRun> {
-  const ponger = role('ponger', { protocol: ping, properties, on: { Ping: (message, node) => node.send(node.from, 'Pong', message) } });
+  const ponger = role('ponger', {
+    protocol: ping,
+    properties,
+    on: { Ping: (message, node) => node.send(node.from, 'Pong', message) },
+  });
   return runScenario('examples/ping/ping.yaml', { roles: [pinger, ponger], set });
 }
 
@@ -15,7 +17,9 @@ test('a violation shows a remembered fact beside the latest, and each run has it
   const once = always('one answer', {
     protocol: ping,
     memory: { facts: [] as Fact[] },
-    on: { answered: (_, { memory, fact }) => memory.facts.push(fact()) === 1 || violated('two answers', ...memory.facts) },
+    on: {
+      answered: (_, { memory, fact }) => memory.facts.push(fact()) === 1 || violated('two answers', ...memory.facts),
+    },
   });
   const facts = [1, 2].map((n) => ({ node: 'pinger-00', words: `observed answered {"n":${n}}` }));
   const alone = { 'nodes.pinger': 1 };
@@ -24,10 +28,19 @@ test('a violation shows a remembered fact beside the latest, and each run has it
   }
 });
 
-test.each([[always, 'fail'], [sometimes, 'vacuous'], [eventually, 'stalled']])('a handler may return a boolean: %#', async (make, bad) => {
-  for (const [least, verdict] of [[1, 'pass'], [100, bad]] as const) {
+test.each([
+  [always, 'fail'],
+  [sometimes, 'vacuous'],
+  [eventually, 'stalled'],
+])('a handler may return a boolean: %#', async (make, bad) => {
+  for (const [least, verdict] of [
+    [1, 'pass'],
+    [100, bad],
+  ] as const) {
     const property = make('large', { protocol: ping, on: { answered: ({ n }) => n >= least } });
-    expect((await run([property], { expect: [{ sometimes: 'answered' }, { [property.kind]: 'large' }] })).verdict).toBe(verdict);
+    expect((await run([property], { expect: [{ sometimes: 'answered' }, { [property.kind]: 'large' }] })).verdict).toBe(
+      verdict,
+    );
   }
 });
 
@@ -40,10 +53,16 @@ test('a forgotten return and an unknown kind are told', async () => {
 });
 
 test('a kind of observation is a phrase, unless a property has its name', async () => {
-  expect((await run([], { 'limits.virtualTime': '50ms' })).findings).toMatchObject([{ class: 'vacuous', property: 'answered' }]);
-  expect((await run([sometimes('answered', { protocol: ping, on: { answered: () => false } })])).verdict).toBe('vacuous');
+  expect((await run([], { 'limits.virtualTime': '50ms' })).findings).toMatchObject([
+    { class: 'vacuous', property: 'answered' },
+  ]);
+  expect((await run([sometimes('answered', { protocol: ping, on: { answered: () => false } })])).verdict).toBe(
+    'vacuous',
+  );
   await expect(run([], { expect: [{ always: 'answered' }] })).rejects.toThrow('write "sometimes: answered"');
-  await expect(run([], { expect: [{ sometimes: 'answered' }, { eventually: 'answered' }] })).rejects.toThrow('is expected twice');
+  await expect(run([], { expect: [{ sometimes: 'answered' }, { eventually: 'answered' }] })).rejects.toThrow(
+    'is expected twice',
+  );
 });
 
 test('a scenario without a `sometimes` is shown one of its own, unless it has an `eventually`', async () => {

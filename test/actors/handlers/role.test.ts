@@ -1,6 +1,5 @@
 /** Roles of handlers, one node at a time. `npm run check` verifies the type errors that are marked here. */
-import { Count, Duration, protocol, replica, role, Schema, withDefault } from 'orrery';
-import type { RoleNode } from 'orrery';
+import { Count, Duration, protocol, replica, role, Schema, withDefault, type RoleNode } from 'orrery';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ping, pinger } from '../../../examples/ping/ping.ts';
 import { placesOf } from '../../../src/actors/chart/places.ts';
@@ -20,7 +19,8 @@ const keeper = role('keeper', {
   },
   timers: { keep: (node) => node.observe('answered', { n: node.pick([1, 2, 3]) }), idle: (node) => node.finish() },
   on: {
-    Ping: (message, node) => node.save('n', message.n).thenSend(node.from, 'Pong', message).thenObserve('answered', message),
+    Ping: (message, node) =>
+      node.save('n', message.n).thenSend(node.from, 'Pong', message).thenObserve('answered', message),
     Pong(_, { cancel, after }) {
       cancel('keep');
       after('5s', 'idle');
@@ -40,7 +40,12 @@ describe.each(['compiled', 'reference'] as const)('under the %s stepper', (stepp
 
   test('a timer repeats, and a message goes to each node of a list', () => {
     const { sent } = started(pinger, { nodes: { pinger: 1, ponger: 2 } }).pass(250);
-    expect(sent.map(({ to, message }) => `${to} ${message['n']}`)).toEqual(['ponger-00 1', 'ponger-01 1', 'ponger-00 2', 'ponger-01 2']);
+    expect(sent.map(({ to, message }) => `${to} ${message['n']}`)).toEqual([
+      'ponger-00 1',
+      'ponger-01 1',
+      'ponger-00 2',
+      'ponger-01 2',
+    ]);
   });
 
   test('an option sets a delay, and a finished node has no timers', () => {
@@ -65,9 +70,16 @@ describe.each(['compiled', 'reference'] as const)('under the %s stepper', (stepp
     expect(actor.tell({ type: 'linkDown', peer: 'peer-00', reason: 'reset' }).rejected).toEqual(['lost peer-00']);
   });
 
-  test.each([['saved', 1], ['saveFailed', 0]] as const)('a node that finishes waits for %s, and runs no more handlers', (end, answers) => {
+  test.each([
+    ['saved', 1],
+    ['saveFailed', 0],
+  ] as const)('a node that finishes waits for %s, and runs no more handlers', (end, answers) => {
     const actor = started(keeper).hear('peer-00', { kind: 'Ping', n: 1 }).fire('idle');
-    expect([actor.hear('peer-00', { kind: 'Ping', n: 2 }).commands, actor.timers, actor.finished]).toEqual([[], [], false]);
+    expect([actor.hear('peer-00', { kind: 'Ping', n: 2 }).commands, actor.timers, actor.finished]).toEqual([
+      [],
+      [],
+      false,
+    ]);
     expect(actor[end]().sent).toHaveLength(answers);
     expect([actor.finished, actor.context['state']]).toEqual([true, { restored: 7, log: [] }]);
   });
@@ -76,7 +88,11 @@ describe.each(['compiled', 'reference'] as const)('under the %s stepper', (stepp
 test('the chart is compiled, and has one transition for each handler', () => {
   expect(reasonForReference(keeper)).toBeUndefined();
   const { transitions, timers } = placesOf(pinger.machine);
-  expect(transitions.map(({ name }) => name)).toEqual(['starting → running on restored', 'running on Pong', 'running on after ping']);
+  expect(transitions.map(({ name }) => name)).toEqual([
+    'starting → running on restored',
+    'running on Pong',
+    'running on after ping',
+  ]);
   expect(timers.map(({ name }) => name)).toEqual(['after ping at running']);
 });
 
@@ -97,7 +113,9 @@ test.each(['sent', 'observed'])('a list cannot change after it was %s', (how) =>
 test('a replica rejects a request that would not fit a record of its log', () => {
   const notes = protocol('notes', { messages: { Note: { text: Schema.String } } });
   const actor = actorHarness(replica('board', { protocol: notes, schema: {}, state: {}, apply: { Note: () => ({}) } }));
-  const rejected = [800, 2_000].map((length) => actor.hear('peer-00', { kind: 'Note', text: 'a'.repeat(length) }).rejected);
+  const rejected = [800, 2_000].map(
+    (length) => actor.hear('peer-00', { kind: 'Note', text: 'a'.repeat(length) }).rejected,
+  );
   expect(rejected).toEqual([[], ['requestTooLarge']]);
 });
 
@@ -116,8 +134,14 @@ test.each<[string, (node: Node) => void]>([
   ['has no message "Reply": it has Ping, Pong', (node) => node.send('a-00', 'Reply', { n: 1 })],
   // @ts-expect-error An unknown field.
   ['the message Pong has no field "m": it has n', (node) => node.send('a-00', 'Pong', { m: 1 })],
-  ['the message Pong has no field "__proto__"', (node) => node.send('a-00', 'Pong', JSON.parse('{ "n": 1, "__proto__": 1 }'))],
-  ['the observation "answered" has no field "__proto__"', (node) => node.observe('answered', JSON.parse('{ "n": 1, "__proto__": 1 }'))],
+  [
+    'the message Pong has no field "__proto__"',
+    (node) => node.send('a-00', 'Pong', JSON.parse('{ "n": 1, "__proto__": 1 }')),
+  ],
+  [
+    'the observation "answered" has no field "__proto__"',
+    (node) => node.observe('answered', JSON.parse('{ "n": 1, "__proto__": 1 }')),
+  ],
   // @ts-expect-error A missing field.
   ['the message Pong needs a value for its field "n"', (node) => node.send('a-00', 'Pong')],
   // @ts-expect-error A wrong type.
@@ -151,10 +175,20 @@ test.each<[string, () => unknown]>([
   // @ts-expect-error Not a schema.
   ['the field "n" of the message Ping is not a schema', () => protocol('a', { messages: { Ping: { n: Number } } })],
   // @ts-expect-error A missing field.
-  ['needs a value for its field "n"', () => replica('a', { protocol: ping, schema: { n: Count }, state: {}, apply: {} })],
+  [
+    'needs a value for its field "n"',
+    () => replica('a', { protocol: ping, schema: { n: Count }, state: {}, apply: {} }),
+  ],
   ['begins with "world-"', () => protocol('a', { messages: {}, observations: { 'world-killed': {} } })],
-  ['same message kind, VoteRequested', () => replica('a', {
-    protocol: protocol('poll', { messages: { VoteRequested: {} } }), schema: {}, state: {}, apply: { VoteRequested: () => ({}) },
-  })],
+  [
+    'same message kind, VoteRequested',
+    () =>
+      replica('a', {
+        protocol: protocol('poll', { messages: { VoteRequested: {} } }),
+        schema: {},
+        state: {},
+        apply: { VoteRequested: () => ({}) },
+      }),
+  ],
   ['"votes" holds a Map', () => role('a', { protocol: ping, state: { votes: new Map() } })],
 ])('a mistake in a definition: %s', (words, define) => expect(define).toThrow(words));

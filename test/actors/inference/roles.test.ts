@@ -23,7 +23,12 @@ const loaded = await loadScenario({ file, overrides: [`inference={ ${limits} }`,
 if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
 const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, undefined);
 if (data.kind === 'refused') throw new Error(data.problems[0]!.message);
-const supplies = { files: data.files, gunzip: (bytes: Uint8Array) => bytes, sha256: sha256Node, publicKeyOf: () => new Uint8Array(32) };
+const supplies = {
+  files: data.files,
+  gunzip: (bytes: Uint8Array) => bytes,
+  sha256: sha256Node,
+  publicKeyOf: () => new Uint8Array(32),
+};
 const { specifications } = prepare(loaded.scenario, loaded.registry, supplies, new BlobStore(sha256Node));
 const { digest: model } = inferenceOptionsOf(specifications[0]!.config).manifest;
 
@@ -32,7 +37,8 @@ function started(id: string): SteppedActor {
   return new SteppedActor(role, id, config).tell({ type: 'restored', records: {}, damaged: [] });
 }
 
-const taskOf = ({ commands }: SteppedActor) => commands.find((command): command is ComputeCommand => command.type === 'compute');
+const taskOf = ({ commands }: SteppedActor) =>
+  commands.find((command): command is ComputeCommand => command.type === 'compute');
 
 describe('a server', () => {
   /** It has measured its speed and loaded the layers 0 to 3. */
@@ -46,21 +52,41 @@ describe('a server', () => {
     return actor;
   }
   const stepOf = (changes: Partial<LayerStep> = {}): LayerStep => ({
-    kind: 'LayerStep', session: '0.1', step: 1, model, from: 0, to: 4, position: 0, prefix: '0'.repeat(64), tokens: [1], activations: [],
-    draw: null, ...changes,
+    kind: 'LayerStep',
+    session: '0.1',
+    step: 1,
+    model,
+    from: 0,
+    to: 4,
+    position: 0,
+    prefix: '0'.repeat(64),
+    tokens: [1],
+    activations: [],
+    draw: null,
+    ...changes,
   });
   const nan = new Uint8Array(new Float32Array(64).fill(NaN).buffer);
 
   it.each<[Partial<LayerStep>, string]>([
-    [{ model: 'f'.repeat(64) }, 'otherModel'], [{ to: 5 }, 'notHeld'], [{ position: 1 }, 'unknownSession'], [{ tokens: [] }, 'badStep'],
-    [{ tokens: [512] }, 'badStep'], [{ from: 3, to: 2, tokens: [], activations: [new Uint8Array(256)] }, 'badStep'],
-    [{ from: 1, tokens: [], activations: [nan] }, 'badStep'], [{ from: 1, tokens: [], activations: [new Uint8Array(255)] }, 'badStep'],
+    [{ model: 'f'.repeat(64) }, 'otherModel'],
+    [{ to: 5 }, 'notHeld'],
+    [{ position: 1 }, 'unknownSession'],
+    [{ tokens: [] }, 'badStep'],
+    [{ tokens: [512] }, 'badStep'],
+    [{ from: 3, to: 2, tokens: [], activations: [new Uint8Array(256)] }, 'badStep'],
+    [{ from: 1, tokens: [], activations: [nan] }, 'badStep'],
+    [{ from: 1, tokens: [], activations: [new Uint8Array(255)] }, 'badStep'],
     [{ tokens: Array<number>(21).fill(1) }, 'full'],
     // The result of 241 tokens would not fit into a frame.
-    [{ tokens: Array<number>(240).fill(1) }, 'full'], [{ tokens: Array<number>(241).fill(1) }, 'badStep'],
+    [{ tokens: Array<number>(240).fill(1) }, 'full'],
+    [{ tokens: Array<number>(241).fill(1) }, 'badStep'],
   ])('refuses bad step %# without computing it', (changes, reason) => {
     const actor = serving().hear(client, stepOf(changes));
-    expect([actor.sent, actor.rejected, actor.asked]).toMatchObject([[{ message: { kind: 'LayerStepRefused', reason } }], [reason], []]);
+    expect([actor.sent, actor.rejected, actor.asked]).toMatchObject([
+      [{ message: { kind: 'LayerStepRefused', reason } }],
+      [reason],
+      [],
+    ]);
   });
 
   it('leaves room for other clients, and has room again when a link breaks', () => {
@@ -83,7 +109,11 @@ describe('a server', () => {
   it('batches the steps that came during a batch, and computes a repeated step once', () => {
     const actor = serving();
     const { task, key } = taskOf(actor.hear(client, stepOf()))!;
-    for (const [from, session] of [[client, '0.1'], [client, '0.2'], ['inference-client-01', '0.1']] as const) {
+    for (const [from, session] of [
+      [client, '0.1'],
+      [client, '0.2'],
+      ['inference-client-01', '0.1'],
+    ] as const) {
       expect(actor.hear(from, stepOf({ session })).asked).toEqual([]);
     }
     const past = { prefix: '', tokens: 1, inputs: [], from: 0, to: 4 };
@@ -98,20 +128,36 @@ describe('a server', () => {
 describe('a client', () => {
   const sampling = { temperature: 0, topK: 0, topP: 1, seed: 0 };
   const outcomes = ({ commands }: SteppedActor): Value[] =>
-    commands.flatMap((command) => (command.type === 'answer' ? [command.result] : command.type === 'decline' ? [command.reason] : []));
+    commands.flatMap((command) =>
+      command.type === 'answer' ? [command.result] : command.type === 'decline' ? [command.reason] : [],
+    );
   const operate = (actor: SteppedActor, verb: string, input: ValueMap): Value[] =>
     outcomes(actor.tell({ type: 'operation', id: verb, name: `inference.${verb}`, input }));
-  const begin = (actor: SteppedActor, prompt: readonly number[], tokensMax = 2) => operate(actor, 'begin', { prompt, tokensMax, sampling });
+  const begin = (actor: SteppedActor, prompt: readonly number[], tokensMax = 2) =>
+    operate(actor, 'begin', { prompt, tokensMax, sampling });
   const offering = (roundTripUs: number): Message => ({
-    kind: 'LayersOffered', askedAt: null,
+    kind: 'LayersOffered',
+    askedAt: null,
     offer: {
-      model, incarnation: 0, revision: 1, memoryBytes: 1e9, flopsPerSecond: 1e9, bitsPerSecond: 1e9, roundTripUs, device: fitReport,
-      hasAllWeights: true, serving: { from: 0, to: 8 }, fixed: null, plan: [],
+      model,
+      incarnation: 0,
+      revision: 1,
+      memoryBytes: 1e9,
+      flopsPerSecond: 1e9,
+      bitsPerSecond: 1e9,
+      roundTripUs,
+      device: fitReport,
+      hasAllWeights: true,
+      serving: { from: 0, to: 8 },
+      fixed: null,
+      plan: [],
     },
   });
   const [offered, other] = [offering(1_000), 'layer-server-01'];
   const stepsOf = ({ sent }: SteppedActor) =>
-    sent.flatMap(({ to, message }) => (message.kind === 'LayerStep' ? [{ ...(message as LayerStep), server: to }] : []));
+    sent.flatMap(({ to, message }) =>
+      message.kind === 'LayerStep' ? [{ ...(message as LayerStep), server: to }] : [],
+    );
 
   it('finishes on a slow server, although another claims to be fast and refuses every step', () => {
     const actor = started(client).hear(server, offering(1_000_000)).hear(other, offered);
@@ -142,20 +188,28 @@ describe('a client', () => {
 
   it('declines what is too long, unknown or too much, and runs the next request when one is cancelled', () => {
     const actor = started(client).hear(server, offered);
-    expect([...begin(actor, [1], 512), ...begin(actor, Array<number>(20).fill(1)), ...begin(actor, [512])])
-      .toEqual(['contextTooLong', 'contextTooLong', 'badToken']);
+    expect([...begin(actor, [1], 512), ...begin(actor, Array<number>(20).fill(1)), ...begin(actor, [512])]).toEqual([
+      'contextTooLong',
+      'contextTooLong',
+      'badToken',
+    ]);
     const [first, , third] = [5, 6, 7].flatMap((token) => begin(actor, [token]));
     expect(third).toBe('busy');
     expect(operate(actor, 'read', { ...(first as ValueMap), from: 0 })).toEqual([]);
     expect(operate(actor, 'cancel', first as ValueMap)).toEqual([{ tokens: [], end: 'cancelled', words: '' }, {}]);
-    expect(actor.sent).toMatchObject([{ message: { kind: 'LayerSessionClosed' } }, { message: { kind: 'LayerStep', tokens: [6] } }]);
+    expect(actor.sent).toMatchObject([
+      { message: { kind: 'LayerSessionClosed' } },
+      { message: { kind: 'LayerStep', tokens: [6] } },
+    ]);
     expect(operate(actor, 'read', { ...(first as ValueMap), from: 0 })).toEqual(['unknownRequest']);
   });
 
   it('streams tokens to its owner, and observes none of them', () => {
     const actor = started(client);
     expect(operate(actor, 'model', {})).toMatchObject([{ ready: false, route: [] }]);
-    expect(operate(actor.hear(server, offered), 'model', {})).toMatchObject([{ ready: true, route: [{ server, from: 0, to: 8 }] }]);
+    expect(operate(actor.hear(server, offered), 'model', {})).toMatchObject([
+      { ready: true, route: [{ server, from: 0, to: 8 }] },
+    ]);
     const request = begin(actor, [487])[0] as ValueMap;
     const { session } = actor.sent[0]!.message as LayerStep;
     const observed = [...actor.commands];

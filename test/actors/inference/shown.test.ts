@@ -4,12 +4,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { inferenceReport } from '../../../src/actors/inference/shown/report.ts';
 import { inferenceView } from '../../../src/actors/inference/shown/view.ts';
+import { ShownReplay } from '../../../src/explorer/view-api.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { isPrintable } from '../../../src/kernel/plain-words.ts';
 import { inferenceRecords } from '../../../src/protocols/inference/observations.ts';
 import { DeviceReadings } from '../../../src/report/run-tables/device-readings.ts';
 import { alignedLines, recordsOf } from '../../../src/report/table.ts';
-import { ShownReplay } from '../../../src/explorer/view-api.ts';
 
 type Told = readonly [seconds: number, node: string, kind: string, data: ValueMap];
 
@@ -19,7 +19,8 @@ const whole = { from: 0, to: 4 };
 function shown(told: readonly Told[]) {
   const [view, report, devices] = [inferenceView.read(new Set()), inferenceReport.read(), new DeviceReadings()];
   for (const [sequence, [seconds, node, kind, data]] of told.entries()) {
-    for (const reader of [view, report, devices]) reader.observation({ at: seconds * 1_000_000, node, kind, data, sequence });
+    for (const reader of [view, report, devices])
+      reader.observation({ at: seconds * 1_000_000, node, kind, data, sequence });
   }
   return { replay: view.page('streams')!.replay!, view, tables: report.tables(), devices };
 }
@@ -47,16 +48,31 @@ const story: readonly Told[] = [
 
 it('shows a token from its release on, marks the first after a replacement, and shows no words of a private request', () => {
   const [open, hidden] = shown(story).replay.texts.items;
-  expect(open!.pieces.map(({ at, note }) => [at, note])).toEqual([[2e6, undefined], [5e6, `${first} replaced`]]);
-  expect(open!.states.map(({ text }) => text)).toEqual(['waiting', 'streaming', `${first} replaced`, 'streaming', 'complete']);
+  expect(open!.pieces.map(({ at, note }) => [at, note])).toEqual([
+    [2e6, undefined],
+    [5e6, `${first} replaced`],
+  ]);
+  expect(open!.states.map(({ text }) => text)).toEqual([
+    'waiting',
+    'streaming',
+    `${first} replaced`,
+    'streaming',
+    'complete',
+  ]);
   expect([hidden!.pieces.map(({ text }) => text), hidden!.states.at(-1)!.text]).toEqual([['▪'], 'failed']);
 });
 
 it('ends the bars of a server when it stops, and a shared one with its last request', () => {
   const { rows } = shown(story).replay.map;
   expect(rows.map(({ bars }) => bars.map(({ text, at, untilUs }) => [text, at, untilUs]))).toEqual([
-    [['holds', 0, 3e6], ['computes', 1e6, 3e6]],
-    [['holds', 0, null], ['computes', 4e6, 7e6]],
+    [
+      ['holds', 0, 3e6],
+      ['computes', 1e6, 3e6],
+    ],
+    [
+      ['holds', 0, null],
+      ['computes', 4e6, 7e6],
+    ],
   ]);
   expect(rows[0]!.values.map((changes) => changes.at(-1)!.text)).toEqual(['battery empty', '0 %', '45 °C, slowed']);
 });
@@ -71,16 +87,34 @@ it.each<[string, ValueMap, string[], string]>([
     [2, client, 'inference-assigned', { request: 'a', server: second, duty: 'checker', ...whole }],
     [3, client, kind, { request: 'a', ...data }],
   ]).replay;
-  const lasting = map.rows.flatMap(({ bars }) => bars).filter(({ text, untilUs }) => text !== 'holds' && untilUs === null);
+  const lasting = map.rows
+    .flatMap(({ bars }) => bars)
+    .filter(({ text, untilUs }) => text !== 'holds' && untilUs === null);
   expect([lasting.map(({ text }) => text), texts.items[0]!.states.at(-1)!.text]).toEqual([duties, state]);
 });
 
 it('reports the text without control characters, the pace, and the readings of devices', () => {
   const { tables, devices } = shown(story);
-  expect(tables['texts']!.rows).toEqual([['request 1', '[Say] \uFFFD[2Jone↵\uFFFDtwo'], ['request 2', 'private: 1 token']]);
-  expect(recordsOf(tables['requests']!)[0]).toMatchObject({ first_token_s: 1, longest_pause_s: 3, tokens_per_s: 0.5, replaced: 1 });
-  expect(recordsOf(tables['tokens-by-time']!).flatMap(({ incident }) => incident ?? [])).toEqual(['battery empty', 'replaced', 'failed']);
-  expect(devices.table('batteryPercent', 7e6).rows).toEqual([[0, first, 50], [3, first, 0], [7, first, 0]]);
+  expect(tables['texts']!.rows).toEqual([
+    ['request 1', '[Say] \uFFFD[2Jone↵\uFFFDtwo'],
+    ['request 2', 'private: 1 token'],
+  ]);
+  expect(recordsOf(tables['requests']!)[0]).toMatchObject({
+    first_token_s: 1,
+    longest_pause_s: 3,
+    tokens_per_s: 0.5,
+    replaced: 1,
+  });
+  expect(recordsOf(tables['tokens-by-time']!).flatMap(({ incident }) => incident ?? [])).toEqual([
+    'battery empty',
+    'replaced',
+    'failed',
+  ]);
+  expect(devices.table('batteryPercent', 7e6).rows).toEqual([
+    [0, first, 50],
+    [3, first, 0],
+    [7, first, 0],
+  ]);
 });
 
 it('reports a misconfigured server, and the client, the whole reason and the last refusal of a failed request', () => {
@@ -92,20 +126,54 @@ it('reports a misconfigured server, and the client, the whole reason and the las
     [7, client, 'inference-ended', { request: 'b', end: 'noRoute', words }],
   ]);
   expect(tables['problems']!.rows).toEqual([
-    [first, 'layers-misconfigured: it promises 500 GiB'], [client, `request 2 failed: ${words} (last refusal: noCredit)`],
+    [first, 'layers-misconfigured: it promises 500 GiB'],
+    [client, `request 2 failed: ${words} (last refusal: noCredit)`],
   ]);
 });
 
 it('makes a valid map and printable tables of any observations', () => {
-  const value = fc.oneof(fc.constantFrom('a', first, null, true), fc.nat(9), fc.double(), fc.string({ unit: 'binary-ascii' }));
-  const fields = ['server', 'from', 'to', 'layers', 'prompt', 'reason', 'end', 'words', 'index', 'batteryPercent', 'celsius'];
-  const data = fc.record({ request: fc.constant('a'), texts: fc.array(value), ...Object.fromEntries(fields.map((name) => [name, value])) });
+  const value = fc.oneof(
+    fc.constantFrom('a', first, null, true),
+    fc.nat(9),
+    fc.double(),
+    fc.string({ unit: 'binary-ascii' }),
+  );
+  const fields = [
+    'server',
+    'from',
+    'to',
+    'layers',
+    'prompt',
+    'reason',
+    'end',
+    'words',
+    'index',
+    'batteryPercent',
+    'celsius',
+  ];
+  const data = fc.record({
+    request: fc.constant('a'),
+    texts: fc.array(value),
+    ...Object.fromEntries(fields.map((name) => [name, value])),
+  });
   const kind = fc.constantFrom(...Object.keys(inferenceRecords), ...story.map((told) => told[2]));
-  fc.assert(fc.property(fc.array(fc.tuple(fc.constant(8), fc.constantFrom(client, first), kind, data)), (more) => {
-    const { replay: { map }, view, tables } = shown([...story, ...more]);
-    expect(Schema.is(ShownReplay.fields.map)({ ...map, from: 0, step: 1, total: 1 })).toBe(true);
-    expect(map.rows.flatMap(({ bars }) => bars).every(({ from, to }) => from < to && to <= map.places.length)).toBe(true);
-    expect(view.page('requests')).toBeDefined();
-    expect(Object.values(tables).flatMap(alignedLines).filter((line) => !isPrintable(line))).toEqual([]);
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.constant(8), fc.constantFrom(client, first), kind, data)), (more) => {
+      const {
+        replay: { map },
+        view,
+        tables,
+      } = shown([...story, ...more]);
+      expect(Schema.is(ShownReplay.fields.map)({ ...map, from: 0, step: 1, total: 1 })).toBe(true);
+      expect(map.rows.flatMap(({ bars }) => bars).every(({ from, to }) => from < to && to <= map.places.length)).toBe(
+        true,
+      );
+      expect(view.page('requests')).toBeDefined();
+      expect(
+        Object.values(tables)
+          .flatMap(alignedLines)
+          .filter((line) => !isPrintable(line)),
+      ).toEqual([]);
+    }),
+  );
 });

@@ -3,17 +3,35 @@ import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { blobNamed } from '../../support/stepped-actor.ts';
 import type { SteppedAggregator } from '../../support/stepped-aggregator.ts';
-import { appended, following, indexOfFirstRound, leading, modelNamed, own, update } from '../../support/stepped-member.ts';
+import {
+  appended,
+  following,
+  indexOfFirstRound,
+  leading,
+  modelNamed,
+  own,
+  update,
+} from '../../support/stepped-member.ts';
 
 const sections = { training: { aggregate: 'median' } };
 const digest = (digit: string): string => digit.repeat(64);
 const counted = (worker: string, digit: string) => ({ worker, digest: digest(digit), samples: 200 });
 
 /** The part of another member, of one worker, whose update has the digest of a digit. */
-const part = (worker: string, digit: string): Message => ({
-  kind: 'PartOffered', term: 1, version: 1, round: 1, attempt: 0, life: 0, complete: true,
-  samples: 0, sum: null, fingerprint: 0, counted: [counted(worker, digit)],
-} as unknown as Message);
+const part = (worker: string, digit: string): Message =>
+  ({
+    kind: 'PartOffered',
+    term: 1,
+    version: 1,
+    round: 1,
+    attempt: 0,
+    life: 0,
+    complete: true,
+    samples: 0,
+    sum: null,
+    fingerprint: 0,
+    counted: [counted(worker, digit)],
+  }) as unknown as Message;
 
 /** Its own four workers have answered with one update, and its part of them is made. */
 function offering(actor: SteppedAggregator): SteppedAggregator {
@@ -21,15 +39,22 @@ function offering(actor: SteppedAggregator): SteppedAggregator {
   return actor.finish('inspect-updates', () => ({ counted: own, refused: [] }));
 }
 
-type MergeInput = { readonly updates: readonly { readonly worker: string; readonly update: unknown }[]; readonly before: unknown };
+type MergeInput = {
+  readonly updates: readonly { readonly worker: string; readonly update: unknown }[];
+  readonly before: unknown;
+};
 const requests = (actor: SteppedAggregator) =>
   actor.sent
     .filter(({ message }) => message.kind === 'UpdatesRequested')
     .map(({ to, message }) => ({ to, ...message }) as Record<string, unknown>);
 const attemptOf = (actor: SteppedAggregator): number => requests(actor)[0]!['attempt'] as number;
-const given = (attempt: number, digits: string, bytes?: number): Message => ({
-  kind: 'UpdatesSent', round: 1, attempt, updates: [...digits].map((digit) => blobNamed(digit, bytes)),
-} as unknown as Message);
+const given = (attempt: number, digits: string, bytes?: number): Message =>
+  ({
+    kind: 'UpdatesSent',
+    round: 1,
+    attempt,
+    updates: [...digits].map((digit) => blobNamed(digit, bytes)),
+  }) as unknown as Message;
 
 describe('a leader whose rule is no sum', () => {
   it('asks each member for what it counted, and merges when all of it is there', () => {
@@ -62,21 +87,34 @@ describe('a leader whose rule is no sum', () => {
   it('asks again, after a while, whoever did not have an update', () => {
     const actor = offering(leading(sections)).hear('aggregator-01', part('worker-04', 'b'));
     expect(requests(actor.hear('aggregator-01', given(attemptOf(actor), '')))).toEqual([]);
-    expect(requests(actor.wait(500_000).fire('watchEvery'))).toMatchObject([{ to: 'aggregator-01', digests: [digest('b')] }]);
+    expect(requests(actor.wait(500_000).fire('watchEvery'))).toMatchObject([
+      { to: 'aggregator-01', digests: [digest('b')] },
+    ]);
   });
 
   it('gives up a request that nobody answers', () => {
     const actor = offering(leading(sections)).hear('aggregator-01', part('worker-04', 'b'));
     expect(requests(actor.wait(500_000).fire('watchEvery'))).toEqual([]);
     actor.wait(2_000_000).fire('watchEvery');
-    expect(requests(actor.wait(500_000).fire('watchEvery'))).toMatchObject([{ to: 'aggregator-01', digests: [digest('b')] }]);
+    expect(requests(actor.wait(500_000).fire('watchEvery'))).toMatchObject([
+      { to: 'aggregator-01', digests: [digest('b')] },
+    ]);
   });
 });
 
 const closed = { kind: 'roundClosed', round: 1, model: modelNamed('1'), attendance: 5, admitted: 6 } as const;
-const evidence = { kind: 'updates', updates: [...own.map((worker) => counted(worker, 'a')), counted('worker-04', 'b')] } as const;
+const evidence = {
+  kind: 'updates',
+  updates: [...own.map((worker) => counted(worker, 'a')), counted('worker-04', 'b')],
+} as const;
 const lastBefore = indexOfFirstRound - 1;
-const proposal = appended({ sequence: 3, previousIndex: lastBefore, decrees: [closed], evidence, commitIndex: lastBefore });
+const proposal = appended({
+  sequence: 3,
+  previousIndex: lastBefore,
+  decrees: [closed],
+  evidence,
+  commitIndex: lastBefore,
+});
 
 describe('a follower whose rule is no sum', () => {
   it('gives members the updates that it holds, and nobody else any', () => {
@@ -100,7 +138,9 @@ describe('a follower whose rule is no sum', () => {
     const actor = offering(following(sections)).hear('aggregator-01', proposal);
     const decided = appended({ sequence: 4, previousIndex: indexOfFirstRound, commitIndex: indexOfFirstRound });
     actor.hear('aggregator-01', decided).wait(500_000).fire('watchEvery');
-    const refused = actor.hear('aggregator-01', { ...decided, sequence: 5 }).sent.find(({ message }) => message.kind === 'EntriesAnswered');
+    const refused = actor
+      .hear('aggregator-01', { ...decided, sequence: 5 })
+      .sent.find(({ message }) => message.kind === 'EntriesAnswered');
     expect(refused?.message).toMatchObject({ accepted: false, index: indexOfFirstRound });
     const known = { kind: 'model', model: blobNamed('1') } as const;
     const frame = { sequence: 6, previousIndex: indexOfFirstRound - 1, commitIndex: indexOfFirstRound };
@@ -129,7 +169,12 @@ describe('a follower whose rule is no sum', () => {
     const asked: Message = { kind: 'UpdatesRequested', round: 1, attempt: 4, digests: [digest('b')] };
     const updates = () => actor.hear('aggregator-02', asked).sent[0]!.message['updates'];
     expect(updates()).toEqual([blobNamed('b')]);
-    actor.save().hear('aggregator-01', appended({ sequence: 6, previousIndex: indexOfFirstRound + 1, commitIndex: indexOfFirstRound + 1 }));
+    actor
+      .save()
+      .hear(
+        'aggregator-01',
+        appended({ sequence: 6, previousIndex: indexOfFirstRound + 1, commitIndex: indexOfFirstRound + 1 }),
+      );
     expect(updates()).toEqual([]);
   });
 });

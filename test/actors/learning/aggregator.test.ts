@@ -1,7 +1,7 @@
 /** An aggregator that decides alone: what it does with workers, clients, disk and tasks, step by step. */
 import { describe, expect, it } from 'vitest';
-import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
 import { blobNamed } from '../../support/stepped-actor.ts';
+import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const workers = ['worker-00', 'worker-01', 'worker-02'];
@@ -10,13 +10,21 @@ const asks = (attempt = 1, holding: string | null = null) => ({ kind: 'JoinReque
 const confirms = { kind: 'JoinConfirmed', attempt: 1 };
 const stop = { kind: 'StopRequested', attempt: 1 };
 const beat = (round: number, answered = 0) => ({ kind: 'HeartbeatSent', sequence: 1, round, answered });
-const update = (round: number, digit = 'a', samples = 200) => ({ kind: 'UpdateSubmitted', round, update: blobNamed(digit), samples });
+const update = (round: number, digit = 'a', samples = 200) => ({
+  kind: 'UpdateSubmitted',
+  round,
+  update: blobNamed(digit),
+  samples,
+});
 const share = (samples = 200) => ({ shard: null, samples });
 
 const alone = (sections = {}) => configurationWith(sections, 3, 1);
 const leading = (sections = {}) => new SteppedAggregator(alone(sections)).tell(emptyDisk).fire('electionWait').save();
 const gathering = (sections = {}) =>
-  leading(sections).hear('client-00', request).finish('first-weights', () => ({ weights: blobNamed('0') })).save();
+  leading(sections)
+    .hear('client-00', request)
+    .finish('first-weights', () => ({ weights: blobNamed('0') }))
+    .save();
 
 /** Round 1 is open, with three workers; time does not stand at zero. */
 function collecting(sections = {}): SteppedAggregator {
@@ -29,8 +37,20 @@ function collecting(sections = {}): SteppedAggregator {
 
 /** All workers have answered, and the part is summed up: the model of round 1 is computed. */
 function merged(actor: SteppedAggregator, counted = workers): SteppedAggregator {
-  return actor.finish('sum-updates', () => ({ sum: blobNamed('5'), samples: 200 * counted.length, fingerprint: 7, counted, refused: [] }))
-    .finish('merge-sums', () => ({ weights: blobNamed('1'), total: blobNamed('6'), samples: 200 * counted.length, fingerprint: 7 }));
+  return actor
+    .finish('sum-updates', () => ({
+      sum: blobNamed('5'),
+      samples: 200 * counted.length,
+      fingerprint: 7,
+      counted,
+      refused: [],
+    }))
+    .finish('merge-sums', () => ({
+      weights: blobNamed('1'),
+      total: blobNamed('6'),
+      samples: 200 * counted.length,
+      fingerprint: 7,
+    }));
 }
 
 function committing(sections = {}): SteppedAggregator {
@@ -68,16 +88,27 @@ describe('an aggregator before the first round', () => {
     expect(actor.recorded).toContain('worker-admitted');
     actor.finish('cut-shard', () => ({ shard: blobNamed('5', 900), samples: 200 }));
     expect(actor.sent.map(({ to }) => to)).toEqual(workers);
-    expect(actor.sent[1]!.message).toEqual({ kind: 'JoinAccepted', attempt: 0, shard: blobNamed('5', 900), samples: 200, kept: false });
+    expect(actor.sent[1]!.message).toEqual({
+      kind: 'JoinAccepted',
+      attempt: 0,
+      shard: blobNamed('5', 900),
+      samples: 200,
+      kept: false,
+    });
     actor.hear('worker-01', asks(2, '5'.repeat(64)));
     expect(actor.sent[0]!.message).toMatchObject({ attempt: 2, shard: null, kept: true });
   });
 
   it('begins with a quorum of the declared workers after the time-out, and not with fewer', () => {
-    const actor = gathering({ training: { quorum: '60%' } }).hear('worker-00', asks()).fire('joinTimeout');
+    const actor = gathering({ training: { quorum: '60%' } })
+      .hear('worker-00', asks())
+      .fire('joinTimeout');
     expect(actor.isIn('shorthanded')).toBe(true);
     expect(actor.hear('worker-01', asks()).decrees).toEqual(['workersAdmitted']);
-    actor.save().finish('cut-shard', () => share()).hear('worker-00', confirms);
+    actor
+      .save()
+      .finish('cut-shard', () => share())
+      .hear('worker-00', confirms);
     expect(actor.sentKinds).toEqual(['RoundOpened']);
     actor.hear('worker-02', asks());
     expect(actor.save().recorded).toContain('worker-admitted');
@@ -98,7 +129,10 @@ describe('an aggregator before the first round', () => {
   });
 
   it('saves the first model again when that failed', () => {
-    const actor = leading().hear('client-00', request).finish('first-weights', () => ({ weights: blobNamed('0') })).refuseSave();
+    const actor = leading()
+      .hear('client-00', request)
+      .finish('first-weights', () => ({ weights: blobNamed('0') }))
+      .refuseSave();
     expect(actor.isIn('failing')).toBe(true);
     expect(actor.hear('client-01', request).fire('saveAgain').decrees).toEqual(['trainingBegun']);
     expect(actor.save().recorded).toContain('training-started');
@@ -108,7 +142,9 @@ describe('an aggregator before the first round', () => {
 describe('an aggregator in a round', () => {
   it('sends the model to whoever holds a share, and sums up once all have answered', () => {
     const actor = collecting();
-    expect(actor.sent).toEqual([{ to: 'worker-02', message: { kind: 'RoundOpened', round: 1, weights: blobNamed('0'), witness: null } }]);
+    expect(actor.sent).toEqual([
+      { to: 'worker-02', message: { kind: 'RoundOpened', round: 1, weights: blobNamed('0'), witness: null } },
+    ]);
     expect(actor.hear('worker-00', update(1)).sentKinds).toEqual(['UpdateReceived']);
     actor.hear('worker-01', update(1));
     expect(actor.hear('worker-02', update(1)).began).toEqual(['sum-updates']);
@@ -141,9 +177,13 @@ describe('an aggregator in a round', () => {
     const counted = ['worker-00', 'worker-02'];
     actor.finish('sum-updates', () => ({ sum: blobNamed('5'), samples: 400, fingerprint: 7, counted, refused }));
     expect([actor.rejected, actor.recorded]).toEqual([['nonFiniteUpdate'], ['update-refused', 'round-merging']]);
-    actor.finish('merge-sums', () => ({ weights: blobNamed('1'), total: blobNamed('6'), samples: 400, fingerprint: 7 })).save();
+    actor
+      .finish('merge-sums', () => ({ weights: blobNamed('1'), total: blobNamed('6'), samples: 400, fingerprint: 7 }))
+      .save();
     expect(actor.commands).toContainEqual({
-      type: 'record', kind: 'round-closed', data: { round: 1, attendance: 2, admitted: 3, weights: '1'.repeat(64) },
+      type: 'record',
+      kind: 'round-closed',
+      data: { round: 1, attendance: 2, admitted: 3, weights: '1'.repeat(64) },
     });
   });
 
@@ -156,11 +196,22 @@ describe('an aggregator in a round', () => {
   });
 
   it('closes at the time-out with a quorum, and waits for one without', () => {
-    const actor = collecting({ training: { quorum: '60%' } }).hear('worker-00', update(1)).fire('roundTimeout');
+    const actor = collecting({ training: { quorum: '60%' } })
+      .hear('worker-00', update(1))
+      .fire('roundTimeout');
     expect(actor.recorded).toEqual(['round-overdue']);
-    const sum = (counted: string[]) => () => ({ sum: blobNamed('5'), samples: 200, fingerprint: 7, counted, refused: [] });
+    const sum = (counted: string[]) => () => ({
+      sum: blobNamed('5'),
+      samples: 200,
+      fingerprint: 7,
+      counted,
+      refused: [],
+    });
     expect(actor.finish('sum-updates', sum(['worker-00'])).isIn('overdue')).toBe(true);
-    actor.hear('worker-01', update(1)).fire('requestAgain').finish('sum-updates', sum(['worker-00', 'worker-01']));
+    actor
+      .hear('worker-01', update(1))
+      .fire('requestAgain')
+      .finish('sum-updates', sum(['worker-00', 'worker-01']));
     expect(actor.isIn('merging')).toBe(true);
   });
 
@@ -184,7 +235,9 @@ describe('an aggregator in a round', () => {
     const actor = collecting().hear('worker-02', { kind: 'WorkerLeft', round: 0 }).save();
     actor.hear('worker-02', asks());
     expect([actor.decrees, actor.save().began]).toEqual([['workersAdmitted'], ['cut-shard']]);
-    expect(actor.commands).toContainEqual(expect.objectContaining({ input: expect.objectContaining({ workers, worker: 'worker-02' }) }));
+    expect(actor.commands).toContainEqual(
+      expect.objectContaining({ input: expect.objectContaining({ workers, worker: 'worker-02' }) }),
+    );
   });
 
   it('sends a model again that seems lost, and not while it is likely under way', () => {
@@ -206,7 +259,13 @@ describe('an aggregator that commits', () => {
     const actor = committing();
     expect([actor.decrees, actor.sent, actor.recorded]).toEqual([['roundClosed'], [], ['round-proposed']]);
     actor.save();
-    expect(actor.recorded).toEqual(['round-proposed', 'entry-stored', 'entry-committed', 'round-closed', 'round-opened']);
+    expect(actor.recorded).toEqual([
+      'round-proposed',
+      'entry-stored',
+      'entry-committed',
+      'round-closed',
+      'round-opened',
+    ]);
     expect([actor.began, actor.sentKinds]).toEqual([['evaluate'], ['RoundOpened', 'RoundOpened', 'RoundOpened']]);
     expect(actor.hear('worker-00', update(1)).rejected).toEqual(['lateUpdate']);
     expect([evaluated(actor).recorded, actor.sentKinds]).toEqual([['round-evaluated'], ['RoundReported']]);
@@ -249,13 +308,24 @@ describe('an aggregator that commits', () => {
     [
       'is not the sum of its parts',
       (actor: SteppedAggregator) =>
-        actor.finish('merge-sums', () => ({ weights: blobNamed('1'), total: blobNamed('6'), samples: 600, fingerprint: 8 })),
+        actor.finish('merge-sums', () => ({
+          weights: blobNamed('1'),
+          total: blobNamed('6'),
+          samples: 600,
+          fingerprint: 8,
+        })),
       'not the sum',
     ],
   ])('ends the training, with the reason, when a merge %s', (_, end, words) => {
     const actor = collecting();
     for (const worker of workers) actor.hear(worker, update(1));
-    actor.finish('sum-updates', () => ({ sum: blobNamed('5'), samples: 600, fingerprint: 7, counted: workers, refused: [] }));
+    actor.finish('sum-updates', () => ({
+      sum: blobNamed('5'),
+      samples: 600,
+      fingerprint: 7,
+      counted: workers,
+      refused: [],
+    }));
     end(actor).save();
     expect(actor.sent[0]!.message).toMatchObject({ kind: 'TrainingStopped', reason: expect.stringContaining(words) });
   });

@@ -1,12 +1,11 @@
 /** Any one of three bootstraps dies, at some time and in some way: the others serve, and those that live agree. */
 import { describe, expect, it } from 'vitest';
-import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import { act, defineRole } from '../../../src/actors/define.ts';
+import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import type { Fault, FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { bootstrapsAgree } from '../../../src/protocols/learning/membership/agreement.ts';
-import { simulate } from '../../support/simulate.ts';
-import type { Simulated, Simulation } from '../../support/simulate.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
 import { variants } from '../../support/training-stories.ts';
 
 const counts = { bootstrap: 3, aggregator: 1, worker: 12, client: 2 };
@@ -15,8 +14,12 @@ const announcing = counts.aggregator + counts.worker + counts.client;
 const bootstraps = ['bootstrap-00', 'bootstrap-01', 'bootstrap-02'];
 
 const these = (...nodes: readonly string[]): Selection => ({ kind: 'nodes', nodes });
-const fault = (id: string, atMs: number, effect: FaultEffect): Fault =>
-  ({ id, drawn: false, trigger: { kind: 'time', atUs: atMs * 1_000 }, effect });
+const fault = (id: string, atMs: number, effect: FaultEffect): Fault => ({
+  id,
+  drawn: false,
+  trigger: { kind: 'time', atUs: atMs * 1_000 },
+  effect,
+});
 
 /** Clients reach no aggregator, so that nothing ends the run before its time, and every node stays. */
 const idle = fault('idle', 0, { kind: 'partition', sides: [these('client-00', 'client-01'), these('aggregator-00')] });
@@ -60,7 +63,9 @@ describe('a training', () => {
   it.each(bootstraps)('comes to its end while %s is killed and comes back', (victim) => {
     const kill: FaultEffect = { kind: 'kill', who: these(victim), restartAfterUs: 2_000_000 };
     const run = simulate({
-      counts, sections: { training: { rounds: 60 } }, faults: [fault('death', 1_500, kill)],
+      counts,
+      sections: { training: { rounds: 60 } },
+      faults: [fault('death', 1_500, kill)],
       phrases: ['training finished', 'a bootstrap returned', agreement],
     });
     expect(run.summary.findings).toEqual([]);
@@ -73,14 +78,17 @@ describe('a bootstrap that many nodes cannot reach', () => {
   const cutOff = fault('cut', 9_999, { kind: 'partition', sides: [these('bootstrap-02'), these(...workers)] });
   const restart = fault('death', 10_000, { kind: 'restart', who: these('bootstrap-02') });
 
-  it.each(variants(1, 2, 3))('knows them all from the others three seconds after its restart, and loses none again, seed %d', (seed) => {
-    const run = watched({ seed, counts: many, faults: [cutOff, restart], virtualTimeMaxUs: 60_000_000 });
-    expect(run.summary.findings).toEqual([]);
-    const later = run.of('view-held').filter(({ node, at }) => node === 'bootstrap-02' && at > 13_000_000);
-    expect(later.length).toBeGreaterThan(20);
-    expect(new Set(later.map(({ data }) => data['present']))).toEqual(new Set([103]));
-    expect(run.of('peer-expired')).toEqual([]);
-  });
+  it.each(variants(1, 2, 3))(
+    'knows them all from the others three seconds after its restart, and loses none again, seed %d',
+    (seed) => {
+      const run = watched({ seed, counts: many, faults: [cutOff, restart], virtualTimeMaxUs: 60_000_000 });
+      expect(run.summary.findings).toEqual([]);
+      const later = run.of('view-held').filter(({ node, at }) => node === 'bootstrap-02' && at > 13_000_000);
+      expect(later.length).toBeGreaterThan(20);
+      expect(new Set(later.map(({ data }) => data['present']))).toEqual(new Set([103]));
+      expect(run.of('peer-expired')).toEqual([]);
+    },
+  );
 
   it('learns no more of the dead than the others believe', () => {
     const kill = fault('workers', 5_000, { kind: 'powerOff', who: these('worker-03', 'worker-04') });

@@ -5,8 +5,14 @@ import { viewDigest } from '../../../src/protocols/learning/membership/view-dige
 import { SteppedActor } from '../../support/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
-const started = (sections = {}) => new SteppedActor(bootstrap, 'bootstrap-00', configurationWith(sections)).tell(emptyDisk);
-const announced = (announcement: number, life = 0, role = 'aggregator') => ({ kind: 'PresenceAnnounced', role, life, announcement });
+const started = (sections = {}) =>
+  new SteppedActor(bootstrap, 'bootstrap-00', configurationWith(sections)).tell(emptyDisk);
+const announced = (announcement: number, life = 0, role = 'aggregator') => ({
+  kind: 'PresenceAnnounced',
+  role,
+  life,
+  announcement,
+});
 const asked = { kind: 'PeersRequested', role: 'aggregator', attempt: 1 };
 const entry = { node: 'aggregator-00', role: 'aggregator', life: 0, announcement: 1, departed: false };
 const exchanged = (entries: readonly ValueMap[], part = 0) => ({ kind: 'PeersExchanged', round: 1, part, entries });
@@ -25,7 +31,9 @@ describe('a bootstrap', () => {
   });
 
   it('tells of nobody who is silent for too long, and of who returns', () => {
-    const actor = started({ membership: { presenceTimeout: '10s' } }).hear('aggregator-00', announced(1)).wait(10_000_001);
+    const actor = started({ membership: { presenceTimeout: '10s' } })
+      .hear('aggregator-00', announced(1))
+      .wait(10_000_001);
     expect(actor.hear('worker-00', asked).sent[0]!.message).toMatchObject({ peers: [] });
     expect(actor.fire('exchangeEvery').recorded).toEqual(['peer-expired', 'view-held']);
     expect(actor.fire('exchangeEvery').recorded).toEqual(['view-held']);

@@ -1,4 +1,6 @@
-/** A committee of five under the chaos of 500 seeds: nothing is violated, every round closes, and every training ends. */
+/**
+ * A committee of five under the chaos of 500 seeds: nothing is violated, every round closes, and every training ends.
+ */
 import { expect, test } from 'vitest';
 import { runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
 import { seedsFrom } from '../../support/shipped-scenarios.ts';

@@ -3,9 +3,9 @@
  * training ends. 500 seeds are in chaos.long.test.ts.
  */
 import { describe, expect, it, test } from 'vitest';
-import { chaosOf } from '../../support/chaos.ts';
-import { runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
 import type { Fault } from '../../../src/faults/faults.ts';
+import { runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
+import { chaosOf } from '../../support/chaos.ts';
 import { seedsFrom } from '../../support/shipped-scenarios.ts';
 
 test.each(seedsFrom(1, 10))('chaos with seed %i violates nothing, and every round closes', (seed) => {
@@ -26,15 +26,25 @@ describe('chaos', () => {
 
   it('kills for good at most two aggregators, two workers and one bootstrap', () => {
     const dead = (list: readonly Fault[], role: string): number =>
-      list.filter(({ effect }) => (effect.kind === 'kill' || effect.kind === 'powerOff') && effect.restartAfterUs === undefined
-        && (effect.who.kind === 'state' ? role === 'aggregator' : effect.who.nodes[0]!.startsWith(role))).length;
-    for (const [role, tolerated] of [['aggregator', 2], ['worker', 2], ['bootstrap', 1]] as const) {
+      list.filter(
+        ({ effect }) =>
+          (effect.kind === 'kill' || effect.kind === 'powerOff') &&
+          effect.restartAfterUs === undefined &&
+          (effect.who.kind === 'state' ? role === 'aggregator' : effect.who.nodes[0]!.startsWith(role)),
+      ).length;
+    for (const [role, tolerated] of [
+      ['aggregator', 2],
+      ['worker', 2],
+      ['bootstrap', 1],
+    ] as const) {
       expect(Math.max(...faults.map((list) => dead(list, role))), role).toBe(tolerated);
     }
   });
 
   it('ends by itself: whatever is not a death or a restart lasts for a stated time', () => {
-    const endless = faults.flat().filter(({ effect }) => !('forUs' in effect) && effect.kind !== 'kill' && effect.kind !== 'powerOff');
+    const endless = faults
+      .flat()
+      .filter(({ effect }) => !('forUs' in effect) && effect.kind !== 'kill' && effect.kind !== 'powerOff');
     expect(endless).toEqual([]);
   });
 });

@@ -6,10 +6,12 @@ import { configurationWith, emptyDisk } from './configurations.ts';
 const aggregators = ['aggregator-00', 'aggregator-01', 'aggregator-02', 'aggregator-03', 'aggregator-04'];
 const found = (...peers: string[]) => ({ kind: 'PeersFound', role: 'aggregator', attempt: 1, peers });
 const requesting = (sections = {}, ...peers: string[]) =>
-  new SteppedActor(client, 'client-00', configurationWith(sections)).tell(emptyDisk)
+  new SteppedActor(client, 'client-00', configurationWith(sections))
+    .tell(emptyDisk)
     .hear('bootstrap-00', found(...(peers.length > 0 ? peers : ['aggregator-00'])));
 const started = (round = 0) => ({ kind: 'TrainingStarted', attempt: 1, round });
-const following = (sections = {}, ...peers: string[]) => requesting(sections, ...peers).hear('aggregator-00', started());
+const following = (sections = {}, ...peers: string[]) =>
+  requesting(sections, ...peers).hear('aggregator-00', started());
 const finished = { kind: 'TrainingFinished', rounds: 6, model: blobNamed('f') };
 const reported = (round: number) => ({ kind: 'RoundReported', round, accuracy: 0.5 });
 const redirected = (to: string) => ({ kind: 'Redirected', to });
@@ -41,7 +43,10 @@ describe('a client', () => {
   it('learns an end that came before it asked, and from whichever aggregator', () => {
     expect(requesting().hear('aggregator-00', finished).finished).toBe(true);
     expect(following().hear('aggregator-01', finished).finished).toBe(true);
-    expect(new SteppedActor(client, 'client-00', configurationWith()).tell(emptyDisk).hear('aggregator-02', finished).finished).toBe(true);
+    expect(
+      new SteppedActor(client, 'client-00', configurationWith()).tell(emptyDisk).hear('aggregator-02', finished)
+        .finished,
+    ).toBe(true);
   });
 
   it('stops the training when it was told to, until it hears that it is stopped', () => {
@@ -118,14 +123,21 @@ describe('a client whose aggregator is silent', () => {
     expect(actor.hear('aggregator-01', started(2)).isIn('following')).toBe(true);
   });
 
-  it.each([['TrainingStarted', started(1)], ['RoundReported', reported(1)]])('stays when it hears %s in between', (_, answer) => {
+  it.each([
+    ['TrainingStarted', started(1)],
+    ['RoundReported', reported(1)],
+  ])('stays when it hears %s in between', (_, answer) => {
     const actor = following().fire('followEvery').fire('followEvery').hear('aggregator-00', answer);
     expect(actor.fire('followEvery').fire('followEvery').isIn('following')).toBe(true);
     expect(actor.fire('followEvery').isIn('seeking')).toBe(true);
   });
 
   it('goes back to it when there is nobody else', () => {
-    const actor = following().fire('followEvery').fire('followEvery').fire('followEvery').hear('bootstrap-00', found('aggregator-00'));
+    const actor = following()
+      .fire('followEvery')
+      .fire('followEvery')
+      .fire('followEvery')
+      .hear('bootstrap-00', found('aggregator-00'));
     expect(askedOf(actor, 'TrainingRequested')).toEqual(['aggregator-00']);
   });
 
@@ -138,7 +150,9 @@ describe('a client whose aggregator is silent', () => {
 
   it('comes to one that answers, although two of five are cut off and the bootstraps see them', () => {
     for (let index = 0; index < 20; index += 1) {
-      const actor = new SteppedActor(client, `client-${String(index).padStart(2, '0')}`, configurationWith()).tell(emptyDisk);
+      const actor = new SteppedActor(client, `client-${String(index).padStart(2, '0')}`, configurationWith()).tell(
+        emptyDisk,
+      );
       const asked = new Set<string>();
       for (let search = 0; search < 3; search += 1) {
         actor.hear('bootstrap-00', found(...aggregators));

@@ -3,7 +3,17 @@ import { describe, expect, it } from 'vitest';
 import type { FaultEffect } from '../../../src/faults/faults.ts';
 import type { Simulated, Simulation } from '../../support/simulate.ts';
 import {
-  at, committeeOfFive, decidedModels, expectOneModelARound, expectPassing, fault, inRound, namesIn, nodes, theLeader, variants,
+  at,
+  committeeOfFive,
+  decidedModels,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  inRound,
+  namesIn,
+  nodes,
+  theLeader,
+  variants,
 } from '../../support/training-stories.ts';
 
 const seeds = variants(1, 2, 3);
@@ -21,7 +31,9 @@ function expectStopped(simulation: Partial<Simulation>): Simulated {
   expect(last).toBeLessThan(50);
   expectOneModelARound(run, last);
   // Everybody is told of the same end.
-  expect(new Set(run.of('client-finished').map(({ data }) => `${String(data['rounds'])} ${String(data['reason'])}`)).size).toBe(1);
+  expect(
+    new Set(run.of('client-finished').map(({ data }) => `${String(data['rounds'])} ${String(data['reason'])}`)).size,
+  ).toBe(1);
   expect(run.of('client-finished')[0]!.data['rounds']).toBe(last);
   return run;
 }
@@ -52,14 +64,21 @@ describe.each(seeds)('with seed %d', (seed) => {
     expect(run.of('entry-committed').filter(({ data }) => data['decree'] === 'trainingStopped')).toHaveLength(5);
   });
 
-  it.each(variants(60, 0, 30, 90, 120))('a client stops the training although the leader dies %d ms after the round it has seen', (ms) => {
-    const faults = [fault(at('round-evaluated', { round: 3 }, ms * 1_000), dies)];
-    expectStopped({ seed, faults, phrases: ['training was stopped', 'a leader was elected again'] });
-  });
+  it.each(variants(60, 0, 30, 90, 120))(
+    'a client stops the training although the leader dies %d ms after the round it has seen',
+    (ms) => {
+      const faults = [fault(at('round-evaluated', { round: 3 }, ms * 1_000), dies)];
+      expectStopped({ seed, faults, phrases: ['training was stopped', 'a leader was elected again'] });
+    },
+  );
 
   it('a stop that is asked of a former leader comes to the new one', () => {
     const pause: FaultEffect = { kind: 'pause', who: theLeader, forUs: 2_500_000 };
-    expectStopped({ seed, faults: [fault(inRound(2), pause)], phrases: ['training was stopped', 'a leader was elected again'] });
+    expectStopped({
+      seed,
+      faults: [fault(inRound(2), pause)],
+      phrases: ['training was stopped', 'a leader was elected again'],
+    });
   });
 });
 

@@ -30,15 +30,23 @@ test.each([{}, masked])('two of five members are cut from the workers of %j', as
   expect(new Set(attendances)).toEqual(new Set([10]));
 });
 
-test.each([0, 1, 2])('member %i loses a single link, to a worker that the quorum needs or to a member', async (index) => {
-  for (const id of ['worker-00', `aggregator-0${(index + 1) % 3}`]) {
-    const { attendances } = await train([{ partition: [{ id: `aggregator-0${index}` }, { id }] }], { quorum: '100%' });
-    expect(new Set(attendances)).toEqual(new Set([6]));
-  }
-});
+test.each([0, 1, 2])(
+  'member %i loses a single link, to a worker that the quorum needs or to a member',
+  async (index) => {
+    for (const id of ['worker-00', `aggregator-0${(index + 1) % 3}`]) {
+      const { attendances } = await train([{ partition: [{ id: `aggregator-0${index}` }, { id }] }], {
+        quorum: '100%',
+      });
+      expect(new Set(attendances)).toEqual(new Set([6]));
+    }
+  },
+);
 
 test('workers come back although the rounds close without them', async () => {
-  const { attendances } = await train([{ partition: [{ id: 'aggregator-00' }, workers] }], { quorum: '10%', rounds: 200 });
+  const { attendances } = await train([{ partition: [{ id: 'aggregator-00' }, workers] }], {
+    quorum: '10%',
+    rounds: 200,
+  });
   expect(new Set(attendances).size).toBeGreaterThan(1);
   expect(attendances.at(-1)).toBe(6);
 });
@@ -57,18 +65,26 @@ test('a worker whose model takes a minute to arrive costs no member its place', 
 });
 
 test('a bypassed member serves again after ten minutes', async () => {
-  const { of } = await train([
-    { partition: [{ id: 'aggregator-00' }, workers], for: '1m' },
-    { at: 'round 3', pause: workers, for: '11m' },
-  ], { quorum: '100%' });
-  const served = of('update-counted').filter(({ node }) => node === 'aggregator-00').map(({ data }) => data['round']);
+  const { of } = await train(
+    [
+      { partition: [{ id: 'aggregator-00' }, workers], for: '1m' },
+      { at: 'round 3', pause: workers, for: '11m' },
+    ],
+    { quorum: '100%' },
+  );
+  const served = of('update-counted')
+    .filter(({ node }) => node === 'aggregator-00')
+    .map(({ data }) => data['round']);
   expect(served).not.toContain(3);
   expect(served).toContain(6);
 });
 
-test.each([{}, { aggregate: 'median' }])('a round of %j that waits for minutes has two sums an update', async (rule) => {
-  const late = { pause: { worker: 1 }, for: '3m' };
-  const { tasks } = await train([late], rule, { aggregator: 1, worker: 2 });
-  const sums = [...tasks].filter(([task]) => /(?:sum|inspect)-updates .*"round":2,/u.test(task));
-  expect(sums.reduce((total, [, times]) => total + times, 0)).toBe(4);
-});
+test.each([{}, { aggregate: 'median' }])(
+  'a round of %j that waits for minutes has two sums an update',
+  async (rule) => {
+    const late = { pause: { worker: 1 }, for: '3m' };
+    const { tasks } = await train([late], rule, { aggregator: 1, worker: 2 });
+    const sums = [...tasks].filter(([task]) => /(?:sum|inspect)-updates .*"round":2,/u.test(task));
+    expect(sums.reduce((total, [, times]) => total + times, 0)).toBe(4);
+  },
+);

@@ -3,7 +3,17 @@ import { describe, expect, it } from 'vitest';
 import type { FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import type { Simulated } from '../../support/simulate.ts';
 import {
-  attendances, expectOneModelARound, expectPassing, fault, ids, inRound, namesIn, nodes, serverAndWitness, theLeader, these,
+  attendances,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  ids,
+  inRound,
+  namesIn,
+  nodes,
+  serverAndWitness,
+  theLeader,
+  these,
   variants,
 } from '../../support/training-stories.ts';
 
@@ -15,9 +25,11 @@ const dies = (who: Selection): FaultEffect => ({ kind: 'powerOff', who });
 /** When the third round opened, in microseconds. */
 const startOfFault = (run: Simulated): number => run.of('round-opened').find(({ data }) => data['round'] === round)!.at;
 /** How long after the fault something was first recorded. */
-const delayUs = (run: Simulated, kind: string): number => run.of(kind).find(({ at }) => at >= startOfFault(run))!.at - startOfFault(run);
+const delayUs = (run: Simulated, kind: string): number =>
+  run.of(kind).find(({ at }) => at >= startOfFault(run))!.at - startOfFault(run);
 /** The member that led when the third round opened. */
-const leaderOf = (run: Simulated): string => run.of('leader-elected').findLast(({ at }) => at <= startOfFault(run))!.node;
+const leaderOf = (run: Simulated): string =>
+  run.of('leader-elected').findLast(({ at }) => at <= startOfFault(run))!.node;
 
 /** Seeds, and who leads and who follows in their runs until a fault begins. */
 const runs = seeds.map((seed) => {
@@ -55,19 +67,25 @@ describe.each(runs)('who dies, with seed $seed', ({ seed, calmLeader, follower }
 });
 
 describe.each(runs)('who is paused, with seed $seed', ({ seed, calmLeader, follower }) => {
-  it.each(variants(3_000, 300, 600, 6_000))('a leader that is paused for %d ms suspects no worker when it goes on', (ms) => {
-    const pause: FaultEffect = { kind: 'pause', who: theLeader, forUs: ms * 1_000 };
-    const run = expectPassing({ seed, sections: many, faults: [fault(inRound(round), pause)] });
-    expectOneModelARound(run, 30);
-    expect(run.of('worker-suspected')).toEqual([]);
-    expect(run.of('aggregator-suspected').filter(({ node }) => node === calmLeader)).toEqual([]);
-    expect(attendances(run)).toEqual(Array.from({ length: 30 }, () => 12));
-  });
+  it.each(variants(3_000, 300, 600, 6_000))(
+    'a leader that is paused for %d ms suspects no worker when it goes on',
+    (ms) => {
+      const pause: FaultEffect = { kind: 'pause', who: theLeader, forUs: ms * 1_000 };
+      const run = expectPassing({ seed, sections: many, faults: [fault(inRound(round), pause)] });
+      expectOneModelARound(run, 30);
+      expect(run.of('worker-suspected')).toEqual([]);
+      expect(run.of('aggregator-suspected').filter(({ node }) => node === calmLeader)).toEqual([]);
+      expect(attendances(run)).toEqual(Array.from({ length: 30 }, () => 12));
+    },
+  );
 
   it('a member that is paused and goes on suspects none of its workers, and serves them again', () => {
     const pause: FaultEffect = { kind: 'pause', who: these(follower), forUs: 4_000_000 };
     const run = expectPassing({
-      seed, sections: many, faults: [fault(inRound(round), pause)], phrases: ['training finished', 'an aggregator returned'],
+      seed,
+      sections: many,
+      faults: [fault(inRound(round), pause)],
+      phrases: ['training finished', 'an aggregator returned'],
     });
     expect(run.of('worker-suspected')).toEqual([]);
     expect(namesIn(run, 'aggregator-suspected', 'aggregator')).toEqual([follower]);
@@ -77,7 +95,9 @@ describe.each(runs)('who is paused, with seed $seed', ({ seed, calmLeader, follo
   it('workers that are paused are suspected, return, and take part again', () => {
     const pause: FaultEffect = { kind: 'pause', who: nodes('worker', 3), forUs: 5_000_000 };
     const run = expectPassing({
-      seed, sections: many, faults: [fault(inRound(round, 10_000), pause)],
+      seed,
+      sections: many,
+      faults: [fault(inRound(round, 10_000), pause)],
       phrases: ['training finished', 'a worker was suspected', 'a worker returned'],
     });
     expect(namesIn(run, 'worker-returned', 'worker')).toEqual(ids('worker', 3));
@@ -88,7 +108,11 @@ describe.each(runs)('who is paused, with seed $seed', ({ seed, calmLeader, follo
   it('a slow link to the leader is no death', () => {
     const [server] = serverAndWitness('worker-03');
     const slow: FaultEffect = {
-      kind: 'link', from: these(server), to: nodes('aggregator', 5), link: { delayUs: 300_000 }, forUs: 10_000_000,
+      kind: 'link',
+      from: these(server),
+      to: nodes('aggregator', 5),
+      link: { delayUs: 300_000 },
+      forUs: 10_000_000,
     };
     const run = expectPassing({ seed, sections: { training: { rounds: 12 } }, faults: [fault(inRound(round), slow)] });
     expectOneModelARound(run, 12);

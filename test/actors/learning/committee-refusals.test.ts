@@ -1,10 +1,18 @@
 /** Updates that a committee must not count: each is refused by its reason, and the rounds go on. */
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { workersThatSay, workersThatSpoil } from '../../support/spoiled-workers.ts';
-import type { Saying } from '../../support/spoiled-workers.ts';
+import { workersThatSay, workersThatSpoil, type Saying } from '../../support/spoiled-workers.ts';
 import {
-  attendances, committeeOfFive, expectOneModelARound, expectPassing, fault, ids, inRound, namesIn, nodes, variants,
+  attendances,
+  committeeOfFive,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  ids,
+  inRound,
+  namesIn,
+  nodes,
+  variants,
 } from '../../support/training-stories.ts';
 
 const seeds = variants(1, 2);
@@ -13,9 +21,13 @@ const spoiled = ['worker-03', 'worker-07'];
 const everybody = Array.from({ length: 6 }, () => 12);
 
 /** The update that a worker is about to send, with some fields changed; what it claims stays as it is. */
-const withUpdate = (change: (message: Extract<Saying['message'], { kind: 'UpdateSubmitted' }>) => Message) =>
+const withUpdate =
+  (change: (message: Extract<Saying['message'], { kind: 'UpdateSubmitted' }>) => Message) =>
   (said: readonly Saying[]) =>
-    said.map(({ to, message }) => ({ to, message: message.kind === 'UpdateSubmitted' ? change(message) : message as Message }));
+    said.map(({ to, message }) => ({
+      to,
+      message: message.kind === 'UpdateSubmitted' ? change(message) : (message as Message),
+    }));
 
 describe.each(rules)('with the %s', (aggregate) => {
   describe.each(seeds)('and seed %d', (seed) => {
@@ -25,7 +37,9 @@ describe.each(rules)('with the %s', (aggregate) => {
       ['too large for any merge', 64, 'overflowingUpdate'],
     ] as const)('updates that are %s are left out when the part is made', (_, value, reason) => {
       const run = expectPassing({
-        seed, sections: { training: { aggregate } }, roles: [workersThatSpoil(spoiled, { value })],
+        seed,
+        sections: { training: { aggregate } },
+        roles: [workersThatSpoil(spoiled, { value })],
         phrases: ['training finished', 'a round closed without full attendance'],
       });
       expectOneModelARound(run);
@@ -59,7 +73,9 @@ describe.each(seeds)('with seed %d', (seed) => {
     ['fewer bytes than the model has', -8, 'misshapenUpdate'],
   ] as const)('updates of %s never count, and rounds close at their time', (_, extraBytes, reason) => {
     const run = expectPassing({
-      seed, sections: hasty, roles: [workersThatSpoil(spoiled, { value: 0.1, extraBytes })],
+      seed,
+      sections: hasty,
+      roles: [workersThatSpoil(spoiled, { value: 0.1, extraBytes })],
       phrases: ['training finished', 'a round was overdue', 'a round closed without full attendance'],
     });
     expectOneModelARound(run);
@@ -69,7 +85,14 @@ describe.each(seeds)('with seed %d', (seed) => {
 
   it('updates of no samples never count', () => {
     const run = expectPassing({
-      seed, sections: hasty, roles: [workersThatSay(spoiled, withUpdate((message) => ({ ...message, samples: 0 })))],
+      seed,
+      sections: hasty,
+      roles: [
+        workersThatSay(
+          spoiled,
+          withUpdate((message) => ({ ...message, samples: 0 })),
+        ),
+      ],
     });
     expect(attendances(run)).toEqual(everybody.map((count) => count - 2));
     expect(run.rejected['emptyUpdate']).toBeGreaterThanOrEqual(12);
@@ -83,7 +106,8 @@ describe.each(seeds)('with seed %d', (seed) => {
     expect(run.rejected['overweightUpdate']).toBe(12);
     const samples = run.of('update-counted').map(({ data }) => data['samples']);
     expect(new Set(samples)).toEqual(new Set([200]));
-    const models = (one: typeof run) => one.of('round-closed').map(({ data }) => `${String(data['round'])} ${String(data['weights'])}`);
+    const models = (one: typeof run) =>
+      one.of('round-closed').map(({ data }) => `${String(data['round'])} ${String(data['weights'])}`);
     expect(new Set(models(run))).toEqual(new Set(models(expectPassing({ seed }))));
   });
 
@@ -104,7 +128,11 @@ describe.each(seeds)('with seed %d', (seed) => {
 
   it('updates for a round to come do not count yet', () => {
     const early = withUpdate((message) => ({ ...message, round: message.round + 100 }));
-    const run = expectPassing({ seed, sections: hasty, roles: [workersThatSay(['worker-03'], (said) => early(said.slice(0, 1)))] });
+    const run = expectPassing({
+      seed,
+      sections: hasty,
+      roles: [workersThatSay(['worker-03'], (said) => early(said.slice(0, 1)))],
+    });
     expect(run.rejected['futureUpdate']).toBeGreaterThan(0);
     expectOneModelARound(run);
   });

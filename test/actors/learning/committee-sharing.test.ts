@@ -4,8 +4,18 @@ import type { FaultEffect } from '../../../src/faults/faults.ts';
 import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import type { Simulated } from '../../support/simulate.ts';
 import {
-  attendances, committeeOfFive, expectOneModelARound, expectPassing, fault, ids, inRound, nodes, serverAndWitness, theLeader,
-  these, variants,
+  attendances,
+  committeeOfFive,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  ids,
+  inRound,
+  nodes,
+  serverAndWitness,
+  theLeader,
+  these,
+  variants,
 } from '../../support/training-stories.ts';
 
 const seeds = variants(1, 2);
@@ -37,7 +47,11 @@ describe.each(seeds)('with seed %d', (seed) => {
 
   it.each(aggregators)('when %s dies its workers go to others, and nobody else moves', (victim) => {
     const kill: FaultEffect = { kind: 'kill', who: these(victim) };
-    const run = expectPassing({ seed, sections: { training: { rounds: 5 } }, faults: [fault(inRound(3, 30_000), kill)] });
+    const run = expectPassing({
+      seed,
+      sections: { training: { rounds: 5 } },
+      faults: [fault(inRound(3, 30_000), kill)],
+    });
     expectOneModelARound(run, 5);
     expect(attendances(run)).toEqual([12, 12, 12, 12, 12]);
     expect(takenOver(run)).toEqual(servedBy(victim));
@@ -52,7 +66,12 @@ describe.each(seeds)('with seed %d', (seed) => {
         fault(inRound(2, 30_000), { kind: 'powerOff', who: theLeader }, 'first'),
         fault(inRound(4, 30_000), { kind: 'kill', who: theLeader }, 'second'),
       ],
-      phrases: ['training finished', 'a leader was elected again', 'an aggregator took workers over', 'an aggregator was suspected'],
+      phrases: [
+        'training finished',
+        'a leader was elected again',
+        'an aggregator took workers over',
+        'an aggregator was suspected',
+      ],
     });
     expectOneModelARound(run);
     expect(attendances(run)).toEqual([12, 12, 12, 12, 12, 12]);
@@ -61,7 +80,8 @@ describe.each(seeds)('with seed %d', (seed) => {
   it('a member that returns serves its own workers again, from the next round on', () => {
     const victim = serverAndWitness('worker-03')[0];
     const run = expectPassing({
-      seed, sections: { training: { rounds: 20 } },
+      seed,
+      sections: { training: { rounds: 20 } },
       faults: [fault(inRound(3, 30_000), { kind: 'kill', who: these(victim), restartAfterUs: 2_500_000 })],
       phrases: ['training finished', 'an aggregator returned'],
     });
@@ -70,7 +90,6 @@ describe.each(seeds)('with seed %d', (seed) => {
     const later = run.of('update-counted').filter(({ node, at }) => node === victim && at > returnedAt);
     expect([...new Set(later.map(({ data }) => data['worker']))].sort()).toEqual(servedBy(victim));
   });
-
 });
 
 describe.each(seeds)('cut off, with seed %d', (seed) => {
@@ -78,8 +97,15 @@ describe.each(seeds)('cut off, with seed %d', (seed) => {
     const [server] = serverAndWitness('worker-03');
     const cut: FaultEffect = { kind: 'partition', sides: [these('worker-03'), these(server)], forUs: 5_000_000 };
     const run = expectPassing({
-      seed, sections: { training: { rounds: 40 } }, faults: [fault(inRound(3), cut)],
-      phrases: ['training finished', 'a worker was suspected', 'a worker returned', 'a round closed without full attendance'],
+      seed,
+      sections: { training: { rounds: 40 } },
+      faults: [fault(inRound(3), cut)],
+      phrases: [
+        'training finished',
+        'a worker was suspected',
+        'a worker returned',
+        'a round closed without full attendance',
+      ],
     });
     expectOneModelARound(run, 40);
     expect(attendances(run).at(-1)).toBe(12);
@@ -90,7 +116,9 @@ describe.each(seeds)('cut off, with seed %d', (seed) => {
     const [server] = serverAndWitness('worker-03');
     const gate: FaultEffect = { kind: 'gate', from: these('worker-03'), to: these(server), forUs: 5_000_000 };
     const run = expectPassing({
-      seed, sections: { training: { rounds: 40 } }, faults: [fault(inRound(3), gate)],
+      seed,
+      sections: { training: { rounds: 40 } },
+      faults: [fault(inRound(3), gate)],
       phrases: ['training finished', 'a worker was suspected', 'a worker returned'],
     });
     expect(attendances(run).at(-1)).toBe(12);
@@ -101,7 +129,9 @@ describe.each(seeds)('cut off, with seed %d', (seed) => {
     const others = aggregators.filter((node) => node !== server);
     const cut: FaultEffect = { kind: 'partition', sides: [these(server), these(...others)], forUs: 2_500_000 };
     const run = expectPassing({
-      seed, sections: { training: { rounds: 20 } }, faults: [fault(inRound(3, 20_000), cut)],
+      seed,
+      sections: { training: { rounds: 20 } },
+      faults: [fault(inRound(3, 20_000), cut)],
       phrases: ['training finished', 'an aggregator took workers over', 'an aggregator returned'],
     });
     expectOneModelARound(run, 20);

@@ -5,20 +5,36 @@
  */
 import { describe, expect, it } from 'vitest';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
-import type { VoteRecord } from '../../../src/protocols/raft/disk-records.ts';
 import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
+import type { VoteRecord } from '../../../src/protocols/raft/disk-records.ts';
 import { blobNamed } from '../../support/stepped-actor.ts';
 import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import {
+  appended,
+  following,
+  indexOfFirstRound,
+  modelNamed,
+  offering,
+  own,
+  workers,
+} from '../../support/stepped-member.ts';
 import { configurationWith } from './configurations.ts';
-import { appended, following, indexOfFirstRound, modelNamed, offering, own, workers } from '../../support/stepped-member.ts';
 
 const decided = indexOfFirstRound - 1;
 
 describe('a list of serving members', () => {
   /** Entered term 2 with a vote for aggregator-02, after it heard the first list of aggregator-01. */
   const voter = () =>
-    following().hear('aggregator-02', { kind: 'VoteRequested', term: 2, lastIndex: decided, lastTerm: 1, crashVector: [0, 0, 0] }).save();
+    following()
+      .hear('aggregator-02', {
+        kind: 'VoteRequested',
+        term: 2,
+        lastIndex: decided,
+        lastTerm: 1,
+        crashVector: [0, 0, 0],
+      })
+      .save();
 
   it('of a new leader is taken even if an old one gave another list the same version', () => {
     // rolling-restarts, seed 2: aggregator-00 led next without having heard the last list of its
@@ -27,7 +43,10 @@ describe('a list of serving members', () => {
     const serving = ['aggregator-00', 'aggregator-02'];
     const orphans = workersOf('aggregator-00', workers, serving).filter((worker) => !own.includes(worker));
     expect(orphans).not.toEqual([]);
-    const actor = voter().hear('aggregator-02', appended({ sequence: 1, term: 2, previousIndex: decided, version: 1, serving }));
+    const actor = voter().hear(
+      'aggregator-02',
+      appended({ sequence: 1, term: 2, previousIndex: decided, version: 1, serving }),
+    );
     const taken = actor.commands.find((command) => command.type === 'record' && command.kind === 'workers-taken-over');
     expect(taken).toMatchObject({ data: { workers: orphans } });
   });
@@ -41,7 +60,14 @@ describe('a list of serving members', () => {
 describe('a member that restarted within a round', () => {
   /** Round 1 is open in its second life, and its part, of fingerprint 7, is offered. */
   function inSecondLife(): SteppedAggregator {
-    const vote: VoteRecord = { sequence: 1, term: 1, votedFor: null, returning: false, mustReach: null, crashVector: [0, 0, 0] };
+    const vote: VoteRecord = {
+      sequence: 1,
+      term: 1,
+      votedFor: null,
+      returning: false,
+      mustReach: null,
+      crashVector: [0, 0, 0],
+    };
     const restarted = new SteppedAggregator(configurationWith({}, workers.length), 1);
     return offering(following({}, restarted.tell({ type: 'restored', records: { 'vote-odd': vote }, damaged: [] })));
   }
@@ -50,11 +76,20 @@ describe('a member that restarted within a round', () => {
   function proposed(actor: SteppedAggregator, life: number): SteppedAggregator {
     const fingerprint = 9;
     const evidence: Evidence = {
-      kind: 'sums', total: blobNamed('6'), samples: 600, parts: [{ member: 'aggregator-00', life, samples: 600, fingerprint }], counted: [],
+      kind: 'sums',
+      total: blobNamed('6'),
+      samples: 600,
+      parts: [{ member: 'aggregator-00', life, samples: 600, fingerprint }],
+      counted: [],
     };
     const decrees = [{ kind: 'roundClosed', round: 1, model: modelNamed('1'), attendance: 3, admitted: 6 }] as const;
-    actor.hear('aggregator-01', appended({ sequence: 3, previousIndex: decided, commitIndex: decided, decrees, evidence }));
-    return actor.finish('apply-sum', () => ({ weights: blobNamed('1'), fingerprint: combineFingerprints([fingerprint]) })).save();
+    actor.hear(
+      'aggregator-01',
+      appended({ sequence: 3, previousIndex: decided, commitIndex: decided, decrees, evidence }),
+    );
+    return actor
+      .finish('apply-sum', () => ({ weights: blobNamed('1'), fingerprint: combineFingerprints([fingerprint]) }))
+      .save();
   }
 
   it('vouches for a model that holds its part of the life before', () => {

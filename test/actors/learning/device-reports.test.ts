@@ -19,18 +19,28 @@ expect: [{ sometimes: worker-device-changed }, { eventually: training finished }
 `;
 
 it('every leader spares the workers that are low or hot, and all members learn the same selection', async () => {
-  await fc.assert(fc.asyncProperty(fc.nat(), fc.constantFrom('random', 'oort'), async (seed, by) => {
-    const set = { 'training.selection.by': by };
-    const { verdict, observations } = await runScenario(fleet, { seed, set, records: ['workers-selected'] });
-    const draws = new Set(observations.map(({ data }) => `${data['round']} ${data['draw']}`));
-    expect(verdict).toBe('pass');
-    expect(new Set(observations.map(({ data }) => JSON.stringify(data))).size).toBe(draws.size);
-    expect(observations.filter(({ data }) => data['draw'] === 1).map(({ data }) => data['workers']).join()).not.toMatch(/worker-0[012]/u);
-  }), { numRuns: 2 });
+  await fc.assert(
+    fc.asyncProperty(fc.nat(), fc.constantFrom('random', 'oort'), async (seed, by) => {
+      const set = { 'training.selection.by': by };
+      const { verdict, observations } = await runScenario(fleet, { seed, set, records: ['workers-selected'] });
+      const draws = new Set(observations.map(({ data }) => `${data['round']} ${data['draw']}`));
+      expect(verdict).toBe('pass');
+      expect(new Set(observations.map(({ data }) => JSON.stringify(data))).size).toBe(draws.size);
+      expect(
+        observations
+          .filter(({ data }) => data['draw'] === 1)
+          .map(({ data }) => data['workers'])
+          .join(),
+      ).not.toMatch(/worker-0[012]/u);
+    }),
+    { numRuns: 2 },
+  );
 });
 
 it('a member passes on what a worker says of itself, and refuses what it says of another', () => {
-  const member = new SteppedAggregator(configurationWith({ training: { selection: { workers: 1, devices: {} } } }, 2, 3)).tell(emptyDisk);
+  const member = new SteppedAggregator(
+    configurationWith({ training: { selection: { workers: 1, devices: {} } } }, 2, 3),
+  ).tell(emptyDisk);
   const hear = (from: string, worker: string) => {
     member.hear(from, { kind: 'DeviceReported', worker, device: fitReport });
     return [...member.sent.map(({ to }) => to), ...member.rejected];

@@ -1,9 +1,20 @@
-/** Devices that drop what they compute: whoever asked tries again or leaves the work to others, and nobody honest is blamed. */
+/**
+ * Devices that drop what they compute: whoever asked tries again or leaves the work to others, and nobody honest is
+ * blamed.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Fault, Selection, Trigger } from '../../../src/faults/faults.ts';
 import type { Simulated } from '../../support/simulate.ts';
 import {
-  at, atMs, attendances, expectOneModelARound, expectPassing, fault, inRound, nodes, theLeader,
+  at,
+  atMs,
+  attendances,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  inRound,
+  nodes,
+  theLeader,
 } from '../../support/training-stories.ts';
 
 const failing = (trigger: Trigger, who: Selection, fail: number, forUs?: number): Fault =>
@@ -48,7 +59,9 @@ describe('a member whose device fails', () => {
   });
 
   it('recomputes a result again instead of disputing it', () => {
-    const run = expectStory({ faults: [failing(at('round-proposed', { round: 3 }), nodes('aggregator', 3), 1, 700_000)] });
+    const run = expectStory({
+      faults: [failing(at('round-proposed', { round: 3 }), nodes('aggregator', 3), 1, 700_000)],
+    });
     expect(failedTasks(run)).toContain('apply-sum');
     expect(run.of('result-disputed')).toEqual([]);
     expectOneModelARound(run);
@@ -73,15 +86,22 @@ describe('a leader whose device fails', () => {
   });
 
   it('while it evaluates does so again, so that the last model has its figure', () => {
-    const run = expectStory({ faults: [failing(at('round-closed', { round: 6 }), nodes('aggregator', 3), 1, 500_000)] });
+    const run = expectStory({
+      faults: [failing(at('round-closed', { round: 6 }), nodes('aggregator', 3), 1, 500_000)],
+    });
     expect(failedTasks(run)).toContain('evaluate');
     expect(run.of('round-evaluated').map(({ data }) => data['round'])).toContain(6);
   });
 });
 
 it('all devices may fail half of the time: the training takes longer, and ends as it should', () => {
-  const half = (id: string, role: string, count: number): Fault => ({ ...failing(atMs(1), nodes(role, count), 0.5), id });
+  const half = (id: string, role: string, count: number): Fault => ({
+    ...failing(atMs(1), nodes(role, count), 0.5),
+    id,
+  });
   const run = expectStory({ faults: [half('members', 'aggregator', 3), half('workers', 'worker', 6)] });
-  expect(failedTasks(run)).toEqual(expect.arrayContaining(['cut-shard', 'evaluate', 'merge-sums', 'sum-updates', 'train']));
+  expect(failedTasks(run)).toEqual(
+    expect.arrayContaining(['cut-shard', 'evaluate', 'merge-sums', 'sum-updates', 'train']),
+  );
   expectOneModelARound(run);
 });

@@ -7,8 +7,7 @@ import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate } from '../../support/simulate.ts';
-import type { Simulated, Simulation } from '../../support/simulate.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
 import { attendances, committeeOfFive, expectPassing, ids } from '../../support/training-stories.ts';
 
 /** Far beyond every rate at which training converges. */
@@ -27,18 +26,23 @@ function workersThatDiverge(diverging: readonly NodeId[]): RoleDefinition {
 
 const run = (simulation: Partial<Simulation>): Simulated =>
   simulate({ counts: committeeOfFive, virtualTimeMaxUs: 120_000_000, ...simulation });
-const reasonsOf = (stopped: Simulated) => [...new Set(stopped.of('training-stopped').map(({ data }) => String(data['reason'])))];
+const reasonsOf = (stopped: Simulated) => [
+  ...new Set(stopped.of('training-stopped').map(({ data }) => String(data['reason']))),
+];
 
 describe('a training whose workers cannot deliver', () => {
-  it.each([{}, { roundTimeout: 'off' }, { aggregate: 'median' }])('ends within seconds, with their reason, given %o', (training) => {
-    const stopped = run({ sections: { training: { rate, ...training } } });
-    expect(stopped.end).toEqual({ kind: 'done', why: 'concluded' });
-    expect(stopped.virtualUs).toBeLessThan(15_000_000);
-    const [reason, ...others] = reasonsOf(stopped);
-    expect(reason).toMatch(/^\d+ of 12 workers cannot train: training diverged: .*; lower the learning rate$/u);
-    expect(others).toEqual([]);
-    expect(stopped.of('client-finished')).toHaveLength(2);
-  });
+  it.each([{}, { roundTimeout: 'off' }, { aggregate: 'median' }])(
+    'ends within seconds, with their reason, given %o',
+    (training) => {
+      const stopped = run({ sections: { training: { rate, ...training } } });
+      expect(stopped.end).toEqual({ kind: 'done', why: 'concluded' });
+      expect(stopped.virtualUs).toBeLessThan(15_000_000);
+      const [reason, ...others] = reasonsOf(stopped);
+      expect(reason).toMatch(/^\d+ of 12 workers cannot train: training diverged: .*; lower the learning rate$/u);
+      expect(others).toEqual([]);
+      expect(stopped.of('client-finished')).toHaveLength(2);
+    },
+  );
 
   it('goes on as long as the others are a quorum, and does not wait for those that fail', () => {
     const roles = [workersThatDiverge(ids('worker', 3))];
@@ -48,7 +52,9 @@ describe('a training whose workers cannot deliver', () => {
 
   it('is not stopped by as many as may lie', () => {
     const sections = { training: { quorum: '100%', byzantine: 2, aggregate: 'trimmed-mean' } };
-    expect(reasonsOf(run({ roles: [workersThatDiverge(ids('worker', 2))], sections, virtualTimeMaxUs: 30_000_000 }))).toEqual([]);
+    expect(
+      reasonsOf(run({ roles: [workersThatDiverge(ids('worker', 2))], sections, virtualTimeMaxUs: 30_000_000 })),
+    ).toEqual([]);
     expect(reasonsOf(run({ roles: [workersThatDiverge(ids('worker', 3))], sections }))).toHaveLength(1);
   });
 });

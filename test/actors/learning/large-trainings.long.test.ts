@@ -5,7 +5,17 @@ import { workersPerFrameMax } from '../../../src/protocols/learning/round-commit
 import type { Simulation } from '../../support/simulate.ts';
 import { workersThatSay } from '../../support/spoiled-workers.ts';
 import {
-  at, atMs, attendances, expectOneModelARound, expectPassing, fault, inRound, namesIn, nodes, theLeader, these,
+  at,
+  atMs,
+  attendances,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  inRound,
+  namesIn,
+  nodes,
+  theLeader,
+  these,
 } from '../../support/training-stories.ts';
 
 const worker = workersPerFrameMax + 1;
@@ -31,7 +41,9 @@ it('members recompute a rule that is no sum from the lists of the evidence', () 
 it('members come back by checkpoints, from their disks and from the leader, also where devices fail', () => {
   const saved = at('checkpoint-saved', { round: 1 }, 100_000);
   const run = expectPassing({
-    counts, sections: sections({ rounds: 3 }), restoreAfter: 9_000,
+    counts,
+    sections: sections({ rounds: 3 }),
+    restoreAfter: 9_000,
     faults: [
       fault(atMs(50), { kind: 'kill', who: these('aggregator-02'), restartAfterUs: 9_000_000 }, 'absent'),
       fault(saved, { kind: 'kill', who: theLeader, restartAfterUs: 8_000_000 }, 'crash'),
@@ -41,15 +53,23 @@ it('members come back by checkpoints, from their disks and from the leader, also
   });
   expectOneModelARound(run, 3);
   expect(new Set(run.of('round-closed').map(({ data }) => data['admitted']))).toEqual(new Set([worker]));
-  expect(namesIn(run, 'task-failed', 'task')).toEqual(expect.arrayContaining(['learning/read-admitted', 'learning/read-counted']));
+  expect(namesIn(run, 'task-failed', 'task')).toEqual(
+    expect.arrayContaining(['learning/read-admitted', 'learning/read-counted']),
+  );
 });
 
 it('witnesses find equivocations in the lists, and workers that come late are admitted together', () => {
   const liars = ['worker-01', 'worker-02', 'worker-03', 'worker-04'];
-  const lying = workersThatSay(liars, (said) => said.map(({ to, message }) =>
-    ({ to, message: (message.kind === 'UpdateClaimed' ? { ...message, digest: 'f'.repeat(64) } : message) as Message })));
+  const lying = workersThatSay(liars, (said) =>
+    said.map(({ to, message }) => ({
+      to,
+      message: (message.kind === 'UpdateClaimed' ? { ...message, digest: 'f'.repeat(64) } : message) as Message,
+    })),
+  );
   const run = expectPassing({
-    counts, roles: [lying], sections: sections({ rounds: 3, joinTimeout: '3s', roundTimeout: '8s' }),
+    counts,
+    roles: [lying],
+    sections: sections({ rounds: 3, joinTimeout: '3s', roundTimeout: '8s' }),
     faults: [
       fault(atMs(450), { kind: 'kill', who: nodes('worker', 40, 300), restartAfterUs: 7_000_000 }, 'late'),
       fault(inRound(2), { kind: 'kill', who: these('worker-10') }, 'awaited'),

@@ -1,5 +1,6 @@
 /** Roles with a bug each, which the promise that is named must find: a detector that is never tried detects nothing. */
 import { describe, expect, it } from 'vitest';
+import { act, record, type IssuedCommand, type RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { hearCommittee, takeSave } from '../../../src/actors/learning/aggregator/agreement.ts';
 import { makePart, takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
@@ -7,12 +8,9 @@ import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/lea
 import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts';
 import { beginVerifying, takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
-import { act, record } from '../../../src/actors/define.ts';
-import type { IssuedCommand, RoleAction } from '../../../src/actors/define.ts';
 import { mapRows } from '../../../src/actors/learning/roster.ts';
 import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate } from '../../support/simulate.ts';
-import type { Simulation } from '../../support/simulate.ts';
+import { simulate, type Simulation } from '../../support/simulate.ts';
 import { atMs, fault, inRound, nodes, these } from '../../support/training-stories.ts';
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
@@ -60,8 +58,12 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
       takeUpdate: altered(takeUpdate, (honestly, { context, event }) =>
         honestly({
           context,
-          event: event.type === 'UpdateSubmitted' ? { ...event, message: { ...event.message, round: context.openRound } } : event,
-        })),
+          event:
+            event.type === 'UpdateSubmitted'
+              ? { ...event, message: { ...event.message, round: context.openRound } }
+              : event,
+        }),
+      ),
     });
     expect(brokenIn({ counts, roles: [role], sections: hasty, faults: [slow] })).toEqual([countedOnce]);
   });
@@ -70,7 +72,9 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
     const role = withActions(aggregator, {
       makePart: altered(makePart, (honestly, { context, event }) => {
         const first = context.presence.self === 'aggregator-00' ? context.workers.rows[0] : undefined;
-        const forgotten = mapRows(context.workers, (row) => (row === first ? { ...row, update: 'refused' as const } : row));
+        const forgotten = mapRows(context.workers, (row) =>
+          row === first ? { ...row, update: 'refused' as const } : row,
+        );
         return honestly({ context: { ...context, workers: forgotten }, event });
       }),
     });
@@ -78,29 +82,37 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
   });
 
   it('aggregators that forget to say whom they admitted are found', () => {
-    const silent = (command: IssuedCommand) => (command.type === 'record' && command.kind === 'worker-admitted' ? [] : [command]);
-    const role = withActions(aggregator, { hearCommittee: saying(hearCommittee, silent), takeSave: saying(takeSave, silent) });
+    const silent = (command: IssuedCommand) =>
+      command.type === 'record' && command.kind === 'worker-admitted' ? [] : [command];
+    const role = withActions(aggregator, {
+      hearCommittee: saying(hearCommittee, silent),
+      takeSave: saying(takeSave, silent),
+    });
     expect(brokenIn({ counts, roles: [role] })).toContain(countedOnce);
   });
 
   it('aggregators whose models do not reach the disk, and that close rounds again, are found', () => {
     const lost = (command: IssuedCommand) =>
-      (command.type === 'save' && command.key.startsWith('log/') && JSON.stringify(command.value).includes('roundClosed')
+      command.type === 'save' && command.key.startsWith('log/') && JSON.stringify(command.value).includes('roundClosed')
         ? [{ ...command, value: null }]
-        : [command]);
+        : [command];
     const altering = { proposeRound, hearCommittee, beginVerifying, takeVerification };
     const role = withActions(
       aggregator,
       Object.fromEntries(Object.entries(altering).map(([name, honest]) => [name, saying(honest, lost)])),
     );
-    expect(brokenIn({ counts, roles: [role], faults: [crash(count)], sections: hasty })).toContain('one decree at each index');
+    expect(brokenIn({ counts, roles: [role], faults: [crash(count)], sections: hasty })).toContain(
+      'one decree at each index',
+    );
   });
 });
 
 it('a bootstrap that takes the last word for the newest is found', () => {
   const learn = act<{ self: string }, never>(({ event }) => {
     const { entries } = (event as { message: { entries: readonly { node: string }[] } }).message;
-    return { commands: entries.map(({ node, ...entry }) => record('peer-known', { ...entry, peer: node, from: 'exchange' })) };
+    return {
+      commands: entries.map(({ node, ...entry }) => record('peer-known', { ...entry, peer: node, from: 'exchange' })),
+    };
   });
   // A bootstrap that cannot hear one worker is sent all that the other knows, and has heard the rest itself.
   const cut = fault(atMs(0), { kind: 'partition', sides: [these('bootstrap-01'), these('worker-00')] }, 'cut');

@@ -3,23 +3,21 @@
  * committee passes the same seed under the same faults, so that nothing but the bug is found.
  */
 import { expect, it } from 'vitest';
+import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { beatAsLeader, hearCommittee, settle, takeSave } from '../../../src/actors/learning/aggregator/agreement.ts';
 import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
-import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { step } from '../../../src/actors/learning/aggregator/context.ts';
+import { step, type AggregatorContext, type AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts';
 import { takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
 import { lookAround } from '../../../src/actors/learning/aggregator/watching.ts';
-import type { RoleAction } from '../../../src/actors/define.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import { present } from '../../../src/kernel/assert.ts';
-import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';
 import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
+import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';
 import { altered, deedOf, withActions } from '../../support/altered-actions.ts';
 import { runChaos } from '../../support/chaos-run.ts';
-import { simulate } from '../../support/simulate.ts';
-import type { Simulated, Simulation } from '../../support/simulate.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
 import { at, committeeOfFive, fault, inRound, theLeader } from '../../support/training-stories.ts';
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
@@ -61,9 +59,13 @@ it('a vote that leaves before its term is on disk is found', () => {
     if (given.event.type !== 'VoteRequested' || vote?.type !== 'save') return { context, commands };
     const { key, ticket } = vote;
     const answered = deedOf(takeSave, { context, event: { ...given.event, type: 'saved', key, ticket } });
-    return { context: answered.context, commands: [...commands.filter((command) => command !== vote), ...answered.commands] };
+    return {
+      context: answered.context,
+      commands: [...commands.filter((command) => command !== vote), ...answered.commands],
+    };
   });
-  // The first leader of a term stands still, and whoever voted for it is restarted before an entry of the term is on disk.
+  // The first leader of a term stands still, and whoever voted for it is restarted before an entry of the term is on
+  // disk.
   const followers = { kind: 'state', role: 'aggregator', state: 'follower' } as const;
   const faults = [
     fault(inRound(2), { kind: 'kill', who: theLeader }, 'death'),
@@ -71,7 +73,8 @@ it('a vote that leaves before its term is on disk is found', () => {
     fault(at('leader-elected', { term: 2 }, 2_000), { kind: 'kill', who: followers, restartAfterUs: 200_000 }, 'crash'),
   ];
   expectFound('one vote a term', { hearCommittee: votingFromMemory }, (seed, roles) =>
-    simulate({ seed, counts: committeeOfFive, roles, faults, virtualTimeMaxUs: 20_000_000 }));
+    simulate({ seed, counts: committeeOfFive, roles, faults, virtualTimeMaxUs: 20_000_000 }),
+  );
 });
 
 it('a retransmitted update that is counted twice is found', () => {
@@ -85,8 +88,11 @@ it('a retransmitted update that is counted twice is found', () => {
   });
   // Workers repeat themselves before an answer can have come.
   const sections = { training: { retryAfter: '30ms' } };
-  expectFound('every counted update was sent for that round by an admitted worker, once', { takeUpdate: countingAgain }, (seed, roles) =>
-    simulate({ seed, counts: committeeOfFive, roles, sections, virtualTimeMaxUs: 20_000_000 }));
+  expectFound(
+    'every counted update was sent for that round by an admitted worker, once',
+    { takeUpdate: countingAgain },
+    (seed, roles) => simulate({ seed, counts: committeeOfFive, roles, sections, virtualTimeMaxUs: 20_000_000 }),
+  );
 });
 
 it('a takeover that forgets an update is found', () => {
@@ -94,10 +100,14 @@ it('a takeover that forgets an update is found', () => {
   const forgetting = (honest: Action): Action =>
     altered(honest, (honestly, given) => {
       const deed = honestly(given);
-      const takeover = deed.commands.find((command) => command.type === 'record' && command.kind === 'workers-taken-over');
+      const takeover = deed.commands.find(
+        (command) => command.type === 'record' && command.kind === 'workers-taken-over',
+      );
       if (takeover?.type !== 'record') return deed;
       const taken = takeover.data['workers'] as readonly string[];
-      const workers = mapRows(deed.context.workers, (row) => (taken.includes(row.node) ? { ...row, update: 'refused' as const } : row));
+      const workers = mapRows(deed.context.workers, (row) =>
+        taken.includes(row.node) ? { ...row, update: 'refused' as const } : row,
+      );
       return { ...deed, context: { ...deed.context, workers } };
     });
   const honest = { hearCommittee, takeSave, takeVerification, beatAsLeader, lookAround };
@@ -109,8 +119,17 @@ it('a restore from the wrong checkpoint is found', () => {
   const restoringOldest = step((draft, event) => {
     if (event.type !== 'restored') return;
     const { agreement, committee } = draft.context;
-    settle(draft, restoreMember(agreement, event.records, event.damaged, committee, draft.nowUs, (found) =>
-      [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0]));
+    settle(
+      draft,
+      restoreMember(
+        agreement,
+        event.records,
+        event.damaged,
+        committee,
+        draft.nowUs,
+        (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
+      ),
+    );
   });
   expectFound('a restored member takes its newest checkpoint', { restoreSeat: restoringOldest }, chaos);
 });

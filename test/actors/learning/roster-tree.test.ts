@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest';
-import { findRow, putRow, rowsIn, sizeOf, treeFilter } from '../../../src/actors/learning/roster-tree.ts';
-import type { RosterTree } from '../../../src/actors/learning/roster-tree.ts';
+import {
+  findRow,
+  putRow,
+  rowsIn,
+  sizeOf,
+  treeFilter,
+  type RosterTree,
+} from '../../../src/actors/learning/roster-tree.ts';
 import { rosterOf } from '../../../src/actors/learning/roster.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 
@@ -24,6 +30,7 @@ it('every version of a tree of three levels holds what a roster of the same rows
     expect(sizeOf(version)).toBe(rows.length);
     expect(even(version)).toEqual(rows.filter(isEven));
     expect(rows.filter((row) => findRow(version, row.node) !== row)).toEqual([]);
-    for (const absent of ['aggregator-00', 'worker-07', 'constructor']) expect(findRow(version, absent)).toBeUndefined();
+    for (const absent of ['aggregator-00', 'worker-07', 'constructor'])
+      expect(findRow(version, absent)).toBeUndefined();
   }
 });

@@ -18,7 +18,11 @@ it.each([
 ])('kills of workers and aggregators change no model of %o', (words) => {
   const sections = { training: { quorum: '100%', ...words } };
   const faults = [
-    fault(at('update-sent', { round: 2 }), { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 300_000 }, 'workers'),
+    fault(
+      at('update-sent', { round: 2 }),
+      { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 300_000 },
+      'workers',
+    ),
     fault(at('round-proposed', { round: 3 }), { kind: 'kill', who: theLeader, restartAfterUs: 900_000 }, 'leader'),
     fault(inRound(5, 60_000), { kind: 'kill', who: nodes('aggregator', 3), restartAfterUs: 500_000 }, 'committee'),
     fault(inRound(5, 200_000), { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 100_000 }, 'again'),
@@ -32,7 +36,11 @@ it.each([
 });
 
 const manual = readFileSync(new URL('../../../docs/learning/strategies.md', import.meta.url), 'utf8');
-const blocks = (language: string): string[] => manual.split(`\`\`\`${language}\n`).slice(1).map((rest) => rest.split('```')[0]!);
+const blocks = (language: string): string[] =>
+  manual
+    .split(`\`\`\`${language}\n`)
+    .slice(1)
+    .map((rest) => rest.split('```')[0]!);
 const source = new URL('../../../src/protocols/learning/training/strategy.ts', import.meta.url).href;
 const example = blocks('ts')[0]!.replace('orrery/protocols/training/strategy', source);
 
@@ -48,8 +56,10 @@ function project(words: string, strategy: string): string {
 
 it.each([
   ...blocks('yaml'),
-  ...['alie', 'equivocation'].map((attack) =>
-    `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`),
+  ...['alie', 'equivocation'].map(
+    (attack) =>
+      `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`,
+  ),
 ])('passes: %s', async (words) => {
   const set = ['training.rounds=2', 'training.hidden=8', 'training.localEpochs=1'];
   const file = relative(root, join(project(words, example), 'own.yaml'));
@@ -67,7 +77,9 @@ it.each([
   ['beforeTraining() { throw new Error("not yet"); }', 'beforeTraining threw Error: not yet'],
 ])('%s ends the run with its message', async (part, message) => {
   const words = 'strategies: { mine: ./mine.ts }\ntraining: { model: bowl, strategy: mine }';
-  const { exitCode, stderr } = await orreryHere(['run', 'own.yaml'], { folder: project(words, `export default { ${part} };`) });
+  const { exitCode, stderr } = await orreryHere(['run', 'own.yaml'], {
+    folder: project(words, `export default { ${part} };`),
+  });
   expect(stderr.replaceAll(/\s+/gu, ' ')).toContain(`strategy mine: ${message}`);
   expect(exitCode).toBe(22); // Stalled: the training did not finish.
 });

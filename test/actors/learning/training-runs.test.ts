@@ -3,8 +3,19 @@ import { describe, expect, it } from 'vitest';
 import type { FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { simulate, wideArea } from '../../support/simulate.ts';
 import {
-  at, atMs, attendances, committeeOfFive, expectOneModelARound, expectPassed, expectPassing, fault, ids, inRound, namesIn,
-  nodes, variants,
+  at,
+  atMs,
+  attendances,
+  committeeOfFive,
+  expectOneModelARound,
+  expectPassed,
+  expectPassing,
+  fault,
+  ids,
+  inRound,
+  namesIn,
+  nodes,
+  variants,
 } from '../../support/training-stories.ts';
 
 const seeds = variants(1, 2);
@@ -12,7 +23,11 @@ const everybody = (count: number, rounds = 6): number[] => Array.from({ length: 
 
 describe.each([1, 3, 5])('with %d aggregators', (aggregator) => {
   it.each(seeds)('a calm run closes every round with everybody, and learns, seed %d', (seed) => {
-    const run = expectPassing({ seed, counts: { ...committeeOfFive, aggregator }, sections: { training: { rounds: 12, dimensions: 64 } } });
+    const run = expectPassing({
+      seed,
+      counts: { ...committeeOfFive, aggregator },
+      sections: { training: { rounds: 12, dimensions: 64 } },
+    });
     expectOneModelARound(run, 12);
     expect(attendances(run)).toEqual(everybody(12, 12));
     expect(run.of('round-closed')).toHaveLength(12 * aggregator);
@@ -28,7 +43,11 @@ describe.each([1, 3, 5])('with %d aggregators', (aggregator) => {
       sections: {
         membership: { announceEvery: 'off', presenceTimeout: 'off', exchangeEvery: 'off' },
         training: {
-          roundTimeout: 'off', joinTimeout: 'off', heartbeatEvery: 'off', suspectAt: 'off', followEvery: 'off',
+          roundTimeout: 'off',
+          joinTimeout: 'off',
+          heartbeatEvery: 'off',
+          suspectAt: 'off',
+          followEvery: 'off',
         },
       },
     });
@@ -61,7 +80,9 @@ it('the division of the work changes no model: committees of one, three and five
 describe.each(seeds)('with seed %d', (seed) => {
   it('workers that die in mid-training are suspected, and every round still closes', () => {
     const run = expectPassing({
-      seed, counts: { ...committeeOfFive, worker: 40 }, sections: { training: { rounds: 9 } },
+      seed,
+      counts: { ...committeeOfFive, worker: 40 },
+      sections: { training: { rounds: 9 } },
       faults: [fault(inRound(5), { kind: 'kill', who: nodes('worker', 5) })],
       phrases: ['training finished', 'a round closed without full attendance', 'a worker was suspected'],
     });
@@ -69,16 +90,22 @@ describe.each(seeds)('with seed %d', (seed) => {
     expect(attendances(run)).toEqual([40, 40, 40, 40, 35, 35, 35, 35, 35]);
   });
 
-  it.each(variants(110, 10, 60, 160))('a committee of one that dies %d ms into a round goes on after its last decision', (offsetMs) => {
-    const run = expectPassing({
-      seed, counts: { ...committeeOfFive, aggregator: 1 },
-      faults: [fault(inRound(4, offsetMs * 1_000), { kind: 'kill', who: nodes('aggregator', 1), restartAfterUs: 1_500_000 })],
-      phrases: ['training finished', 'a member restored from its own disk'],
-    });
-    expectOneModelARound(run);
-    // Workers keep their shares, and are not sent them again.
-    expect(run.of('shard-stored')).toHaveLength(12);
-  });
+  it.each(variants(110, 10, 60, 160))(
+    'a committee of one that dies %d ms into a round goes on after its last decision',
+    (offsetMs) => {
+      const run = expectPassing({
+        seed,
+        counts: { ...committeeOfFive, aggregator: 1 },
+        faults: [
+          fault(inRound(4, offsetMs * 1_000), { kind: 'kill', who: nodes('aggregator', 1), restartAfterUs: 1_500_000 }),
+        ],
+        phrases: ['training finished', 'a member restored from its own disk'],
+      });
+      expectOneModelARound(run);
+      // Workers keep their shares, and are not sent them again.
+      expect(run.of('shard-stored')).toHaveLength(12);
+    },
+  );
 
   it.each(variants(1_000, 300, 1_600))('a committee that loses its power as a whole after %d ms loses nobody', (ms) => {
     const powerOff: FaultEffect = { kind: 'powerOff', who: nodes('aggregator', 5), restartAfterUs: 2_000_000 };
@@ -89,7 +116,8 @@ describe.each(seeds)('with seed %d', (seed) => {
 
   it('restarted workers resume from their disks', () => {
     const run = expectPassing({
-      seed, faults: [fault(inRound(3, 20_000), { kind: 'kill', who: nodes('worker', 3), restartAfterUs: 700_000 })],
+      seed,
+      faults: [fault(inRound(3, 20_000), { kind: 'kill', who: nodes('worker', 3), restartAfterUs: 700_000 })],
       phrases: ['training finished', 'a worker resumed from disk'],
     });
     expect(attendances(run).at(-1)).toBe(12);
@@ -98,8 +126,11 @@ describe.each(seeds)('with seed %d', (seed) => {
 
   it('workers that were cut off from all aggregators are suspected and return', () => {
     const run = expectPassing({
-      seed, sections: { training: { rounds: 40 } },
-      faults: [fault(inRound(3), { kind: 'partition', sides: [nodes('worker', 3), nodes('aggregator', 5)], forUs: 4_000_000 })],
+      seed,
+      sections: { training: { rounds: 40 } },
+      faults: [
+        fault(inRound(3), { kind: 'partition', sides: [nodes('worker', 3), nodes('aggregator', 5)], forUs: 4_000_000 }),
+      ],
       phrases: ['training finished', 'a worker was suspected', 'a worker returned'],
     });
     expectOneModelARound(run, 40);
@@ -107,9 +138,13 @@ describe.each(seeds)('with seed %d', (seed) => {
   });
 
   it('frames that are lost and connections that break only cost time', () => {
-    const all: Selection = { kind: 'nodes', nodes: [...ids('aggregator', 5), ...ids('client', 2), ...ids('worker', 12)] };
+    const all: Selection = {
+      kind: 'nodes',
+      nodes: [...ids('aggregator', 5), ...ids('client', 2), ...ids('worker', 12)],
+    };
     const run = expectPassing({
-      seed, environment: { ...wideArea, network: { ...wideArea.network, loss: 0.05 } },
+      seed,
+      environment: { ...wideArea, network: { ...wideArea.network, loss: 0.05 } },
       faults: [fault(atMs(0), { kind: 'link', from: all, to: all, link: { break: 0.04 } })],
     });
     expectOneModelARound(run);
@@ -124,14 +159,15 @@ describe.each(seeds)('with seed %d', (seed) => {
 });
 
 describe.each(seeds)('abandoned, with seed %d', (seed) => {
-  it.each([['off', 'at once'], ['1s', 'at the time-out of the round']])(
-    'a training that all workers leave ends with a reason (time-out of rounds %s: %s)', (roundTimeout) => {
-      const sections = { worker: { leaveAfterRound: 2 }, training: { roundTimeout } };
-      const run = expectPassing({ seed, sections, phrases: ['training was stopped'] });
-      expect(namesIn(run, 'training-stopped', 'reason')).toEqual(['the mean of 0 updates: it needs at least 1']);
-      expect(attendances(run)).toEqual([12, 12]);
-    },
-  );
+  it.each([
+    ['off', 'at once'],
+    ['1s', 'at the time-out of the round'],
+  ])('a training that all workers leave ends with a reason (time-out of rounds %s: %s)', (roundTimeout) => {
+    const sections = { worker: { leaveAfterRound: 2 }, training: { roundTimeout } };
+    const run = expectPassing({ seed, sections, phrases: ['training was stopped'] });
+    expect(namesIn(run, 'training-stopped', 'reason')).toEqual(['the mean of 0 updates: it needs at least 1']);
+    expect(attendances(run)).toEqual([12, 12]);
+  });
 });
 
 it('a commit that is torn by a crash leaves the round before, and is made again', () => {
@@ -142,7 +178,9 @@ it('a commit that is torn by a crash leaves the round before, and is made again'
     // A crash in the middle of the save of the fifth round.
     const whileSaving = expectPassing({ seed, counts }).of('round-closed')[4]!.at - wideArea.disk.saveUs / 2;
     const run = simulate({
-      seed, counts, phrases: ['training finished'],
+      seed,
+      counts,
+      phrases: ['training finished'],
       faults: [
         { id: 'disk', drawn: true, trigger: atMs(0), effect: { kind: 'disk', who, disk: { tornWrites: true } } },
         fault({ kind: 'time', atUs: whileSaving }, { kind: 'kill', who, restartAfterUs: 1_000_000 }),
@@ -157,7 +195,8 @@ it('a commit that is torn by a crash leaves the round before, and is made again'
 
 it('nothing starts without a client that reaches an aggregator', () => {
   const run = simulate({
-    counts: committeeOfFive, virtualTimeMaxUs: 20_000_000,
+    counts: committeeOfFive,
+    virtualTimeMaxUs: 20_000_000,
     faults: [fault(atMs(0), { kind: 'partition', sides: [nodes('client', 2), nodes('aggregator', 5)] })],
   });
   expect(run.end).toEqual({ kind: 'done', why: 'virtualTime' });

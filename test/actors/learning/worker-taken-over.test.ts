@@ -5,24 +5,36 @@ import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const accepted = { kind: 'JoinAccepted', attempt: 1, shard: blobNamed('5', 900), samples: 200, kept: false };
-const opened = (round: number, witness: string | null = 'aggregator-02') =>
-  ({ kind: 'RoundOpened', round, weights: blobNamed(String(round)), witness });
-const trained = (round: number) =>
-  ({ type: 'computed', task: 'learning/train', key: `round-${round}`, result: { update: blobNamed('a'), samples: 200, loss: 1 } });
+const opened = (round: number, witness: string | null = 'aggregator-02') => ({
+  kind: 'RoundOpened',
+  round,
+  weights: blobNamed(String(round)),
+  witness,
+});
+const trained = (round: number) => ({
+  type: 'computed',
+  task: 'learning/train',
+  key: `round-${round}`,
+  result: { update: blobNamed('a'), samples: 200, loss: 1 },
+});
 const received = (round: number) => ({ kind: 'UpdateReceived', round });
 const redirected = (to: string) => ({ kind: 'Redirected', to });
 const found = (...peers: string[]) => ({ kind: 'PeersFound', role: 'aggregator', attempt: 1, peers });
 const everybody = found('aggregator-00', 'aggregator-01', 'aggregator-02');
 
 const joining = (sections = {}) =>
-  new SteppedActor(worker, 'worker-00', configurationWith(sections)).tell(emptyDisk).hear('bootstrap-01', found('aggregator-00'));
-const resting = (sections = {}) => joining(sections).hear('aggregator-00', accepted).tell({ type: 'saved', key: 'shard', ticket: '' });
+  new SteppedActor(worker, 'worker-00', configurationWith(sections))
+    .tell(emptyDisk)
+    .hear('bootstrap-01', found('aggregator-00'));
+const resting = (sections = {}) =>
+  joining(sections).hear('aggregator-00', accepted).tell({ type: 'saved', key: 'shard', ticket: '' });
 const training = (sections = {}) => resting(sections).hear('aggregator-00', opened(1));
 const submitting = (sections = {}) => training(sections).tell(trained(1));
 const answered = (sections = {}) => submitting(sections).hear('aggregator-00', received(1));
 
 /** Receivers of what was sent in the latest step, by the kind of message. */
-const toldOf = (actor: SteppedActor, kind: string) => actor.sent.filter(({ message }) => message.kind === kind).map(({ to }) => to);
+const toldOf = (actor: SteppedActor, kind: string) =>
+  actor.sent.filter(({ message }) => message.kind === kind).map(({ to }) => to);
 /** Lets heartbeats pass until it has had enough of the silence. */
 const unheard = (actor: SteppedActor) => {
   for (let beats = 0; beats < 6; beats += 1) actor.fire('heartbeatEvery');
@@ -45,7 +57,10 @@ describe('a worker that is taken over', () => {
     expect(toldOf(actor, 'UpdateClaimed')).toEqual(['aggregator-00']);
   });
 
-  it.each([['submitting', () => submitting()], ['resting', () => answered()]])('sends the same update again while it is %s', (_, begin) => {
+  it.each([
+    ['submitting', () => submitting()],
+    ['resting', () => answered()],
+  ])('sends the same update again while it is %s', (_, begin) => {
     const actor = begin().hear('aggregator-01', opened(1, null));
     expect(actor.asked).toEqual([]);
     const message = { kind: 'UpdateSubmitted', round: 1, update: blobNamed('a'), samples: 200 };
@@ -57,29 +72,38 @@ describe('a worker that is taken over', () => {
   it('shows by its heartbeat that a receipt of its former server came instead of one of the new', () => {
     const actor = submitting().hear('aggregator-01', opened(1)).hear('aggregator-00', received(1));
     const beat = actor.fire('heartbeatEvery').sent;
-    expect(beat).toEqual([{ to: 'aggregator-01', message: { kind: 'HeartbeatSent', sequence: 1, round: 1, answered: 1 } }]);
+    expect(beat).toEqual([
+      { to: 'aggregator-01', message: { kind: 'HeartbeatSent', sequence: 1, round: 1, answered: 1 } },
+    ]);
     expect(toldOf(actor.hear('aggregator-01', opened(1)), 'UpdateSubmitted')).toEqual(['aggregator-01']);
   });
 
-  it.each([['resting', () => resting()], ['training', () => training()], ['submitting', () => submitting()]])(
-    'confirms its share to an aggregator that does not know of it while it is %s', (state, begin) => {
-      const actor = begin().hear('aggregator-01', { ...accepted, attempt: 0 });
-      expect(actor.sent).toEqual([{ to: 'aggregator-01', message: { kind: 'JoinConfirmed', attempt: 0 } }]);
-      expect(actor.asked).toEqual([]);
-      expect(actor.isIn(state)).toBe(true);
-      expect(toldOf(actor.fire('heartbeatEvery'), 'HeartbeatSent')).toEqual(['aggregator-01']);
-      expect(begin().hear('worker-01', accepted).sent).toEqual([]);
-    },
-  );
+  it.each([
+    ['resting', () => resting()],
+    ['training', () => training()],
+    ['submitting', () => submitting()],
+  ])('confirms its share to an aggregator that does not know of it while it is %s', (state, begin) => {
+    const actor = begin().hear('aggregator-01', { ...accepted, attempt: 0 });
+    expect(actor.sent).toEqual([{ to: 'aggregator-01', message: { kind: 'JoinConfirmed', attempt: 0 } }]);
+    expect(actor.asked).toEqual([]);
+    expect(actor.isIn(state)).toBe(true);
+    expect(toldOf(actor.fire('heartbeatEvery'), 'HeartbeatSent')).toEqual(['aggregator-01']);
+    expect(begin().hear('worker-01', accepted).sent).toEqual([]);
+  });
 });
 
 describe('a worker that is sent to another aggregator', () => {
-  it.each([['resting', () => resting()], ['training', () => training()]])('beats for that one while it is %s', (state, begin) => {
+  it.each([
+    ['resting', () => resting()],
+    ['training', () => training()],
+  ])('beats for that one while it is %s', (state, begin) => {
     const actor = begin().hear('aggregator-00', redirected('aggregator-01'));
     expect(actor.sent).toEqual([]);
     expect(actor.isIn(state)).toBe(true);
     expect(toldOf(actor.fire('heartbeatEvery'), 'HeartbeatSent')).toEqual(['aggregator-01']);
-    expect(begin().hear('worker-01', redirected('aggregator-01')).fire('heartbeatEvery').sent).toMatchObject([{ to: 'aggregator-00' }]);
+    expect(begin().hear('worker-01', redirected('aggregator-01')).fire('heartbeatEvery').sent).toMatchObject([
+      { to: 'aggregator-00' },
+    ]);
   });
 
   it('submits to that one at once', () => {
@@ -114,7 +138,9 @@ describe('a worker whose aggregator says nothing', () => {
     expect(['aggregator-01', 'aggregator-02']).toContain(asked);
     expect(toldOf(actor.fire('heartbeatEvery'), 'HeartbeatSent')).toEqual(['aggregator-00']);
     actor.hear(asked!, redirected('aggregator-02'));
-    expect(actor.fire('heartbeatEvery').sent).toMatchObject([{ to: 'aggregator-02', message: { kind: 'HeartbeatSent' } }]);
+    expect(actor.fire('heartbeatEvery').sent).toMatchObject([
+      { to: 'aggregator-02', message: { kind: 'HeartbeatSent' } },
+    ]);
   });
 
   it('counts each heartbeat once, whomever it goes to', () => {
@@ -124,9 +150,13 @@ describe('a worker whose aggregator says nothing', () => {
   });
 
   it('is content when it is told that its own still serves it', () => {
-    const actor = unheard(answered()).hear('bootstrap-00', everybody).hear('aggregator-01', redirected('aggregator-00'));
+    const actor = unheard(answered())
+      .hear('bootstrap-00', everybody)
+      .hear('aggregator-01', redirected('aggregator-00'));
     for (let beats = 0; beats < 5; beats += 1) {
-      expect(actor.fire('heartbeatEvery').sent).toMatchObject([{ to: 'aggregator-00', message: { kind: 'HeartbeatSent' } }]);
+      expect(actor.fire('heartbeatEvery').sent).toMatchObject([
+        { to: 'aggregator-00', message: { kind: 'HeartbeatSent' } },
+      ]);
     }
     expect(actor.fire('heartbeatEvery').sentKinds).toContain('PeersRequested');
   });

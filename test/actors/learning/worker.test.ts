@@ -4,10 +4,18 @@ import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const accepted = { kind: 'JoinAccepted', attempt: 1, shard: blobNamed('5', 900), samples: 200, kept: false };
-const opened = (round: number, digit = '1', witness: string | null = 'aggregator-02') =>
-  ({ kind: 'RoundOpened', round, weights: blobNamed(digit), witness });
-const trained = (round: number, digit = 'a') =>
-  ({ type: 'computed', task: 'learning/train', key: `round-${round}`, result: { update: blobNamed(digit), samples: 200, loss: 1 } });
+const opened = (round: number, digit = '1', witness: string | null = 'aggregator-02') => ({
+  kind: 'RoundOpened',
+  round,
+  weights: blobNamed(digit),
+  witness,
+});
+const trained = (round: number, digit = 'a') => ({
+  type: 'computed',
+  task: 'learning/train',
+  key: `round-${round}`,
+  result: { update: blobNamed(digit), samples: 200, loss: 1 },
+});
 const received = (round: number) => ({ kind: 'UpdateReceived', round });
 const found = (...peers: string[]) => ({ kind: 'PeersFound', role: 'aggregator', attempt: 1, peers });
 const stored = { type: 'saved', key: 'shard', ticket: '' };
@@ -40,7 +48,9 @@ describe('a worker that joins', () => {
   });
 
   it('tries a failed save again, and confirms nothing before', () => {
-    const actor = joining().hear('aggregator-00', accepted).tell({ type: 'saveFailed', key: 'shard', ticket: '', reason: 'diskFull' });
+    const actor = joining()
+      .hear('aggregator-00', accepted)
+      .tell({ type: 'saveFailed', key: 'shard', ticket: '', reason: 'diskFull' });
     expect(actor.isIn('storingDelayed')).toBe(true);
     expect(actor.sent).toEqual([]);
     expect(actor.fire('tryAgain').asked).toEqual(['save shard']);
@@ -55,13 +65,21 @@ describe('a worker that joins', () => {
   });
 
   it('rests for ever when no part of the data is left for it', () => {
-    expect(joining().hear('aggregator-00', { ...accepted, shard: null, samples: 0 }).isIn('idle')).toBe(true);
+    expect(
+      joining()
+        .hear('aggregator-00', { ...accepted, shard: null, samples: 0 })
+        .isIn('idle'),
+    ).toBe(true);
   });
 
   it('takes a shard of whichever aggregator gives one, and of nobody else', () => {
     expect(joining().hear('aggregator-01', accepted).tell(stored).sent).toMatchObject([{ to: 'aggregator-01' }]);
     expect(joining().hear('worker-01', accepted).isIn('joining')).toBe(true);
-    expect(joining().hear('worker-01', { ...accepted, shard: null, samples: 0 }).isIn('joining')).toBe(true);
+    expect(
+      joining()
+        .hear('worker-01', { ...accepted, shard: null, samples: 0 })
+        .isIn('joining'),
+    ).toBe(true);
   });
 
   it('applies at once with whom it is sent to', () => {
@@ -76,7 +94,11 @@ describe('a worker with a shard on disk', () => {
   const kept = { ...accepted, shard: null, kept: true };
 
   it('names what it holds, and trains on it without having it sent again', () => {
-    const actor = new SteppedActor(worker, 'worker-00', configurationWith(), 1).tell({ type: 'restored', records, damaged: [] });
+    const actor = new SteppedActor(worker, 'worker-00', configurationWith(), 1).tell({
+      type: 'restored',
+      records,
+      damaged: [],
+    });
     expect(actor.recorded).toEqual(['worker-resumed']);
     expect(actor.sent[0]!.message).toMatchObject({ kind: 'JoinRequested', holding: '5'.repeat(64) });
     actor.hear('aggregator-00', kept).tell(stored);
@@ -86,7 +108,11 @@ describe('a worker with a shard on disk', () => {
   });
 
   it('begins anew when the record came back damaged', () => {
-    const actor = new SteppedActor(worker, 'worker-00', configurationWith(), 1).tell({ type: 'restored', records: {}, damaged: ['shard'] });
+    const actor = new SteppedActor(worker, 'worker-00', configurationWith(), 1).tell({
+      type: 'restored',
+      records: {},
+      damaged: ['shard'],
+    });
     expect(actor.isIn('seeking')).toBe(true);
   });
 
@@ -109,7 +135,12 @@ describe('a worker in a round', () => {
     expect(actor.recorded).toEqual([]);
     actor.hear('aggregator-00', received(1));
     expect(actor.isIn('resting')).toBe(true);
-    expect(actor.fire('heartbeatEvery').sent[0]!.message).toEqual({ kind: 'HeartbeatSent', sequence: 1, round: 1, answered: 1 });
+    expect(actor.fire('heartbeatEvery').sent[0]!.message).toEqual({
+      kind: 'HeartbeatSent',
+      sequence: 1,
+      round: 1,
+      answered: 1,
+    });
   });
 
   it('tells its witness the digest of what it sends its aggregator, and no more', () => {
@@ -175,8 +206,12 @@ describe('a worker in a round', () => {
     const actor = resting().hear('aggregator-00', { kind: 'JoinInvited' });
     while (actor.isIn('joining')) actor.fire('tryAgain');
     expect(actor.isIn('seeking')).toBe(true);
-    expect(actor.fire('heartbeatEvery').sent).toMatchObject([{ to: 'aggregator-00', message: { kind: 'HeartbeatSent' } }]);
-    expect(actor.hear('bootstrap-00', found('aggregator-00', 'aggregator-01')).sent).toMatchObject([{ to: 'aggregator-01' }]);
+    expect(actor.fire('heartbeatEvery').sent).toMatchObject([
+      { to: 'aggregator-00', message: { kind: 'HeartbeatSent' } },
+    ]);
+    expect(actor.hear('bootstrap-00', found('aggregator-00', 'aggregator-01')).sent).toMatchObject([
+      { to: 'aggregator-01' },
+    ]);
     expect(actor.fire('heartbeatEvery').sent).toMatchObject([{ to: 'aggregator-01' }]);
   });
 

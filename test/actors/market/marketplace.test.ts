@@ -9,7 +9,8 @@ describe('a marketplace', () => {
     expect(broken).toEqual([]);
     expect(results).toMatchObject({ 'jobs-settled': 3, 'jobs-unsettled': 0, 'false-leases-paid': 0 });
     const { earned, fees, effort, interest, profit } = last('worker');
-    // It joins, and then accepts, commits and reveals each job. Each audit makes it train the job again for the opening.
+    // It joins, and then accepts, commits and reveals each job. Each audit makes it train the job again for the
+    // opening.
     expect([earned, fees]).toEqual([3 * 1_600, 1 + 3 * 3]);
     expect(effort - 2 * 3 * 960).toBeGreaterThan(0);
     expect(effort - 2 * 3 * 960).toBeLessThan(200);
@@ -34,14 +35,20 @@ describe('a marketplace', () => {
 
   it('pays a ring that holds every seat, which breaks `no cheater profits`', async () => {
     const ring = { workers: { colluding: 1 }, auditors: { colluding: '100%' } };
-    const { broken, results, last } = await trade(ring, ['expect=[{ always: no cheater profits }, { sometimes: a participant cheated }]']);
-    expect(broken).toEqual([expect.stringMatching(/: the ring was paid \d+ tokens for false work, and was slashed 0$/u)]);
+    const { broken, results, last } = await trade(ring, [
+      'expect=[{ always: no cheater profits }, { sometimes: a participant cheated }]',
+    ]);
+    expect(broken).toEqual([
+      expect.stringMatching(/: the ring was paid \d+ tokens for false work, and was slashed 0$/u),
+    ]);
     expect(results['false-leases-paid']).toBe(last('worker').cheats);
     expect(results['cheating-predicted']).toBeGreaterThan(0);
   });
 
   it.each(['colluding', 'lazy-verifier'])('slashes a %s auditor that confirms false work', async (strategy) => {
-    const { broken, last } = await trade({ workers: { colluding: 1 }, auditors: { [strategy]: 1 } }, ['marketplace.auditors=2']);
+    const { broken, last } = await trade({ workers: { colluding: 1 }, auditors: { [strategy]: 1 } }, [
+      'marketplace.auditors=2',
+    ]);
     expect(broken).toEqual([]);
     expect(last('auditor').slashed).toBe(4_000);
   });
@@ -51,12 +58,20 @@ describe('a marketplace', () => {
     const { broken, of, last } = await trade(ring, ['marketplace.auditors=2', 'market.tactics.cautious=true']);
     expect(broken).toEqual([]);
     const friend = of('participant-declared').at(-1)!['account'];
-    expect(of('market-paid').filter((one) => one['for'] === 'bounty')).toMatchObject([{ account: friend, amount: 2_000 }]);
+    expect(of('market-paid').filter((one) => one['for'] === 'bounty')).toMatchObject([
+      { account: friend, amount: 2_000 },
+    ]);
     expect(last('auditor').slashed).toBe(0);
   });
 
-  it.each([['auditor', 'auditors'], ['sponsor', 'sponsors']])('takes the deposits of a griefing %s', async (side, key) => {
-    const { broken, outcomes, of, last } = await trade({ [key]: { griefing: 1 } }, ['market.jobs=4', 'marketplace.auditors=2']);
+  it.each([
+    ['auditor', 'auditors'],
+    ['sponsor', 'sponsors'],
+  ])('takes the deposits of a griefing %s', async (side, key) => {
+    const { broken, outcomes, of, last } = await trade({ [key]: { griefing: 1 } }, [
+      'market.jobs=4',
+      'marketplace.auditors=2',
+    ]);
     expect(broken).toEqual([]);
     expect(outcomes).toEqual(['paid', 'paid', 'paid', 'paid']);
     expect(of('market-charged').filter((one) => one['for'] === 'deposit')).toHaveLength(side === 'auditor' ? 4 : 2);
@@ -71,8 +86,13 @@ describe('a marketplace', () => {
   });
 
   it('lets the leases of a hoarder lapse, and convicts it once it cashes its reputation', async () => {
-    const settings = ['marketplace.workers=1', 'market.workerStake=200000', 'market.jobsPerBlock=100', 'market.jobs=16',
-      'market.lifeBlocks=80'];
+    const settings = [
+      'marketplace.workers=1',
+      'market.workerStake=200000',
+      'market.jobsPerBlock=100',
+      'market.jobs=16',
+      'market.lifeBlocks=80',
+    ];
     const { broken, outcomes } = await trade({ workers: { hoarding: 1 } }, settings);
     expect(broken).toEqual([]);
     expect(outcomes).toEqual(expect.arrayContaining(['paid', 'silent', 'refuted']));
@@ -88,7 +108,7 @@ describe('a marketplace', () => {
   });
 
   it('refuses the copied calls of a worker, but gives an auditor the bounty that it outbids', async () => {
-    const strategies = { workers: { 'lazy': 1, 'front-runner': 1 }, auditors: { 'front-runner': 1 } };
+    const strategies = { workers: { lazy: 1, 'front-runner': 1 }, auditors: { 'front-runner': 1 } };
     const { broken, of, verdict } = await trade(strategies, ['marketplace.auditors=2']);
     expect(broken).toEqual([]);
     expect(Object.keys(verdict.rejected)).toEqual(expect.arrayContaining(['notOffered', 'notWorker']));
@@ -97,19 +117,33 @@ describe('a marketplace', () => {
   });
 
   it('pays the workers of a silent sponsor, and passes on the work of a dead one', async () => {
-    const { broken, results, of } = await trade({ sponsors: { silent: '100%' } }, ['marketplace.deaths=1', 'market.jobs=6']);
+    const { broken, results, of } = await trade({ sponsors: { silent: '100%' } }, [
+      'marketplace.deaths=1',
+      'market.jobs=6',
+    ]);
     expect(broken).toEqual([]);
     expect(results['jobs-settled']).toBe(6);
     expect(of('job-moved').filter(({ to }) => to === 'accepted').length).toBeGreaterThanOrEqual(6);
   });
 
   it('holds funding back while a surge keeps the base fee above the limit', async () => {
-    const surge = ['market.jobs=1', 'market.surge={ jobs: 11, at: 2, blocks: 1 }', 'ledger.market.unitsTarget=4', 'market.baseFeeMax=9'];
+    const surge = [
+      'market.jobs=1',
+      'market.surge={ jobs: 11, at: 2, blocks: 1 }',
+      'ledger.market.unitsTarget=4',
+      'market.baseFeeMax=9',
+    ];
     const { broken, results, of } = await trade({}, surge);
     expect(broken).toEqual([]);
     expect(results['jobs-settled']).toBe(12);
     expect(Math.max(...of('base-fee-moved').map(({ baseFee }) => baseFee as number))).toBe(10);
-    expect(Math.max(...of('market-charged').filter((one) => one['for'] === 'baseFee').map(({ amount }) => amount as number))).toBe(4 * 9);
+    expect(
+      Math.max(
+        ...of('market-charged')
+          .filter((one) => one['for'] === 'baseFee')
+          .map(({ amount }) => amount as number),
+      ),
+    ).toBe(4 * 9);
   });
 
   it('plays every strategy honestly as a control', async () => {

@@ -16,14 +16,33 @@ const blob = (name: string, bytes = 1) => ({ blob: name, bytes }) as BlobRef;
 function caseOf(fields: object, height = 100) {
   const [rejected, sent] = [[] as string[], [] as string[]];
   const step = {
-    height, context: { ticks: 0, reads: [] }, commands: [], reject: (reason: string) => rejected.push(reason),
+    height,
+    context: { ticks: 0, reads: [] },
+    commands: [],
+    reject: (reason: string) => rejected.push(reason),
     send: (to: string) => sent.push(to),
   } as unknown as Step;
   const own = {
-    state: { parameters: { segments: 4, moveBlocks: 20 }, folders: {}, making: {}, requests: [], uploads: 0, uploadsAt: 0 },
+    state: {
+      parameters: { segments: 4, moveBlocks: 20 },
+      folders: {},
+      making: {},
+      requests: [],
+      uploads: 0,
+      uploadsAt: 0,
+    },
     set: (changes: Partial<Party>) => void Object.assign(own, { state: { ...own.state, ...changes } }),
   };
-  const job = { id: 'job', node: 'requester-00', terms: { stepGas: 1_000 }, offer: null, lease: null, parts: 0, deadline: 120, ...fields };
+  const job = {
+    id: 'job',
+    node: 'requester-00',
+    terms: { stepGas: 1_000 },
+    offer: null,
+    lease: null,
+    parts: 0,
+    deadline: 120,
+    ...fields,
+  };
   const at = { step, own, job } as unknown as Case;
   changeFolder(at.own, 'job', { job: at.job, shownAt: height });
   putItem(at.own, 'job', bundleLabel, 0, blob('bundle'));
@@ -31,13 +50,15 @@ function caseOf(fields: object, height = 100) {
 }
 
 function flood({ step, own }: Case): void {
-  for (let n = 0; n < 256; n += 1) takeWanted(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
+  for (let n = 0; n < 256; n += 1)
+    takeWanted(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
 }
 
 test('strangers that fill the table do not keep a seated auditor out', () => {
   const at = caseOf({ lease: { seats: [{ node: 'auditor-00', finding: null }] } });
   flood(at);
-  for (const node of ['auditor-00', 'auditor-01']) takeWanted(at.step, at.own, node, { kind: 'BundleWanted', job: 'job' });
+  for (const node of ['auditor-00', 'auditor-01'])
+    takeWanted(at.step, at.own, node, { kind: 'BundleWanted', job: 'job' });
   serve(at.step, at.own, undefined);
   expect([at.sent, at.rejected]).toEqual([['auditor-00'], ['rateLimited']]);
 });
@@ -58,15 +79,26 @@ test('a worker that asks before the proof of its offer gets through a full table
 });
 
 test.each([
-  ['split', trainedLabel, null, 0, 70, { first: 25, steps: 10 }], ['witness', trainedLabel, null, 80, 1, { first: 75, steps: 5 }],
-  ['choose', 'repetition', null, 50, 12, { first: 50, steps: 6 }], ['split', trainedLabel, 1, 0, 100, { first: 25, steps: 25 }],
-] as const)('a %s starts from the nearest true checkpoint of the %s', (turn, label, falseSegment, first, steps, span) => {
-  const whole = { first: 0, steps: 100, before: 'at 0' };
-  const at = caseOf({ lease: { ...whole, number: 1 }, dispute: { subject: 'lease', whole, range: { first, steps, before: 'lost' } } });
-  putItem(at.own, 'job', label, 1, { checkpoints: [0, 25, 50, 75, 100].map((step) => blob(`at ${step}`)), falseSegment });
-  moveOf(at, turn);
-  expect(at.step.commands).toMatchObject([{ input: { span, state: blob(`at ${span.first}`) } }]);
-});
+  ['split', trainedLabel, null, 0, 70, { first: 25, steps: 10 }],
+  ['witness', trainedLabel, null, 80, 1, { first: 75, steps: 5 }],
+  ['choose', 'repetition', null, 50, 12, { first: 50, steps: 6 }],
+  ['split', trainedLabel, 1, 0, 100, { first: 25, steps: 25 }],
+] as const)(
+  'a %s starts from the nearest true checkpoint of the %s',
+  (turn, label, falseSegment, first, steps, span) => {
+    const whole = { first: 0, steps: 100, before: 'at 0' };
+    const at = caseOf({
+      lease: { ...whole, number: 1 },
+      dispute: { subject: 'lease', whole, range: { first, steps, before: 'lost' } },
+    });
+    putItem(at.own, 'job', label, 1, {
+      checkpoints: [0, 25, 50, 75, 100].map((step) => blob(`at ${step}`)),
+      falseSegment,
+    });
+    moveOf(at, turn);
+    expect(at.step.commands).toMatchObject([{ input: { span, state: blob(`at ${span.first}`) } }]);
+  },
+);
 
 test('an upload of several parts waits for a place, but not beyond half of its turn', () => {
   const tried = (bytes: number, height: number, uploads: number, uploadsAt: number) => {

@@ -5,17 +5,24 @@ import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
 import { story } from './stories.ts';
 
-const { work, state } = jobFrom({ kind: 'surrogate', seed: 1, steps: 4, stepGas: 100_000, batch: 1, hidden: 1, rate: 1 }, undefined);
+const { work, state } = jobFrom(
+  { kind: 'surrogate', seed: 1, steps: 4, stepGas: 100_000, batch: 1, hidden: 1, rate: 1 },
+  undefined,
+);
 const truth = stateDigest(stateAfter(work, state, { first: 0, steps: 4 }));
 
-const cut = (from: string, to: string, observe: string) =>
-  ({ id: `${from}-to-${to}`, at: { observe }, gate: { from: { [from]: 'all' }, to: { [to]: 'all' } } });
+const cut = (from: string, to: string, observe: string) => ({
+  id: `${from}-to-${to}`,
+  at: { observe },
+  gate: { from: { [from]: 'all' }, to: { [to]: 'all' } },
+});
 
 test('an honest job brings the requester the true model, and each party books its effort', async () => {
   const { seen, fields, honestLosses, seed } = await story({});
   expect(seen('job-concluded'), seed).toMatchObject([{ status: 'settled', state: truth }]);
   expect(fields('lease-attested', 'finding'), seed).toEqual(['sound', 'sound']);
-  const gasOn = (on: string) => seen('effort-spent').reduce((sum, data) => sum + (data['on'] === on ? Number(data['gas']) : 0), 0);
+  const gasOn = (on: string) =>
+    seen('effort-spent').reduce((sum, data) => sum + (data['on'] === on ? Number(data['gas']) : 0), 0);
   expect(['training', 'opening', 'check'].map(gasOn), seed).toEqual([400_000, 400_000, 2 * 280_000]);
   expect([honestLosses, seen('order-refused')], seed).toEqual([[], []]);
 });
@@ -28,17 +35,28 @@ test('a requester that gets no result reads it from the chain', async () => {
 
 test('auditors that get no opening repeat the lease', async () => {
   const { seen, fields, seed } = await story({ faults: [cut('provider', 'auditor', 'lease-committed')] });
-  expect(seen('lease-checked'), seed).toMatchObject([{ by: 'repetition', isSound: true }, { by: 'repetition', isSound: true }]);
+  expect(seen('lease-checked'), seed).toMatchObject([
+    { by: 'repetition', isSound: true },
+    { by: 'repetition', isSound: true },
+  ]);
   expect(fields('lease-ended', 'outcome'), seed).toEqual(['paid']);
 });
 
 test('auditors repeat in time a lease that its worker skipped', async () => {
   const set = {
-    'market.steps': 32, 'market.tactics.patient': false, 'market.tactics.skip': '100%', 'market.strategies': { workers: { lazy: 1 } },
-    'ledger.market.newcomerSpeed': 80_000, 'ledger.market.leaseBlocks': 80, 'simplex.emptyBlockAfter': '100ms',
+    'market.steps': 32,
+    'market.tactics.patient': false,
+    'market.tactics.skip': '100%',
+    'market.strategies': { workers: { lazy: 1 } },
+    'ledger.market.newcomerSpeed': 80_000,
+    'ledger.market.leaseBlocks': 80,
+    'simplex.emptyBlockAfter': '100ms',
   };
   const faults = [cut('provider', 'auditor', 'lease-committed')];
-  const { fields, seed } = await story({ faults, device: { speed: '1 MFLOP/s', spread: 0 }, limits: { virtualTime: '7s' } }, { set });
+  const { fields, seed } = await story(
+    { faults, device: { speed: '1 MFLOP/s', spread: 0 }, limits: { virtualTime: '7s' } },
+    { set },
+  );
   expect(fields('lease-checked', 'isSound'), seed).toContain(false);
   expect(fields('dispute-opened', 'lease'), seed).toContain(1);
 });
@@ -51,11 +69,15 @@ test('auditors that get nothing say so in time', async () => {
 
 test('a requester that repeats a lease convicts a cheater whose auditors do not check', async () => {
   const set = {
-    'market.recheck': '100%', 'market.tactics.patient': false,
+    'market.recheck': '100%',
+    'market.tactics.patient': false,
     'market.strategies': { workers: { lazy: 1 }, auditors: { 'lazy-verifier': 2 } },
   };
   const { fields, seed } = await story({}, { set });
-  expect([fields('dispute-opened', 'subject'), fields('lease-ended', 'outcome')], seed).toEqual([['lease'], ['refuted']]);
+  expect([fields('dispute-opened', 'subject'), fields('lease-ended', 'outcome')], seed).toEqual([
+    ['lease'],
+    ['refuted'],
+  ]);
 });
 
 test.each([

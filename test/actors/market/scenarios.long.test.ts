@@ -7,7 +7,10 @@ import { drawSeed } from './stories.ts';
 const seed = drawSeed();
 
 test(`a hundred jobs settle although five workers die and five cheat (seed ${seed})`, async () => {
-  const { findings, observations } = await runScenario(largeMarket, { seed, records: ['job-closed', 'lease-ended', 'world-killed'] });
+  const { findings, observations } = await runScenario(largeMarket, {
+    seed,
+    records: ['job-closed', 'lease-ended', 'world-killed'],
+  });
   const count = (kind: string, field: string, value: string): number =>
     observations.filter((one) => one.node === 'validator-00' && one.kind === kind && one.data[field] === value).length;
   expect(findings).toEqual([]);

@@ -1,8 +1,7 @@
 /** A small market on one validator, and what a test reads from its run. */
 import { expect } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { runScenario } from '../../../src/testing/run-scenario.ts';
-import type { RunOptions } from '../../../src/testing/run-scenario.ts';
+import { runScenario, type RunOptions } from '../../../src/testing/run-scenario.ts';
 import { randomInt } from '../../support/random.ts';
 
 export const drawSeed = (): number => randomInt(1, 1_000_000);
@@ -18,7 +17,13 @@ export const smallMarket = {
   network: { profile: 'lan' },
   ledger: {
     market: {
-      auditRateBps: 10_000, segments: 2, samples: 2, beaconMembers: 2, stakeBps: 40_000, gasPerUnit: 100_000, offerBlocks: 9,
+      auditRateBps: 10_000,
+      segments: 2,
+      samples: 2,
+      beaconMembers: 2,
+      stakeBps: 40_000,
+      gasPerUnit: 100_000,
+      offerBlocks: 9,
       reviewBlocks: 18,
     },
   },
@@ -34,7 +39,11 @@ export async function story(sections: object, options: RunOptions = {}) {
   expect(findings, `seed ${seed}`).toEqual([]);
   const reports = observations.filter(({ role, node }) => role !== 'validator' || node === 'validator-00');
   const seen = (kind: string): ValueMap[] => reports.filter((one) => one.kind === kind).map(({ data }) => data);
-  const honest = new Set(seen('participant-declared').filter(({ strategy }) => strategy === 'honest').map(({ account }) => account));
+  const honest = new Set(
+    seen('participant-declared')
+      .filter(({ strategy }) => strategy === 'honest')
+      .map(({ account }) => account),
+  );
   return {
     /** For the message of a failure. */
     seed: `seed ${seed}`,

@@ -1,26 +1,35 @@
 import { describe, expect, it } from 'vitest';
+import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { mixClient } from '../../../src/actors/mixnet/client.ts';
 import { mixDirectory } from '../../../src/actors/mixnet/directory.ts';
 import { mix } from '../../../src/actors/mixnet/mix.ts';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { Announcement } from '../../../src/protocols/mixnet/messages.ts';
-import { actorHarness } from '../../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../../src/testing/actor-harness.ts';
+import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 
 const nodes = { 'mix-directory': 1, mix: 1, 'mix-client': 2 };
 const directory = 'mix-directory-00';
-const quiet = { layers: 1, size: '16 B', delay: '0s', sendEvery: 'off', loopEvery: 'off', mixLoopEvery: 'off', overlap: '2s' };
+const quiet = {
+  layers: 1,
+  size: '16 B',
+  delay: '0s',
+  sendEvery: 'off',
+  loopEvery: 'off',
+  mixLoopEvery: 'off',
+  overlap: '2s',
+};
 
 const start = (role: RoleDefinition, self: string, options = {}): ActorHarness =>
   actorHarness(role, { self, nodes, sections: { mixnet: { ...quiet, ...options } } });
-const sentOf = (node: ActorHarness, kind: string): Message[] => node.sent.map(({ message }) => message).filter((one) => one.kind === kind);
+const sentOf = (node: ActorHarness, kind: string): Message[] =>
+  node.sent.map(({ message }) => message).filter((one) => one.kind === kind);
 const packetsOf = (node: ActorHarness): Message[] => sentOf(node, 'MixPacket');
 const kindsOf = (node: ActorHarness): string[] => node.observed.map(({ kind }) => kind);
 const attemptsOf = (node: ActorHarness): unknown[] => node.observed.flatMap(({ data }) => data['attempt'] ?? []);
 const publish = (node: ActorHarness, epoch: number, keys: readonly Announcement[] = []): ActorHarness =>
   node.hear(directory, { kind: 'MixKeysPublished', epoch, keys });
-const announced = (node: ActorHarness): Announcement[] => sentOf(node, 'MixKeysAnnounced').at(-1)!['keys'] as Announcement[];
+const announced = (node: ActorHarness): Announcement[] =>
+  sentOf(node, 'MixKeysAnnounced').at(-1)!['keys'] as Announcement[];
 
 /** One mix between two clients, in epoch 1. */
 function network(mixOptions = {}, aliceOptions = {}) {
@@ -40,7 +49,9 @@ describe('a mix', () => {
     const { relay, write, give } = network();
     for (const packet of [write(), write(), write()]) expect(packetsOf(give(packet))).toEqual([]);
     expect(relay.waiting.saves).toHaveLength(1);
-    expect([packetsOf(relay.saved()).length, packetsOf(relay.saved()).length, relay.waiting.saves.length]).toEqual([1, 2, 0]);
+    expect([packetsOf(relay.saved()).length, packetsOf(relay.saved()).length, relay.waiting.saves.length]).toEqual([
+      1, 2, 0,
+    ]);
   });
 
   it('drops a packet whose tag could not be saved', () => {
@@ -64,7 +75,10 @@ describe('a mix', () => {
     expect(give(packet).rejected).toEqual(['badMac']);
   });
 
-  it.each([[{ tagsMax: 1 }, 'tagsFull'], [{ queueMax: 1 }, 'mixFull']])('with %j refuses the second packet', (options, reason) => {
+  it.each([
+    [{ tagsMax: 1 }, 'tagsFull'],
+    [{ queueMax: 1 }, 'mixFull'],
+  ])('with %j refuses the second packet', (options, reason) => {
     const { relay, write, give } = network(options);
     give(write());
     expect(give(write()).rejected).toEqual([reason]);
@@ -75,7 +89,9 @@ describe('a mix', () => {
     const { relay, keys, write, give } = network({}, { delay: '1s' });
     expect(give(write()).rejected).toEqual(['delayTooLong']);
     expect(publish(relay, 1, [{ ...keys[1]!, serial: 5 }]).rejected).toEqual(['badAnnouncement']);
-    expect(relay.hear('mix-client-00', { kind: 'MixKeysPublished', epoch: 9, keys: [] }).rejected).toEqual(['notTheDirectory']);
+    expect(relay.hear('mix-client-00', { kind: 'MixKeysPublished', epoch: 9, keys: [] }).rejected).toEqual([
+      'notTheDirectory',
+    ]);
   });
 });
 
@@ -106,10 +122,17 @@ describe('a client', () => {
 });
 
 describe('the directory', () => {
-  const announcing = (keys: readonly Announcement[], epoch = 1): Message => ({ kind: 'MixKeysAnnounced', epoch, revision: 0, keys });
+  const announcing = (keys: readonly Announcement[], epoch = 1): Message => ({
+    kind: 'MixKeysAnnounced',
+    epoch,
+    revision: 0,
+    keys,
+  });
 
   it('begins an epoch once it is saved, and publishes only what each node has signed for itself', () => {
-    const { keys: [own, other] } = network();
+    const {
+      keys: [own, other],
+    } = network();
     const node = start(mixDirectory, directory);
     expect([node.sent.length, node.saved().sent.length]).toEqual([0, 3]);
     expect(node.hear('mix-00', announcing([other!])).rejected).toEqual(['badAnnouncement']);

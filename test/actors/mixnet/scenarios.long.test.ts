@@ -4,29 +4,45 @@ import { describe, expect, it } from 'vitest';
 import { anyAnswer, mixnetRun } from '../../support/mixnet-runs.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 
-const [observer, dies, chaos] = ['scenarios/global-observer.yaml', 'scenarios/mix-dies.yaml', 'test/actors/mixnet/chaos.yaml'];
+const [observer, dies, chaos] = [
+  'scenarios/global-observer.yaml',
+  'scenarios/mix-dies.yaml',
+  'test/actors/mixnet/chaos.yaml',
+];
 const seeds = fc.integer({ min: 21, max: 1_000_000 });
 const once = 'no mix forwards a packet twice';
 const planted = (name: string): string => `roles={ mix: ../test/actors/mixnet/planted/${name}.ts }`;
 
 describe('a mixnet', () => {
   it('keeps its invariants under chaos', async () => {
-    await fc.assert(fc.asyncProperty(seeds, async (seed) => {
-      const { verdict, of } = await mixnetRun(chaos, seed, ['limits.virtualTime=25s', anyAnswer]);
-      expect(verdict.findings.filter((finding) => finding.class !== 'vacuous' && finding.class !== 'stalled')).toEqual([]);
-      expect(of('mix-forwarded').length).toBeGreaterThan(0);
-    }), { numRuns: 10, endOnFailure: true });
+    await fc.assert(
+      fc.asyncProperty(seeds, async (seed) => {
+        const { verdict, of } = await mixnetRun(chaos, seed, ['limits.virtualTime=25s', anyAnswer]);
+        expect(
+          verdict.findings.filter((finding) => finding.class !== 'vacuous' && finding.class !== 'stalled'),
+        ).toEqual([]);
+        expect(of('mix-forwarded').length).toBeGreaterThan(0);
+      }),
+      { numRuns: 10, endOnFailure: true },
+    );
   });
 
   it('runs the same twice, and on the same schedule with real cryptography', async () => {
     const short = ['limits.virtualTime=16s', anyAnswer];
-    const [standIn, real] = [await mixnetRun(dies, 1, short, true), await mixnetRun(dies, 1, [...short, 'cryptography=real'])];
+    const [standIn, real] = [
+      await mixnetRun(dies, 1, short, true),
+      await mixnetRun(dies, 1, [...short, 'cryptography=real']),
+    ];
     expect([standIn.broken, real.broken]).toEqual([[], []]);
-    expect(real.of('mix-message-answered').map(({ at }) => at)).toEqual(standIn.of('mix-message-answered').map(({ at }) => at));
+    expect(real.of('mix-message-answered').map(({ at }) => at)).toEqual(
+      standIn.of('mix-message-answered').map(({ at }) => at),
+    );
   });
 
   it('carries a message and its reply over TCP', async () => {
-    expect(endOf(await runInWorld(fileURLToPath(new URL('live.yaml', import.meta.url)), { world: 'tcp', pack: 7 }))).toBe('pass');
+    expect(
+      endOf(await runInWorld(fileURLToPath(new URL('live.yaml', import.meta.url)), { world: 'tcp', pack: 7 })),
+    ).toBe('pass');
   });
 
   it('retires a key whose tags have rotted, and goes on with a new one', async () => {
@@ -45,13 +61,25 @@ describe('a mixnet', () => {
 
   it('sends around a mix that stays dead', async () => {
     const faults = 'faults=[{ id: gone, at: 1s, powerOff: { ids: [mix-01] } }]';
-    const { of } = await mixnetRun(dies, 1, [faults, 'wrap.mix=[]', 'mixnet.epoch=1h', 'mix-client.messages=30', anyAnswer]);
+    const { of } = await mixnetRun(dies, 1, [
+      faults,
+      'wrap.mix=[]',
+      'mixnet.epoch=1h',
+      'mix-client.messages=30',
+      anyAnswer,
+    ]);
     const retried = (from: number, to: number): number => {
-      const sent = of('mix-packet-sent').filter(({ at, data }) => data['carries'] === 'message' && at >= from && at < to);
+      const sent = of('mix-packet-sent').filter(
+        ({ at, data }) => data['carries'] === 'message' && at >= from && at < to,
+      );
       return sent.filter(({ data }) => data['attempt'] !== 1).length / sent.length;
     };
-    const suspecting = of('mix-suspected').filter(({ data }) => data['mix'] === 'mix-01').map(({ node }) => node);
-    expect(suspecting).toEqual(expect.arrayContaining(['mix-client-00', 'mix-client-01', 'mix-client-02', 'mix-client-03']));
+    const suspecting = of('mix-suspected')
+      .filter(({ data }) => data['mix'] === 'mix-01')
+      .map(({ node }) => node);
+    expect(suspecting).toEqual(
+      expect.arrayContaining(['mix-client-00', 'mix-client-01', 'mix-client-02', 'mix-client-03']),
+    );
     // Without avoidance, three of four attempts would meet it on the way out or back.
     expect(retried(20e6, 36e6)).toBeLessThan(0.3);
   });
@@ -65,10 +93,16 @@ describe('a mixnet', () => {
 
 describe('mix-dies finds the planted bug', () => {
   it.each([
-    ['tags-in-memory', []], ['tags-expire-early', ['faults=[]']], ['leaves-too-soon', ['disk.save=250ms']],
+    ['tags-in-memory', []],
+    ['tags-expire-early', ['faults=[]']],
+    ['leaves-too-soon', ['disk.save=250ms']],
   ])('%s', async (bug, set) => {
     let seed = 1;
-    while (seed <= 8 && !(await mixnetRun(dies, seed, [planted(bug), 'limits.virtualTime=16s', ...set])).broken.includes(once)) seed += 1;
+    while (
+      seed <= 8 &&
+      !(await mixnetRun(dies, seed, [planted(bug), 'limits.virtualTime=16s', ...set])).broken.includes(once)
+    )
+      seed += 1;
     expect(seed).toBeLessThanOrEqual(8);
     expect((await mixnetRun(dies, seed, ['limits.virtualTime=16s', ...set])).broken).not.toContain(once);
   });

@@ -4,8 +4,7 @@ import { chatPart } from '../../../src/actors/peers/chat.ts';
 import type { Part } from '../../../src/actors/peers/part.ts';
 import { peer, peerWith } from '../../../src/actors/peers/peer.ts';
 import { defaultName } from '../../../src/actors/peers/session-contacts.ts';
-import { PeerNetwork } from '../../support/peer-network.ts';
-import type { TestPeer } from '../../support/peer-network.ts';
+import { PeerNetwork, type TestPeer } from '../../support/peer-network.ts';
 import { groupOf, receive } from './chat-group.ts';
 
 const contactsOf = ({ context }: TestPeer): string[] => context.profile.contacts.map(({ name }) => name);
@@ -34,7 +33,8 @@ test('an introduced member gets no data and starts no chat, until the owner acce
   cy.allow(bob);
   cy.operate('work.authorize', { peer: bob.name });
   expect(bob.operate('dataset.distribute')).toMatchObject({ declined: expect.stringContaining('no peer can work') });
-  for (const operation of ['chat.start', 'work.stats']) expect(bob.operate(operation, { peers: [name] })).toMatchObject({ declined });
+  for (const operation of ['chat.start', 'work.stats'])
+    expect(bob.operate(operation, { peers: [name] })).toMatchObject({ declined });
   cy.operate('chat.start', { peers: [bob.name] });
   expect(receive(cy).chats.find(({ founded }) => founded)).toMatchObject({ members: [{ state: 'refused' }] });
   bob.operate('keyExchange.accept', { peer: name });
@@ -65,11 +65,15 @@ test('a member that was told other terms gets no text and no ban', () => {
     ...chatPart,
     on: {
       ...chatPart.on,
-      ChatInvite: (node, invite: object, from) => chatPart.on['ChatInvite']!(node, { ...invite, mode: 'ratchet' } as never, from),
+      ChatInvite: (node, invite: object, from) =>
+        chatPart.on['ChatInvite']!(node, { ...invite, mode: 'ratchet' } as never, from),
     },
   };
   const net = new PeerNetwork(peerWith([lied]));
-  const [ann, bob] = [net.add('ann', { mode: 'symmetric' }), net.add('bob', { limits: { offenceRate: { burst: 1, every: '1h' } } })];
+  const [ann, bob] = [
+    net.add('ann', { mode: 'symmetric' }),
+    net.add('bob', { limits: { offenceRate: { burst: 1, every: '1h' } } }),
+  ];
   ann.allow(bob);
   bob.allow(ann);
   ann.operate('chat.start', { peers: ['bob'] });
@@ -78,19 +82,31 @@ test('a member that was told other terms gets no text and no ban', () => {
 });
 
 test.each([
-  { kind: 'Gradient', fields: (extra: object) => ({ replyTo: '1', update: { blob: 'a'.repeat(64), bytes: 4, ...extra } }) },
+  {
+    kind: 'Gradient',
+    fields: (extra: object) => ({ replyTo: '1', update: { blob: 'a'.repeat(64), bytes: 4, ...extra } }),
+  },
   {
     kind: 'Packet',
-    fields: (extra: object) => ({ id: '1', packet: new Uint8Array(1), weights: { blob: 'a'.repeat(64), bytes: 4, ...extra } }),
+    fields: (extra: object) => ({
+      id: '1',
+      packet: new Uint8Array(1),
+      weights: { blob: 'a'.repeat(64), bytes: 4, ...extra },
+    }),
   },
   {
     kind: 'ChatInvite',
     fields: (extra: object) => ({
-      chat: 'a'.repeat(16), mode: 'none', salt: new Uint8Array(32),
+      chat: 'a'.repeat(16),
+      mode: 'none',
+      salt: new Uint8Array(32),
       members: ['a', 'b'].map((digit) => ({ key: digit.repeat(64), address: null, ...extra })),
     }),
   },
 ])('$kind cannot carry an undeclared field into a task or the vault', ({ kind, fields }) => {
   const { accepts } = peer.protocols.flatMap(({ messages }) => messages).find((one) => one.kind === kind)!;
-  expect([{}, { ballast: 'x'.repeat(2_000) }].map((extra) => accepts({ kind, ...fields(extra) }))).toEqual([true, false]);
+  expect([{}, { ballast: 'x'.repeat(2_000) }].map((extra) => accepts({ kind, ...fields(extra) }))).toEqual([
+    true,
+    false,
+  ]);
 });

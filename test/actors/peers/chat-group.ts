@@ -1,8 +1,7 @@
 /** A chat of whole peers with the default limits, whose members know only the founder. */
 import type { ChatView } from '../../../src/actors/peers/chat-operations.ts';
 import { peer } from '../../../src/actors/peers/peer.ts';
-import { PeerNetwork } from '../../support/peer-network.ts';
-import type { TestPeer } from '../../support/peer-network.ts';
+import { PeerNetwork, type TestPeer } from '../../support/peer-network.ts';
 
 export function groupOf(size: number, sessions: Record<string, unknown> = {}) {
   const net = new PeerNetwork(peer);
@@ -13,7 +12,8 @@ export function groupOf(size: number, sessions: Record<string, unknown> = {}) {
     member.allow(founder);
   }
   const start = (): string =>
-    (founder.operate('chat.start', { peers: members.map(({ name }) => name) }) as { result: { chat: string } }).result.chat;
+    (founder.operate('chat.start', { peers: members.map(({ name }) => name) }) as { result: { chat: string } }).result
+      .chat;
   const chat = start();
   function say(author: TestPeer, text: string): void {
     author.step((actor) => actor.operate('chat.send', { chat, text }, ['text']));
@@ -23,6 +23,8 @@ export function groupOf(size: number, sessions: Record<string, unknown> = {}) {
 }
 
 export function receive(reader: TestPeer): { chats: ChatView[]; texts: string[] } {
-  const { result } = reader.operate('chat.receive') as { result: { chats: ChatView[]; messages: { text: Uint8Array }[] } };
+  const { result } = reader.operate('chat.receive') as {
+    result: { chats: ChatView[]; messages: { text: Uint8Array }[] };
+  };
   return { chats: result.chats, texts: result.messages.map(({ text }) => new TextDecoder().decode(text)) };
 }

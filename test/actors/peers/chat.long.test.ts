@@ -13,8 +13,7 @@ import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { Inbox } from '../../../src/protocols/peers/chat/store.ts';
 import { scenarioKeys } from '../../../src/protocols/peers/handshake/identity.ts';
 import { chatModes } from '../../../src/protocols/peers/sessions/contacts.ts';
-import { runScenario } from '../../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { numbersPart } from '../../support/peer-network.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 import { filesWith } from '../../support/secret-search.ts';
@@ -22,7 +21,8 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const chaos = fileURLToPath(new URL('./chat-chaos.yaml', import.meta.url));
 const seeds = Array.from({ length: 8 }, (_, index) => index + 1);
-const countOf = ({ observations }: ScenarioRun, kind: string): number => observations.filter((one) => one.kind === kind).length;
+const countOf = ({ observations }: ScenarioRun, kind: string): number =>
+  observations.filter((one) => one.kind === kind).length;
 const complete = [{ sometimes: 'a chat message was read' }, { eventually: 'every chat message reaches every member' }];
 
 test.each(chatModes)('mode %s survives chaos', async (mode) => {
@@ -35,29 +35,58 @@ test.each(chatModes)('mode %s survives chaos', async (mode) => {
 
 /** The part, with acts that see a changed vault. */
 function withVault(change: (vault: ActContext) => Partial<ActContext>): Part {
-  const acts = chatPart.acts!.map((act) =>
-    ({ ...act, run: (input: never, vault: ActContext) => act.run(input, { ...vault, ...change(vault) }) }));
+  const acts = chatPart.acts!.map((act) => ({
+    ...act,
+    run: (input: never, vault: ActContext) => act.run(input, { ...vault, ...change(vault) }),
+  }));
   return { ...chatPart, acts };
 }
 
-const withUnread = (change: (unread: Inbox['unread']) => Inbox['unread']): Part => withVault(({ put }) => ({
-  put: (handle, value, keep) =>
-    put(handle, handle.endsWith('/inbox') ? { ...(value as Inbox), unread: change((value as Inbox).unread) } : value, keep),
-}));
+const withUnread = (change: (unread: Inbox['unread']) => Inbox['unread']): Part =>
+  withVault(({ put }) => ({
+    put: (handle, value, keep) =>
+      put(
+        handle,
+        handle.endsWith('/inbox') ? { ...(value as Inbox), unread: change((value as Inbox).unread) } : value,
+        keep,
+      ),
+  }));
 
 test.each<[string, Part, string]>([
-  ['the newest message comes first', withUnread((unread) => unread.toSorted((a, b) => b[1] - a[1])), 'is read once, in order'],
-  ['the last message is acknowledged and dropped', withUnread((unread) => unread.filter(([, number]) => number < 5)), 'every acknowledged'],
-  ['chats are kept in memory', withVault(({ put }) => ({ put: (handle, value) => put(handle, value, 'memory') })), 'reaches every member'],
-  ['nonces are constant', withVault(({ random }) => ({ random: (bytes) => random(bytes).fill(0, bytes === 12 ? 0 : bytes) })), 'a nonce'],
+  [
+    'the newest message comes first',
+    withUnread((unread) => unread.toSorted((a, b) => b[1] - a[1])),
+    'is read once, in order',
+  ],
+  [
+    'the last message is acknowledged and dropped',
+    withUnread((unread) => unread.filter(([, number]) => number < 5)),
+    'every acknowledged',
+  ],
+  [
+    'chats are kept in memory',
+    withVault(({ put }) => ({ put: (handle, value) => put(handle, value, 'memory') })),
+    'reaches every member',
+  ],
+  [
+    'nonces are constant',
+    withVault(({ random }) => ({ random: (bytes) => random(bytes).fill(0, bytes === 12 ? 0 : bytes) })),
+    'a nonce',
+  ],
   [
     'a decrypted text loses a byte',
-    withVault(({ primitives }) => ({ primitives: { ...primitives, open: (...given) => primitives.open(...given)?.slice(1) } })),
+    withVault(({ primitives }) => ({
+      primitives: { ...primitives, open: (...given) => primitives.open(...given)?.slice(1) },
+    })),
     'as it was written',
   ],
   [
     'timers retransmit nothing',
-    { ...chatPart, vaultDone: (node, ticket, results) => (ticket[0] === 'timer' ? undefined : chatPart.vaultDone!(node, ticket, results)) },
+    {
+      ...chatPart,
+      vaultDone: (node, ticket, results) =>
+        ticket[0] === 'timer' ? undefined : chatPart.vaultDone!(node, ticket, results),
+    },
     'reaches every member',
   ],
 ])('a hunt finds the planted bug: %s', async (_, part, property) => {
@@ -74,12 +103,20 @@ test('fifty who know only their founder read each other, within the default limi
   const acceptsAll: Part = {
     ...numbersPart,
     start: (node) => (nodes.includes(node.self) ? undefined : node.vault(null, scenarioKeys.call({ nodes }))),
-    vaultDone: (node, _, [keys]) => nodes.forEach((name, index) =>
-      node.operate('keyExchange.accept', { peer: toHex((keys as Uint8Array[])[index]!), name, address: name })),
+    vaultDone: (node, _, [keys]) =>
+      nodes.forEach((name, index) =>
+        node.operate('keyExchange.accept', { peer: toHex((keys as Uint8Array[])[index]!), name, address: name }),
+      ),
   };
   const scenario = {
-    name: 'fifty', draws: 2, nodes: { peer: 50 }, sessions: { outsiders: 49 }, chat: { groups: 1, members: 50, messages: 1 },
-    network: { profile: 'wan' }, limits: { virtualTime: '20s' }, expect: complete.slice(0, 1),
+    name: 'fifty',
+    draws: 2,
+    nodes: { peer: 50 },
+    sessions: { outsiders: 49 },
+    chat: { groups: 1, members: 50, messages: 1 },
+    network: { profile: 'wan' },
+    limits: { virtualTime: '20s' },
+    expect: complete.slice(0, 1),
   };
   const run = await runScenario(scenario, { roles: [peerWith([chatPart, acceptsAll])] });
   expect([run.findings, countOf(run, 'chat-read'), countOf(run, 'ban-imposed')]).toEqual([[], 50 * 49, 0]);
@@ -91,11 +128,20 @@ test('a group goes on without a member whose vault has rotted', async () => {
     { id: 'crash', at: '5s', kill: { peer: '2..2' }, restart: '1s' },
   ];
   const chat = { groups: 1, members: 3 };
-  const run = await runScenario({ name: 'rot', nodes: { peer: 3 }, chat, faults, limits: { virtualTime: '1m' }, expect: complete });
+  const run = await runScenario({
+    name: 'rot',
+    nodes: { peer: 3 },
+    chat,
+    faults,
+    limits: { virtualTime: '1m' },
+    expect: complete,
+  });
   expect([run.findings, countOf(run, 'chat-member-gone')]).toEqual([[], 2]);
 });
 
-const example = /```yaml\n(.*?)```/su.exec(readFileSync(new URL('../../../docs/systems/peers/chat.md', import.meta.url), 'utf8'))![1]!;
+const example = /```yaml\n(.*?)```/su.exec(
+  readFileSync(new URL('../../../docs/systems/peers/chat.md', import.meta.url), 'utf8'),
+)![1]!;
 
 test("the manual's example runs", async () => {
   const run = await runScenario(example, { set: { cryptography: 'real' } });
@@ -103,11 +149,17 @@ test("the manual's example runs", async () => {
 });
 
 test('a group larger than the network is refused', async () => {
-  const outcome = await runScenario(example, { set: { 'chat.members': 4 } }).then(({ findings }) => JSON.stringify(findings), String);
+  const outcome = await runScenario(example, { set: { 'chat.members': 4 } }).then(
+    ({ findings }) => JSON.stringify(findings),
+    String,
+  );
   expect(outcome).toContain('4 members need as many peers, and there are 3');
 });
 
-/** Peers never finish. An usher finishes when it is restarted, so that an observation ends the run, and not a time limit. */
+/**
+ * Peers never finish. An usher finishes when it is restarted, so that an observation ends the run, and not a time
+ * limit.
+ */
 const usher = `import { protocol, role } from 'orrery';
 export const usher = role('usher', {
   protocol: protocol('ushers', { messages: {} }), concludes: true, state: {}, on: {},
@@ -117,19 +169,30 @@ export const usher = role('usher', {
 
 test('chat-through-storms, at a small size, passes between processes over TCP', async () => {
   const place = temporaryFolder();
-  const last = (who: number) =>
-    ({ id: `end-${who}`, at: { observe: 'chat-read', where: { from: `peer-0${who}`, number: 12 } }, kill: { usher: `${who}..${who}` } });
+  const last = (who: number) => ({
+    id: `end-${who}`,
+    at: { observe: 'chat-read', where: { from: `peer-0${who}`, number: 12 } },
+    kill: { usher: `${who}..${who}` },
+  });
   const faults = [
     { id: 'storm', at: '0s', link: { from: { peer: 'all' }, to: { peer: 'all' }, delay: '20ms', break: '2%' } },
-    ...[{ id: 'crash', at: { observe: 'chat-stored' }, kill: { peer: '1..1' } }, last(0), last(1)]
-      .map((kill) => ({ ...kill, restart: '1s' })),
+    ...[{ id: 'crash', at: { observe: 'chat-stored' }, kill: { peer: '1..1' } }, last(0), last(1)].map((kill) => ({
+      ...kill,
+      restart: '1s',
+    })),
   ];
   const changes = {
-    roles: { usher: './usher.ts' }, nodes: { peer: 2, usher: 2 }, chat: { groups: 1, messages: 12, every: '300ms' }, faults,
-    limits: { virtualTime: '4m' }, expect: [...complete, { eventually: 'every acknowledged chat message is read' }],
+    roles: { usher: './usher.ts' },
+    nodes: { peer: 2, usher: 2 },
+    chat: { groups: 1, messages: 12, every: '300ms' },
+    faults,
+    limits: { virtualTime: '4m' },
+    expect: [...complete, { eventually: 'every acknowledged chat message is read' }],
   };
   writeFileSync(join(place, 'usher.ts'), usher);
-  const storms = parse(readFileSync(new URL('../../../scenarios/chat-through-storms.yaml', import.meta.url), 'utf8')) as object;
+  const storms = parse(
+    readFileSync(new URL('../../../scenarios/chat-through-storms.yaml', import.meta.url), 'utf8'),
+  ) as object;
   writeFileSync(join(place, 'storms.yaml'), stringify({ ...storms, ...changes }));
   expect(endOf(await runInWorld(join(place, 'storms.yaml'), { world: 'tcp', pack: 1, place }))).toBe('pass');
   expect(filesWith(place, Buffer.from('in confidence')).filter((path) => !/\/vault[^/]*$/u.test(path))).toEqual([]);

@@ -4,13 +4,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
-import { act } from '../../../src/actors/define.ts';
-import type { ActFunction, Effects, RoleDefinition } from '../../../src/actors/define.ts';
+import { act, type ActFunction, type Effects, type RoleDefinition } from '../../../src/actors/define.ts';
 import { definePart } from '../../../src/actors/peers/part.ts';
 import { peer, peerWith } from '../../../src/actors/peers/peer.ts';
 import { sessionReport } from '../../../src/actors/peers/session-report.ts';
-import { timerEvent } from '../../../src/actors/peers/session-state.ts';
-import type { PeerContext } from '../../../src/actors/peers/session-state.ts';
+import { timerEvent, type PeerContext } from '../../../src/actors/peers/session-state.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { numbersPart } from '../../support/peer-network.ts';
 import { runInWorld } from '../../support/run-in-world.ts';
@@ -20,24 +18,36 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const chaos = pathOf('sessions-chaos.yaml');
 const flood = pathOf('../../../scenarios/flood-of-identities.yaml');
-const example = /```yaml\n(name: .*?)```/su.exec(readFileSync(pathOf('../../../docs/systems/peers/README.md'), 'utf8'))![1]!;
+const example = /```yaml\n(name: .*?)```/su.exec(
+  readFileSync(pathOf('../../../docs/systems/peers/README.md'), 'utf8'),
+)![1]!;
 
-describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'sessions.handshake': 'compatible' }])('%j', (set) => {
-  test('recovers from chaos', async () => {
-    for (const seed of seedsFrom(1, 20)) expect([seed, (await runScenario(chaos, { seed, set })).findings]).toEqual([seed, []]);
-  });
+describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'sessions.handshake': 'compatible' }])(
+  '%j',
+  (set) => {
+    test('recovers from chaos', async () => {
+      for (const seed of seedsFrom(1, 20))
+        expect([seed, (await runScenario(chaos, { seed, set })).findings]).toEqual([seed, []]);
+    });
 
-  test.each([
-    ['identity-flood', /addressFull/u], ['slow-handshakes', /addressFull/u], ['bad-keys', /badKey/u], ['other-version', /otherVersion/u],
-    ['handshake-replay', /replayed/u], ['handshake-reflection', /noHandshake/u],
-  ])('refuses and counts %s while the others go on', async (as, reason) => {
-    const more = { 'nodes.peer': 4, 'sessions.outsiders': 1, wrap: { peer: { ids: ['peer-03'], as } } };
-    const promises = [{ sometimes: 'a session was opened' }, { eventually: 'all honest peers reach each other' }];
-    const run = await runScenario(example, { set: { ...set, ...more, ...('sessions.handshake' in set ? { expect: promises } : {}) } });
-    expect(run.findings).toEqual([]);
-    expect(Object.keys(run.execution.rejected).join()).toMatch(reason);
-  });
-});
+    test.each([
+      ['identity-flood', /addressFull/u],
+      ['slow-handshakes', /addressFull/u],
+      ['bad-keys', /badKey/u],
+      ['other-version', /otherVersion/u],
+      ['handshake-replay', /replayed/u],
+      ['handshake-reflection', /noHandshake/u],
+    ])('refuses and counts %s while the others go on', async (as, reason) => {
+      const more = { 'nodes.peer': 4, 'sessions.outsiders': 1, wrap: { peer: { ids: ['peer-03'], as } } };
+      const promises = [{ sometimes: 'a session was opened' }, { eventually: 'all honest peers reach each other' }];
+      const run = await runScenario(example, {
+        set: { ...set, ...more, ...('sessions.handshake' in set ? { expect: promises } : {}) },
+      });
+      expect(run.findings).toEqual([]);
+      expect(Object.keys(run.execution.rejected).join()).toMatch(reason);
+    });
+  },
+);
 
 test('the report shows that a flood reaches the cap', async () => {
   const reader = sessionReport.read();
@@ -56,25 +66,36 @@ function planted(bugs: Readonly<Record<string, Bug>>): RoleDefinition {
   for (const [type, bug] of Object.entries(bugs)) {
     const { decide } = on[type]!.actions as ActFunction;
     const react = act<PeerContext, { type: string }>(({ context, event }) =>
-      bug(context, (given) => decide({ context: given, event }) as Effects<PeerContext>));
+      bug(context, (given) => decide({ context: given, event }) as Effects<PeerContext>),
+    );
     on[type] = { actions: react };
   }
   return { ...peer, machine: createMachine({ ...config, states: { ...config.states, running: { on } } } as never) };
 }
 
 const reversesQueue: Bug = (context, original) =>
-  original({ ...context, outboxes: context.outboxes.map((outbox) => ({ ...outbox, messages: outbox.messages.toReversed() })) });
+  original({
+    ...context,
+    outboxes: context.outboxes.map((outbox) => ({ ...outbox, messages: outbox.messages.toReversed() })),
+  });
 const keepsHandshakes: Bug = (context, original) => {
   const effects = original(context);
   const { sessions } = effects.wholeContext!;
-  const gone = context.sessions.filter((one) => one.peer === '' && !sessions.some(({ id, link }) => id === one.id && link === one.link));
+  const gone = context.sessions.filter(
+    (one) => one.peer === '' && !sessions.some(({ id, link }) => id === one.id && link === one.link),
+  );
   return { ...effects, wholeContext: { ...effects.wholeContext!, sessions: [...gone, ...sessions] } };
 };
 const blamesOutages = definePart({ ...numbersPart, sessionDown: (node, name) => node.blame(name, 'gone') });
 
 test.each([
   ['no deadlines', planted({ [timerEvent('sessions')]: () => ({}) }), chaos, 'all honest peers reach each other'],
-  ['a queue that is sent backwards', planted({ SessionAccepted: reversesQueue }), chaos, 'a session delivers each probe once, in order'],
+  [
+    'a queue that is sent backwards',
+    planted({ SessionAccepted: reversesQueue }),
+    chaos,
+    'a session delivers each probe once, in order',
+  ],
   ['evicted handshakes that stay', planted({ vaultDone: keepsHandshakes }), flood, 'a peer stays within its caps'],
   ['blame for outages', peerWith([blamesOutages]), chaos, 'no honest peer is banned'],
 ])('a hunt finds a planted bug: %s', async (_, role, file, property) => {
@@ -87,15 +108,25 @@ test.each([
 
 test('the example of the manual passes', async () => expect((await runScenario(example)).verdict).toBe('pass'));
 
-test.each(['memory', 'tcp'] as const)('peers know each other\'s keys in the world %s', async (world) => {
+test.each(['memory', 'tcp'] as const)("peers know each other's keys in the world %s", async (world) => {
   const file = join(temporaryFolder(), 'peers.yaml');
-  writeFileSync(file, JSON.stringify({
-    name: 'peers', about: 'Two peers.', draws: 2, nodes: { peer: 2 }, sessions: { probeEvery: '100ms', strangers: 'refuse' },
-    limits: { virtualTime: '10m' }, expect: [{ always: 'agreement' }, { sometimes: 'a session was opened' }],
-  }));
+  writeFileSync(
+    file,
+    JSON.stringify({
+      name: 'peers',
+      about: 'Two peers.',
+      draws: 2,
+      nodes: { peer: 2 },
+      sessions: { probeEvery: '100ms', strangers: 'refuse' },
+      limits: { virtualTime: '10m' },
+      expect: [{ always: 'agreement' }, { sometimes: 'a session was opened' }],
+    }),
+  );
   const answered = new Set<string>();
   const { verdict } = await runInWorld(file, {
-    world, pack: 2, until: ({ kind, node }) => kind === 'probe-answered' && answered.add(node).size === 2,
+    world,
+    pack: 2,
+    until: ({ kind, node }) => kind === 'probe-answered' && answered.add(node).size === 2,
   });
   expect([answered.size, verdict.findings.map((finding) => finding.class)]).toEqual([2, ['interrupted']]);
 });

@@ -9,8 +9,12 @@ import { friends, PeerNetwork } from '../../support/peer-network.ts';
 const connected = { result: { status: 'connected' } };
 const compatible = { handshake: 'compatible' };
 const upTo = (count: number) => Array.from({ length: count }, (_, index) => index);
-const hello = (number: number) =>
-  ({ kind: 'XxHello', session: `s${number}`, version: '1.0', ephemeral: new Uint8Array(32).fill(number + 9) });
+const hello = (number: number) => ({
+  kind: 'XxHello',
+  session: `s${number}`,
+  version: '1.0',
+  ephemeral: new Uint8Array(32).fill(number + 9),
+});
 const fewOffences = { offenceRate: { burst: 2, every: '1m' }, banFor: '5s' };
 
 describe.each([{ pattern: 'XX' }, { pattern: 'XK' }, { pattern: 'IK' }, compatible])('%j', (sessions) => {
@@ -49,8 +53,12 @@ describe.each([{ pattern: 'XX' }, { pattern: 'XK' }, { pattern: 'IK' }, compatib
     const [ann, bob] = [net.add('ann', sessions), net.add('bob', { ...sessions, strangers: 'refuse' })];
     expect(ann.dial(bob)).toEqual({ declined: 'notAllowed' });
     const first = net.arrived[0]!.message;
-    const withKey = (key: Uint8Array) => ({ ...first, ...('key' in first ? { key, challenge: key } : { ephemeral: key }) });
-    for (const bad of [{ ...first, version: '2.0' }, withKey(new Uint8Array(32)), withKey(new Uint8Array(31))]) bob.hear('eve#1', bad);
+    const withKey = (key: Uint8Array) => ({
+      ...first,
+      ...('key' in first ? { key, challenge: key } : { ephemeral: key }),
+    });
+    for (const bad of [{ ...first, version: '2.0' }, withKey(new Uint8Array(32)), withKey(new Uint8Array(31))])
+      bob.hear('eve#1', bad);
     expect(bob.refused).toEqual({ notAllowed: 1, otherVersion: 1, badKey: 1 });
     expect(bob.actor.refusals).toEqual([`${first.kind} from eve#1: schema`]);
     expect([bob.context.sessions, bob.actor.secrets.length, bob.said.at(-1)!.kind]).toEqual([[], 1, 'LinkClosed']);
@@ -59,7 +67,10 @@ describe.each([{ pattern: 'XX' }, { pattern: 'XK' }, { pattern: 'IK' }, compatib
 
 describe('authentication', () => {
   test.each([
-    [{}, 'wrongKey'], [{ pattern: 'XK' }, 'notAuthentic'], [{ pinned: false }, null], [compatible, null],
+    [{}, 'wrongKey'],
+    [{ pattern: 'XK' }, 'notAuthentic'],
+    [{ pinned: false }, null],
+    [compatible, null],
   ])('%j meets another key at the address: %s', (sessions, declined) => {
     const { net, ann, bob } = friends(sessions);
     const eve = net.add('eve', { ...sessions, strangers: 'accept' });
@@ -108,7 +119,10 @@ describe('traffic', () => {
     }
     net.deliver();
     for (const { numbers } of [ann, bob]) expect(numbers.got.toSorted((a, b) => a - b)).toEqual(upTo(12));
-    expect([...ann.context.sessions, ...bob.context.sessions].map(({ side }) => side).sort()).toEqual(['initiator', 'responder']);
+    expect([...ann.context.sessions, ...bob.context.sessions].map(({ side }) => side).sort()).toEqual([
+      'initiator',
+      'responder',
+    ]);
   });
 
   test('concurrent sends are paced to the rate, in order, within a bounded queue', () => {
@@ -116,7 +130,12 @@ describe('traffic', () => {
     ann.send(bob, ...upTo(31));
     bob.send(ann, ...upTo(30));
     for (const _ of upTo(8)) net.pass(100);
-    expect([ann.numbers.got, bob.numbers.got, ann.refused, bob.refused]).toEqual([upTo(30), upTo(30), { queueFull: 1 }, {}]);
+    expect([ann.numbers.got, bob.numbers.got, ann.refused, bob.refused]).toEqual([
+      upTo(30),
+      upTo(30),
+      { queueFull: 1 },
+      {},
+    ]);
   });
 
   test('a sender above the rate loses messages, and is not banned', () => {
@@ -134,16 +153,27 @@ describe('traffic', () => {
     ann.dial(bob);
     bob.send(ann, 1);
     expect(ann.operate('peers.disconnect')).toEqual({ result: { closed: 1 } });
-    expect(ann.said.slice(-2)).toMatchObject([{ kind: 'SessionClosed', code: 1004 }, { kind: 'LinkClosed', code: 1004 }]);
+    expect(ann.said.slice(-2)).toMatchObject([
+      { kind: 'SessionClosed', code: 1004 },
+      { kind: 'LinkClosed', code: 1004 },
+    ]);
     expect([ann.numbers.got, bob.numbers.news]).toEqual([[1], ['ann disconnected']]);
     expect([ann.actor.secrets.length, bob.actor.secrets.length]).toEqual([1, 1]);
   });
 
   test('a new key exchange of either end replaces the session', () => {
     const { ann, bob } = friends();
-    for (const [from, to] of [[ann, bob], [ann, bob], [bob, ann], [ann, bob]] as const) {
+    for (const [from, to] of [
+      [ann, bob],
+      [ann, bob],
+      [bob, ann],
+      [ann, bob],
+    ] as const) {
       expect(from.dial(to)).toMatchObject(connected);
-      expect([from.context.sessions, to.context.sessions]).toMatchObject([[{ side: 'initiator' }], [{ side: 'responder' }]]);
+      expect([from.context.sessions, to.context.sessions]).toMatchObject([
+        [{ side: 'initiator' }],
+        [{ side: 'responder' }],
+      ]);
     }
     expect([ann.numbers.news, bob.numbers.news]).toEqual([[], []]);
   });
@@ -158,7 +188,10 @@ describe('traffic', () => {
     expect([ann.numbers.news, ann.said.at(-2)]).toMatchObject([['bob silent'], { code: 1003 }]);
   });
 
-  test.each([[2, [1], []], [3, [], ['bob reset']]])('a dial whose link breaks %i times', (breaks, got, news) => {
+  test.each([
+    [2, [1], []],
+    [3, [], ['bob reset']],
+  ])('a dial whose link breaks %i times', (breaks, got, news) => {
     const { net, ann, bob } = friends();
     ann.send(bob, 1);
     for (const _ of upTo(breaks)) {
@@ -182,7 +215,9 @@ describe('traffic', () => {
 
 describe('limits', () => {
   test('an address is capped, slowed, and banned for a time', () => {
-    const { net, ann, bob } = friends({ limits: { ...fewOffences, perAddress: 2, timeout: '4s', addressRate: { burst: 3, every: '1s' } } });
+    const { net, ann, bob } = friends({
+      limits: { ...fewOffences, perAddress: 2, timeout: '4s', addressRate: { burst: 3, every: '1s' } },
+    });
     for (const number of upTo(6)) bob.hear(`eve#${number}`, hello(number));
     expect(bob.refused).toEqual({ addressFull: 1, addressRate: 2, banned: 1 });
     expect(ann.dial(bob)).toMatchObject(connected);
@@ -205,7 +240,11 @@ describe('limits', () => {
   test('at the cap a stranger is refused, and a contact takes the place of a guest', () => {
     const { net, ann, bob } = friends({ strangers: 'accept', limits: { connections: 1 } });
     const [eve, ivy] = [net.add('eve'), net.add('ivy')];
-    expect([eve.dial(bob), ivy.dial(bob), ann.dial(bob)]).toMatchObject([connected, { declined: 'tooManyConnections' }, connected]);
+    expect([eve.dial(bob), ivy.dial(bob), ann.dial(bob)]).toMatchObject([
+      connected,
+      { declined: 'tooManyConnections' },
+      connected,
+    ]);
     expect([eve.numbers.news, bob.context.profile.contacts.length]).toEqual([['bob evicted'], 1]);
   });
 
@@ -243,14 +282,21 @@ describe('limits', () => {
 
 describe('an address that a peer tells', () => {
   test.each([
-    ['ws://a.test:1/ws', true], ['[::1]:1', true], ['ws://a.test/reboot', false], ['ws://a.test/ws/../reboot', false], ['ws:a/b', false],
+    ['ws://a.test:1/ws', true],
+    ['[::1]:1', true],
+    ['ws://a.test/reboot', false],
+    ['ws://a.test/ws/../reboot', false],
+    ['ws:a/b', false],
   ])('%s is kept: %s', (told, isKept) => {
     const net = new PeerNetwork();
     const [ann, bob, address] = [net.add('ann', { advertise: told }), net.add('bob'), isKept ? told : null];
     ann.dial(bob);
     bob.operate('keyExchange.accept', { peer: ann.key, name: 'zoe' });
     bob.operate('numbers.introduce', { key: 'ab'.repeat(32), address: told });
-    const peers = [{ address, introduced: true }, { address, introduced: false }];
+    const peers = [
+      { address, introduced: true },
+      { address, introduced: false },
+    ];
     expect(bob.operate('peers.list')).toMatchObject({ result: { peers } });
   });
 
@@ -273,12 +319,16 @@ describe('an address that a peer tells', () => {
   });
 
   test.each([
-    ['10.0.0.1:1', '192.168.0.2:1', 'private'], ['10.0.0.1:1', 'any.test:1', 'public'],
-    ['10.0.0.1:1', '127.0.0.1:1', 'public'], ['far.test:1', '10.0.0.2:1', 'public'],
+    ['10.0.0.1:1', '192.168.0.2:1', 'private'],
+    ['10.0.0.1:1', 'any.test:1', 'public'],
+    ['10.0.0.1:1', '127.0.0.1:1', 'public'],
+    ['far.test:1', '10.0.0.2:1', 'public'],
   ])('a contact at %s introduces %s for the range %s', (place, address, metIn) => {
     const [bob, by] = [new PeerNetwork().add('bob'), 'cd'.repeat(32)];
     bob.operate('keyExchange.accept', { peer: by, address: place });
-    expect(bob.operate('numbers.introduce', { key: 'ab'.repeat(32), address, by })).toMatchObject({ result: { metIn } });
+    expect(bob.operate('numbers.introduce', { key: 'ab'.repeat(32), address, by })).toMatchObject({
+      result: { metIn },
+    });
   });
 
   test('is not shielded from bans by an introduction', () => {
@@ -292,25 +342,35 @@ describe('an address that a peer tells', () => {
 });
 
 describe('the owner', () => {
-  test.each(['XX', 'IK'])('finds identity, settings and contacts with their advertised addresses after a restart (%s)', (pattern) => {
-    const net = new PeerNetwork();
-    const [ann, bob] = [net.add('ann', { pattern, advertise: 'ws://ann:9091/ws' }), net.add('bob', { pattern })];
-    ann.dial(bob);
-    bob.operate('keyExchange.accept', { peer: ann.key, name: 'ann' });
-    bob.operate('encryption.set', { mode: 'rsa' });
-    bob.step((actor) => actor.restart());
-    bob.send(ann, 1);
-    expect(bob.operate('encryption.get')).toEqual({ result: { handshake: 'hardened', mode: 'rsa' } });
-    ann.send(bob, 2);
-    net.deliver();
-    expect([ann.numbers.got, bob.numbers.got]).toEqual([[1], [2]]);
-  });
+  test.each(['XX', 'IK'])(
+    'finds identity, settings and contacts with their advertised addresses after a restart (%s)',
+    (pattern) => {
+      const net = new PeerNetwork();
+      const [ann, bob] = [net.add('ann', { pattern, advertise: 'ws://ann:9091/ws' }), net.add('bob', { pattern })];
+      ann.dial(bob);
+      bob.operate('keyExchange.accept', { peer: ann.key, name: 'ann' });
+      bob.operate('encryption.set', { mode: 'rsa' });
+      bob.step((actor) => actor.restart());
+      bob.send(ann, 1);
+      expect(bob.operate('encryption.get')).toEqual({ result: { handshake: 'hardened', mode: 'rsa' } });
+      ann.send(bob, 2);
+      net.deliver();
+      expect([ann.numbers.got, bob.numbers.got]).toEqual([[1], [2]]);
+    },
+  );
 
   test('keeps the sound records beside damaged ones', () => {
     const value = { name: 'bob', key: 'ab'.repeat(32), address: null };
-    const records = { 'sessions/contact/a': { format: 1, value }, 'sessions/contact/b': { format: 2, value }, 'sessions/encryption': 7 };
+    const records = {
+      'sessions/contact/a': { format: 1, value },
+      'sessions/contact/b': { format: 2, value },
+      'sessions/encryption': 7,
+    };
     const { outcomes } = actorHarness(role, { records }).operate('peers.list').operate('encryption.get');
-    expect(outcomes).toMatchObject([{ result: { peers: [value], refused: { damagedRecord: 2 } } }, { result: { handshake: 'hardened' } }]);
+    expect(outcomes).toMatchObject([
+      { result: { peers: [value], refused: { damagedRecord: 2 } } },
+      { result: { handshake: 'hardened' } },
+    ]);
   });
 
   test('removes a contact for good, and turns a request away', () => {
@@ -342,14 +402,23 @@ describe('the owner', () => {
     const ann = new PeerNetwork().add('ann', { contacts: [{ name: 'bob', key }] });
     const before = ann.operate('peers.list');
     for (const [name, input, declined] of [
-      ['peers.lost', {}, 'unknownOperation'], ['encryption.set', { mode: 'rot13' }, 'badInput'], ['encryption.set', { m: 1 }, 'badInput'],
-      ['keyExchange.start', { key: 'ab' }, 'badInput'], ['keyExchange.start', { address: 'x:1' }, 'keyRequired'],
-      ['keyExchange.start', { peer: 'bob' }, 'noAddress'], ['keyExchange.accept', { peer: ann.key }, 'ownKey'],
-      ['keyExchange.accept', { peer: other, name: 'bob' }, 'nameTaken'], ['keyExchange.accept', { peer: 'eve' }, 'unknownPeer'],
-      ['keyExchange.accept', { peer: key, name: 'rob' }, 'keyHasAnotherName'], ['peers.remove', { peer: 'bob' }, 'configured'],
-    ] as const) expect(ann.operate(name, input)).toEqual({ declined });
+      ['peers.lost', {}, 'unknownOperation'],
+      ['encryption.set', { mode: 'rot13' }, 'badInput'],
+      ['encryption.set', { m: 1 }, 'badInput'],
+      ['keyExchange.start', { key: 'ab' }, 'badInput'],
+      ['keyExchange.start', { address: 'x:1' }, 'keyRequired'],
+      ['keyExchange.start', { peer: 'bob' }, 'noAddress'],
+      ['keyExchange.accept', { peer: ann.key }, 'ownKey'],
+      ['keyExchange.accept', { peer: other, name: 'bob' }, 'nameTaken'],
+      ['keyExchange.accept', { peer: 'eve' }, 'unknownPeer'],
+      ['keyExchange.accept', { peer: key, name: 'rob' }, 'keyHasAnotherName'],
+      ['peers.remove', { peer: 'bob' }, 'configured'],
+    ] as const)
+      expect(ann.operate(name, input)).toEqual({ declined });
     expect(ann.operate('peers.list')).toEqual(before);
-    expect(ann.actor.operate('keyExchange.accept', { peer: other }).saveFailed().outcomes.at(-1)).toEqual({ declined: 'saveFailed' });
+    expect(ann.actor.operate('keyExchange.accept', { peer: other }).saveFailed().outcomes.at(-1)).toEqual({
+      declined: 'saveFailed',
+    });
     expect(ann.context.profile.contacts).toHaveLength(1);
   });
 });

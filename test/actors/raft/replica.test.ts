@@ -6,7 +6,10 @@ import { actorHarness } from '../../../src/testing/testing.ts';
 const [a, b, c] = ['ticket-office-00', 'ticket-office-01', 'ticket-office-02'] as const;
 const buyer = 'ticket-buyer-00';
 const wanted = (request: number, life = 0) => ({ kind: 'TicketWanted', buyer, life, request });
-const sold = (request: number, ticket: number, life = 0) => ({ to: buyer, message: { kind: 'TicketSold', life, request, ticket } });
+const sold = (request: number, ticket: number, life = 0) => ({
+  to: buyer,
+  message: { kind: 'TicketSold', life, request, ticket },
+});
 
 type Office = ReturnType<typeof actorHarness>;
 
@@ -54,7 +57,14 @@ describe('an office that stands alone', () => {
 
 describe('one office of three', () => {
   const heartbeat = {
-    kind: 'EntriesAppended', term: 1, sequence: 1, previousIndex: 0, previousTerm: 0, entries: [], commitIndex: 0, crashVector: [0, 0, 0],
+    kind: 'EntriesAppended',
+    term: 1,
+    sequence: 1,
+    previousIndex: 0,
+    previousTerm: 0,
+    entries: [],
+    commitIndex: 0,
+    crashVector: [0, 0, 0],
   };
 
   it('hands a buyer on to its leader, and nobody on whom another office has handed on', () => {

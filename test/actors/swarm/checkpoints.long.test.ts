@@ -4,8 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { thirdOf } from '../../../src/protocols/swarm/shared-checkpoints/rules.ts';
-import { runScenario } from '../../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 
 const rounds = 8;
@@ -17,41 +16,69 @@ const powerCut = { id: 'power-cut', at: afterStep(4), powerOff: 'all', restart: 
 const outnumbering = (adversaries: number) => ({ model: 'bowl', rounds, minGroup: adversaries + 1 });
 const seen = (run: ScenarioRun, kind: string) => run.observations.filter((one) => one.kind === kind && one.honest);
 
-async function train(peers: number, seed: number, more: Readonly<Record<string, unknown>>, verdict = 'pass'): Promise<ScenarioRun> {
-  const run = await runScenario({
-    name: 'shares', draws: 2, nodes: { 'swarm-peer': peers }, swarm: { model: 'bowl', rounds },
-    expect: [{ sometimes: 'checkpoint-complete' }], limits: { virtualTime: '10m' }, ...more,
-  }, { seed });
+async function train(
+  peers: number,
+  seed: number,
+  more: Readonly<Record<string, unknown>>,
+  verdict = 'pass',
+): Promise<ScenarioRun> {
+  const run = await runScenario(
+    {
+      name: 'shares',
+      draws: 2,
+      nodes: { 'swarm-peer': peers },
+      swarm: { model: 'bowl', rounds },
+      expect: [{ sometimes: 'checkpoint-complete' }],
+      limits: { virtualTime: '10m' },
+      ...more,
+    },
+    { seed },
+  );
   expect(run.verdict, run.findings[0]?.message).toBe(verdict);
   return run;
 }
 
-const thirds = fc.integer({ min: 3, max: 9 }).chain((peers) => fc.record({
-  peers: fc.constant(peers), seed: fc.nat(),
-  third: fc.shuffledSubarray(idsOf(peers), { minLength: thirdOf(peers), maxLength: thirdOf(peers) }),
-}));
+const thirds = fc.integer({ min: 3, max: 9 }).chain((peers) =>
+  fc.record({
+    peers: fc.constant(peers),
+    seed: fc.nat(),
+    third: fc.shuffledSubarray(idsOf(peers), { minLength: thirdOf(peers), maxLength: thirdOf(peers) }),
+  }),
+);
 
 /** Each honest peer took a state from round 4 on, no round up to 4 was trained again, and the training ended. */
 function expectGoingOn(run: ScenarioRun, honest: number): void {
   const taken = seen(run, 'checkpoint-taken');
   expect(new Set(taken.filter(({ data }) => Number(data['step']) >= 4).map(({ node }) => node)).size).toBe(honest);
-  const later = seen(run, 'swarm-stepped').filter(({ at }) => at > taken[0]!.at).map(({ data }) => Number(data['round']));
+  const later = seen(run, 'swarm-stepped')
+    .filter(({ at }) => at > taken[0]!.at)
+    .map(({ data }) => Number(data['round']));
   expect([Math.min(...later) > 4, Math.max(...later)]).toEqual([true, rounds]);
 }
 
 describe('a swarm', () => {
   it('goes on after a power cut in which any third lose their disks', async () => {
-    await fc.assert(fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
-      expectGoingOn(await train(peers, seed, { faults: [wiping(third), powerCut] }), peers);
-    }), { numRuns: 12 });
+    await fc.assert(
+      fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
+        expectGoingOn(await train(peers, seed, { faults: [wiping(third), powerCut] }), peers);
+      }),
+      { numRuns: 12 },
+    );
   });
 
   it('goes on after a power cut although any third give false shares', async () => {
-    await fc.assert(fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
-      const swarm = outnumbering(third.length);
-      const run = await train(peers, seed, { swarm, faults: [powerCut], wrap: { 'swarm-peer': { as: 'false-shares', ids: third } } });
-      expectGoingOn(run, peers - third.length);
-    }), { numRuns: 8 });
+    await fc.assert(
+      fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
+        const swarm = outnumbering(third.length);
+        const run = await train(peers, seed, {
+          swarm,
+          faults: [powerCut],
+          wrap: { 'swarm-peer': { as: 'false-shares', ids: third } },
+        });
+        expectGoingOn(run, peers - third.length);
+      }),
+      { numRuns: 8 },
+    );
   });
 
   it('refuses the false shares of a third', async () => {
@@ -70,24 +97,33 @@ describe('a swarm', () => {
 
   it('of two goes on after a power cut in which one loses its disk', async () => {
     const run = await train(2, 1, { faults: [wiping(idsOf(1)), powerCut] });
-    const later = seen(run, 'swarm-stepped').filter(({ at }) => at > 5e6).map(({ data }) => Number(data['round']));
+    const later = seen(run, 'swarm-stepped')
+      .filter(({ at }) => at > 5e6)
+      .map(({ data }) => Number(data['round']));
     expect([Math.min(...later) > 4, Math.max(...later)]).toEqual([true, rounds]);
   });
 
   it('says that it starts from the first weights if all disks are damaged', async () => {
     const run = await train(3, 1, { faults: [wiping(idsOf(3)), powerCut] });
-    expect(seen(run, 'checkpoint-given-up').map(({ node }) => node).sort()).toEqual(idsOf(3));
+    expect(
+      seen(run, 'checkpoint-given-up')
+        .map(({ node }) => node)
+        .sort(),
+    ).toEqual(idsOf(3));
   });
 
   it('gives a newcomer the state while it trains, and then a share to hold', async () => {
-    await fc.assert(fc.asyncProperty(fc.nat(), async (seed) => {
-      const newcomer = 'swarm-peer-05';
-      const faults = [{ id: 'late', at: '6ms', powerOff: { ids: [newcomer] }, restart: '10s' }];
-      const run = await train(6, seed, { faults, swarm: { model: 'bowl', rounds: 60 } });
-      const first = (kind: string) => seen(run, kind).find(({ node }) => node === newcomer)!;
-      expect(first('checkpoint-taken').data['step']).toBeGreaterThan(0);
-      expect(first('checkpoint-share-saved').data['holders']).toBe(6);
-    }), { numRuns: 2 });
+    await fc.assert(
+      fc.asyncProperty(fc.nat(), async (seed) => {
+        const newcomer = 'swarm-peer-05';
+        const faults = [{ id: 'late', at: '6ms', powerOff: { ids: [newcomer] }, restart: '10s' }];
+        const run = await train(6, seed, { faults, swarm: { model: 'bowl', rounds: 60 } });
+        const first = (kind: string) => seen(run, kind).find(({ node }) => node === newcomer)!;
+        expect(first('checkpoint-taken').data['step']).toBeGreaterThan(0);
+        expect(first('checkpoint-share-saved').data['holders']).toBe(6);
+      }),
+      { numRuns: 2 },
+    );
   });
 
   it('goes on from the disks of live nodes over TCP', async () => {

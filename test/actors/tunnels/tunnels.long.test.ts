@@ -12,24 +12,40 @@ const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta
 
 test.each(policies)('%s keeps its promises under chaos', async (policy) => {
   const drawn = [fc.integer({ min: 1, max: 1_000_000 }), fc.constantFrom('1.1', '1.2', 'eight-types')] as const;
-  await fc.assert(fc.asyncProperty(...drawn, async (seed, profile) => {
-    const { findings } = await runScenario(pathOf('chaos.yaml'), { seed, set: { 'tunnels.policy': policy, 'tunnels.profile': profile } });
-    expect(findings).toEqual([]);
-  }), { numRuns: 2, endOnFailure: true });
+  await fc.assert(
+    fc.asyncProperty(...drawn, async (seed, profile) => {
+      const { findings } = await runScenario(pathOf('chaos.yaml'), {
+        seed,
+        set: { 'tunnels.policy': policy, 'tunnels.profile': profile },
+      });
+      expect(findings).toEqual([]);
+    }),
+    { numRuns: 2, endOnFailure: true },
+  );
 });
 
 test('a session outlasts the censor over TCP', async () => {
   // Two routes and one fault, so that the run takes the same course on a busy machine.
   const set = [
     'faults=[{ id: censor, at: { observe: tunnel-moved, where: { to: websocket } }, gate: { from: { id: gateway-01 }, to: all } }]',
-    'wrap={}', 'tunnels.routes=[{ name: dear, costPerMb: 1 }, { name: websocket }]', 'nodes.gateway=2', 'tunnels.retryAfter=100ms',
-    'tunnels.workload.messages=15', 'limits.virtualTime=300s',
+    'wrap={}',
+    'tunnels.routes=[{ name: dear, costPerMb: 1 }, { name: websocket }]',
+    'nodes.gateway=2',
+    'tunnels.retryAfter=100ms',
+    'tunnels.workload.messages=15',
+    'limits.virtualTime=300s',
     'expect=[{ eventually: every tunnel delivers all its messages }, { sometimes: a session left a silent route }]',
   ];
-  expect(endOf(await runInWorld(pathOf('../../../scenarios/censor-closes-a-transport.yaml'), { world: 'tcp', pack: 4, set }))).toBe('pass');
+  expect(
+    endOf(
+      await runInWorld(pathOf('../../../scenarios/censor-closes-a-transport.yaml'), { world: 'tcp', pack: 4, set }),
+    ),
+  ).toBe('pass');
 });
 
 test('no order of moves loses a piece, unless the server obeys a move that was overtaken', () => {
   expect(checkedWith(sessionMove, {}).outcome).toBe('pass');
-  expect(checkedWith(sessionMove, { turns: false }).failed).toEqual(['at rest on a working link, all is delivered and acknowledged']);
+  expect(checkedWith(sessionMove, { turns: false }).failed).toEqual([
+    'at rest on a working link, all is delivered and acknowledged',
+  ]);
 });

@@ -1,18 +1,21 @@
 /** Conducting a check: rests, interruption, and what is refused before anything is explored. */
 import { describe, expect, it } from 'vitest';
 import twoPhaseCommit from '../../../examples/two-phase-commit.ts';
-import { wholeExploration } from '../../../src/checker/exploration.ts';
-import type { ExplorationOptions } from '../../../src/checker/exploration.ts';
-import type { Model } from '../../../src/checker/model.ts';
-import { checkReport } from '../../../src/analysis/check/check-text.ts';
 import { summarizeCheck } from '../../../src/analysis/check/check-summary.ts';
-import { conductCheck } from '../../../src/analysis/check/conduct.ts';
-import type { CheckProgress } from '../../../src/analysis/check/conduct.ts';
+import { checkReport } from '../../../src/analysis/check/check-text.ts';
+import { conductCheck, type CheckProgress } from '../../../src/analysis/check/conduct.ts';
+import { wholeExploration, type ExplorationOptions } from '../../../src/checker/exploration.ts';
+import type { Model } from '../../../src/checker/model.ts';
 
 /** Counts for ever. */
 const endless: Model<number, null> = {
-  name: 'endless', about: 'Counts for ever.', init: () => [0], actions: () => [null], next: (state) => state + 1,
-  properties: [{ name: 'not negative', kind: 'always', holds: (state) => state >= 0 }], actionText: () => 'count',
+  name: 'endless',
+  about: 'Counts for ever.',
+  init: () => [0],
+  actions: () => [null],
+  next: (state) => state + 1,
+  properties: [{ name: 'not negative', kind: 'always', holds: (state) => state >= 0 }],
+  actionText: () => 'count',
 };
 
 /** A clock on which every look takes a second, so that each slice is followed by a rest. */
@@ -21,7 +24,11 @@ function slowClock(): () => number {
   return () => (nowMs += 1_000);
 }
 
-function conduct<State>(model: Model<State, unknown>, options: Partial<ExplorationOptions>, restsMax = Number.POSITIVE_INFINITY) {
+function conduct<State>(
+  model: Model<State, unknown>,
+  options: Partial<ExplorationOptions>,
+  restsMax = Number.POSITIVE_INFINITY,
+) {
   const interruption = new AbortController();
   const shown: CheckProgress[] = [];
   const request = { order: 'bfs', options: { ...wholeExploration, ...options } } as const;
@@ -43,7 +50,10 @@ describe('conducting a check', () => {
     if (conducted.kind !== 'done') throw new Error(conducted.messages.join());
     expect(conducted.wasInterrupted).toBe(true);
     expect(shown.map(({ unique }) => unique)).toEqual([501, 1_001, 1_501]);
-    const summary = summarizeCheck({ kind: 'loaded', model: endless, values: {} }, request, conducted, { file: 'endless.ts', sets: [] });
+    const summary = summarizeCheck({ kind: 'loaded', model: endless, values: {} }, request, conducted, {
+      file: 'endless.ts',
+      sets: [],
+    });
     expect(summary).toMatchObject({ check: 'interrupted', unique: 1_501, properties: [{ verdict: 'open' }] });
     expect(checkReport(summary)).toContain('Interrupted: properties marked "open" are undecided.');
   });
@@ -72,7 +82,12 @@ describe('conducting a check', () => {
     ],
     [
       'a model that cannot begin',
-      { ...endless, init: (): readonly number[] => { throw new Error('no beginning'); } },
+      {
+        ...endless,
+        init: (): readonly number[] => {
+          throw new Error('no beginning');
+        },
+      },
       {},
       /^endless throws in its initial states: Error: no beginning$/u,
     ],

@@ -1,19 +1,20 @@
-/** A bug planted in the real aggregator: it counts an old update for the round that is open, and that is what is told. */
+/**
+ * A bug planted in the real aggregator: it counts an old update for the round that is open, and that is what is told.
+ */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
+import { systems } from '../../../src/actors/systems.ts';
+import { explain, type Explanation } from '../../../src/analysis/explain/explain.ts';
+import { findSubject } from '../../../src/analysis/explain/subject.ts';
 import { startBackendOnNode } from '../../../src/platform/backend.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
-import { explain } from '../../../src/analysis/explain/explain.ts';
-import type { Explanation } from '../../../src/analysis/explain/explain.ts';
-import { findSubject } from '../../../src/analysis/explain/subject.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
 import { writeScenario } from '../../end-to-end/scenario-files.ts';
 import { altered, withActions } from '../../support/altered-actions.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { systemsOf } from '../../support/systems-of.ts';
-import { systems } from '../../../src/actors/systems.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const text = `name: overtaken
 about: Two slow workers answer after their rounds have closed.
@@ -32,14 +33,20 @@ const forgiving = withActions(aggregator, {
   takeUpdate: altered(takeUpdate, (honestly, { context, event }) =>
     honestly({
       context,
-      event: event.type === 'UpdateSubmitted' ? { ...event, message: { ...event.message, round: context.openRound } } : event,
-    })),
+      event:
+        event.type === 'UpdateSubmitted'
+          ? { ...event, message: { ...event.message, round: context.openRound } }
+          : event,
+    }),
+  ),
 });
 
 /** The first run in which the bug shows: about one in three does. */
 async function firstFailure(): Promise<Explanation> {
   const file = writeScenario(temporaryFolder(), text);
-  const registry = createRegistry(systemsOf(builtinRoles.map((role) => (role.name === 'aggregator' ? forgiving : role))));
+  const registry = createRegistry(
+    systemsOf(builtinRoles.map((role) => (role.name === 'aggregator' ? forgiving : role))),
+  );
   const signal = new AbortController().signal;
   for (let seed = 1; seed <= 40; seed += 1) {
     const found = await findSubject({ path: file, overrides: [], systems, seed, dataFolder: undefined });

@@ -1,15 +1,18 @@
 /** Planted bugs with known causes: the true cause is in the cut, and the cut is a small share of the ancestors. */
 import { describe, expect, it } from 'vitest';
+import { causalPath } from '../../../src/analysis/explain/causal-path.ts';
 import type { Explanation } from '../../../src/analysis/explain/explain.ts';
 import { whyGraph } from '../../../src/analysis/explain/graph.ts';
 import { whyLines } from '../../../src/analysis/explain/words.ts';
-import { causalPath } from '../../../src/analysis/explain/causal-path.ts';
 import { askWhy, explained, heldTooLong, keeperGone, lentTwice, nothingHeard } from '../../support/lease-run.ts';
 
 /** What kept steps were given and left behind, a line each, with the node. */
 function wordsOf({ cut }: Explanation): string[] {
   return cut.steps.map(({ step, detail }) => {
-    const left = [...(detail?.records ?? []).map(({ kind }) => kind), ...(detail?.saves ?? []).map((key) => `saves ${key}`)];
+    const left = [
+      ...(detail?.records ?? []).map(({ kind }) => kind),
+      ...(detail?.saves ?? []).map((key) => `saves ${key}`),
+    ];
     return [`${step.node}: ${detail?.given ?? step.event}`, ...left].join('; ');
   });
 }
@@ -99,7 +102,10 @@ describe('a keeper that hears nothing', () => {
 
 describe('what is told', () => {
   it.each([
-    ['lent twice', lentTwice], ['held too long', heldTooLong], ['keeper gone', keeperGone], ['nothing heard', nothingHeard],
+    ['lent twice', lentTwice],
+    ['held too long', heldTooLong],
+    ['keeper gone', keeperGone],
+    ['nothing heard', nothingHeard],
   ])('stands on one screen, in time: %s', async (_, run) => {
     const explanation = await explained(run);
     const lines = whyLines(explanation, { scenario: 'lease', seed: run.seed, faults: new Map() });
@@ -114,9 +120,15 @@ describe('what is told', () => {
   });
 
   it('is nothing of a run that passes, nor of a property that holds, and names the nearest broken one', async () => {
-    expect(await askWhy({ seed: 1 })).toMatchObject({ kind: 'nothing', message: 'the run passes: there is no failure to explain' });
+    expect(await askWhy({ seed: 1 })).toMatchObject({
+      kind: 'nothing',
+      message: 'the run passes: there is no failure to explain',
+    });
     const misspelt = await askWhy({ ...lentTwice, property: 'a lease has one borower' });
-    expect(misspelt).toMatchObject({ kind: 'nothing', message: expect.stringContaining('it breaks "a lease has one borrower"') });
+    expect(misspelt).toMatchObject({
+      kind: 'nothing',
+      message: expect.stringContaining('it breaks "a lease has one borrower"'),
+    });
     const holds = await askWhy({ seed: 1, property: 'a lease has one borrower' });
     expect(holds).toMatchObject({ kind: 'nothing', message: expect.stringContaining('or any other property') });
   });

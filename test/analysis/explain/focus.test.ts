@@ -3,15 +3,13 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { explain } from '../../../src/analysis/explain/explain.ts';
-import type { WhyAnswer, WhyRequest } from '../../../src/analysis/explain/explain.ts';
+import { explain, type WhyAnswer, type WhyRequest } from '../../../src/analysis/explain/explain.ts';
 import { StepDetails } from '../../../src/analysis/explain/step-details.ts';
 import { findSubject } from '../../../src/analysis/explain/subject.ts';
 import { eventHeadBytes } from '../../../src/run/folder/event-format.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
-import { keeperGone, lentTwice, subjectOf } from '../../support/lease-run.ts';
-import type { LeaseRun } from '../../support/lease-run.ts';
+import { keeperGone, lentTwice, subjectOf, type LeaseRun } from '../../support/lease-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const { signal } = new AbortController();
@@ -31,7 +29,14 @@ it('explains a broken property in one execution with its folder, and the same in
   const { scenario, registry, file, files } = await subjectOf(lentTwice);
   const folder = join(temporaryFolder(), 'run');
   await simulateScenario(scenario, registry, {
-    scenarioFile: file, files, signal, onProgress: () => {}, twice: false, threads: 1, folder, replayLine: '',
+    scenarioFile: file,
+    files,
+    signal,
+    onProgress: () => {},
+    twice: false,
+    threads: 1,
+    folder,
+    replayLine: '',
     writeReport: () => Promise.resolve(),
   });
   const found = await findSubject({ path: folder, overrides: [], systems, dataFolder: undefined });

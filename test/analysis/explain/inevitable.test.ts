@@ -2,22 +2,34 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { certaintyLines } from '../../../src/analysis/explain/certainty-words.ts';
-import { chooseMoments, inevitability } from '../../../src/analysis/explain/inevitable.ts';
-import type { InevitableRequest, PathEvent } from '../../../src/analysis/explain/inevitable.ts';
+import {
+  chooseMoments,
+  inevitability,
+  type InevitableRequest,
+  type PathEvent,
+} from '../../../src/analysis/explain/inevitable.ts';
 import { failsAlike, redrawn } from '../../../src/analysis/explain/redraws.ts';
 import { estimateOfShare } from '../../../src/analysis/study/statistics.ts';
 import { subjectOf } from '../../support/lease-run.ts';
 
 const pathOf = (count: number): PathEvent[] =>
-  Array.from({ length: count }, (_, index) => ({ sequence: index * 3, at: 1_000 + index * 500, node: 'a-00', words: `event ${index}` }));
+  Array.from({ length: count }, (_, index) => ({
+    sequence: index * 3,
+    at: 1_000 + index * 500,
+    node: 'a-00',
+    words: `event ${index}`,
+  }));
 
-const share = (failed: number, of: number) => estimateOfShare(Array.from({ length: of }, (_, index) => (index < failed ? 1 : 0)));
+const share = (failed: number, of: number) =>
+  estimateOfShare(Array.from({ length: of }, (_, index) => (index < failed ? 1 : 0)));
 
 /** A failure that happens in 8 of 20 runs until an event, and in all of them after it. */
 function certainAfterEvent(path: readonly PathEvent[], event: number, moments = 16) {
   let asked = 0;
   const request: InevitableRequest = {
-    path, failedAt: path.at(-1)!.at, moments,
+    path,
+    failedAt: path.at(-1)!.at,
+    moments,
     probe: async (times) => {
       asked += times.length;
       return times.map((at) => share(at > path[event]!.at ? 20 : 8, 20));
@@ -40,17 +52,23 @@ describe('moments', () => {
 
 describe('from when on it was certain', () => {
   it('is narrowed to the event, in few questions', async () => {
-    const courses = fc.record({ count: fc.integer({ min: 1, max: 120 }), at: fc.nat(), moments: fc.integer({ min: 1, max: 24 }) });
-    await fc.assert(fc.asyncProperty(courses, async ({ count, at, moments }) => {
-      const path = pathOf(count);
-      const event = at % count;
-      const { request, asked } = certainAfterEvent(path, event, moments);
-      const found = await inevitability(request);
-      expect(found?.certainAfter).toBe(path[event]);
-      expect(asked()).toBeLessThanOrEqual(moments + 8);
-      const course = found!.curve.map((point) => point.at);
-      expect(course).toEqual([...course].sort((a, b) => a - b));
-    }));
+    const courses = fc.record({
+      count: fc.integer({ min: 1, max: 120 }),
+      at: fc.nat(),
+      moments: fc.integer({ min: 1, max: 24 }),
+    });
+    await fc.assert(
+      fc.asyncProperty(courses, async ({ count, at, moments }) => {
+        const path = pathOf(count);
+        const event = at % count;
+        const { request, asked } = certainAfterEvent(path, event, moments);
+        const found = await inevitability(request);
+        expect(found?.certainAfter).toBe(path[event]);
+        expect(asked()).toBeLessThanOrEqual(moments + 8);
+        const course = found!.curve.map((point) => point.at);
+        expect(course).toEqual([...course].sort((a, b) => a - b));
+      }),
+    );
   });
 
   it('names the largest rise by the event between its two moments', async () => {
@@ -62,13 +80,18 @@ describe('from when on it was certain', () => {
     expect(found?.jump?.events).toEqual([path[20]]);
     expect(found?.certainAfter).toBe(path[50]);
     const lines = certaintyLines(found!);
-    expect(lines.join('\n')).toContain('The largest rise, from 5 % to 75 %: with a-00: event 20 (event 60, 0.011000 s)');
+    expect(lines.join('\n')).toContain(
+      'The largest rise, from 5 % to 75 %: with a-00: event 20 (event 60, 0.011000 s)',
+    );
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(100);
   });
 
   it('is never, where chance can still prevent the failure at the last moment', async () => {
     const path = pathOf(5);
-    const found = await inevitability({ ...certainAfterEvent(path, 4).request, probe: async (times) => times.map(() => share(19, 20)) });
+    const found = await inevitability({
+      ...certainAfterEvent(path, 4).request,
+      probe: async (times) => times.map(() => share(19, 20)),
+    });
     expect(found?.certainAfter).toBeNull();
     expect(found?.jump).toBeNull();
     expect(certaintyLines(found!).join('\n')).toContain('not certain at any sampled time');
@@ -89,14 +112,16 @@ describe('from when on it was certain', () => {
     expect(certaintyLines(lost!).join('\n')).toContain('the probability of the failure is unknown');
     expect(certaintyLines(lost!).join('\n')).not.toContain('could still prevent');
     const lostAtFirst = await inevitability({
-      ...request, probe: async (times) => times.map((at) => (at === 0 ? share(0, 0) : share(20, 20))),
+      ...request,
+      probe: async (times) => times.map((at) => (at === 0 ? share(0, 0) : share(20, 20))),
     });
     expect(lostAtFirst?.jump).toBeNull();
   });
 
   it('says that a rise may be chance where the intervals overlap', async () => {
     const path = pathOf(60);
-    const small = async (times: readonly number[]) => times.map((at) => (at > path[20]!.at ? share(2, 4) : share(1, 4)));
+    const small = async (times: readonly number[]) =>
+      times.map((at) => (at > path[20]!.at ? share(2, 4) : share(1, 4)));
     const found = await inevitability({ ...certainAfterEvent(path, 50).request, probe: small });
     const words = 'from 25 % to 50 %: with a-00: event 20 (event 60, 0.011000 s); their intervals overlap';
     expect(certaintyLines(found!).join('\n')).toContain(words);
@@ -107,7 +132,8 @@ describe('from when on it was certain', () => {
     for (const until of [0, 1, 2]) {
       let asked = 0;
       const { request } = certainAfterEvent(path, 13, 4);
-      const probe: InevitableRequest['probe'] = async (times) => ((asked += 1) > until ? undefined : request.probe(times));
+      const probe: InevitableRequest['probe'] = async (times) =>
+        (asked += 1) > until ? undefined : request.probe(times);
       expect(await inevitability({ ...request, probe })).toBeUndefined();
     }
   });
@@ -126,7 +152,10 @@ describe('a redraw', () => {
   it('fails alike by its shape or, behind a weightier finding, by class and property', () => {
     const finding = { class: 'fail', property: 'p', at: 0, node: '', event: 0, message: 'm', facts: [] } as const;
     const shape = { class: 'fail', property: 'p', roles: ['a'], kinds: ['Told'], words: '' } as const;
-    const run = (text: string | null) => ({ shape: text, findings: [{ class: 'fail', property: 'p', message: 'other words' }] as const });
+    const run = (text: string | null) => ({
+      shape: text,
+      findings: [{ class: 'fail', property: 'p', message: 'other words' }] as const,
+    });
     expect(failsAlike(run('fail "p" at a after Told'), { finding, shape })).toBe(true);
     expect(failsAlike(run('fail "p" at a after Heard'), { finding, shape })).toBe(false);
     expect(failsAlike(run('crash'), { finding, shape: null })).toBe(true);

@@ -1,8 +1,7 @@
 /** Redraws in processes of their own: the answer does not depend on how many there are. */
 import { expect, it } from 'vitest';
 import { causalPath } from '../../../src/analysis/explain/causal-path.ts';
-import { inevitability } from '../../../src/analysis/explain/inevitable.ts';
-import type { Inevitability } from '../../../src/analysis/explain/inevitable.ts';
+import { inevitability, type Inevitability } from '../../../src/analysis/explain/inevitable.ts';
 import { Redraws } from '../../../src/analysis/explain/redraws.ts';
 import { explained, lentTwice, subjectOf } from '../../support/lease-run.ts';
 

@@ -1,8 +1,8 @@
 /** The skeleton of a run: what caused a step, what came before it, and what is forgotten. */
 import { describe, expect, it } from 'vitest';
-import type { InputEvent } from '../../../src/kernel/contract.ts';
 import { causalPast, directCauses } from '../../../src/analysis/explain/causal-past.ts';
 import { StepLog } from '../../../src/analysis/explain/step-log.ts';
+import type { InputEvent } from '../../../src/kernel/contract.ts';
 
 const note = (log: StepLog, sequence: number, node: string, event: InputEvent, cause: number | null = null): void =>
   log.note(sequence, sequence * 10, node, { at: 0, mono: 0, dice: 0, event }, cause);
@@ -71,7 +71,8 @@ describe('a long run', () => {
   it('forgets its oldest steps, says how many, and keeps the rest findable', () => {
     const log = new StepLog(100_000); // two chunks of 65,536
     const steps = 65_536 * 4 + 10;
-    for (let step = 0; step < steps; step += 1) note(log, step * 2, 'a-00', { type: 'tick' }, step === 0 ? null : (step - 1) * 2);
+    for (let step = 0; step < steps; step += 1)
+      note(log, step * 2, 'a-00', { type: 'tick' }, step === 0 ? null : (step - 1) * 2);
     expect(log.forgotten).toBe(65_536 * 3);
     expect(log.size).toBe(65_536 + 10);
     expect(log.step(0)).toBeUndefined();

@@ -10,15 +10,26 @@ describe('a hunt in processes', () => {
   it('records what dies, hangs or throws as one failure each, told apart by its shape, and goes on', async () => {
     const folder = temporaryFolder();
     const files = ['die', 'hang', 'throw', 'none'].map((deed) =>
-      writeScenario(folder, { ...mischief, name: `deed-${deed}`, mischief: { deed } }, `${deed}.yaml`));
+      writeScenario(folder, { ...mischief, name: `deed-${deed}`, mischief: { deed } }, `${deed}.yaml`),
+    );
     const plan = await planOf(files, '1..2');
     const { entries } = await huntIn(folder, plan, { timeMsMax: 1_500 });
-    expect(entries.map(({ verdict }) => verdict)).toEqual(['lost', 'lost', 'lost', 'lost', 'crash', 'crash', 'pass', 'pass']);
+    expect(entries.map(({ verdict }) => verdict)).toEqual([
+      'lost',
+      'lost',
+      'lost',
+      'lost',
+      'crash',
+      'crash',
+      'pass',
+      'pass',
+    ]);
     expect(entries.map(({ shape }) => shape)).toEqual([
       ...Array.from({ length: 2 }, () => 'lost its process was ended by SIGKILL'),
       ...Array.from({ length: 2 }, () => 'lost its process did not end within … s'),
       ...Array.from({ length: 2 }, () => expect.stringMatching(/^crash .*mischief was asked for.* at mischief/u)),
-      null, null,
+      null,
+      null,
     ]);
     // What was lost is tried again the next time; what was made is known.
     const again = await huntIn(folder, await planOf(files[0]!, '1..2'));

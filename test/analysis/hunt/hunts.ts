@@ -4,12 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
-import { conductHunt } from '../../../src/analysis/hunt/conduct.ts';
-import type { Conducted, HuntOptions } from '../../../src/analysis/hunt/conduct.ts';
+import { conductHunt, type Conducted, type HuntOptions } from '../../../src/analysis/hunt/conduct.ts';
 import { planHunt } from '../../../src/analysis/hunt/plan.ts';
 import { huntSeeds } from '../../../src/analysis/hunt/seeds.ts';
-import { HuntTallier } from '../../../src/analysis/hunt/tally.ts';
-import type { HuntTally } from '../../../src/analysis/hunt/tally.ts';
+import { HuntTallier, type HuntTally } from '../../../src/analysis/hunt/tally.ts';
 import type { HuntPlan } from '../../../src/analysis/hunt/work.ts';
 import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { Ledger } from '../../../src/analysis/results/ledger.ts';
@@ -19,7 +17,13 @@ export const mischief = {
   name: 'mischief',
   nodes: { mischief: 3 },
   roles: { mischief: fileURLToPath(new URL('../study/mischief.ts', import.meta.url)) },
-  chaos: { until: '2s', atOnce: { mischief: 1 }, kinds: ['pause', 'slow', 'clock'], strikes: '1..3', lasting: '100ms..500ms' },
+  chaos: {
+    until: '2s',
+    atOnce: { mischief: 1 },
+    kinds: ['pause', 'slow', 'clock'],
+    strikes: '1..3',
+    lasting: '100ms..500ms',
+  },
   expect: [{ sometimes: 'a clock ticked' }],
 };
 
@@ -32,7 +36,11 @@ export function writeScenario(folder: string, scenario: object = mischief, name 
 }
 
 /** Plans a hunt that is right. */
-export async function planOf(files: string | readonly string[], seeds: string, overrides: readonly string[] = []): Promise<HuntPlan> {
+export async function planOf(
+  files: string | readonly string[],
+  seeds: string,
+  overrides: readonly string[] = [],
+): Promise<HuntPlan> {
   const listed = huntSeeds(seeds);
   if (typeof listed === 'string') throw new Error(listed);
   const planned = await planHunt({ files: [files].flat(), overrides, seeds: listed, systems, dataFolder: undefined });
@@ -45,7 +53,10 @@ export interface Hunted extends Conducted {
   readonly tally: HuntTally;
 }
 
-/** Conducts a hunt with the ledger of a folder; one process unless said otherwise, since starting one costs more than these runs. */
+/**
+ * Conducts a hunt with the ledger of a folder; one process unless said otherwise, since starting one costs more than
+ * these runs.
+ */
 export async function huntIn(folder: string, plan: HuntPlan, options: Partial<HuntOptions> = {}): Promise<Hunted> {
   const ledger = await Ledger.open(join(folder, 'ledger.sqlite'));
   try {

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { WorkMaker } from '../../../src/analysis/hunt/make-work.ts';
 import { isDrawnForRepeat } from '../../../src/analysis/hunt/seeds.ts';
 import { huntKey } from '../../../src/analysis/hunt/work.ts';
-import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { lostFigures } from '../../../src/analysis/processes/lost.ts';
+import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { huntIn, planOf, writeScenario } from './hunts.ts';
 
@@ -12,11 +12,18 @@ const lost = lostFigures({ lost: 'was ended by SIGKILL', wallSeconds: 1 });
 const passed = { ...lost, verdict: 'pass', trace: 'a'.repeat(64), findings: [], shape: null } as const;
 
 /** Gives every run of a phase the same figures. */
-function maker(figuresOf: (repeats: boolean) => Omit<LedgerEntry, 'code' | 'scenario' | 'seed' | 'attempts' | 'id'>): WorkMaker {
+function maker(
+  figuresOf: (repeats: boolean) => Omit<LedgerEntry, 'code' | 'scenario' | 'seed' | 'attempts' | 'id'>,
+): WorkMaker {
   return async (plan, source, sink, { repeats, signal }) => {
     for (let work = await source.take(); work !== undefined && !signal.aborted; work = await source.take()) {
       for (const seed of work.seeds) {
-        await sink.ended({ ...huntKey(plan, work.scenario, seed), attempts: 1, id: '0'.repeat(12), ...figuresOf(repeats) });
+        await sink.ended({
+          ...huntKey(plan, work.scenario, seed),
+          attempts: 1,
+          id: '0'.repeat(12),
+          ...figuresOf(repeats),
+        });
       }
     }
   };
@@ -47,7 +54,9 @@ describe('a run that is made a second time', () => {
     expect(drawn.length).toBeGreaterThan(0);
     const stop = new AbortController();
     const stopped = await huntIn(folder, plan, {
-      makeWork: maker(() => passed), signal: stop.signal, onProgress: ({ done }) => done === 300 && stop.abort(),
+      makeWork: maker(() => passed),
+      signal: stop.signal,
+      onProgress: ({ done }) => done === 300 && stop.abort(),
     });
     expect(stopped).toMatchObject({ interrupted: true, repeated: 0 });
     const next = await huntIn(folder, plan, { makeWork: maker(() => passed) });

@@ -5,13 +5,18 @@ import { sliceOf } from '../../../src/analysis/hunt/slice.ts';
 
 describe('slices', () => {
   it('cover every seed once, in order and nearly equal parts', () => {
-    fc.assert(fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(200), (count, more) => {
-      const seeds = Array.from({ length: count + more }, (_, seed) => seed);
-      const slices = Array.from({ length: count }, (_, index) => sliceOf(seeds, `${index}/${count}`) as readonly number[]);
-      expect(slices.flat()).toEqual(seeds);
-      const sizes = slices.map(({ length }) => length);
-      expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
-    }));
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(200), (count, more) => {
+        const seeds = Array.from({ length: count + more }, (_, seed) => seed);
+        const slices = Array.from(
+          { length: count },
+          (_, index) => sliceOf(seeds, `${index}/${count}`) as readonly number[],
+        );
+        expect(slices.flat()).toEqual(seeds);
+        const sizes = slices.map(({ length }) => length);
+        expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+      }),
+    );
   });
 
   it.each([

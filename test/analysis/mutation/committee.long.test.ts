@@ -15,9 +15,14 @@ import { killShare, MutantHunt } from '../../../src/analysis/mutation/hunt-mutan
 import type { Mutant } from '../../../src/analysis/mutation/mutants.ts';
 
 const folder = join(import.meta.dirname, 'scenarios');
-const files = readdirSync(folder).filter((name) => name.endsWith('.yaml')).map((name) => join(folder, name));
+const files = readdirSync(folder)
+  .filter((name) => name.endsWith('.yaml'))
+  .map((name) => join(folder, name));
 
-/** What nobody has declared equivalent, but for the transitions that only trainings of more than 400 workers or with a trainer take. */
+/**
+ * What nobody has declared equivalent, but for the transitions that only trainings of more than 400 workers or with a
+ * trainer take.
+ */
 function undeclared(mutants: readonly Mutant[]): readonly Mutant[] {
   const file = join(import.meta.dirname, 'aggregator-equivalent.txt');
   const declared = readDeclared(readFileSync(file, 'utf8'), file, new Set(mutants.map(({ name }) => name)));
@@ -30,9 +35,14 @@ it('scenarios of this folder kill nine of ten mutants of the aggregator, and nea
   if (planned.kind === 'refused') throw new Error(planned.messages.join('\n'));
   const roles = await rolesOfPlan(planned.plan, systems);
   const { hunted } = await new MutantHunt(planned.plan, {
-    role: roles.get('aggregator')!, roles, dataFolder: undefined,
+    role: roles.get('aggregator')!,
+    roles,
+    dataFolder: undefined,
     choose: undeclared,
-    jobs: 2, timeMsMax: 60_000, memoryMebibytes: 1_024, signal: new AbortController().signal,
+    jobs: 2,
+    timeMsMax: 60_000,
+    memoryMebibytes: 1_024,
+    signal: new AbortController().signal,
   }).hunt();
   const survivors = hunted.filter(({ killing }) => killing === null).map(({ mutant }) => mutant.name);
   process.stdout.write(`${hunted.length} hunted, survived:\n${survivors.join('\n')}\n`);

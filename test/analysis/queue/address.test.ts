@@ -8,13 +8,21 @@ describe('an address', () => {
   it('is shown without user and password', () => {
     expect(shownOf('postgres://ann:s3cret-word@db.example.org:6543/hunts')).toBe('db.example.org:6543/hunts');
     expect(shownOf('postgresql://ann@db.example.org/hunts?sslmode=require')).toBe('db.example.org:5432/hunts');
-    expect(shownOf('postgres:///hunts?host=/var/run/postgresql&password=s3cret-word')).toBe('/var/run/postgresql:5432/hunts');
+    expect(shownOf('postgres:///hunts?host=/var/run/postgresql&password=s3cret-word')).toBe(
+      '/var/run/postgresql:5432/hunts',
+    );
     expect(shownOf('postgres://ann:pw@%2Fvar%2Frun%2Fpostgresql/hunts')).toBe('/var/run/postgresql:5432/hunts');
     expect(shownOf('pglite:some/folder')).toBe('pglite:some/folder');
   });
 
   it('that cannot be read is refused without being repeated', () => {
-    const wrong = ['mysql://ann:s3cret-word@host/db', 'ann:s3cret-word@host', 'postgres://ann:s3cret-word@ho st/db', 'pglite:', ''];
+    const wrong = [
+      'mysql://ann:s3cret-word@host/db',
+      'ann:s3cret-word@host',
+      'postgres://ann:s3cret-word@ho st/db',
+      'pglite:',
+      '',
+    ];
     for (const text of wrong) {
       expect(() => parseQueueAddress(text)).toThrow(/expected postgres:\/\/USER@HOST:PORT\/DATABASE or pglite:FOLDER/u);
       expect(() => parseQueueAddress(text)).not.toThrow(/s3cret/u);

@@ -1,8 +1,7 @@
 /** Batches on a real PostgreSQL: sent once, handed out to one at a time, and again when they come back. */
 import { describe, expect, it } from 'vitest';
-import { batchesOf, workDigest } from '../../../src/analysis/queue/batch.ts';
-import type { Batch } from '../../../src/analysis/queue/batch.ts';
 import type { TakenBatch } from '../../../src/analysis/queue/batch-queue.ts';
+import { batchesOf, workDigest, type Batch } from '../../../src/analysis/queue/batch.ts';
 import { postgresMissing } from '../../support/postgres-server.ts';
 import { LinkedServer } from './linked-server.ts';
 import { work } from './queue-parts.ts';

@@ -23,11 +23,13 @@ describe('a batch', () => {
 
   it('holds each seed once, in its order', () => {
     const anySeeds = fc.uniqueArray(fc.nat(10_000), { maxLength: 200 });
-    fc.assert(fc.property(anySeeds, fc.integer({ min: 1, max: 50 }), (seeds, seedsPerBatch) => {
-      const batches = batchesOf(work, seeds, { repeats: false, seedsPerBatch });
-      expect(batches.flatMap((one) => one.seeds)).toEqual(seeds);
-      expect(batches.every((one) => one.seeds.length > 0 && one.seeds.length <= seedsPerBatch)).toBe(true);
-    }));
+    fc.assert(
+      fc.property(anySeeds, fc.integer({ min: 1, max: 50 }), (seeds, seedsPerBatch) => {
+        const batches = batchesOf(work, seeds, { repeats: false, seedsPerBatch });
+        expect(batches.flatMap((one) => one.seeds)).toEqual(seeds);
+        expect(batches.every((one) => one.seeds.length > 0 && one.seeds.length <= seedsPerBatch)).toBe(true);
+      }),
+    );
   });
 
   it('comes back from JSON as it was', () => {
@@ -53,8 +55,10 @@ describe('a batch', () => {
   });
 
   it('is never made of anything else, and nothing makes it throw', () => {
-    fc.assert(fc.property(fc.anything(), (data) => {
-      expect(typeof decodeBatch(data)).toBe('string');
-    }));
+    fc.assert(
+      fc.property(fc.anything(), (data) => {
+        expect(typeof decodeBatch(data)).toBe('string');
+      }),
+    );
   });
 });

@@ -39,6 +39,13 @@ export class LinkedServer {
   /** Another link, which its caller closes. */
   open(ofCode = code): Promise<QueueLink> {
     const { signal } = new AbortController();
-    return QueueLink.open({ address: this.url, code: ofCode, connectMsMax: 10_000, meanwhile: 'all is safe', signal, tell: this.tell });
+    return QueueLink.open({
+      address: this.url,
+      code: ofCode,
+      connectMsMax: 10_000,
+      meanwhile: 'all is safe',
+      signal,
+      tell: this.tell,
+    });
   }
 }

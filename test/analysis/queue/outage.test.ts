@@ -5,9 +5,12 @@ import { isAway, Patience, waitMs } from '../../../src/analysis/queue/outage.ts'
 const errorOf = (code: string, message = 'some words'): Error => Object.assign(new Error(message), { code });
 
 describe('an error', () => {
-  it.each(['ECONNREFUSED', 'ENOTFOUND', 'EPIPE', '57P01', '57P03', '08006', '53300', '40P01'])('%s passes with time', (code) => {
-    expect(isAway(errorOf(code))).toBe(true);
-  });
+  it.each(['ECONNREFUSED', 'ENOTFOUND', 'EPIPE', '57P01', '57P03', '08006', '53300', '40P01'])(
+    '%s passes with time',
+    (code) => {
+      expect(isAway(errorOf(code))).toBe(true);
+    },
+  );
 
   it.each(['42501', '28P01', '3D000', '42P01', '22P02', 'EACCES', 'ERR_ASSERTION'])('%s does not', (code) => {
     expect(isAway(errorOf(code, 'a timeout of some kind'))).toBe(false);
@@ -25,7 +28,11 @@ describe('an error', () => {
 describe('patience', () => {
   const patienceWith = (signal: AbortSignal, told: string[]): Patience =>
     new Patience({
-      signal, tell: (words) => void told.push(words), inWords: () => 'it is down', shown: 'host:1/db', meanwhile: 'all is safe',
+      signal,
+      tell: (words) => void told.push(words),
+      inWords: () => 'it is down',
+      shown: 'host:1/db',
+      meanwhile: 'all is safe',
     });
 
   it('waits longer and longer, up to ten seconds', () => {
@@ -55,7 +62,9 @@ describe('patience', () => {
   it('throws at once what no time heals, and the last error when it is cut short', async () => {
     const told: string[] = [];
     const wrong = errorOf('42P01');
-    await expect(patienceWith(new AbortController().signal, told).through(() => Promise.reject(wrong))).rejects.toBe(wrong);
+    await expect(patienceWith(new AbortController().signal, told).through(() => Promise.reject(wrong))).rejects.toBe(
+      wrong,
+    );
     const cut = new AbortController();
     const waiting = patienceWith(cut.signal, told).through(() => Promise.reject(errorOf('ECONNREFUSED')));
     cut.abort();

@@ -2,14 +2,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { planScenario } from '../../../src/analysis/hunt/plan.ts';
 import type { HuntScenario } from '../../../src/analysis/hunt/work.ts';
-import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
-import { batchesOf } from '../../../src/analysis/queue/batch.ts';
 import type { TakenBatch } from '../../../src/analysis/queue/batch-queue.ts';
-import { Coordinator } from '../../../src/analysis/queue/coordinator.ts';
-import type { CoordinatorOptions } from '../../../src/analysis/queue/coordinator.ts';
-import { Worker } from '../../../src/analysis/queue/worker.ts';
-import type { WorkerOptions } from '../../../src/analysis/queue/worker.ts';
+import { batchesOf } from '../../../src/analysis/queue/batch.ts';
+import { Coordinator, type CoordinatorOptions } from '../../../src/analysis/queue/coordinator.ts';
 import { queuedWork } from '../../../src/analysis/queue/served-work.ts';
+import { Worker, type WorkerOptions } from '../../../src/analysis/queue/worker.ts';
+import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { postgresMissing } from '../../support/postgres-server.ts';
 import { LinkedServer } from './linked-server.ts';
 import { code, entryOf, folder, pretendToMake, serving, sourceOf, work } from './queue-parts.ts';
@@ -19,25 +17,51 @@ const { signal } = new AbortController();
 let scenario: HuntScenario;
 
 beforeAll(async () => {
-  const planned = await planScenario(`${folder}/examples/ring/lossy-ring.yaml`, { ...serving, overrides: [], seeds: [1] });
+  const planned = await planScenario(`${folder}/examples/ring/lossy-ring.yaml`, {
+    ...serving,
+    overrides: [],
+    seeds: [1],
+  });
   if (planned.kind === 'planned') ({ scenario } = planned);
 });
 
 function workerWith(options: Pick<WorkerOptions, 'makeRuns'> & Partial<WorkerOptions>): Worker {
   const { queue, results, patience } = server.link;
   return new Worker({
-    queue, results, patience, serving, signal,
-    worker: 'a worker', keep: async () => {}, recall: () => undefined, idleMsMax: 0, timeMsBudget: Infinity,
-    tell: server.tell, ...options,
+    queue,
+    results,
+    patience,
+    serving,
+    signal,
+    worker: 'a worker',
+    keep: async () => {},
+    recall: () => undefined,
+    idleMsMax: 0,
+    timeMsBudget: Infinity,
+    tell: server.tell,
+    ...options,
   });
 }
 
-function hunt(seeds: readonly number[], entries: LedgerEntry[], options: Partial<CoordinatorOptions> = {}): Promise<void> {
+function hunt(
+  seeds: readonly number[],
+  entries: LedgerEntry[],
+  options: Partial<CoordinatorOptions> = {},
+): Promise<void> {
   const { queue, results, patience } = server.link;
   const sink = { ended: async (entry: LedgerEntry) => void entries.push(entry) };
   return new Coordinator({ code, scenarios: [scenario] }, sourceOf(seeds), sink, {
-    queue, results, patience, folder, signal,
-    seedsPerBatch: 7, takeOverAfterSeconds: 10, repeats: false, isTimeUp: () => false, tell: server.tell, ...options,
+    queue,
+    results,
+    patience,
+    folder,
+    signal,
+    seedsPerBatch: 7,
+    takeOverAfterSeconds: 10,
+    repeats: false,
+    isTimeUp: () => false,
+    tell: server.tell,
+    ...options,
   }).run();
 }
 
@@ -67,7 +91,11 @@ describe.skipIf(postgresMissing !== undefined)('a hunt (needs PostgreSQL)', () =
     for (const seed of seeds) await server.link.results.write(entryOf(scenario.digest, seed), 'the first time');
     const entries: LedgerEntry[] = [];
     const over = new AbortController();
-    const worker = workerWith({ makeRuns: pretendToMake(() => {}, 'b'), idleMsMax: Infinity, signal: over.signal }).run();
+    const worker = workerWith({
+      makeRuns: pretendToMake(() => {}, 'b'),
+      idleMsMax: Infinity,
+      signal: over.signal,
+    }).run();
     await hunt(seeds, entries, { repeats: true });
     over.abort();
     await worker;

@@ -4,8 +4,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseQueueAddress, QueueRefused } from '../../../src/analysis/queue/address.ts';
-import type { PgliteAddress } from '../../../src/analysis/queue/address.ts';
+import { parseQueueAddress, QueueRefused, type PgliteAddress } from '../../../src/analysis/queue/address.ts';
 import { refuseOldVersion } from '../../../src/analysis/queue/database.ts';
 import { QueueLink } from '../../../src/analysis/queue/link.ts';
 import { lockPgliteFolder } from '../../../src/analysis/queue/pglite-folder.ts';
@@ -20,12 +19,20 @@ const told: string[] = [];
 /** The words with which an address is refused, which are checked for the password. */
 async function refusalOf(address: string): Promise<string> {
   try {
-    const link = await QueueLink.open({ address, code, connectMsMax: 300, meanwhile: '', signal, tell: (words) => void told.push(words) });
+    const link = await QueueLink.open({
+      address,
+      code,
+      connectMsMax: 300,
+      meanwhile: '',
+      signal,
+      tell: (words) => void told.push(words),
+    });
     await link.close();
     return 'it serves';
   } catch (error) {
     if (!(error instanceof QueueRefused)) throw error;
-    if (JSON.stringify([error.message, told]).includes(postgresPassword)) throw new Error('the password was told', { cause: error });
+    if (JSON.stringify([error.message, told]).includes(postgresPassword))
+      throw new Error('the password was told', { cause: error });
     return error.message;
   }
 }
@@ -45,12 +52,17 @@ describe('a server that is none', () => {
     expect(await refusalOf(url)).toMatch(new RegExp(`^no PostgreSQL answers at 127\\.0\\.0\\.1:${port}/hunts: `, 'u'));
     server.closeAllConnections();
     await new Promise((settle) => server.close(settle));
-    expect(await refusalOf(url)).toBe(`no PostgreSQL answers at 127.0.0.1:${port}/hunts: connect ECONNREFUSED 127.0.0.1:${port}`);
+    expect(await refusalOf(url)).toBe(
+      `no PostgreSQL answers at 127.0.0.1:${port}/hunts: connect ECONNREFUSED 127.0.0.1:${port}`,
+    );
     expect(told.at(-1)).toMatch(/ECONNREFUSED.*; it is tried for 1 s\.$/u);
   });
 
   it.each([
-    [{ version: 'PostgreSQL 12.3 on x86', number: '120003' }, 'db:1 is PostgreSQL 12.3 on x86; a queue needs PostgreSQL 13 or later'],
+    [
+      { version: 'PostgreSQL 12.3 on x86', number: '120003' },
+      'db:1 is PostgreSQL 12.3 on x86; a queue needs PostgreSQL 13 or later',
+    ],
     [{ version: 'SomethingElse 1.0', number: 'one' }, 'db:1 answers as SomethingElse 1.0, which is not PostgreSQL'],
     [undefined, 'db:1 answers as nothing, which is not PostgreSQL'],
   ])('or is too old is known by its answer', (row, words) => {
@@ -75,16 +87,20 @@ describe.skipIf(postgresMissing !== undefined)('a PostgreSQL (needs PostgreSQL)'
   it('without the database, or with tables of another version, is refused', async () => {
     expect(await refusalOf(server.url('not_there'))).toMatch(/\/not_there: database "not_there" does not exist$/u);
     await query('CREATE DATABASE later');
-    const tables = 'CREATE SCHEMA orrery_hunt; CREATE TABLE orrery_hunt.alarms (); CREATE TABLE orrery_hunt.version (number int)';
+    const tables =
+      'CREATE SCHEMA orrery_hunt; CREATE TABLE orrery_hunt.alarms (); CREATE TABLE orrery_hunt.version (number int)';
     await query(`${tables}; INSERT INTO orrery_hunt.version VALUES (9)`, server.url('later'));
-    expect(await refusalOf(server.url('later'))).toMatch(/ has the tables of version 9, and this Orrery has version 1$/u);
+    expect(await refusalOf(server.url('later'))).toMatch(
+      / has the tables of version 9, and this Orrery has version 1$/u,
+    );
   });
 
   it('that does not let the user make tables is refused', async () => {
     await query("CREATE ROLE guest LOGIN PASSWORD 'x'");
     await query('CREATE DATABASE closed');
     const url = server.url('closed').replace('//orrery:', '//guest:');
-    const words = /\/closed does not allow this user to make or use the queue's tables: permission denied for database closed$/u;
+    const words =
+      /\/closed does not allow this user to make or use the queue's tables: permission denied for database closed$/u;
     expect(await refusalOf(url)).toMatch(words);
   });
 });

@@ -15,7 +15,11 @@ async function putRow(scenario: string, text: string): Promise<void> {
   const client = new Client(server.url);
   await client.connect();
   const columns = 'code, scenario, seed, verdict, trace, entry, worker';
-  await client.query(`INSERT INTO orrery_hunt.results (${columns}) VALUES ($1, $2, 1, 'pass', null, $3, 'x')`, [code, scenario, text]);
+  await client.query(`INSERT INTO orrery_hunt.results (${columns}) VALUES ($1, $2, 1, 'pass', null, $3, 'x')`, [
+    code,
+    scenario,
+    text,
+  ]);
   await client.end();
 }
 
@@ -62,7 +66,9 @@ describe.skipIf(postgresMissing !== undefined)('a result (needs PostgreSQL)', ()
     const [first, second] = [...(await results.read({ code, scenario }, [1, 2]))].sort((a, b) => a.seed - b.seed);
     expect(first!.findings).toEqual([finding(strange)]);
     expect(second!.findings).toEqual([finding('x'.repeat(2_000))]);
-    const faultHits = Object.fromEntries(Array.from({ length: 3_000 }, (_, index) => [`a fault with a long name ${index}`, 1]));
+    const faultHits = Object.fromEntries(
+      Array.from({ length: 3_000 }, (_, index) => [`a fault with a long name ${index}`, 1]),
+    );
     await results.write({ ...entryOf(scenario, 3), faultHits }, 'one');
     expect(await results.read({ code, scenario }, [3])).toMatchObject([{ faultHits: {}, verdict: 'pass' }]);
   });

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { planScenario } from '../../../src/analysis/hunt/plan.ts';
 import type { HuntScenario } from '../../../src/analysis/hunt/work.ts';
-import { queuedWork, serveWork } from '../../../src/analysis/queue/served-work.ts';
 import type { QueuedWork } from '../../../src/analysis/queue/batch.ts';
+import { queuedWork, serveWork } from '../../../src/analysis/queue/served-work.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { code, folder, serving } from './queue-parts.ts';
 
@@ -29,7 +29,10 @@ describe('work', () => {
   it('names files by their place in the working folder, and comes to the same key there', async () => {
     expect(sent.file).toBe('examples/ring/lossy-ring.yaml');
     const served = await serveWork(sent, 9, serving);
-    expect(served).toMatchObject({ kind: 'served', plan: { code, scenarios: [{ digest: scenario.digest, text: scenario.text }] } });
+    expect(served).toMatchObject({
+      kind: 'served',
+      plan: { code, scenarios: [{ digest: scenario.digest, text: scenario.text }] },
+    });
   });
 
   it('travels by its text: the file itself may be another one, or missing', async () => {
@@ -37,8 +40,9 @@ describe('work', () => {
   });
 
   it('with roles from outside of the working folder is refused before it is sent', () => {
-    expect(() => queuedWork(code, scenario, join(folder, 'docs')))
-      .toThrow(/has its own role files, so it must be inside the working folder/u);
+    expect(() => queuedWork(code, scenario, join(folder, 'docs'))).toThrow(
+      /has its own role files, so it must be inside the working folder/u,
+    );
     const withoutRoles = { ...scenario, roleFiles: [] };
     expect(queuedWork(code, withoutRoles, join(folder, 'docs')).file).toBe('lossy-ring.yaml');
   });
@@ -65,15 +69,21 @@ describe('work', () => {
     mkdirSync(inside);
     symlinkSync(join(outside, 'evil.ts'), join(inside, 'evil.ts'));
     const work = { ...sent, text, roleFiles, overrides: [] };
-    expect(await whyNot({ ...work, file: 'evil.yaml' }, inside)).toMatch(/which is not inside the working folder here$/u);
+    expect(await whyNot({ ...work, file: 'evil.yaml' }, inside)).toMatch(
+      /which is not inside the working folder here$/u,
+    );
     expect(await whyNot({ ...work, file: '../evil.yaml' }, inside)).toMatch(/outside of the working folder$/u);
-    expect(await whyNot({ ...work, file: join(outside, 'evil.yaml') }, inside)).toMatch(/outside of the working folder$/u);
+    expect(await whyNot({ ...work, file: join(outside, 'evil.yaml') }, inside)).toMatch(
+      /outside of the working folder$/u,
+    );
     expect('evilWasImported' in globalThis).toBe(false);
     // The same file inside is imported, and only then found to be no role: what this test holds is held by the place.
     cpSync(join(outside, 'evil.ts'), join(inside, 'real.ts'));
     const real = [{ ...roleFiles[0]!, written: './real.ts' }];
     const realText = text.replace('./evil.ts', './real.ts');
-    expect(await whyNot({ ...work, text: realText, roleFiles: real, file: 'evil.yaml' }, inside)).toMatch(/^cannot be made here: /u);
+    expect(await whyNot({ ...work, text: realText, roleFiles: real, file: 'evil.yaml' }, inside)).toMatch(
+      /^cannot be made here: /u,
+    );
     expect('evilWasImported' in globalThis).toBe(true);
   });
 });

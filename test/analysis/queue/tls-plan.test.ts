@@ -1,15 +1,16 @@
 /** Settings of TLS that psql 15 does not know, and what the driver is given. */
 import { Client } from 'pg';
 import { expect, it } from 'vitest';
-import { connectTimeoutMsOf, parseQueueAddress } from '../../../src/analysis/queue/address.ts';
-import type { PostgresAddress } from '../../../src/analysis/queue/address.ts';
+import { connectTimeoutMsOf, parseQueueAddress, type PostgresAddress } from '../../../src/analysis/queue/address.ts';
 import { tlsPlanOf } from '../../../src/analysis/queue/tls-plan.ts';
 
 const planOf = (query: string) =>
   tlsPlanOf(parseQueueAddress(`postgres://ann:p%40ss@db/hunts?${query}`) as PostgresAddress, { HOME: '/no/such/home' });
 
 it('leaves the other parameters to the driver as they were written', () => {
-  expect(planOf('options=-c%20a%3Db&sslmode=disable&x=1').connectionString).toBe('postgres://ann:p%40ss@db/hunts?options=-c%20a%3Db&x=1');
+  expect(planOf('options=-c%20a%3Db&sslmode=disable&x=1').connectionString).toBe(
+    'postgres://ann:p%40ss@db/hunts?options=-c%20a%3Db&x=1',
+  );
 });
 
 it.each(['sslrootcert=system', 'sslmode=verify-full', 'sslmode=require&channel_binding=require'])(
@@ -21,7 +22,8 @@ it.each(['sslrootcert=system', 'sslmode=verify-full', 'sslmode=require&channel_b
 );
 
 it("reads the driver's own words, which addresses for earlier releases have", () => {
-  for (const query of ['sslmode=no-verify', 'ssl=1']) expect(planOf(query).attempts).toEqual([{ rejectUnauthorized: false }]);
+  for (const query of ['sslmode=no-verify', 'ssl=1'])
+    expect(planOf(query).attempts).toEqual([{ rejectUnauthorized: false }]);
   expect(planOf('ssl=0').attempts).toEqual([false]);
 });
 
@@ -43,7 +45,9 @@ it('warns where TLS is demanded and any certificate passes', () => {
 });
 
 it("reads libpq's login without a host, and its connect_timeout", () => {
-  const address = parseQueueAddress('postgresql://ann:p%40s+s@/hunts?host=/no/socket&connect_timeout=20') as PostgresAddress;
+  const address = parseQueueAddress(
+    'postgresql://ann:p%40s+s@/hunts?host=/no/socket&connect_timeout=20',
+  ) as PostgresAddress;
   const { user, password, host, database } = new Client(tlsPlanOf(address, {}).connectionString);
   expect([user, password, host, database]).toEqual(['ann', 'p@s+s', '/no/socket', 'hunts']);
   expect(address.secrets).toContain('p@s+s');

@@ -4,22 +4,41 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { entryOfRow, rowOfEntry } from '../../../src/analysis/results/entry.ts';
-import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
+import { entryOfRow, rowOfEntry, type LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { Ledger } from '../../../src/analysis/results/ledger.ts';
 import { LedgerRefused } from '../../../src/analysis/results/sqlite.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const entry: LedgerEntry = {
-  code: 'c'.repeat(64), scenario: '5'.repeat(64), seed: 7,
-  verdict: 'pass', trace: 'a'.repeat(64), traceWithoutHeader: 'b'.repeat(64), id: '0123456789ab',
-  events: 41_250, virtualUs: 31_250_000, wallSeconds: 2.5, attempts: 1,
-  findings: [], shape: null, faultHits: { massacre: 2 }, sometimes: { 'a worker returned': 3 }, unexercised: ['nobody lies'],
+  code: 'c'.repeat(64),
+  scenario: '5'.repeat(64),
+  seed: 7,
+  verdict: 'pass',
+  trace: 'a'.repeat(64),
+  traceWithoutHeader: 'b'.repeat(64),
+  id: '0123456789ab',
+  events: 41_250,
+  virtualUs: 31_250_000,
+  wallSeconds: 2.5,
+  attempts: 1,
+  findings: [],
+  shape: null,
+  faultHits: { massacre: 2 },
+  sometimes: { 'a worker returned': 3 },
+  unexercised: ['nobody lies'],
   faultKinds: { kill: { there: 2, hit: 1 } },
   intent: { worker: { taken: '07', answers: '1b', points: { 'early-beat': 2 }, saves: ['shard'] } },
   measures: { accuracy: 0.875, 'rounds-to(of=accuracy)': null },
 };
-const lost: LedgerEntry = { ...entry, verdict: 'lost', trace: null, traceWithoutHeader: null, events: 0, virtualUs: 0, measures: {} };
+const lost: LedgerEntry = {
+  ...entry,
+  verdict: 'lost',
+  trace: null,
+  traceWithoutHeader: null,
+  events: 0,
+  virtualUs: 0,
+  measures: {},
+};
 
 async function withLedger<T>(path: string, work: (ledger: Ledger) => T | Promise<T>): Promise<T> {
   const ledger = await Ledger.open(path);
@@ -67,18 +86,24 @@ describe('a ledger', () => {
     await withLedger(join(temporaryFolder(), 'ledger.sqlite'), (ledger) => {
       const verdicts = (seed: number, ...changes: Partial<LedgerEntry>[]) =>
         changes.map((change) => ledger.record({ ...entry, seed, ...change }).verdict);
-      expect(verdicts(1, {}, { trace: 'e'.repeat(32) }, { trace: 'f'.repeat(32) })).toEqual(['pass', 'pass', 'nondeterministic']);
+      expect(verdicts(1, {}, { trace: 'e'.repeat(32) }, { trace: 'f'.repeat(32) })).toEqual([
+        'pass',
+        'pass',
+        'nondeterministic',
+      ]);
       expect(verdicts(2, { verdict: 'fail' }, { trace: 'e'.repeat(32) })).toEqual(['fail', 'nondeterministic']);
     });
   });
 
   it('is used by two at one time', async () => {
     const path = join(temporaryFolder(), 'ledger.sqlite');
-    await withLedger(path, async (first) => withLedger(path, (second) => {
-      for (let seed = 0; seed < 20; seed += 1) (seed % 2 === 0 ? first : second).record({ ...entry, seed });
-      expect(second.find({ ...entry, seed: 10 })).toEqual({ ...entry, seed: 10 });
-      expect(first.find({ ...entry, seed: 11 })).toEqual({ ...entry, seed: 11 });
-    }));
+    await withLedger(path, async (first) =>
+      withLedger(path, (second) => {
+        for (let seed = 0; seed < 20; seed += 1) (seed % 2 === 0 ? first : second).record({ ...entry, seed });
+        expect(second.find({ ...entry, seed: 10 })).toEqual({ ...entry, seed: 10 });
+        expect(first.find({ ...entry, seed: 11 })).toEqual({ ...entry, seed: 11 });
+      }),
+    );
   });
 });
 
@@ -121,7 +146,9 @@ describe('what is no ledger', () => {
       database.close();
     };
     spoil(`UPDATE runs SET measures = '{"accuracy":"much"}'`);
-    await withLedger(path, (ledger) => expect(() => ledger.find(entry)).toThrow(/is damaged at seed 7 of scenario 555555555555: /u));
+    await withLedger(path, (ledger) =>
+      expect(() => ledger.find(entry)).toThrow(/is damaged at seed 7 of scenario 555555555555: /u),
+    );
     spoil('PRAGMA user_version = 4');
     await expect(Ledger.open(path)).rejects.toThrow(/is a ledger of version 4, and this Orrery reads version 3$/u);
   });
@@ -129,7 +156,9 @@ describe('what is no ledger', () => {
 
 it('an entry survives its row', () => {
   const name = fc.string({ minLength: 1 }).filter((text) => text !== '__proto__');
-  const figures = fc.dictionary(name, fc.option(fc.double({ noNaN: true, noDefaultInfinity: true })), { noNullPrototype: true });
+  const figures = fc.dictionary(name, fc.option(fc.double({ noNaN: true, noDefaultInfinity: true })), {
+    noNullPrototype: true,
+  });
   fc.assert(
     fc.property(figures, fc.nat(), fc.string(), (measures, seed, message) => {
       const given = { ...entry, seed, measures, findings: [{ class: 'fail' as const, property: 'p', message }] };

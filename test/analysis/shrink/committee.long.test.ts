@@ -4,15 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { hearCommittee, settle } from '../../../src/actors/learning/aggregator/agreement.ts';
-import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { step } from '../../../src/actors/learning/aggregator/context.ts';
+import { step, type AggregatorContext, type AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
-import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
-import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import { shrinkScenario } from '../../../src/analysis/shrink/shrink.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
+import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
+import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import { altered, withActions } from '../../support/altered-actions.ts';
 import { systemsOf } from '../../support/systems-of.ts';
 
@@ -24,8 +23,17 @@ const seedsMax = 20;
 const restoringOldest = step((draft, event) => {
   if (event.type !== 'restored') return;
   const { agreement, committee } = draft.context;
-  settle(draft, restoreMember(agreement, event.records, event.damaged, committee, draft.nowUs, (found) =>
-    [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0]));
+  settle(
+    draft,
+    restoreMember(
+      agreement,
+      event.records,
+      event.damaged,
+      committee,
+      draft.nowUs,
+      (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
+    ),
+  );
 });
 
 /** Two members are enough for a commit. */
@@ -39,29 +47,40 @@ const countingTwo = altered<AggregatorContext, AggregatorEvent>(hearCommittee, (
 it.each([
   ['a restored member takes its newest checkpoint', { restoreSeat: restoringOldest }, { faults: 2, nodes: 6 }],
   ['a committed entry is on the disks of a majority', { hearCommittee: countingTwo }, { faults: 1, nodes: 8 }],
-])('"%s": a few nodes and faults are left, and the file that tells of them is the same run', async (property, actions, most) => {
-  const planted = withActions(aggregator, actions);
-  const registry = createRegistry(systemsOf(builtinRoles.map((role) => (role.name === 'aggregator' ? planted : role))));
-  const scenarioOf = (words: string, seed?: number) => {
-    const opened = openScenario(words, 'committee.yaml');
-    const resolution = opened.kind === 'opened' ? resolveScenario(opened.root, registry, seed === undefined ? {} : { seed }) : opened;
-    if (resolution.kind === 'refused') throw new Error(resolution.problems[0]!.message);
-    return resolution.scenario;
-  };
-  for (let seed = 1; seed <= seedsMax; seed += 1) {
-    const result = await shrinkScenario({
-      scenario: scenarioOf(text, seed), registry, files: new Map(), interrupted: never, timeOver: never, onProgress: () => {},
-    });
-    if (result.kind !== 'shrunk') continue; // Not every seed finds the bug.
-    const { shape, after, removals, before, scenario, execution } = result;
-    const [from, to] = [before, after].map(({ faults, nodes }) => `${faults} faults and ${nodes} nodes`);
-    process.stdout.write(`seed ${seed}: ${from} became ${to} in ${result.tries} runs\n`);
-    expect([shape.class, shape.property, removals?.same]).toEqual(['fail', property, 0]);
-    expect([after.faults <= most.faults, after.nodes <= most.nodes]).toEqual([true, true]);
-    const told = scenarioOf(tell(scenario, registry, ['A story.']));
-    const again = await new TrialRunner().execute(told, { registry, files: new Map() });
-    expect(again.hashes.trace).toBe(execution.hashes.trace);
-    return;
-  }
-  expect.fail(`none of ${seedsMax} seeds breaks "${property}"`);
-});
+])(
+  '"%s": a few nodes and faults are left, and the file that tells of them is the same run',
+  async (property, actions, most) => {
+    const planted = withActions(aggregator, actions);
+    const registry = createRegistry(
+      systemsOf(builtinRoles.map((role) => (role.name === 'aggregator' ? planted : role))),
+    );
+    const scenarioOf = (words: string, seed?: number) => {
+      const opened = openScenario(words, 'committee.yaml');
+      const resolution =
+        opened.kind === 'opened' ? resolveScenario(opened.root, registry, seed === undefined ? {} : { seed }) : opened;
+      if (resolution.kind === 'refused') throw new Error(resolution.problems[0]!.message);
+      return resolution.scenario;
+    };
+    for (let seed = 1; seed <= seedsMax; seed += 1) {
+      const result = await shrinkScenario({
+        scenario: scenarioOf(text, seed),
+        registry,
+        files: new Map(),
+        interrupted: never,
+        timeOver: never,
+        onProgress: () => {},
+      });
+      if (result.kind !== 'shrunk') continue; // Not every seed finds the bug.
+      const { shape, after, removals, before, scenario, execution } = result;
+      const [from, to] = [before, after].map(({ faults, nodes }) => `${faults} faults and ${nodes} nodes`);
+      process.stdout.write(`seed ${seed}: ${from} became ${to} in ${result.tries} runs\n`);
+      expect([shape.class, shape.property, removals?.same]).toEqual(['fail', property, 0]);
+      expect([after.faults <= most.faults, after.nodes <= most.nodes]).toEqual([true, true]);
+      const told = scenarioOf(tell(scenario, registry, ['A story.']));
+      const again = await new TrialRunner().execute(told, { registry, files: new Map() });
+      expect(again.hashes.trace).toBe(execution.hashes.trace);
+      return;
+    }
+    expect.fail(`none of ${seedsMax} seeds breaks "${property}"`);
+  },
+);

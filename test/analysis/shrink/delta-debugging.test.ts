@@ -45,7 +45,9 @@ describe('delta debugging', () => {
 
   it('gets past an item that hides the failure unless another one is there', async () => {
     const needed = [3, 17, 30];
-    const { fails, asked } = counted((kept) => needed.every((item) => kept.has(item)) && (!kept.has(8) || kept.has(25)));
+    const { fails, asked } = counted(
+      (kept) => needed.every((item) => kept.has(item)) && (!kept.has(8) || kept.has(25)),
+    );
     expect(await smallestFailingPart(list(40), fails)).toEqual(needed);
     expect(asked.length).toBeLessThan(200);
   });
@@ -70,17 +72,23 @@ describe('plain numbers', () => {
   it('of a moment have as few digits as fail, later ones first', async () => {
     expect(await rounderNumber(7_384_211, async () => true, 'up')).toBe(8_000_000);
     expect(await rounderNumber(7_384_211, async (value) => value < 7_500_000, 'up')).toBe(7_000_000);
-    expect(await rounderNumber(7_384_211, async (value) => value > 7_384_000 && value < 7_385_000, 'up')).toBe(7_384_300);
+    expect(await rounderNumber(7_384_211, async (value) => value > 7_384_000 && value < 7_385_000, 'up')).toBe(
+      7_384_300,
+    );
     expect(await rounderNumber(2_000_000, async () => true, 'up')).toBe(2_000_000);
   });
 
   it('change no more when they are asked for again', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 2, max: 10_000_000 }), fc.integer({ min: 1, max: 10_000_000 }), async (value, least) => {
-        const fails = atLeast(Math.min(value, least));
-        const once = await smallerNumber(value, fails);
-        expect(await smallerNumber(once, fails)).toBe(once);
-      }),
+      fc.asyncProperty(
+        fc.integer({ min: 2, max: 10_000_000 }),
+        fc.integer({ min: 1, max: 10_000_000 }),
+        async (value, least) => {
+          const fails = atLeast(Math.min(value, least));
+          const once = await smallerNumber(value, fails);
+          expect(await smallerNumber(once, fails)).toBe(once);
+        },
+      ),
     );
   });
 

@@ -5,23 +5,25 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { plainName } from '../../../src/faults/naming.ts';
 import { ringMember, ringStarter } from '../../../examples/ring/ring.ts';
-import type { Input } from '../../../src/kernel/contract.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
-import type { Registry } from '../../../src/scenario/registry.ts';
-import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
-import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
-import { problemText } from '../../../src/scenario/problems.ts';
 import { namedFrames, sourcesOfChance, withoutChance } from '../../../src/analysis/shrink/named-frames.ts';
 import { RunNotes } from '../../../src/analysis/shrink/run-notes.ts';
 import { canBeSaid } from '../../../src/analysis/shrink/trials.ts';
+import { plainName } from '../../../src/faults/naming.ts';
+import type { Input } from '../../../src/kernel/contract.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
+import { problemText } from '../../../src/scenario/problems.ts';
+import { createRegistry, type Registry } from '../../../src/scenario/registry.ts';
+import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
+import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
 import { systemsOf } from '../../support/systems-of.ts';
 
 const ringRegistry = createRegistry(systemsOf([ringStarter, ringMember]));
-const ringText = readFileSync(fileURLToPath(new URL('../../../examples/ring/lossy-ring.yaml', import.meta.url)), 'utf8');
+const ringText = readFileSync(
+  fileURLToPath(new URL('../../../examples/ring/lossy-ring.yaml', import.meta.url)),
+  'utf8',
+);
 
 function scenarioOf(text: string, registry: Registry, overrides: readonly string[] = []): ResolvedScenario {
   const opened = openScenario(text, 'chance.yaml', overrides);
@@ -72,10 +74,17 @@ describe('naming every frame that chance struck', () => {
   it('changes no input where datagrams are lost, corrupted and overtaken, by environment and by faults', async () => {
     const chances = 'loss: 30%, tamper: 20%, reorder: 9%, delay: 7ms';
     const link = `{ id: bad, at: 1s, for: 3s, link: { from: { ring-member: 0..3 }, to: all, ${chances} } }`;
-    const scenario = scenarioOf(ringText, ringRegistry, ['network.duplicate=0%', 'network.corrupt=2%', `faults=[${link}]`]);
+    const scenario = scenarioOf(ringText, ringRegistry, [
+      'network.duplicate=0%',
+      'network.corrupt=2%',
+      `faults=[${link}]`,
+    ]);
     const named = await expectSameInputs(scenario, ringRegistry);
     expect(verdictsIn(named)).toEqual(['corrupt', 'delay', 'drop', 'tamper']);
-    expect(named.faults.find(({ id }) => id === 'bad')?.effect).toMatchObject({ kind: 'link', link: { delayUs: 7_000 } });
+    expect(named.faults.find(({ id }) => id === 'bad')?.effect).toMatchObject({
+      kind: 'link',
+      link: { delayUs: 7_000 },
+    });
   });
 
   it('changes no input where datagrams are doubled', async () => {
@@ -87,12 +96,17 @@ describe('naming every frame that chance struck', () => {
   it('changes no input where streams retransmit, break and are tampered with', async () => {
     const sign = '{ node: ticker-00, symptom: life }';
     const text = [
-      'name: streams', 'nodes: { keeper: 1, ticker: 5 }', 'network: { loss: 8%, latency: 20ms }',
+      'name: streams',
+      'nodes: { keeper: 1, ticker: 5 }',
+      'network: { loss: 8%, latency: 20ms }',
       `plot: { needs: [], mask: ${sign}, unmask: ${sign}, late: { node: ticker-00, number: 0, afterUs: 0 } }`,
       'faults:',
-      '  - id: bad', '    at: 1s', '    for: 3s',
+      '  - id: bad',
+      '    at: 1s',
+      '    for: 3s',
       '    link: { from: { ticker: all }, to: { keeper: all }, loss: 40%, tamper: 4%, break: 4%, delay: 9ms }',
-      'expect: [{ sometimes: a ticker was heard }]', 'limits: { virtualTime: 12s }',
+      'expect: [{ sometimes: a ticker was heard }]',
+      'limits: { virtualTime: 12s }',
     ].join('\n');
     const named = await expectSameInputs(scenarioOf(text, keeperRegistry), keeperRegistry);
     expect(verdictsIn(named)).toEqual(['break', 'delay', 'tamper']);

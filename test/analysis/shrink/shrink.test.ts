@@ -4,26 +4,24 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { counterClient, hastyCounter } from '../../../examples/counter/counter.ts';
 import { record, reject } from '../../../src/actors/define.ts';
-import { isPrintable } from '../../../src/kernel/plain-words.ts';
-import { present } from '../../../src/kernel/assert.ts';
-import { factOf, satisfied, violated } from '../../../src/kernel/properties.ts';
-import type { Property } from '../../../src/kernel/properties.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
-import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
-import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import { keepShrunk } from '../../../src/analysis/shrink/keep.ts';
-import { shrinkScenario } from '../../../src/analysis/shrink/shrink.ts';
-import type { ShrinkRequest, Shrunk } from '../../../src/analysis/shrink/shrink.ts';
+import { shrinkScenario, type ShrinkRequest, type Shrunk } from '../../../src/analysis/shrink/shrink.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
 import { ShrinkingCut, Trials } from '../../../src/analysis/shrink/trials.ts';
-import { trialEnd } from '../../../src/run/trial.ts';
 import { nodesOf, withAdversaries, withNodes } from '../../../src/analysis/shrink/without-nodes.ts';
+import { present } from '../../../src/kernel/assert.ts';
+import { isPrintable } from '../../../src/kernel/plain-words.ts';
+import { factOf, satisfied, violated, type Property } from '../../../src/kernel/properties.ts';
+import { trialEnd } from '../../../src/run/trial.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
+import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
+import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 import { resolved, withFault } from '../../scenario/reading.ts';
 import { registry } from '../../scenario/roles.ts';
 import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { reactingRole } from '../../support/planted-role.ts';
 import { systemsOf } from '../../support/systems-of.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const sign = (node: string): string => `{ node: ${node}, symptom: life }`;
 
@@ -47,15 +45,23 @@ limits: { virtualTime: 20s }
 
 function scenarioOf(text: string): ResolvedScenario {
   const opened = openScenario(text, 'fooled.yaml');
-  const resolution = present(opened.kind === 'opened' ? resolveScenario(opened.root, keeperRegistry) : undefined, 'an opened scenario');
+  const resolution = present(
+    opened.kind === 'opened' ? resolveScenario(opened.root, keeperRegistry) : undefined,
+    'an opened scenario',
+  );
   if (resolution.kind === 'refused') throw new Error(resolution.problems[0]!.message);
   return resolution.scenario;
 }
 
 const never = new AbortController().signal;
 const request = (changes: Partial<ShrinkRequest> = {}): ShrinkRequest => ({
-  scenario: scenarioOf(fooled), registry: keeperRegistry, files: new Map(),
-  interrupted: never, timeOver: never, onProgress: () => {}, ...changes,
+  scenario: scenarioOf(fooled),
+  registry: keeperRegistry,
+  files: new Map(),
+  interrupted: never,
+  timeOver: never,
+  onProgress: () => {},
+  ...changes,
 });
 
 describe('shrinking', () => {
@@ -64,35 +70,56 @@ describe('shrinking', () => {
     const text = fooled.replace(/link: .*delay: 137ms \}, for: 4s/u, sides);
     const result = await shrinkScenario(request({ scenario: scenarioOf(text) }));
     if (result.kind !== 'shrunk') throw new Error(result.kind);
-    const left = result.scenario.faults.map(({ effect }) => (effect.kind === 'partition' ? effect.sides.length : effect.kind));
+    const left = result.scenario.faults.map(({ effect }) =>
+      effect.kind === 'partition' ? effect.sides.length : effect.kind,
+    );
     expect([left, result.removals?.same]).toEqual([['kill', 2], 0]);
   });
 
-  it.each(['timeOver', 'interrupted'] as const)('that is cut short by %s gives a smaller scenario that still fails', async (by) => {
-    const end = new AbortController();
-    const onProgress: ShrinkRequest['onProgress'] = ({ size }) => {
-      if (size.nodes < 5) end.abort();
-    };
-    const result = await shrinkScenario(request({ [by]: end.signal, onProgress }));
-    if (result.kind !== 'shrunk') throw new Error(result.kind);
-    expect([result.cut, result.removals]).toEqual([by === 'timeOver' ? 'time' : 'interrupted', null]);
-    expect(result.after.nodes).toBeLessThan(5);
-    const trials = new Trials(request());
-    expect(await trials.ask(result.scenario, result.shape)).toBe('same');
-  });
+  it.each(['timeOver', 'interrupted'] as const)(
+    'that is cut short by %s gives a smaller scenario that still fails',
+    async (by) => {
+      const end = new AbortController();
+      const onProgress: ShrinkRequest['onProgress'] = ({ size }) => {
+        if (size.nodes < 5) end.abort();
+      };
+      const result = await shrinkScenario(request({ [by]: end.signal, onProgress }));
+      if (result.kind !== 'shrunk') throw new Error(result.kind);
+      expect([result.cut, result.removals]).toEqual([by === 'timeOver' ? 'time' : 'interrupted', null]);
+      expect(result.after.nodes).toBeLessThan(5);
+      const trials = new Trials(request());
+      expect(await trials.ask(result.scenario, result.shape)).toBe('same');
+    },
+  );
 
   it('that is cut short takes the place of no file that was finished, and gives its own to the next', async () => {
     const file = join(temporaryFolder(), 'small.yaml');
     const result = await shrinkScenario(request());
     if (result.kind !== 'shrunk') throw new Error(result.kind);
-    const run = { kind: 'opened', ...request(), file: 'fooled.yaml', folder: null, recorded: null, shrunkFile: file } as const;
-    const keep = (shrunk: Shrunk): Promise<string> => keepShrunk({
-      shrunk, run, file, origin: { line: 'npx orrery run fooled.yaml', scenario: 'fooled', seed: 1 },
-      systems: keeperRegistry.systems,
-    });
+    const run = {
+      kind: 'opened',
+      ...request(),
+      file: 'fooled.yaml',
+      folder: null,
+      recorded: null,
+      shrunkFile: file,
+    } as const;
+    const keep = (shrunk: Shrunk): Promise<string> =>
+      keepShrunk({
+        shrunk,
+        run,
+        file,
+        origin: { line: 'npx orrery run fooled.yaml', scenario: 'fooled', seed: 1 },
+        systems: keeperRegistry.systems,
+      });
     const cut: Shrunk = { ...result, removals: null, cut: 'interrupted' };
     const unfinished = file.replace('small', 'small.unfinished');
-    expect([await keep(cut), await keep(result), await keep(cut), await keep(cut)]).toEqual([file, file, unfinished, unfinished]);
+    expect([await keep(cut), await keep(result), await keep(cut), await keep(cut)]).toEqual([
+      file,
+      file,
+      unfinished,
+      unfinished,
+    ]);
     expect(readFileSync(file, 'utf8')).not.toContain('cut short');
     expect(readFileSync(unfinished, 'utf8')).toContain('Shrinking was cut short (it was interrupted)');
   });
@@ -106,13 +133,18 @@ describe('shrinking', () => {
     expect(await shrinkScenario(request({ scenario: harmless }))).toEqual({ kind: 'passed' });
     const recorded = { class: 'fail', property: 'the keeper is not fooled' } as const;
     expect(await shrinkScenario(request({ scenario: harmless, recorded }))).toEqual({ kind: 'another', now: 'passes' });
-    expect(await shrinkScenario(request({ recorded: { class: 'crash', property: '' } }))).toMatchObject({ kind: 'another' });
+    expect(await shrinkScenario(request({ recorded: { class: 'crash', property: '' } }))).toMatchObject({
+      kind: 'another',
+    });
   });
 });
 
 it('tells of nodes and users in printable text alone, and the file means the same', () => {
   const scenario = { ...scenarioOf(fooled), about: 'turned\u202E about' };
-  const text = tell(scenario, keeperRegistry, ['found by \u001B[2Jnpx orrery run x\r\nname: other', 'words of \u202Eworker-00']);
+  const text = tell(scenario, keeperRegistry, [
+    'found by \u001B[2Jnpx orrery run x\r\nname: other',
+    'words of \u202Eworker-00',
+  ]);
   expect(isPrintable(text.replaceAll('\n', ''))).toBe(true);
   expect(scenarioOf(text)).toEqual(scenario);
   expect(text).toContain('# found by \uFFFD[2Jnpx orrery run x\uFFFD\uFFFDname: other\n# words of \uFFFDworker-00\n');
@@ -133,7 +165,10 @@ expect: [{ sometimes: an increment was repeated }]
 
   // One number is given to two clients, or twice to one: two failures of one promise, each of which crashes lead to.
   it.each([
-    [5, 355, false], [6, 386, false], [8, 448, true], [10, 510, true],
+    [5, 355, false],
+    [6, 386, false],
+    [8, 448, true],
+    [10, 510, true],
   ] as const)('is shrunk to the failure that was found: seed %i, crash at %i ms', async (seed, crashMs, oneNode) => {
     const scenario = resolved(crashing(seed, crashMs), [], {}, registryOfPair);
     const whole = request({ scenario, registry: registryOfPair });
@@ -147,13 +182,27 @@ expect: [{ sometimes: an increment was repeated }]
 it('of which two runs differ, nothing is concluded', async () => {
   let lives = 0;
   const noted: Property<null> = {
-    name: 'nothing is noted', kind: 'always', watches: ['noted'], start: () => null,
+    name: 'nothing is noted',
+    kind: 'always',
+    watches: ['noted'],
+    start: () => null,
     observe: (_, observation) => violated('something was noted', factOf(observation, 'noted')),
   };
-  const sometimes: Property<null> = { ...noted, name: 'something is noted', kind: 'sometimes', observe: () => satisfied };
-  const forgetful = reactingRole(() => ({ commands: [record('noted', { lives: (lives += 1) }), reject(`life-${lives}`)] }), {}, {
-    records: { noted: 'something' }, invariants: [noted], phrases: [sometimes],
-  });
+  const sometimes: Property<null> = {
+    ...noted,
+    name: 'something is noted',
+    kind: 'sometimes',
+    observe: () => satisfied,
+  };
+  const forgetful = reactingRole(
+    () => ({ commands: [record('noted', { lives: (lives += 1) }), reject(`life-${lives}`)] }),
+    {},
+    {
+      records: { noted: 'something' },
+      invariants: [noted],
+      phrases: [sometimes],
+    },
+  );
   const registryOfOne = createRegistry(systemsOf([forgetful]));
   const text = 'name: forgetful\nnodes: { planted: 1 }\nexpect: [{ sometimes: something is noted }]\n';
   const scenario = resolved(text, [], {}, registryOfOne);
@@ -172,7 +221,11 @@ describe('a scenario without some nodes', () => {
 
   it('names them nowhere, and keeps what is about others', () => {
     const before = whole();
-    const after = withNodes(before, nodesOf(before).filter((node) => node !== 'worker-00'), registry);
+    const after = withNodes(
+      before,
+      nodesOf(before).filter((node) => node !== 'worker-00'),
+      registry,
+    );
     expect(nodesOf(after)).toEqual(nodesOf(before).filter((node) => node !== 'worker-00'));
     expect(after.faults.map(({ id }) => id)).toEqual(['two', 'state']);
     expect(after.faults[0]!.effect).toEqual({ kind: 'kill', who: { kind: 'nodes', nodes: ['worker-01'] } });
@@ -181,7 +234,11 @@ describe('a scenario without some nodes', () => {
 
   it('has no role, section or state of nobody', () => {
     const before = whole();
-    const after = withNodes(before, nodesOf(before).filter((node) => !node.startsWith('aggregator')), registry);
+    const after = withNodes(
+      before,
+      nodesOf(before).filter((node) => !node.startsWith('aggregator')),
+      registry,
+    );
     expect(Object.keys(after.nodes)).not.toContain('aggregator');
     expect(after.faults.map(({ id }) => id)).toEqual(['two', 'one', 'cut']);
   });
@@ -189,7 +246,9 @@ describe('a scenario without some nodes', () => {
   it('numbers its wrappings as a file does', () => {
     const liar = (id: string, node: string) => ({ id, role: 'worker', as: 'sign-flip', nodes: [node], options: {} });
     const before = { ...whole(), wrap: [liar('wrap.worker', 'worker-00'), liar('wrap.worker.2', 'worker-01')] };
-    expect(withAdversaries(before, [{ wrapping: 1, node: 'worker-01' }]).wrap).toEqual([liar('wrap.worker', 'worker-01')]);
+    expect(withAdversaries(before, [{ wrapping: 1, node: 'worker-01' }]).wrap).toEqual([
+      liar('wrap.worker', 'worker-01'),
+    ]);
     expect(withAdversaries(before, []).wrap).toEqual([]);
   });
 });

@@ -3,11 +3,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
-import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
-import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
-import { problemText } from '../../../src/scenario/problems.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
+import { problemText } from '../../../src/scenario/problems.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
+import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
+import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 
 const registry = createRegistry(systems);
 const folder = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
@@ -38,8 +38,9 @@ describe('a scenario that is told', () => {
       '# A story.\nname: told\nseed: 1\ndraws: 1\nnodes: { aggregator: 5, bootstrap: 3, client: 2, worker: 10 }\n' +
         'expect:\n  - sometimes: a round closed without full attendance\n',
     );
-    expect(toldOf('network: { profile: lan, loss: 1% }\ntraining: { rounds: 5, model: bowl }\n'))
-      .toContain('training: { model: bowl, rounds: 5 }\nnetwork: { profile: lan, loss: 1% }\n');
+    expect(toldOf('network: { profile: lan, loss: 1% }\ntraining: { rounds: 5, model: bowl }\n')).toContain(
+      'training: { model: bowl, rounds: 5 }\nnetwork: { profile: lan, loss: 1% }\n',
+    );
   });
 
   it('names nodes as people do', () => {

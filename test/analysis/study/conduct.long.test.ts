@@ -2,8 +2,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Ledger } from '../../../src/analysis/results/ledger.ts';
-import { conduct } from '../../../src/analysis/study/conduct.ts';
-import type { Conducted, StudyProgress } from '../../../src/analysis/study/conduct.ts';
+import { conduct, type Conducted, type StudyProgress } from '../../../src/analysis/study/conduct.ts';
 import type { StudyPlan } from '../../../src/analysis/study/plan.ts';
 import { failureText, summarize } from '../../../src/analysis/study/summary.ts';
 import { unreadText } from '../../../src/analysis/study/unread.ts';
@@ -51,12 +50,17 @@ describe('a study in processes', () => {
       'deed=memory seed=1: lost: its process ran out of memory: its heap has 192 MiB',
       expect.stringMatching(/^deed=throw seed=1: crash: .*mischief was asked for/u),
     ]);
-    const good = summary.estimates.find(({ cell, measure }) => cell.labels['deed'] === 'none' && measure.column === 'last-tick');
+    const good = summary.estimates.find(
+      ({ cell, measure }) => cell.labels['deed'] === 'none' && measure.column === 'last-tick',
+    );
     expect(good).toMatchObject({ estimate: { n: 1, mean: 3 }, failed: 0 });
     expect(summary.estimates[0]).toMatchObject({ estimate: { n: 0, mean: null }, failed: 1 });
     // Started again, it would try the lost ones once more, and takes the others from the ledger.
     const known: StudyProgress[] = [];
-    const second = await conductIn(folder, plan, { signal: AbortSignal.abort(), progress: (progress) => known.push(progress) });
+    const second = await conductIn(folder, plan, {
+      signal: AbortSignal.abort(),
+      progress: (progress) => known.push(progress),
+    });
     expect(known.at(-1)).toMatchObject({ done: 2, all: 4, known: 2 });
     expect(second).toMatchObject({ interrupted: true, made: 0 });
   });
@@ -74,7 +78,10 @@ describe('a study in processes', () => {
     const folder = temporaryFolder();
     const plan = await planOf(writeStudy(folder, { ...smallStudy, axes, seeds: '1..2' }));
     const stop = new AbortController();
-    const first = await conductIn(folder, plan, { signal: stop.signal, progress: ({ done }) => done >= 2 && stop.abort() });
+    const first = await conductIn(folder, plan, {
+      signal: stop.signal,
+      progress: ({ done }) => done >= 2 && stop.abort(),
+    });
     expect(first.interrupted).toBe(true);
     expect(first.made).toBeGreaterThanOrEqual(2);
     const rest = await conductIn(folder, plan);
@@ -93,7 +100,9 @@ describe('a study in processes', () => {
     const entries = entriesOf(await conductIn(folder, plan));
     const { unread } = summarize(plan, entries);
     expect(unread).toEqual([{ axis: 'colour' }]);
-    expect(unreadText(unread[0]!)).toBe('colour changed nothing in any trace: the setting was never read, or had no effect.');
+    expect(unreadText(unread[0]!)).toBe(
+      'colour changed nothing in any trace: the setting was never read, or had no effect.',
+    );
     expect(new Set(entries.map(({ trace }) => trace)).size).toBe(4);
   });
 
@@ -107,7 +116,10 @@ describe('a study in processes', () => {
     ledger.record(second!);
     ledger.close();
     const entries = entriesOf(await conductIn(other, plan, { again: true }));
-    expect(entries).toMatchObject([{ verdict: 'nondeterministic' }, { verdict: 'pass', attempts: 2, trace: second!.trace }]);
+    expect(entries).toMatchObject([
+      { verdict: 'nondeterministic' },
+      { verdict: 'pass', attempts: 2, trace: second!.trace },
+    ]);
     const words = `the run has had the traces ${'f'.repeat(64)} and ${first!.trace}`;
     expect(summarize(plan, entries).failures.map(failureText)).toEqual([`ticks=1 seed=1: nondeterministic: ${words}`]);
   });

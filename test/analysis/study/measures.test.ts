@@ -1,11 +1,11 @@
 /** Each measure of the house on a run that is written down by hand. */
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
+import { figureName } from '../../../src/analysis/study/measures/define.ts';
+import { studyMeasures } from '../../../src/analysis/study/measures/registry.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
-import { figureName } from '../../../src/analysis/study/measures/define.ts';
-import { studyMeasures } from '../../../src/analysis/study/measures/registry.ts';
 
 const registry = createRegistry(systems);
 
@@ -19,10 +19,18 @@ interface Moment {
   readonly messages?: number;
 }
 
-const closed = (atSeconds: number, round: number, bytes = 0, messages = 0): Moment =>
-  ({ atSeconds, kind: 'round-closed', data: { round }, bytes, messages });
-const evaluated = (atSeconds: number, round: number, accuracy: number): Moment =>
-  ({ atSeconds, kind: 'round-evaluated', data: { round, accuracy } });
+const closed = (atSeconds: number, round: number, bytes = 0, messages = 0): Moment => ({
+  atSeconds,
+  kind: 'round-closed',
+  data: { round },
+  bytes,
+  messages,
+});
+const evaluated = (atSeconds: number, round: number, accuracy: number): Moment => ({
+  atSeconds,
+  kind: 'round-evaluated',
+  data: { round, accuracy },
+});
 
 const story: readonly Moment[] = [
   { atSeconds: 1, kind: 'leader-elected', data: { term: 1 } },
@@ -47,25 +55,46 @@ function measured(name: string, parameters: ValueMap = {}, moments: readonly Mom
   for (const { atSeconds, kind, data, honest = true, bytes = 0, messages = 0 } of moments) {
     const who = { node: 'aggregator-00', role: 'aggregator', honest };
     const observation: Observation = { sequence: 0, at: atSeconds * 1_000_000, ...who, kind, data };
-    const bytesByKind = new Map([['A', bytes - 1], ['B', 1]]);
+    const bytesByKind = new Map([
+      ['A', bytes - 1],
+      ['B', 1],
+    ]);
     const counters = { inputs: 0, messages, bytesByKind, rejected: new Map(), faultHits: new Map() };
     watch.observe?.(observation, counters);
   }
   const outcome = { rounds: 3, quality: 0.95, measures: { accuracy: 0.95 }, modelHash: null, modelFile: null };
-  return watch.end({ outcome, rejected: { late: 3, unknown: 1 }, virtualUs: 12_500_000, events: 700, messages: 200 }, true);
+  return watch.end(
+    { outcome, rejected: { late: 3, unknown: 1 }, virtualUs: 12_500_000, events: 700, messages: 200 },
+    true,
+  );
 }
 
 describe('measures', () => {
   it('average what honest nodes reported', () => {
-    expect([measured('mean-of', { of: 'accuracy' }), measured('mean-of', { of: 'loss' })]).toEqual([(0.5 + 0.91 + 0.95) / 3, null]);
-    expect(studyMeasures(registry).get('mean-of')!.refuse!({ of: 'acuracy' }, registry)).toMatchObject({ nearest: 'accuracy' });
+    expect([measured('mean-of', { of: 'accuracy' }), measured('mean-of', { of: 'loss' })]).toEqual([
+      (0.5 + 0.91 + 0.95) / 3,
+      null,
+    ]);
+    expect(studyMeasures(registry).get('mean-of')!.refuse!({ of: 'acuracy' }, registry)).toMatchObject({
+      nearest: 'accuracy',
+    });
   });
 
   it('add up what the devices of all nodes or of one role have used', () => {
-    const used = (joules: number, busySeconds: number): Moment =>
-      ({ atSeconds: 9, kind: 'world-device-used', data: { joules, batteryJoules: 1, meteredBytes: 7, throttledSeconds: 2, busySeconds } });
+    const used = (joules: number, busySeconds: number): Moment => ({
+      atSeconds: 9,
+      kind: 'world-device-used',
+      data: { joules, batteryJoules: 1, meteredBytes: 7, throttledSeconds: 2, busySeconds },
+    });
     const moments = [{ atSeconds: 1, kind: 'world-battery-emptied', data: {} }, used(3, 1), used(5, 3)];
-    const names = ['device-joules', 'battery-joules', 'metered-bytes', 'throttled-seconds', 'devices-emptied', 'device-fairness'];
+    const names = [
+      'device-joules',
+      'battery-joules',
+      'metered-bytes',
+      'throttled-seconds',
+      'devices-emptied',
+      'device-fairness',
+    ];
     expect(names.map((name) => measured(name, {}, moments))).toEqual([8, 2, 14, 4, 1, 16 / 20]);
     expect(['aggregator', 'worker'].map((role) => measured('device-joules', { role }, moments))).toEqual([8, null]);
   });
@@ -77,7 +106,11 @@ describe('measures', () => {
   });
 
   it('of traffic count to the first round at a level, less what is left out, and are missing if there is none', () => {
-    const moments = [...story.slice(0, 4), { ...evaluated(8.5, 2, 0.91), bytes: 12_000 }, { ...evaluated(9, 3, 0.95), bytes: 20_000 }];
+    const moments = [
+      ...story.slice(0, 4),
+      { ...evaluated(8.5, 2, 0.91), bytes: 12_000 },
+      { ...evaluated(9, 3, 0.95), bytes: 20_000 },
+    ];
     const level = { of: 'accuracy', atLeast: 0.9 };
     expect(measured('bytes-to', level, moments)).toBe(12_000);
     expect(measured('bytes-to', { ...level, without: ['B'] }, moments)).toBe(11_999);
@@ -118,12 +151,16 @@ describe('measures', () => {
   });
 
   it('refuse what they cannot watch, with the nearest right word', () => {
-    const refusal = (name: string, parameters: ValueMap) => studyMeasures(registry).get(name)!.refuse!(parameters, registry);
+    const refusal = (name: string, parameters: ValueMap) =>
+      studyMeasures(registry).get(name)!.refuse!(parameters, registry);
     const misspelt = { message: 'no measure "acuracy" is reported per round', nearest: 'accuracy' };
     expect(refusal('rounds-to', { of: 'acuracy', atLeast: 1 })).toEqual(misspelt);
     expect(refusal('rounds-to', { of: 'accuracy' })).toEqual({ message: 'expected exactly one of atLeast and atMost' });
     expect(refusal('rounds-to', { of: 'accuracy', atLeast: 0.9 })).toBeUndefined();
-    expect(refusal('count', { of: 'leader-elect' })).toEqual({ message: 'no role records "leader-elect"', nearest: 'leader-elected' });
+    expect(refusal('count', { of: 'leader-elect' })).toEqual({
+      message: 'no role records "leader-elect"',
+      nearest: 'leader-elected',
+    });
   });
 
   it('have one name for one question', () => {

@@ -1,8 +1,7 @@
 /** A role for tests of studies: it does what its section says, to itself and to its process. */
 import * as Schema from 'effect/Schema';
 import { act, defineRole, record, roleSetup } from '../../../src/actors/define.ts';
-import { satisfied } from '../../../src/kernel/properties.ts';
-import type { Property } from '../../../src/kernel/properties.ts';
+import { satisfied, type Property } from '../../../src/kernel/properties.ts';
 import { defineProtocol } from '../../../src/protocols/define.ts';
 import { withDefault } from '../../../src/protocols/quantities.ts';
 
@@ -10,11 +9,19 @@ const deeds = ['none', 'throw', 'die', 'hang', 'memory', 'throw-once'] as const;
 type Deed = (typeof deeds)[number];
 
 const ticked: Property<null> = {
-  name: 'a clock ticked', kind: 'sometimes', watches: ['tick'], start: () => null, observe: () => satisfied,
+  name: 'a clock ticked',
+  kind: 'sometimes',
+  watches: ['tick'],
+  start: () => null,
+  observe: () => satisfied,
 };
 
 const mischiefProtocol = defineProtocol({
-  name: 'mischief', about: 'Ticks, and does mischief.', version: 1, transport: 'stream', tolerates: { crash: 'all', byzantine: 'all' },
+  name: 'mischief',
+  about: 'Ticks, and does mischief.',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: 'all', byzantine: 'all' },
   messages: [],
   records: { tick: 'a clock ticked' },
   section: {
@@ -27,8 +34,11 @@ const mischiefProtocol = defineProtocol({
       colour: withDefault(Schema.String, 'red'),
     }),
   },
-  invariants: [], phrases: [ticked],
-  measures: [{ name: 'last-tick', about: 'The number of the last tick.', unit: 'ticks', kind: 'tick', field: 'number' }],
+  invariants: [],
+  phrases: [ticked],
+  measures: [
+    { name: 'last-tick', about: 'The number of the last tick.', unit: 'ticks', kind: 'tick', field: 'number' },
+  ],
 });
 
 let hasThrown = false;
@@ -58,7 +68,10 @@ const tick = act<Context, { type: string }>(({ context }) => {
 export default defineRole({
   name: 'mischief',
   about: 'Ticks until it is done.',
-  protocols: [mischiefProtocol], knows: [], tasks: [], concludes: true,
+  protocols: [mischiefProtocol],
+  knows: [],
+  tasks: [],
+  concludes: true,
   machine: roleSetup<Context, { type: string }>()
     .extend({ guards: { enough: ({ context }) => context.number >= context.ticks }, delays: { second: 1_000 } })
     .createMachine({
@@ -68,7 +81,14 @@ export default defineRole({
       },
       initial: 'ticking',
       states: {
-        ticking: { after: { second: [{ guard: 'enough', target: 'done' }, { target: 'ticking', reenter: true, actions: tick }] } },
+        ticking: {
+          after: {
+            second: [
+              { guard: 'enough', target: 'done' },
+              { target: 'ticking', reenter: true, actions: tick },
+            ],
+          },
+        },
         done: { type: 'final' },
       },
     }),

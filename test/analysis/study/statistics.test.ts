@@ -3,9 +3,11 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { estimateOf, estimateOfShare, studentQuantile } from '../../../src/analysis/study/statistics.ts';
 
-describe('Student\'s t', () => {
+describe("Student's t", () => {
   it('has the quantiles of the NIST handbook, and wider ones between its entries', () => {
-    expect([1, 4, 9, 29, 30, 40, 60, 100].map(studentQuantile)).toEqual([12.706, 2.776, 2.262, 2.045, 2.042, 2.021, 2, 1.984]);
+    expect([1, 4, 9, 29, 30, 40, 60, 100].map(studentQuantile)).toEqual([
+      12.706, 2.776, 2.262, 2.045, 2.042, 2.021, 2, 1.984,
+    ]);
     expect(studentQuantile(35)).toBe(2.042);
     expect(studentQuantile(5_000)).toBe(1.984);
   });
@@ -28,7 +30,8 @@ describe('Student\'s t', () => {
     fc.assert(
       fc.property(values, fc.integer({ min: -500, max: 500 }), (given, shift) => {
         const [plain, moved] = [estimateOf(given), estimateOf(given.map((value) => 2 * value + shift))];
-        for (const end of ['mean', 'low', 'high', 'min', 'max'] as const) expect(moved[end]).toBeCloseTo(2 * plain[end]! + shift, 6);
+        for (const end of ['mean', 'low', 'high', 'min', 'max'] as const)
+          expect(moved[end]).toBeCloseTo(2 * plain[end]! + shift, 6);
         expect(plain.low! <= plain.mean! && plain.mean! <= plain.high!).toBe(true);
       }),
     );
@@ -49,34 +52,41 @@ describe('the interval of a mean of shares', () => {
     const estimate = estimateOf(values, share);
     expect(estimate.low).toBeCloseTo(low, 5);
     expect(estimate.high).toBeCloseTo(high, 5);
-    const scaled = estimateOf(values.map((value) => 5 + 10 * value), { min: 5, max: 15 });
+    const scaled = estimateOf(
+      values.map((value) => 5 + 10 * value),
+      { min: 5, max: 15 },
+    );
     expect(scaled.low).toBeCloseTo(5 + 10 * low, 4);
   });
 
-  it('stays within its bounds and holds the mean; one bound alone cuts Student\'s interval', () => {
+  it("stays within its bounds and holds the mean; one bound alone cuts Student's interval", () => {
     const values = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 2, maxLength: 12 });
-    fc.assert(fc.property(values, (given) => {
-      const { low, mean, high } = estimateOf(given, share);
-      expect(low! >= -1e-12 && low! <= mean! + 1e-9 && mean! <= high! + 1e-9 && high! <= 1 + 1e-12).toBe(true);
-    }));
+    fc.assert(
+      fc.property(values, (given) => {
+        const { low, mean, high } = estimateOf(given, share);
+        expect(low! >= -1e-12 && low! <= mean! + 1e-9 && mean! <= high! + 1e-9 && high! <= 1 + 1e-12).toBe(true);
+      }),
+    );
     expect(estimateOf([89, 104.6], { min: 0 })).toMatchObject({ low: 0, high: estimateOf([89, 104.6]).high });
   });
 
-  it('holds the true mean about as often as it says, where Student\'s interval fails near an end', () => {
+  it("holds the true mean about as often as it says, where Student's interval fails near an end", () => {
     // Accuracies of 5 runs on 50 answers, of which 97 in 100 are right; a generator of its own (Park and Miller, 1988).
     let state = 20_261_223;
     const uniform = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
     const accuracy = (): number => Array.from({ length: 50 }, uniform).filter((answer) => answer < 0.97).length / 50;
     const studies = Array.from({ length: 2_000 }, () => Array.from({ length: 5 }, accuracy));
     const held = (bounds: Parameters<typeof estimateOf>[1]): number =>
-      studies.map((values) => estimateOf(values, bounds)).filter(({ low, high }) => low! <= 0.97 && 0.97 <= high!).length / studies.length;
+      studies.map((values) => estimateOf(values, bounds)).filter(({ low, high }) => low! <= 0.97 && 0.97 <= high!)
+        .length / studies.length;
     expect(held(share)).toBeGreaterThan(0.93);
     expect(held(share)).toBeGreaterThan(held({}));
   });
 });
 
-describe('Wilson\'s interval', () => {
-  // R. G. Newcombe, "Two-sided confidence intervals for the single proportion", Statistics in Medicine 17 (1998), table I, method 3.
+describe("Wilson's interval", () => {
+  // R. G. Newcombe, "Two-sided confidence intervals for the single proportion", Statistics in Medicine 17 (1998), table
+  // I, method 3.
   it.each([
     [81, 263, 0.2553, 0.3662],
     [15, 148, 0.0624, 0.1605],

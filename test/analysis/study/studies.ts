@@ -4,11 +4,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
+import { planStudy, type StudyPlan } from '../../../src/analysis/study/plan.ts';
+import { readStudy, type StudyRequest } from '../../../src/analysis/study/study-file.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
-import { planStudy } from '../../../src/analysis/study/plan.ts';
-import type { StudyPlan } from '../../../src/analysis/study/plan.ts';
-import { readStudy } from '../../../src/analysis/study/study-file.ts';
-import type { StudyRequest } from '../../../src/analysis/study/study-file.ts';
 
 /** A scenario of the role that does what it is told, to itself. */
 const mischiefScenario = {

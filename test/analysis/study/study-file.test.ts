@@ -23,48 +23,90 @@ const hugeAxes = {
 
 /** What is wrong, the study's difference from a right one, and what is said of it. */
 const wrongStudies: readonly (readonly [what: string, changes: object, message: RegExp])[] = [
-  ['an unknown key', { messures: [] }, /^study\.yaml:13:1: messures: unknown key "messures"; did you mean "measures"\?$/u],
   [
-    'an axis whose path names nothing', axis([1], 'mischief.tick'),
+    'an unknown key',
+    { messures: [] },
+    /^study\.yaml:13:1: messures: unknown key "messures"; did you mean "measures"\?$/u,
+  ],
+  [
+    'an axis whose path names nothing',
+    axis([1], 'mischief.tick'),
     /^study\.yaml:8:9: mischief\.tick: unknown key "tick"; did you mean "ticks"\?$/u,
   ],
   [
-    'an axis through nothing', axis([1], 'name.first'),
+    'an axis through nothing',
+    axis([1], 'name.first'),
     /^study\.yaml:8:9: name\.first: cannot set "first" inside a value that is neither a map nor a list$/u,
   ],
-  ['$section without a section', axis([1], '$section.ticks'), /^study\.yaml:8:9: \$section\.ticks: \$section stands for no section/u],
+  [
+    '$section without a section',
+    axis([1], '$section.ticks'),
+    /^study\.yaml:8:9: \$section\.ticks: \$section stands for no section/u,
+  ],
   ['an axis without values', axis([]), /^study\.yaml:7:5: axes\.ticks\.values: has no values, so nothing would run$/u],
   ['a value twice', axis([1, 1]), /axes\.ticks\.values\.1: the value "1" is listed twice$/u],
   [
-    'a value without a path', { axes: { ticks: { values: [1] } } },
+    'a value without a path',
+    { axes: { ticks: { values: [1] } } },
     /axes\.ticks\.values\.0: is a plain value, and the axis has no path to put it at$/u,
   ],
   ['no axis', { axes: {} }, /axes: has no axis: expected at least one/u],
-  ['an axis called as a column', { axes: { mean: { path: 'mischief.ticks', values: [1] } } }, /"mean" is a column of every table/u],
+  [
+    'an axis called as a column',
+    { axes: { mean: { path: 'mischief.ticks', values: [1] } } },
+    /"mean" is a column of every table/u,
+  ],
   ['a value of the wrong kind', axis(['many']), /^study\.yaml:8:9: mischief\.ticks: expected a number, got "many"$/u],
-  ['an unknown measure', { measures: ['last-tack'] }, /measures\.0: unknown measure "last-tack"; did you mean "last-tick"\?$/u],
+  [
+    'an unknown measure',
+    { measures: ['last-tack'] },
+    /measures\.0: unknown measure "last-tack"; did you mean "last-tick"\?$/u,
+  ],
   ['a measure that lacks what it needs', { measures: [{ measure: 'count' }] }, /measures\.0\.with\.of: is missing$/u],
   [
-    'a count of what nobody records', { measures: [{ measure: 'count', with: { of: 'tock' } }] },
+    'a count of what nobody records',
+    { measures: [{ measure: 'count', with: { of: 'tock' } }] },
     /no role records "tock"; did you mean "tick"\?$/u,
   ],
   [
-    'bytes without a message that no role sends', { measures: [{ measure: 'bytes-of-rounds', with: { without: ['JoinAcepted'] } }] },
+    'bytes without a message that no role sends',
+    { measures: [{ measure: 'bytes-of-rounds', with: { without: ['JoinAcepted'] } }] },
     /no role sends "JoinAcepted"; did you mean "JoinAccepted"\?$/u,
   ],
   ['two measures of one name', { measures: ['events', 'events'] }, /two measures are called "events" in the table/u],
-  ['an unknown axis', chart({ x: 'tick' }), /charts\.0\.x: "tick" is not an axis of this study: expected ticks; did you mean "ticks"\?$/u],
+  [
+    'an unknown axis',
+    chart({ x: 'tick' }),
+    /charts\.0\.x: "tick" is not an axis of this study: expected ticks; did you mean "ticks"\?$/u,
+  ],
   ['a chart of no measure', chart({ y: 'ticks' }), /charts\.0\.y: "ticks" is not a measure of this study/u],
-  ['a heat chart without its measure', chart({ chart: 'study-heat', y: 'ticks' }), /charts\.0: a study-heat needs a "colour"$/u],
-  ['an unknown chart', chart({ chart: 'study-line' }), /charts\.0\.chart: unknown chart "study-line".*did you mean "study-lines"\?$/u],
+  [
+    'a heat chart without its measure',
+    chart({ chart: 'study-heat', y: 'ticks' }),
+    /charts\.0: a study-heat needs a "colour"$/u,
+  ],
+  [
+    'an unknown chart',
+    chart({ chart: 'study-line' }),
+    /charts\.0\.chart: unknown chart "study-line".*did you mean "study-lines"\?$/u,
+  ],
   ['a scenario that is not there', { scenario: './missing.yaml' }, /^missing\.yaml: does not exist$/u],
   ['seeds that end before they begin', { seeds: '5..1' }, /seeds: the range 5\.\.1 ends before it begins$/u],
   [
-    'a form of seeds that is none', { seeds: 'some' },
+    'a form of seeds that is none',
+    { seeds: 'some' },
     /seeds: expected a seed, a range such as 1\.\.5, or a list of seeds, got "some"$/u,
   ],
-  ['more cells than may be', { axes: hugeAxes }, /axes: 200 × 200 values make 40000 cells; a study has at most 10000$/u],
-  ['more runs than may be', { seeds: '1..60000' }, /seeds: 2 cells × 60000 seeds make 120000 runs; a study has at most 100000$/u],
+  [
+    'more cells than may be',
+    { axes: hugeAxes },
+    /axes: 200 × 200 values make 40000 cells; a study has at most 10000$/u,
+  ],
+  [
+    'more runs than may be',
+    { seeds: '1..60000' },
+    /seeds: 2 cells × 60000 seeds make 120000 runs; a study has at most 100000$/u,
+  ],
 ];
 
 describe('a study that cannot be', () => {
@@ -85,7 +127,9 @@ describe('a study that cannot be', () => {
     const small = (axes: object) => messagesOf({ small: { axes } }, { grid: 'small' });
     const noAxis = /small\.axes\.tick: "tick" is not an axis of this study; did you mean "ticks"\?$/u;
     expect(await small({ tick: [1] })).toEqual([expect.stringMatching(noAxis)]);
-    expect(await small({ ticks: [3] })).toEqual([expect.stringMatching(/small\.axes\.ticks\.0: "3" is not a label of this axis/u)]);
+    expect(await small({ ticks: [3] })).toEqual([
+      expect.stringMatching(/small\.axes\.ticks\.0: "3" is not a label of this axis/u),
+    ]);
   });
 
   it('is no study file at all', async () => {
@@ -94,7 +138,9 @@ describe('a study that cannot be', () => {
     expect(await of(join(folder, 'none.yaml'))).toMatch(/none\.yaml: does not exist$/u);
     expect(await of(folder)).toMatch(/: is a folder, but a study file was expected$/u);
     writeFileSync(join(folder, 'calm.yaml'), 'name: calm\nnodes: { worker: 3 }\n');
-    expect(await of(join(folder, 'calm.yaml'))).toMatch(/calm\.yaml: is a scenario: `orrery run \S+calm\.yaml` runs it$/u);
+    expect(await of(join(folder, 'calm.yaml'))).toMatch(
+      /calm\.yaml: is a scenario: `orrery run \S+calm\.yaml` runs it$/u,
+    );
     writeFileSync(join(folder, 'list.yaml'), '- 1\n');
     expect(await of(join(folder, 'list.yaml'))).toMatch(/list\.yaml:1:1: expected keys and values/u);
   });
@@ -113,7 +159,14 @@ describe('a study that can be', () => {
     };
     const plan = await planOf(writeStudy(temporaryFolder(), { ...smallStudy, axes, seeds: [3, 5] }));
     expect(plan.runs.map(({ cell, seed }) => [cell.labels['ticks'], cell.labels['tone'], seed])).toEqual([
-      [1, 'red', 3], [1, 'red', 5], [1, 'blue', 3], [1, 'blue', 5], [2, 'red', 3], [2, 'red', 5], [2, 'blue', 3], [2, 'blue', 5],
+      [1, 'red', 3],
+      [1, 'red', 5],
+      [1, 'blue', 3],
+      [1, 'blue', 5],
+      [2, 'red', 3],
+      [2, 'red', 5],
+      [2, 'blue', 3],
+      [2, 'blue', 5],
     ]);
     expect(plan.runs[3]!.scenario.sections['mischief']).toMatchObject({ ticks: 1, colour: 'blue' });
     expect(plan.runs.map(({ scenario }) => scenario.seed)).toEqual([3, 5, 3, 5, 3, 5, 3, 5]);
@@ -135,7 +188,10 @@ describe('a study that can be', () => {
 
 it('seeds are read and written', () => {
   expect([seedsOf(5), seedsOf('2..4'), seedsOf([7, 1])]).toEqual([[5], [2, 3, 4], [7, 1]]);
-  expect([seedsOf([]), seedsOf([1, 2, 1])]).toEqual(['there is no seed in it, so nothing would run', 'the seed 1 is listed twice']);
+  expect([seedsOf([]), seedsOf([1, 2, 1])]).toEqual([
+    'there is no seed in it, so nothing would run',
+    'the seed 1 is listed twice',
+  ]);
   expect([seedsText([5]), seedsText([2, 3, 4]), seedsText([7, 1])]).toEqual(['5', '2..4', '7, 1']);
 });
 

@@ -1,17 +1,20 @@
 /** Which axes are told as unread, on traces that are written down by hand. */
 import { expect, it } from 'vitest';
 import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
-import { cellsOf } from '../../../src/analysis/study/grid.ts';
-import type { Axis } from '../../../src/analysis/study/grid.ts';
+import { cellsOf, type Axis } from '../../../src/analysis/study/grid.ts';
 import type { StudyPlan } from '../../../src/analysis/study/plan.ts';
 import { unreadAxes, unreadText } from '../../../src/analysis/study/unread.ts';
 
 const axis = (name: string, ...labels: readonly string[]): Axis => ({
-  name, title: name, values: labels.map((label) => ({ label, changes: [] })),
+  name,
+  title: name,
+  values: labels.map((label) => ({ label, changes: [] })),
 });
 
 /** Unread axes of rule × liars × timeout, two seeds each, by what the trace of a run is. */
-function unreadWhere(traceOf: (labels: Record<string, unknown>, seed: number) => string | null): ReturnType<typeof unreadAxes> {
+function unreadWhere(
+  traceOf: (labels: Record<string, unknown>, seed: number) => string | null,
+): ReturnType<typeof unreadAxes> {
   const axes = [axis('rule', 'mean', 'krum'), axis('liars', '0', '8'), axis('alone', 'one')];
   const cells = cellsOf(axes);
   const runs = cells.flatMap((cell) => [1, 2].map((seed) => ({ cell, seed })));
@@ -26,7 +29,8 @@ it('an axis is unread when no cell differs along it, whatever seeds do', () => {
 
 it('one differing run makes it read', () => {
   expect(unreadWhere(({ rule, liars }, seed) => `${String(rule)} ${String(liars)} ${seed}`)).toEqual([]);
-  const isOdd = (rule: unknown, liars: unknown, seed: number): boolean => rule === 'krum' && liars === '8' && seed === 2;
+  const isOdd = (rule: unknown, liars: unknown, seed: number): boolean =>
+    rule === 'krum' && liars === '8' && seed === 2;
   const once = unreadWhere(({ rule, liars }, seed) => `${String(rule)} ${seed} ${isOdd(rule, liars, seed)}`);
   expect(once).toEqual([{ axis: 'liars', where: { axis: 'rule', label: 'mean' } }]);
 });

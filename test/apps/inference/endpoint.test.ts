@@ -1,7 +1,6 @@
 /** The endpoint over the tiny model, as OpenAI's own client library sees it. */
 import { once } from 'node:events';
-import { request } from 'node:http';
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { connect } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import OpenAI from 'openai';
@@ -23,14 +22,20 @@ const model = 'own/tiny';
 async function served(tokens: Generate = generateHere(transformer, endTokens), key?: string) {
   const bugs: unknown[] = [];
   const { address, close } = await serveEndpoint({
-    model: { name: model, shape, tokenizer, generate: tokens }, port: 0, key, failed: (error) => bugs.push(error),
+    model: { name: model, shape, tokenizer, generate: tokens },
+    port: 0,
+    key,
+    failed: (error) => bugs.push(error),
     pageFiles: async () => new Map([['/index.html', { type: 'text/html', bytes: 'the page' }]]),
   });
   onTestFinished(close);
   const clientWith = (apiKey: string) => new OpenAI({ baseURL: `${address}/v1`, apiKey, maxRetries: 0 });
   const ask = async (path: string, headers: OutgoingHttpHeaders = {}, body?: string | Uint8Array) => {
-    const sent = request(address + path, { method: body === undefined ? 'GET' : 'POST', headers, agent: false }).on('error', () => {});
-    const [response] = await once(sent.end(body), 'response') as [IncomingMessage];
+    const sent = request(address + path, { method: body === undefined ? 'GET' : 'POST', headers, agent: false }).on(
+      'error',
+      () => {},
+    );
+    const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage];
     return { status: response.statusCode, text: await textOf(response) };
   };
   return { client: clientWith('unused'), clientWith, ask, address, bugs };
@@ -63,21 +68,29 @@ describe('completions', () => {
     await expect(client.models.retrieve('other')).rejects.toMatchObject({ status: 404, code: 'model_not_found' });
   });
 
-  it.each([[prompt], [[prompt]], [promptTokens], [[promptTokens]]])('continues the prompt %j by 16 tokens', async (given) => {
-    const { client } = await served();
-    expect(await client.completions.create({ ...continued, prompt: given })).toMatchObject({
-      object: 'text_completion', model,
-      choices: [{ index: 0, text: tokenizer.decode(expected(promptTokens, 16)), finish_reason: 'length' }],
-      usage: { prompt_tokens: promptTokens.length, completion_tokens: 16, total_tokens: promptTokens.length + 16 },
-    });
-  });
+  it.each([[prompt], [[prompt]], [promptTokens], [[promptTokens]]])(
+    'continues the prompt %j by 16 tokens',
+    async (given) => {
+      const { client } = await served();
+      expect(await client.completions.create({ ...continued, prompt: given })).toMatchObject({
+        object: 'text_completion',
+        model,
+        choices: [{ index: 0, text: tokenizer.decode(expected(promptTokens, 16)), finish_reason: 'length' }],
+        usage: { prompt_tokens: promptTokens.length, completion_tokens: 16, total_tokens: promptTokens.length + 16 },
+      });
+    },
+  );
 
   it('answers a chat until the end token, also with content in parts and the defaults that clients send', async () => {
     const { client } = await served();
     const parts = [{ role: 'user' as const, content: [{ type: 'text' as const, text: messages[0]!.content }] }];
-    for (const more of [{}, { messages: parts, n: 1, presence_penalty: 0, logit_bias: {}, tools: [], stop: null, user: 'a' }]) {
+    for (const more of [
+      {},
+      { messages: parts, n: 1, presence_penalty: 0, logit_bias: {}, tools: [], stop: null, user: 'a' },
+    ]) {
       expect(await client.chat.completions.create({ ...chat, ...more })).toMatchObject({
-        object: 'chat.completion', usage: { completion_tokens: answer.length },
+        object: 'chat.completion',
+        usage: { completion_tokens: answer.length },
         choices: [{ message: { role: 'assistant', content: tokenizer.decode(answer) }, finish_reason: 'stop' }],
       });
     }
@@ -86,19 +99,47 @@ describe('completions', () => {
   it("accepts each parameter of the library's type with a value that asks for nothing, and with null", async () => {
     const { client } = await served();
     const neutral: Record<Exclude<keyof OpenAI.ChatCompletionCreateParams, keyof typeof chat>, unknown> = {
-      audio: null, frequency_penalty: 0, function_call: 'auto', functions: [], logit_bias: {}, logprobs: false,
-      max_completion_tokens: 200, max_tokens: 200, metadata: {}, modalities: ['text'], moderation: null, n: 1,
-      parallel_tool_calls: true, prediction: { type: 'content', content: 'a' }, presence_penalty: 0,
-      prompt_cache_key: 'a', prompt_cache_options: {}, prompt_cache_retention: '24h', reasoning_effort: 'none',
-      response_format: { type: 'text' }, safety_identifier: 'a', seed: 1, service_tier: 'auto', stop: '', store: false,
-      stream: false, stream_options: { include_obfuscation: false }, tool_choice: 'auto', tools: [], top_logprobs: 0,
-      top_p: 1, user: 'a', verbosity: 'medium', web_search_options: null,
+      audio: null,
+      frequency_penalty: 0,
+      function_call: 'auto',
+      functions: [],
+      logit_bias: {},
+      logprobs: false,
+      max_completion_tokens: 200,
+      max_tokens: 200,
+      metadata: {},
+      modalities: ['text'],
+      moderation: null,
+      n: 1,
+      parallel_tool_calls: true,
+      prediction: { type: 'content', content: 'a' },
+      presence_penalty: 0,
+      prompt_cache_key: 'a',
+      prompt_cache_options: {},
+      prompt_cache_retention: '24h',
+      reasoning_effort: 'none',
+      response_format: { type: 'text' },
+      safety_identifier: 'a',
+      seed: 1,
+      service_tier: 'auto',
+      stop: '',
+      store: false,
+      stream: false,
+      stream_options: { include_obfuscation: false },
+      tool_choice: 'auto',
+      tools: [],
+      top_logprobs: 0,
+      top_p: 1,
+      user: 'a',
+      verbosity: 'medium',
+      web_search_options: null,
     };
     const nulls = Object.fromEntries(Object.keys(neutral).map((name) => [name, null]));
     const others = { tools: [{ type: 'function' }], tool_choice: 'none', top_k: -1, min_p: 0, repetition_penalty: 1 };
     for (const more of [neutral, nulls, others]) {
-      expect(await client.post('/chat/completions', { body: { ...chat, ...more } }))
-        .toMatchObject({ choices: [{ message: { content: tokenizer.decode(answer) } }] });
+      expect(await client.post('/chat/completions', { body: { ...chat, ...more } })).toMatchObject({
+        choices: [{ message: { content: tokenizer.decode(answer) } }],
+      });
     }
   });
 
@@ -112,18 +153,33 @@ describe('completions', () => {
 
   it('streams chunks that the library joins to the same answer', async () => {
     const { client } = await served();
-    const stream = client.chat.completions.stream({ ...chat, max_completion_tokens: 5, stream_options: { include_usage: true } });
+    const stream = client.chat.completions.stream({
+      ...chat,
+      max_completion_tokens: 5,
+      stream_options: { include_usage: true },
+    });
     const chunks = await allOf(stream);
-    expect(chunks.map(({ choices }) => choices[0]?.finish_reason)).toEqual([null, null, null, null, null, 'length', undefined]);
+    expect(chunks.map(({ choices }) => choices[0]?.finish_reason)).toEqual([
+      null,
+      null,
+      null,
+      null,
+      null,
+      'length',
+      undefined,
+    ]);
     expect(await stream.finalChatCompletion()).toMatchObject({
-      choices: [{ message: { role: 'assistant', content: tokenizer.decode(answer.slice(0, 5)) } }], usage: { completion_tokens: 5 },
+      choices: [{ message: { role: 'assistant', content: tokenizer.decode(answer.slice(0, 5)) } }],
+      usage: { completion_tokens: 5 },
     });
   });
 
   it('ends before a stop string that spans tokens', async () => {
     const { client } = await served();
     const whole = tokenizer.decode(expected(promptTokens, 16));
-    const chunks = await allOf(await client.completions.create({ ...continued, stop: ['?!', whole.slice(9, 22)], stream: true }));
+    const chunks = await allOf(
+      await client.completions.create({ ...continued, stop: ['?!', whole.slice(9, 22)], stream: true }),
+    );
     expect(chunks.map(({ choices }) => choices[0]!.text).join('')).toBe(whole.slice(0, 9));
     expect(chunks.at(-1)!.choices[0]!.finish_reason).toBe('stop');
   });
@@ -131,9 +187,13 @@ describe('completions', () => {
   it('samples by temperature, top_p and seed, also for requests at the same time', async () => {
     const { client } = await served();
     const seeds = [1, 2, 3];
-    const answers = await Promise.all(seeds.map((seed) => client.completions.create({ model, prompt, temperature: 2, top_p: 0.99, seed })));
+    const answers = await Promise.all(
+      seeds.map((seed) => client.completions.create({ model, prompt, temperature: 2, top_p: 0.99, seed })),
+    );
     const texts = answers.map(({ choices }) => choices[0]!.text);
-    expect(texts).toEqual(seeds.map((seed) => tokenizer.decode(expected(promptTokens, 16, { temperature: 2, topK: 0, topP: 0.99, seed }))));
+    expect(texts).toEqual(
+      seeds.map((seed) => tokenizer.decode(expected(promptTokens, 16, { temperature: 2, topK: 0, topP: 0.99, seed }))),
+    );
     expect(new Set(texts).size).toBeGreaterThan(1);
   });
 });
@@ -161,7 +221,12 @@ describe('refusals', () => {
     [{ ...chat, tool_choice: 'auto', tools: [{ type: 'function' }] }, 400, 'unsupported_parameter', 'tools'],
     [{ ...chat, modalities: ['text', 'audio'] }, 400, 'unsupported_parameter', 'modalities'],
     [{ ...chat, repetition_penalty: 1.1 }, 400, 'unsupported_parameter', 'repetition_penalty'],
-    [{ model, messages: [{ role: 'assistant', tool_calls: [{}] }] }, 400, 'unsupported_parameter', 'messages[0].tool_calls'],
+    [
+      { model, messages: [{ role: 'assistant', tool_calls: [{}] }] },
+      400,
+      'unsupported_parameter',
+      'messages[0].tool_calls',
+    ],
     [{ model, messages: [{ role: 'tool', content: '' }] }, 400, 'invalid_value', 'messages[0].role'],
     [{ model, messages: image }, 400, 'invalid_value', 'messages[0].content[0]'],
   ])('request %# is refused by the name of its parameter', async (body, status, code, param) => {
@@ -174,11 +239,18 @@ describe('refusals', () => {
     const { ask, address, bugs } = await served();
     const [path, body] = ['/v1/completions', JSON.stringify(continued)];
     const answers = await Promise.all([
-      ask(path, { ...json, host: 'rebound.example' }, body), ask('/', { host: 'rebound.example' }),
-      ask(path, { ...json, origin: 'http://127.0.0.1:1' }, body), ask(path, { 'content-type': 'text/plain' }, body),
-      ask(path, json, '{'), ask(path, json, '[]'), ask(path, json, new Uint8Array([34, 255, 34])),
-      ask(path, { ...json, 'content-length': endpointLimits.bodyBytes + 1 }, ''), ask(path), ask('/v1/embeddings', json, body),
-      ask('/v1/models/%'), ask(path, { ...json, origin: address }, body),
+      ask(path, { ...json, host: 'rebound.example' }, body),
+      ask('/', { host: 'rebound.example' }),
+      ask(path, { ...json, origin: 'http://127.0.0.1:1' }, body),
+      ask(path, { 'content-type': 'text/plain' }, body),
+      ask(path, json, '{'),
+      ask(path, json, '[]'),
+      ask(path, json, new Uint8Array([34, 255, 34])),
+      ask(path, { ...json, 'content-length': endpointLimits.bodyBytes + 1 }, ''),
+      ask(path),
+      ask('/v1/embeddings', json, body),
+      ask('/v1/models/%'),
+      ask(path, { ...json, origin: address }, body),
     ]);
     expect(answers.map(({ status }) => status)).toEqual([421, 421, 403, 415, 400, 400, 400, 413, 405, 404, 404, 200]);
     expect((await ask('/metrics')).text).toContain('orrery_endpoint_refused_total{reason="foreign_host"} 2\n');
@@ -220,7 +292,10 @@ describe('refusals', () => {
 
   it('stops a model in this process when the caller leaves', async () => {
     const leaving = new AbortController();
-    const tokens = generateHere(transformer, [])({ prompt: promptTokens, tokensMax: 9, sampling: greedy }, leaving.signal);
+    const tokens = generateHere(transformer, [])(
+      { prompt: promptTokens, tokensMax: 9, sampling: greedy },
+      leaving.signal,
+    );
     leaving.abort();
     await expect(allOf(tokens)).rejects.toMatchObject({ name: 'AbortError' });
   });
@@ -231,7 +306,8 @@ describe('refusals', () => {
       if (tokensMax === 2) yield answer[0]!;
       throw new ApiError('model_unavailable', 'No server is left.');
     });
-    const begin = (tokensMax: number) => client.chat.completions.create({ ...chat, max_tokens: tokensMax, stream: true });
+    const begin = (tokensMax: number) =>
+      client.chat.completions.create({ ...chat, max_tokens: tokensMax, stream: true });
     await expect(begin(1)).rejects.toMatchObject({ status: 503, type: 'server_error' });
     await expect(allOf(await begin(2))).rejects.toThrow('No server is left.');
     await expect(begin(3)).rejects.toThrow('500 The server failed. Its log says why.');
@@ -247,7 +323,9 @@ describe('refusals', () => {
         ended.resolve();
       }
     });
-    await expect(client.chat.completions.create({ ...chat, stream: true }).then(allOf)).rejects.toThrow(/Connection|terminated/u);
+    await expect(client.chat.completions.create({ ...chat, stream: true }).then(allOf)).rejects.toThrow(
+      /Connection|terminated/u,
+    );
     await ended.promise;
   });
 });

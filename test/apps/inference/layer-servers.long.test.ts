@@ -11,15 +11,30 @@ it('servers fetch their layers from a peer, and give the text of one process alt
   const folder = temporaryFolder();
   // Long deadlines, so that only the kill replaces a server.
   const inference = { verifyEvery: 'off', deadlineMin: '120s', patience: '300s' };
-  const cluster = new LayerCluster(folder, { model, spans: [[0, 3], [3, 5], [5, 8], [3, 5]], inference });
+  const cluster = new LayerCluster(folder, {
+    model,
+    spans: [
+      [0, 3],
+      [3, 5],
+      [5, 8],
+      [3, 5],
+    ],
+    inference,
+  });
   onTestFinished(() => cluster.close());
   const api = await cluster.start();
   const inferred = async (...words: string[]): Promise<string> =>
     (JSON.parse(await outputOf(folder, 'infer', model, ...words, '--json')) as { text: string }).text;
   for (const index of [1, 2, 3]) expect(await cluster.inputsOf(serverAt(index), 'WeightsGiven')).toBeGreaterThan(0);
 
-  const chat = await api.chat.completions.create({ model, messages: [{ role: 'user', content: 'Why is Mars red?' }], temperature: 0 });
-  expect(chat.choices).toMatchObject([{ message: { content: await inferred('Why is Mars red?', '--chat') }, finish_reason: 'stop' }]);
+  const chat = await api.chat.completions.create({
+    model,
+    messages: [{ role: 'user', content: 'Why is Mars red?' }],
+    temperature: 0,
+  });
+  expect(chat.choices).toMatchObject([
+    { message: { content: await inferred('Why is Mars red?', '--chat') }, finish_reason: 'stop' },
+  ]);
 
   const middle = [serverAt(1), serverAt(3)];
   const killBusiest = await cluster.aimAtBusiest(middle);
@@ -43,7 +58,8 @@ it('servers fetch their layers from a peer, and give the text of one process alt
   expect(await cluster.inputsOf(serverAt(0), 'LayerStep')).toBeLessThan(steps + asked.max_tokens);
 
   // A journal would hold the prompts.
-  for (const node of [clientNode, serverAt(0)]) expect(journalBytes(join(cluster.folderOf(node), 'data'), 0)).toBeLessThan(1_000);
+  for (const node of [clientNode, serverAt(0)])
+    expect(journalBytes(join(cluster.folderOf(node), 'data'), 0)).toBeLessThan(1_000);
   await cluster.kill(clientNode);
   await expect(api.completions.create(asked)).rejects.toMatchObject({ status: 503, code: 'model_unavailable' });
 });

@@ -14,13 +14,16 @@ function cut(whole: string, stops: readonly string[]): string {
 }
 
 it('sends the text before the first stop string in whole characters, however the text is divided', () => {
-  fc.assert(fc.property(fc.array(text(0)), fc.array(text(1), { maxLength: 4 }), (pieces, stops) => {
-    const cutter = new StopStrings(stops);
-    const sent = [...pieces.map((piece) => cutter.push(piece)), cutter.end()];
-    expect(sent.join('')).toBe(cut(pieces.join(''), stops));
-    expect(cutter.hasStopped).toBe(stops.some((stop) => pieces.join('').includes(stop)));
-    expect(sent.every((piece) => piece.isWellFormed())).toBe(true);
-  }), { numRuns: 500 });
+  fc.assert(
+    fc.property(fc.array(text(0)), fc.array(text(1), { maxLength: 4 }), (pieces, stops) => {
+      const cutter = new StopStrings(stops);
+      const sent = [...pieces.map((piece) => cutter.push(piece)), cutter.end()];
+      expect(sent.join('')).toBe(cut(pieces.join(''), stops));
+      expect(cutter.hasStopped).toBe(stops.some((stop) => pieces.join('').includes(stop)));
+      expect(sent.every((piece) => piece.isWellFormed())).toBe(true);
+    }),
+    { numRuns: 500 },
+  );
 });
 
 it('holds back only what may begin a stop string', () => {

@@ -17,9 +17,14 @@ async function deployed() {
 
 it('the rehearsal needs no flags, and a part of the checklist never says go', async () => {
   const { run } = await deployed();
-  expect(await run('ready', '.', '--only', 'simulation', '--seeds', '1'))
-    .toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^passed +simulation .*light-client=2.*\nready=partial passed=2 /mu) });
-  expect(await run('ready', '.', '--only', 'soak')).toMatchObject({ exitCode: 20, stdout: expect.stringContaining('ready=no-go') });
+  expect(await run('ready', '.', '--only', 'simulation', '--seeds', '1')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^passed +simulation .*light-client=2.*\nready=partial passed=2 /mu),
+  });
+  expect(await run('ready', '.', '--only', 'soak')).toMatchObject({
+    exitCode: 20,
+    stdout: expect.stringContaining('ready=no-go'),
+  });
   expect(await run('ready', '.', '--only', 'helth')).toMatchObject({ exitCode: 2 });
 });
 
@@ -27,12 +32,24 @@ it('ready and status show the token to a server that limits callers without it',
   const { network, run } = await deployed();
   const token = readFileSync(network.file('keys', 'control.token'), 'utf8').trim();
   const status = {
-    node: 'validator-00', role: 'validator', scenario: 'chain', run: 'another', phase: 'living', life: 0, states: [], round: null,
-    peersConnected: 0, mailbox: 0, lastStep: null, addresses: [], reachable: true,
+    node: 'validator-00',
+    role: 'validator',
+    scenario: 'chain',
+    run: 'another',
+    phase: 'living',
+    life: 0,
+    states: [],
+    round: null,
+    peersConnected: 0,
+    mailbox: 0,
+    lastStep: null,
+    addresses: [],
+    reachable: true,
   };
   const shown: (string | undefined)[] = [];
   const server = createServer(({ headers, url }, response) => {
-    if (headers.authorization !== `Bearer ${token}`) response.writeHead(503).end('{ "code": "BACKPRESSURE", "message": "busy" }');
+    if (headers.authorization !== `Bearer ${token}`)
+      response.writeHead(503).end('{ "code": "BACKPRESSURE", "message": "busy" }');
     else response.end(JSON.stringify(status), () => shown.push(url));
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());

@@ -1,12 +1,10 @@
 /** The checks of the HTTP API, before an operation runs. Its clock stands still unless a test moves it. */
-import { request } from 'node:http';
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { text } from 'node:stream/consumers';
 import * as Schema from 'effect/Schema';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { apiLimits, serveApi } from '../../../src/apps/peers/api-server.ts';
-import { bodyBytesMax } from '../../../src/apps/peers/routes.ts';
-import type { Call } from '../../../src/apps/peers/routes.ts';
+import { bodyBytesMax, type Call } from '../../../src/apps/peers/routes.ts';
 import { patiently } from '../../support/patience.ts';
 
 type Asked = { path?: string; method?: string; headers?: OutgoingHttpHeaders; body?: string | Buffer };
@@ -15,14 +13,29 @@ async function served(answer = async (_: string, input: unknown): Promise<unknow
   const [call, failed, clock] = [vi.fn<typeof answer>(answer), vi.fn<() => void>(), { ms: 0 }];
   const shape = { about: '', input: Schema.Struct({}), result: Schema.Struct({}) };
   const server = await serveApi({
-    port: 0, token: 'right', call: call as Call, failed, gating: { now: () => clock.ms, pressure: () => undefined },
-    operations: [{ name: 'someThing.set', ...shape }, { name: 'someThing.get', ...shape, readOnly: true }],
+    port: 0,
+    token: 'right',
+    call: call as Call,
+    failed,
+    gating: { now: () => clock.ms, pressure: () => undefined },
+    operations: [
+      { name: 'someThing.set', ...shape },
+      { name: 'someThing.get', ...shape, readOnly: true },
+    ],
     pageFiles: async () => new Map([['/index.html', { type: 'text/html', bytes: 'page' }]]),
   });
   onTestFinished(server.close);
   const ask = async ({ path = '/v1/some-thing/set', method = 'POST', headers, body }: Asked = {}) => {
-    const options = { host: '127.0.0.1', port: server.port, path, method, headers: { authorization: 'Bearer right', ...headers } };
-    const response = await new Promise<IncomingMessage>((done, fail) => request(options, done).on('error', fail).end(body));
+    const options = {
+      host: '127.0.0.1',
+      port: server.port,
+      path,
+      method,
+      headers: { authorization: 'Bearer right', ...headers },
+    };
+    const response = await new Promise<IncomingMessage>((done, fail) =>
+      request(options, done).on('error', fail).end(body),
+    );
     return { status: response.statusCode, headers: response.headers, body: await text(response) };
   };
   return { ask, call, failed, clock, origin: `http://127.0.0.1:${server.port}` };
@@ -59,8 +72,12 @@ it.each<[string, number, Asked]>([
 
 it("limits the rate, and requests without the token do not use up the owner's", async () => {
   const { ask, clock } = await served();
-  for (const [authorization, status] of [['', 401], ['Bearer right', 200]] as const) {
-    for (let count = 0; count < apiLimits.rate.burst; count += 1) expect((await ask({ headers: { authorization } })).status).toBe(status);
+  for (const [authorization, status] of [
+    ['', 401],
+    ['Bearer right', 200],
+  ] as const) {
+    for (let count = 0; count < apiLimits.rate.burst; count += 1)
+      expect((await ask({ headers: { authorization } })).status).toBe(status);
     expect(await ask({ headers: { authorization } })).toMatchObject({ status: 429, headers: { 'retry-after': '1' } });
   }
   clock.ms += 1_000;

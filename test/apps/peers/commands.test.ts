@@ -16,10 +16,15 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { command } from './live-peers.ts';
 
 it('has a command for every operation, with every field of its input', () => {
-  const declared = areas.flatMap(([, , verbs]) => verbs).map(([name, usage, , , flags = []]) => {
-    const fields = [...(usage.match(/(?<=[<[])\w+/gu) ?? []), ...flags.map(([flag]) => new Option(flag).attributeName())];
-    return [name, fields.filter((field) => field !== 'out').sort()];
-  });
+  const declared = areas
+    .flatMap(([, , verbs]) => verbs)
+    .map(([name, usage, , , flags = []]) => {
+      const fields = [
+        ...(usage.match(/(?<=[<[])\w+/gu) ?? []),
+        ...flags.map(([flag]) => new Option(flag).attributeName()),
+      ];
+      return [name, fields.filter((field) => field !== 'out').sort()];
+    });
   const defined = operations.map(({ name, input }) => [name, Object.keys(input.fields).sort()]);
   expect(Object.fromEntries(declared)).toEqual(Object.fromEntries(defined));
 });
@@ -66,30 +71,41 @@ it.each([
 
 it('reads an invitation as people paste it, and refuses a part of one', () => {
   const [address, key] = ['ws://[::1]:4100/ws', 'ab'.repeat(32)];
-  for (const text of [`invitation=${address}#${key}\r\n`, `<${address}#\n  ${key.toUpperCase()}>.`, `“${address}#${key}”`]) {
+  for (const text of [
+    `invitation=${address}#${key}\r\n`,
+    `<${address}#\n  ${key.toUpperCase()}>.`,
+    `“${address}#${key}”`,
+  ]) {
     expect(parseInvitation(text)).toEqual({ address, key });
   }
-  for (const text of [address, `${address}#${key.slice(1)}`]) expect(() => parseInvitation(text)).toThrow('copy all of it');
-  for (const text of ['', key, `wss://a/#${key}`, `ws://a:b@c/#${key}`]) expect(() => parseInvitation(text)).toThrow('has the form');
+  for (const text of [address, `${address}#${key.slice(1)}`])
+    expect(() => parseInvitation(text)).toThrow('copy all of it');
+  for (const text of ['', key, `wss://a/#${key}`, `ws://a:b@c/#${key}`])
+    expect(() => parseInvitation(text)).toThrow('has the form');
 });
 
 it('invites to an address that others can dial', () => {
   const lo = [{ family: 'IPv4', internal: true, address: '127.0.0.1' }];
-  expect(reachableHost('0.0.0.0', () => ({ lo, eth: [{ family: 'IPv4', address: '192.0.2.7' }] }) as never)).toBe('192.0.2.7');
+  expect(reachableHost('0.0.0.0', () => ({ lo, eth: [{ family: 'IPv4', address: '192.0.2.7' }] }) as never)).toBe(
+    '192.0.2.7',
+  );
   expect([reachableHost('0.0.0.0', () => ({})), reachableHost('::1')]).toEqual(['127.0.0.1', '[::1]']);
 });
 
 it("a peer's text has no control characters, and begins no line of its own", () => {
   const text = '\u001B]0;a\u0007\u009B2J\r\u202Eb\n* bob is here.';
   expect(messageLines('eve', text)).toEqual(['eve> \uFFFD]0;a\uFFFD\uFFFD2J\uFFFD\uFFFDb', 'eve> * bob is here.']);
-  expect(resultLines({ messages: [{ text }], log: [text], counts: { [text]: 1 } }).join('')).not.toMatch(/[\p{Cc}\u202E]/u);
+  expect(resultLines({ messages: [{ text }], log: [text], counts: { [text]: 1 } }).join('')).not.toMatch(
+    /[\p{Cc}\u202E]/u,
+  );
 });
 
 it('the transcript keeps each message once, and is bounded', () => {
   const transcript = new Transcript();
   const { linesPerChat, endedChats } = transcriptLimits;
   transcript.update([{ chat: 'a' } as Chat]);
-  for (let count = 0; count < 2 * (linesPerChat + 5); count += 1) transcript.add({ chat: 'a', from: 'bob', number: count >> 1, text: '' });
+  for (let count = 0; count < 2 * (linesPerChat + 5); count += 1)
+    transcript.add({ chat: 'a', from: 'bob', number: count >> 1, text: '' });
   transcript.update([]);
   expect(transcript.after(0).chats).toEqual([{ chat: 'a', state: 'closed', firstLine: 6 }]);
   expect(transcript.after(0).lines).toHaveLength(linesPerChat);
@@ -101,7 +117,10 @@ it('a flood of strangers does not fill the terminal', async () => {
   const requests = Array.from({ length: 100 }, (_, index) => ({ key: `${index}`, fingerprint: `${index}` }));
   const [notices, left] = [[] as string[], new AbortController()];
   const notice = (line: string): void => void (line.includes('Waiting') ? left.abort() : notices.push(line));
-  const conversation = new Conversation(async () => ({ requests, chats: [], lines: [] }) as never, { message: () => {}, notice });
+  const conversation = new Conversation(async () => ({ requests, chats: [], lines: [] }) as never, {
+    message: () => {},
+    notice,
+  });
   await conversation.run([], new PassThrough(), left.signal);
   expect(notices.filter((line) => line.includes('stranger'))).toHaveLength(strangersToldMax + 1);
 });

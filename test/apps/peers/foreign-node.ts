@@ -1,4 +1,7 @@
-/** A node that speaks the wire format of go-p2p. It is written from the format's description, and shares no code with Orrery's. */
+/**
+ * A node that speaks the wire format of go-p2p. It is written from the format's description, and shares no code with
+ * Orrery's.
+ */
 import { createHash, createHmac, randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
@@ -19,8 +22,11 @@ const idOf = (key: Uint8Array): string => sha256(key).toString('hex', 0, 16);
 const head = Buffer.from('SMSG\u0002\0\0\0\u0030{"algorithm":"chacha20poly1305","version":"1.0"}');
 
 function masked(nonce: Uint8Array, bytes: Uint8Array): Uint8Array {
-  const stream = Buffer.concat(Array.from({ length: Math.ceil(bytes.length / 32) }, (_, block) =>
-    sha256(Buffer.concat([nonce, Buffer.from(block.toString(16).padStart(16, '0'), 'hex')]))));
+  const stream = Buffer.concat(
+    Array.from({ length: Math.ceil(bytes.length / 32) }, (_, block) =>
+      sha256(Buffer.concat([nonce, Buffer.from(block.toString(16).padStart(16, '0'), 'hex')])),
+    ),
+  );
   return bytes.map((byte, index) => byte ^ stream[index]!);
 }
 
@@ -51,7 +57,9 @@ export class ForeignNode {
     const { payload } = await this.#text('handshake');
     assert.deepEqual(payload['version'], '1.0');
     const challengeResponse = this.#respond(payload, payload['challenge'] as string);
-    this.#socket.send(this.#json('handshake_ack', { identity: this.identity, challengeResponse, accepted: true, ...changes }));
+    this.#socket.send(
+      this.#json('handshake_ack', { identity: this.identity, challengeResponse, accepted: true, ...changes }),
+    );
   }
 
   #respond({ identity }: ForeignMessage['payload'], challenge: string): string {

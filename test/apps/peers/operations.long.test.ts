@@ -12,8 +12,7 @@ import type { History, Training } from '../../../src/apps/peers/views.ts';
 import { SocksServer } from '../../support/socks-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { plainClient } from '../../support/websocket-nodes.ts';
-import { command, eventually, filesWith, introduce, livePeer, onLoopback } from './live-peers.ts';
-import type { LivePeer } from './live-peers.ts';
+import { command, eventually, filesWith, introduce, livePeer, onLoopback, type LivePeer } from './live-peers.ts';
 
 async function pair(...flags: string[]): Promise<[LivePeer, LivePeer]> {
   const [alice, bob] = [await livePeer(undefined, ...flags), await livePeer(undefined, ...flags)];
@@ -23,17 +22,28 @@ async function pair(...flags: string[]): Promise<[LivePeer, LivePeer]> {
 
 async function http<Result = Json>({ api, folder }: LivePeer, path: string, input?: unknown): Promise<Result> {
   const headers = { authorization: `Bearer ${readControl(folder)!.token}` };
-  return (await fetch(api + path, { headers, ...(input === undefined ? {} : { method: 'POST', body: JSON.stringify(input) }) })).json();
+  return (
+    await fetch(api + path, {
+      headers,
+      ...(input === undefined ? {} : { method: 'POST', body: JSON.stringify(input) }),
+    })
+  ).json();
 }
 
 it('the commands of the manual work as written', async () => {
   const manual = readFileSync(new URL('../../../docs/systems/peers/operations.md', import.meta.url), 'utf8');
   const peers = { alice: await livePeer(), bob: await livePeer() };
   const model = join(temporaryFolder(), 'model');
-  const values: Record<string, string> =
-    { INVITATION: peers.alice.invitation, "'FINGERPRINT'": peers.bob.fingerprint, 'model.safetensors': model };
+  const values: Record<string, string> = {
+    INVITATION: peers.alice.invitation,
+    "'FINGERPRINT'": peers.bob.fingerprint,
+    'model.safetensors': model,
+  };
   for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (?!start)([^#\n]+)/gmu)) {
-    const [verb, ...words] = line!.trim().split(' ').map((word) => values[word] ?? word);
+    const [verb, ...words] = line!
+      .trim()
+      .split(' ')
+      .map((word) => values[word] ?? word);
     const { chat } = await peers[name as 'alice'].ask<{ chat?: string }>(verb!, ...words);
     if (chat !== undefined) values['CHAT'] = chat;
   }
@@ -51,10 +61,15 @@ it('chats in each mode, and leaves no text in any file', async () => {
     const sending = command(alice.folder, ['peer', 'chat', 'send', chat, '-']);
     sending.input.end(`planted ${mode}\n`);
     expect(await sending.ended).toMatchObject({ exitCode: 0, stdout: 'number: 1\n' });
-    await eventually(() => bob.ask('chat receive')).toMatchObject({ chats: [{ chat, mode }], messages: [{ text: `planted ${mode}` }] });
+    await eventually(() => bob.ask('chat receive')).toMatchObject({
+      chats: [{ chat, mode }],
+      messages: [{ text: `planted ${mode}` }],
+    });
     expect(await bob.ask('chat receive', chat)).toMatchObject({ messages: [] });
-    expect(await alice.run('chat send', chat, 'planted'.repeat(999)))
-      .toMatchObject({ exitCode: 3, stderr: expect.stringContaining('4096') });
+    expect(await alice.run('chat send', chat, 'planted'.repeat(999))).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('4096'),
+    });
     for (const peer of [alice, bob]) await peer.ask('chat close', chat);
     expect(await bob.ask('chat history')).toEqual({ chats: [], lines: [] });
   }
@@ -66,10 +81,15 @@ it("trains on a user's file, takes a gradient, and controls remote work", async 
   const [alice, bob] = await pair();
   const folder = temporaryFolder();
   const [csv, tar] = [join(folder, 'signs.csv'), join(folder, 'notes.tar')];
-  writeFileSync(csv, `x,y,sign\n${Array.from({ length: 200 }, (_, row) => `${row - 100},${row % 7},${row < 100 ? 'a' : 'b'}\n`).join('')}`);
+  writeFileSync(
+    csv,
+    `x,y,sign\n${Array.from({ length: 200 }, (_, row) => `${row - 100},${row % 7},${row < 100 ? 'a' : 'b'}\n`).join('')}`,
+  );
   expect(await alice.run('work stop bob')).toMatchObject({ exitCode: 3 });
-  expect(await alice.run('dataset distribute --csv', tar))
-    .toMatchObject({ exitCode: 2, stderr: expect.stringContaining('does not exist') });
+  expect(await alice.run('dataset distribute --csv', tar)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('does not exist'),
+  });
   await bob.ask('work authorize alice');
   expect(await alice.ask('dataset distribute bob --label sign --csv', csv)).toMatchObject({ features: 2, classes: 2 });
   await alice.ask('training start --rounds 100000 --rate 0.5');
@@ -78,9 +98,15 @@ it("trains on a user's file, takes a gradient, and controls remote work", async 
   expect(phase).toBe('stopped');
   expect(Math.max(...curve.map(({ accuracy }) => accuracy))).toBeGreaterThan(0.8);
   const before = await alice.ask('model get');
-  expect(await alice.ask('gradient submit --gradient', JSON.stringify(Array(parameters).fill(0.5)))).toEqual({ round: round + 1 });
+  expect(await alice.ask('gradient submit --gradient', JSON.stringify(Array(parameters).fill(0.5)))).toEqual({
+    round: round + 1,
+  });
   expect((await alice.ask('model get'))['safetensors']).not.toBe(before['safetensors']);
-  for (const [words, state] of [['work stop bob', 'stopped'], ['work start bob', 'started'], ['work pause bob --seconds 600', 'paused']]) {
+  for (const [words, state] of [
+    ['work stop bob', 'stopped'],
+    ['work start bob', 'started'],
+    ['work pause bob --seconds 600', 'paused'],
+  ]) {
     await alice.ask(words!);
     expect(await alice.ask('work stats')).toMatchObject({ peers: [{ peer: 'bob', state }] });
   }
@@ -104,7 +130,10 @@ it("trains on a user's file, takes a gradient, and controls remote work", async 
 it('answers as its OpenAPI description says, and refuses other input without quoting private fields', async () => {
   const [alice] = await pair();
   type Method = { responses: { 200: { content: { 'application/json': { schema: object } } } } };
-  const { paths, components } = await http<{ paths: Record<string, { get?: Method }>; components: object }>(alice, '/openapi.json');
+  const { paths, components } = await http<{ paths: Record<string, { get?: Method }>; components: object }>(
+    alice,
+    '/openapi.json',
+  );
   expect(Object.keys(paths)).toHaveLength(operations.length);
   const ajv = new Ajv2020({ strict: false });
   for (const name of ['peers/list', 'proxy/get', 'encryption/get', 'training/status', 'work/status', 'node/status']) {
@@ -113,12 +142,22 @@ it('answers as its OpenAPI description says, and refuses other input without quo
     expect(ajv.errors, name).toBeNull();
   }
   const wrong = [
-    ['chat/send', { text: ['hunter2'] }], ['proxy/set', { url: 'http://a:hunter2@127.0.0.1' }], ['proxy/set', 'hunter2'], ['proxy/set', {}],
-    ['peers/list', null], ['peers/list', { all: true }], ['training/start', { rounds: -1 }], ['dataset/distribute', { csv: '?' }],
-    ['key-exchange/start', { invitation: alice.invitation.slice(0, -1) }], ['key-exchange/start', { peer: 'bob', address: 'nowhere' }],
+    ['chat/send', { text: ['hunter2'] }],
+    ['proxy/set', { url: 'http://a:hunter2@127.0.0.1' }],
+    ['proxy/set', 'hunter2'],
+    ['proxy/set', {}],
+    ['peers/list', null],
+    ['peers/list', { all: true }],
+    ['training/start', { rounds: -1 }],
+    ['dataset/distribute', { csv: '?' }],
+    ['key-exchange/start', { invitation: alice.invitation.slice(0, -1) }],
+    ['key-exchange/start', { peer: 'bob', address: 'nowhere' }],
   ] as const;
   for (const [name, input] of wrong) {
-    expect(await http(alice, `/v1/${name}`, input), name).toEqual({ error: 'invalid', message: expect.not.stringContaining('hunter2') });
+    expect(await http(alice, `/v1/${name}`, input), name).toEqual({
+      error: 'invalid',
+      message: expect.not.stringContaining('hunter2'),
+    });
   }
 });
 
@@ -131,7 +170,8 @@ it('keeps identity, chat and proxy over a restart, and its first dial already us
   expect(await bob.run('key-exchange start --peer alice', alice.invitation)).toMatchObject({ exitCode: 3 });
   const { chat } = await bob.ask<{ chat: string }>('chat start alice');
   await bob.ask('chat send', chat, 'only by proxy');
-  for (const name of ['settings.json', 'control.json']) expect(statSync(join(bob.folder, name)).mode & 0o777).toBe(0o600);
+  for (const name of ['settings.json', 'control.json'])
+    expect(statSync(join(bob.folder, name)).mode & 0o777).toBe(0o600);
   const { token } = readControl(bob.folder)!;
   expect(JSON.stringify(await bob.stop())).not.toContain(token);
   expect([filesWith(bob.folder, 'hunter2'), filesWith(bob.folder, token)]).toEqual([['settings.json'], []]);
@@ -154,11 +194,17 @@ it('tells a peer where to call back, but not once a proxy is set', async () => {
   const { host, port } = new URL(alice.invitation);
   proxy.routes.set(host, Number(port));
   await introduce(alice, carol, 'carol');
-  expect(await alice.ask('list')).toMatchObject({ peers: [{ address: bob.invitation.split('#')[0] }, { name: 'carol', address: null }] });
+  expect(await alice.ask('list')).toMatchObject({
+    peers: [{ address: bob.invitation.split('#')[0] }, { name: 'carol', address: null }],
+  });
 });
 
 it('tells its onion address only through the proxy', async () => {
-  const [alice, bob, proxy] = [await livePeer(), await livePeer(undefined, '--announce', 'name.onion:9091'), await SocksServer.start()];
+  const [alice, bob, proxy] = [
+    await livePeer(),
+    await livePeer(undefined, '--announce', 'name.onion:9091'),
+    await SocksServer.start(),
+  ];
   await introduce(alice, bob, 'bob');
   expect(await alice.ask('list')).toMatchObject({ peers: [{ address: null }] });
   const { host, port } = new URL(alice.invitation);
@@ -177,7 +223,8 @@ it('gives a slow proxy all its time, and then names it as the cause', async () =
 it('counts what its transport and its host refuse, and its sessions go on', async () => {
   const [alice, bob] = await pair();
   const shortKey = JSON.stringify({ type: 'handshake', payload: { identity: { publicKey: 'AAAA' } } });
-  for (const packet of ['garbage', 'x'.repeat(5_000), shortKey]) (await plainClient(alice.invitation.split('#')[0]!)).send(packet);
+  for (const packet of ['garbage', 'x'.repeat(5_000), shortKey])
+    (await plainClient(alice.invitation.split('#')[0]!)).send(packet);
   await eventually(() => alice.ask('list')).toMatchObject({ refused: { malformed: 1, tooLarge: 1, schema: 1 } });
   expect(await bob.ask('list')).toMatchObject({ peers: [{ status: 'connected' }] });
 });
@@ -187,7 +234,10 @@ it('reading does not count as a change, and a change ends the wait for one', asy
   const { version } = await alice.ask('status');
   for (const words of ['chat history', 'list', 'training status']) await alice.ask(words);
   expect(await alice.ask('status')).toMatchObject({ version });
-  const [changed] = await Promise.all([alice.ask(`status --after ${version}`), alice.ask('encryption set --mode none')]);
+  const [changed] = await Promise.all([
+    alice.ask(`status --after ${version}`),
+    alice.ask('encryption set --mode none'),
+  ]);
   expect(changed['version']).not.toBe(version);
 });
 
@@ -198,8 +248,12 @@ it('says why it cannot start, and leaves a damaged file as it is', async () => {
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/^orrery: .*\n$/u)]);
     return stderr;
   };
-  expect(await refusal(temporaryFolder(), '--listen', new URL(alice.invitation).host)).toContain('in use; choose another with --listen');
-  expect(await refusal(temporaryFolder(), '--control-port', new URL(alice.api).port)).toContain('choose another with --control-port');
+  expect(await refusal(temporaryFolder(), '--listen', new URL(alice.invitation).host)).toContain(
+    'in use; choose another with --listen',
+  );
+  expect(await refusal(temporaryFolder(), '--control-port', new URL(alice.api).port)).toContain(
+    'choose another with --control-port',
+  );
   expect(await refusal(alice.folder)).toContain('is in use by');
   expect(await alice.ask('status')).toMatchObject({ invitation: alice.invitation });
   await alice.stop();
@@ -221,7 +275,11 @@ it('says why it cannot start, and leaves a damaged file as it is', async () => {
 it('removes old journals, and no operation or message is lost when the next one begins', async () => {
   const [alice, folder] = [await livePeer(), temporaryFolder()];
   const { call, close } = await servePeer({
-    folder, listen: { host: '127.0.0.1', port: 0 }, journalBytesMax: 200_000, log: () => {}, pageFiles: async () => new Map(),
+    folder,
+    listen: { host: '127.0.0.1', port: 0 },
+    journalBytesMax: 200_000,
+    log: () => {},
+    pageFiles: async () => new Map(),
   });
   onTestFinished(close);
   await call('keyExchange.start', { invitation: alice.invitation, peer: 'alice' });
@@ -232,7 +290,9 @@ it('removes old journals, and no operation or message is lost when the next one 
     texts.push(`${texts.length}`);
     await call('chat.send', { chat, text: texts.at(-1) });
     for (let count = 0; count < 10; count += 1) await call('peers.list');
-    await eventually(async () => (await alice.ask<History>('chat history')).lines.map(({ text }) => text)).toEqual(texts);
+    await eventually(async () => (await alice.ask<History>('chat history')).lines.map(({ text }) => text)).toEqual(
+      texts,
+    );
   }
   expect(readdirSync(join(folder, 'journal')).length).toBeLessThan(4);
 });

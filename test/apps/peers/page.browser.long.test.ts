@@ -5,8 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { History } from '../../../src/apps/peers/views.ts';
 import { chromiumPath, launchChromium } from '../../report/chromium.ts';
 import { SocksServer } from '../../support/socks-server.ts';
-import { eventually, introduce, livePeer } from './live-peers.ts';
-import type { LivePeer } from './live-peers.ts';
+import { eventually, introduce, livePeer, type LivePeer } from './live-peers.ts';
 
 let browser: Browser;
 
@@ -134,7 +133,10 @@ describe.skipIf(chromiumPath === undefined)('the page of a peer (needs Chromium)
     await page.getByText('Start a group').click();
     await enter(page, 'Message', 'hello, both');
     for (const guest of [bob, carol]) {
-      await eventually(() => guest.ask('chat history')).toMatchObject({ chats: [{ mode: 'symmetric' }], lines: [{ text: 'hello, both' }] });
+      await eventually(() => guest.ask('chat history')).toMatchObject({
+        chats: [{ mode: 'symmetric' }],
+        lines: [{ text: 'hello, both' }],
+      });
     }
     await bob.ask('chat send', (await bob.ask<History>('chat history')).chats[0]!.chat, 'hello from bob');
     await eventually(() => carol.ask('chat history')).toMatchObject({ lines: [{}, { text: 'hello from bob' }] });

@@ -29,8 +29,13 @@ it('two people talk after one command each, a third is not let in, and no text s
   await eventually(() => alice.said.stderr).toContain(`Accepted the peer with the fingerprint ${carol.fingerprint}`);
   alice.input.end('Grüße zurück\n');
   const ends = await Promise.all([alice.ended, bob.ended]);
-  expect(ends).toMatchObject([{ exitCode: 0 }, { exitCode: 0, stdout: expect.stringMatching(/^\w+> Grüße zurück\n$/u) }]);
-  const [hers, his] = ends.map(({ stderr }) => /Your fingerprint: (.+)[^]*mode ratchet[^]*has the fingerprint (.+)/u.exec(stderr)!);
+  expect(ends).toMatchObject([
+    { exitCode: 0 },
+    { exitCode: 0, stdout: expect.stringMatching(/^\w+> Grüße zurück\n$/u) },
+  ]);
+  const [hers, his] = ends.map(({ stderr }) =>
+    /Your fingerprint: (.+)[^]*mode ratchet[^]*has the fingerprint (.+)/u.exec(stderr)!,
+  );
   expect([hers![1], hers![2]]).toEqual([his![2], his![1]]);
   expect([alice.folder, folder].flatMap((one) => filesWith(one, 'Grüße'))).toEqual([]);
 });
@@ -49,16 +54,21 @@ it("on a screen, a peer's text neither controls the terminal nor disturbs the li
   const [alice, bob] = [await livePeer(), await livePeer()];
   await introduce(alice, bob, 'bob');
   const screen = new xterm.Terminal({ cols: 40, rows: 60, convertEol: true, allowProposedApi: true });
-  const shown = (): string => Array.from({ length: 60 }, (_, row) => screen.buffer.active.getLine(row)!.translateToString(true)).join('\n');
+  const shown = (): string =>
+    Array.from({ length: 60 }, (_, row) => screen.buffer.active.getLine(row)!.translateToString(true)).join('\n');
   const keys = Object.assign(new PassThrough(), { isTTY: true });
   const chat = command(alice.folder, ['chat', 'bob'], {
-    input: () => keys, result: (line) => screen.writeln(line), words: (line) => screen.writeln(line),
+    input: () => keys,
+    result: (line) => screen.writeln(line),
+    words: (line) => screen.writeln(line),
     screen: { write: (text) => screen.write(text), columns: () => 40, hasColours: false },
   });
   await eventually(shown).toContain('bob is here.');
   for (const key of 'x'.repeat(50)) keys.write(key);
   await bob.ask('chat send', (await bob.ask<History>('chat history')).chats[0]!.chat, '\u001B[2Jone\n* two');
-  await eventually(shown).toContain(`* bob is here.\nbob> \uFFFD[2Jone\nbob> * two\nyou> ${'x'.repeat(35)}\n${'x'.repeat(15)}\n\n`);
+  await eventually(shown).toContain(
+    `* bob is here.\nbob> \uFFFD[2Jone\nbob> * two\nyou> ${'x'.repeat(35)}\n${'x'.repeat(15)}\n\n`,
+  );
   keys.write('\u0003');
   expect(await chat.ended).toMatchObject({ exitCode: 0 });
   expect(await alice.ask('chat history')).toEqual({ chats: [], lines: [] });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { PeerFormat } from '../../../src/apps/peers/wire-format.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { OwnFormat } from '../../../src/live/node/websocket/packets.ts';
-import { PeerFormat } from '../../../src/apps/peers/wire-format.ts';
 import { LiveNode } from '../../support/live-nodes.ts';
 
 const ownFormat = (): OwnFormat => new OwnFormat([{ name: 'echo', version: 1 }], 1_000);
@@ -11,7 +11,9 @@ const container = (...rest: number[]): Uint8Array => Uint8Array.from([...Buffer.
 it('keeps the key and the counters of a frame off the wire', () => {
   const frame = new LiveNode('peer-00').frame('link', 0);
   const [packet] = new PeerFormat(ownFormat()).write(frame, []);
-  expect(ownFormat().read(packet!)).toMatchObject({ frame: { key: '', incarnation: 0, occurrence: 0, cause: 0, bytes: frame.bytes } });
+  expect(ownFormat().read(packet!)).toMatchObject({
+    frame: { key: '', incarnation: 0, occurrence: 0, cause: 0, bytes: frame.bytes },
+  });
 });
 
 it('gives mistyped fields of a handshake to the host as empty ones', () => {

@@ -1,4 +1,6 @@
-/** Live peers with the handshake `compatible`, against a node that speaks the format of go-p2p and against each other. */
+/**
+ * Live peers with the handshake `compatible`, against a node that speaks the format of go-p2p and against each other.
+ */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -6,8 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { plainClient } from '../../support/websocket-nodes.ts';
 import { ForeignNode } from './foreign-node.ts';
-import { eventually, introduce, livePeer } from './live-peers.ts';
-import type { LivePeer } from './live-peers.ts';
+import { eventually, introduce, livePeer, type LivePeer } from './live-peers.ts';
 
 async function compatiblePeer(): Promise<LivePeer> {
   const peer = await livePeer();
@@ -22,7 +23,10 @@ const call = async ({ invitation }: LivePeer, node = new ForeignNode()): Promise
 async function serve(node: ForeignNode, changes = {}): Promise<string> {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0, path: '/ws' });
   onTestFinished(() => server.close());
-  await once(server.on('connection', (socket) => void node.attach(socket).answer(changes)), 'listening');
+  await once(
+    server.on('connection', (socket) => void node.attach(socket).answer(changes)),
+    'listening',
+  );
   return `ws://127.0.0.1:${(server.address() as AddressInfo).port}/ws#${node.key.toString('hex')}`;
 }
 
@@ -47,14 +51,24 @@ it('answers the handshake, pings and requests of such a node, each once', async 
   expect(await ask('start_miner', { minerType: 'xmrig', config: {} }, 'miner_ack')).toMatchObject({ success: false });
   expect(await ask('get_stats', null, 'stats')).toMatchObject({ miners: [] });
   expect(await ask('start_miner', { minerType: 'training', config: {} }, 'miner_ack')).toMatchObject({ success: true });
-  expect(await ask('stop_miner', { minerName: 'other' }, 'miner_ack'))
-    .toEqual({ success: false, error: expect.stringContaining('miner not found: other') });
+  expect(await ask('stop_miner', { minerName: 'other' }, 'miner_ack')).toEqual({
+    success: false,
+    error: expect.stringContaining('miner not found: other'),
+  });
   expect(await ask('get_logs', { minerName: 'other' }, 'error')).toMatchObject({ code: 1004 });
   const running = { name: 'training', type: 'training' };
-  expect(await ask('get_stats', null, 'stats')).toMatchObject({ nodeId: peer.fingerprint.replaceAll(' ', ''), miners: [running] });
-  expect(await ask('get_logs', { lines: 1_000 }, 'logs')).toMatchObject({ lines: expect.arrayContaining([expect.any(String)]) });
+  expect(await ask('get_stats', null, 'stats')).toMatchObject({
+    nodeId: peer.fingerprint.replaceAll(' ', ''),
+    miners: [running],
+  });
+  expect(await ask('get_logs', { lines: 1_000 }, 'logs')).toMatchObject({
+    lines: expect.arrayContaining([expect.any(String)]),
+  });
   node.send('disconnect', { code: 1004, reason: 'server shutdown' });
-  await eventually(() => peer.ask('list')).toMatchObject({ peers: [{ status: 'offline' }], refused: { replayed: 1, unknownKind: 1 } });
+  await eventually(() => peer.ask('list')).toMatchObject({
+    peers: [{ status: 'offline' }],
+    refused: { replayed: 1, unknownKind: 1 },
+  });
 });
 
 it('dials such a node, and matches its replies', async () => {
@@ -65,10 +79,16 @@ it('dials such a node, and matches its replies', async () => {
     node.send(answerType, payload, { replyTo: (await node.receive(type)).id });
     return ended.then(({ stdout, stderr }) => stdout + stderr);
   };
-  expect(await exchange('work stats --json', 'get_stats', 'stats', { miners: [{}], uptime: 777 })).toMatch(/"uptimeSeconds": ?777/u);
-  expect(await exchange('work logs rig', 'get_logs', 'logs', { lines: ['share\u001Baccepted'] })).toContain('share accepted');
+  expect(await exchange('work stats --json', 'get_stats', 'stats', { miners: [{}], uptime: 777 })).toMatch(
+    /"uptimeSeconds": ?777/u,
+  );
+  expect(await exchange('work logs rig', 'get_logs', 'logs', { lines: ['share\u001Baccepted'] })).toContain(
+    'share accepted',
+  );
   expect(await exchange('work start rig', 'start_miner', 'miner_ack', { success: true })).toContain('started');
-  expect(await exchange('work stop rig', 'stop_miner', 'miner_ack', { error: 'no such miner' })).toContain('no such miner');
+  expect(await exchange('work stop rig', 'stop_miner', 'miner_ack', { error: 'no such miner' })).toContain(
+    'no such miner',
+  );
   await peer.ask('disconnect');
   expect((await node.receive('disconnect')).payload).toMatchObject({ code: expect.any(Number) });
 });
@@ -80,12 +100,14 @@ it('pings such a node, and controls its miners by their names', async () => {
     const ended = peer.run(words);
     const { id, payload } = await node.receive('get_stats', 'get_logs', 'start_miner', 'stop_miner');
     node.send(answerType, answer, { replyTo: id });
-    return { payload, ...await ended };
+    return { payload, ...(await ended) };
   };
   const statistics = { miners: [{ name: 'old' }], uptime: 1 };
   expect((await exchange('ping rig', 'stats', statistics)).stdout).toMatch(/^state: started\nlatencyMs: [\d.]+\n$/u);
   expect((await exchange('work stats --json', 'stats', statistics)).stdout).toContain('"miners":["old"]');
-  expect((await exchange('dataset distribute rig', 'stats', statistics)).stderr).toContain('go-p2p node, which cannot train');
+  expect((await exchange('dataset distribute rig', 'stats', statistics)).stderr).toContain(
+    'go-p2p node, which cannot train',
+  );
   expect((await exchange('work logs rig', 'logs', { lines: null })).payload).toEqual({ minerName: 'old', lines: 50 });
   for (const [words, payload] of Object.entries({
     'start rig': { minerType: 'training', config: {} },
@@ -106,7 +128,10 @@ it('refuses in that format, and understands a refusal', async () => {
   const peer = await livePeer();
   expect(await (await call(peer)).greet()).toEqual({ accepted: false, reason: 'otherHandshake' });
   await peer.ask('encryption set --handshake compatible');
-  expect(await (await call(peer)).greet({ version: '2.0' })).toEqual({ accepted: false, reason: 'incompatible protocol version' });
+  expect(await (await call(peer)).greet({ version: '2.0' })).toEqual({
+    accepted: false,
+    reason: 'incompatible protocol version',
+  });
   const identity = { publicKey: Buffer.alloc(32).toString('base64') };
   expect(await (await call(peer)).greet({ identity })).toEqual({ accepted: false, reason: 'badKey' });
   const invitation = await serve(new ForeignNode(), { accepted: false, reason: 'peer not authorized' });

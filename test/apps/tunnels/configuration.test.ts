@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { problemText } from '../../../src/scenario/problems.ts';
 import { endpointOf, parseTunnelConfiguration } from '../../../src/apps/tunnels/configuration.ts';
+import { problemText } from '../../../src/scenario/problems.ts';
 
 const key = 'ab'.repeat(32);
 const client = `version: 1
@@ -24,17 +24,23 @@ clients:
 `;
 
 it('fills in the defaults of the actor, and decodes units', () => {
-  expect(parseTunnelConfiguration(`${client}profile: 1.1\nprobeEvery: 15ms\nkeyUpdate: { bytes: 1 MiB }\n`, 'a.yaml')).toMatchObject({
+  expect(
+    parseTunnelConfiguration(`${client}profile: 1.1\nprobeEvery: 15ms\nkeyUpdate: { bytes: 1 MiB }\n`, 'a.yaml'),
+  ).toMatchObject({
     configuration: {
-      profile: '1.1', probeEvery: 15_000, policy: 'adaptive', keyUpdate: { bytes: 1_048_576, frames: 65_536 },
+      profile: '1.1',
+      probeEvery: 15_000,
+      policy: 'adaptive',
+      keyUpdate: { bytes: 1_048_576, frames: 65_536 },
       routes: [{ name: 'web', shaping: 'none', looksLike: 'node', privacy: 1 }],
     },
   });
 });
 
 it('is patient with a route that mimics, unless the file says otherwise', () => {
-  expect(parseTunnelConfiguration(`${client.replace('name: web', 'name: web, shaping: mimic')}probeEvery: 1s`, 'a.yaml'))
-    .toMatchObject({ configuration: { probeEvery: 1_000_000, giveUpAfter: 30_000_000 } });
+  expect(
+    parseTunnelConfiguration(`${client.replace('name: web', 'name: web, shaping: mimic')}probeEvery: 1s`, 'a.yaml'),
+  ).toMatchObject({ configuration: { probeEvery: 1_000_000, giveUpAfter: 30_000_000 } });
 });
 
 it.each([
@@ -46,9 +52,15 @@ it.each([
   [client.replace('websocket:', 'ftp:'), /^a.yaml:7:\d+: .*begin it with one of http1/u],
   [client.replace('8443', '0'), /^a.yaml:7:\d+: .*port 0 cannot be dialled/u],
   [client.replace('name: web', 'name: web, looksLike: chrome'), /^a.yaml:7:\d+: .*cannot look like chrome/u],
-  [`${client}  - { name: other, address: "websocket://127.0.0.1:8443/feed" }`, /^a.yaml:8:\d+: .*an earlier entry has this address/u],
   [
-    client + ['chrome', 'firefox'].map((look) => `  - { name: ${look}, address: "h2://127.0.0.1/${look}", looksLike: ${look} }\n`).join(''),
+    `${client}  - { name: other, address: "websocket://127.0.0.1:8443/feed" }`,
+    /^a.yaml:8:\d+: .*an earlier entry has this address/u,
+  ],
+  [
+    client +
+      ['chrome', 'firefox']
+        .map((look) => `  - { name: ${look}, address: "h2://127.0.0.1/${look}", looksLike: ${look} }\n`)
+        .join(''),
     /^a.yaml:9:\d+: .*only one browser: write chrome/u,
   ],
   [`${client}ticketPlaces: { body: 1 }`, /^a.yaml:8:\d+: .*no place for the ticket of a WebSocket/u],
@@ -63,6 +75,11 @@ it.each([
 
 it('reads endpoints', () => {
   expect([22, '[::1]:80', 'Example.org:443', 'example.org', '[::::]:80', ':80'].map(endpointOf)).toEqual([
-    { host: '127.0.0.1', port: 22 }, { host: '::1', port: 80 }, { host: 'example.org', port: 443 }, undefined, undefined, undefined,
+    { host: '127.0.0.1', port: 22 },
+    { host: '::1', port: 80 },
+    { host: 'example.org', port: 443 },
+    undefined,
+    undefined,
+    undefined,
   ]);
 });

@@ -1,7 +1,6 @@
 /** Both ends in this process, over one real carrier: what a forwarded TCP connection sees. */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectTunnel } from '../../../src/apps/tunnels/client.ts';
@@ -21,10 +20,19 @@ async function startTunnel(words: object = {}) {
   const target = createServer({ allowHalfOpen: true });
   await once(target.listen(await freePort(), host), 'listening');
   const { port } = target.address() as AddressInfo;
-  await initTunnel(folder, { host, port: 1, carriers: ['websocket'], target: { host, port }, listen: { host, port: 0 } });
-  const configure = (end: string, routePort: (address: string) => string): void => editConfiguration(join(folder, end), (file) => {
-    Object.assign(file, { probeEvery: '1s', giveUpAfter: '1m', ...words }).routes[0]!.address = routePort(file.routes[0]!.address);
+  await initTunnel(folder, {
+    host,
+    port: 1,
+    carriers: ['websocket'],
+    target: { host, port },
+    listen: { host, port: 0 },
   });
+  const configure = (end: string, routePort: (address: string) => string): void =>
+    editConfiguration(join(folder, end), (file) => {
+      Object.assign(file, { probeEvery: '1s', giveUpAfter: '1m', ...words }).routes[0]!.address = routePort(
+        file.routes[0]!.address,
+      );
+    });
   const log: string[] = [];
   configure('server', (address) => withPort(address, 0));
   const server = await serveTunnel(await loadEnd(join(folder, 'server'), 'server'), (line) => log.push(line));
@@ -38,30 +46,39 @@ async function startTunnel(words: object = {}) {
     target.close();
   });
   const dial = (): Socket => connect({ ...listen, allowHalfOpen: true });
-  const pair = async (): Promise<{ near: Socket; far: Socket }> => ({ near: dial(), far: (await once(target, 'connection'))[0] });
+  const pair = async (): Promise<{ near: Socket; far: Socket }> => ({
+    near: dial(),
+    far: (await once(target, 'connection'))[0],
+  });
   const flows = async (): Promise<number> => (await client.status()).flows + (await server.status()).sessions[0]!.flows;
   return { target, server, client, log, dial, pair, flows };
 }
 
 async function readToEnd(socket: Socket): Promise<Buffer> {
   const chunks: Buffer[] = [];
-  await once(socket.on('data', (chunk: Buffer) => chunks.push(chunk)), 'end');
+  await once(
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk)),
+    'end',
+  );
   return Buffer.concat(chunks);
 }
 
 const errorOf = async (socket: Socket): Promise<unknown> => (await once(socket.resume(), 'error'))[0].code;
 
-it.each(['near', 'far'] as const)('passes on a half-close of the %s side, and carries the answer after it', async (first) => {
-  const { pair, flows } = await startTunnel();
-  const { near, far } = await pair();
-  const [asker, answerer] = first === 'near' ? [near, far] : [far, near];
-  const [question, answer] = [randomBytes(70_000), randomBytes(300_000)];
-  asker.end(question);
-  expect((await readToEnd(answerer)).equals(question)).toBe(true);
-  answerer.end(answer);
-  expect((await readToEnd(asker)).equals(answer)).toBe(true);
-  await expect.poll(flows, patiently).toBe(0);
-});
+it.each(['near', 'far'] as const)(
+  'passes on a half-close of the %s side, and carries the answer after it',
+  async (first) => {
+    const { pair, flows } = await startTunnel();
+    const { near, far } = await pair();
+    const [asker, answerer] = first === 'near' ? [near, far] : [far, near];
+    const [question, answer] = [randomBytes(70_000), randomBytes(300_000)];
+    asker.end(question);
+    expect((await readToEnd(answerer)).equals(question)).toBe(true);
+    answerer.end(answer);
+    expect((await readToEnd(asker)).equals(answer)).toBe(true);
+    await expect.poll(flows, patiently).toBe(0);
+  },
+);
 
 it('passes on a reset in either direction, and frees the flow', async () => {
   const { pair, flows } = await startTunnel();
@@ -86,7 +103,11 @@ it('refuses a connection beyond flowsMax, and resets the others at both ends whe
   const { near, far } = await pair();
   expect(await errorOf(dial())).toBe('ECONNRESET');
   expect((await client.status()).refused).toMatchObject({ tooManyFlows: 1 });
-  expect(await Promise.all([errorOf(near), errorOf(far), client.close()])).toEqual(['ECONNRESET', 'ECONNRESET', undefined]);
+  expect(await Promise.all([errorOf(near), errorOf(far), client.close()])).toEqual([
+    'ECONNRESET',
+    'ECONNRESET',
+    undefined,
+  ]);
 });
 
 it('stops a writer whose reader does not read, while another connection goes on', async () => {

@@ -1,23 +1,28 @@
 import { Duplex } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
+import { CarrierTransport } from '../../../src/apps/tunnels/transport.ts';
 import { decodeMessage } from '../../../src/host/frames.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { CarrierTransport } from '../../../src/apps/tunnels/transport.ts';
 
 /** A client's transport whose carrier never takes a byte. `handled` is the promise of each arrival. */
 function stuckClient(handled: Promise<void> = Promise.resolve()) {
   const heard: string[] = [];
   const pipe = new Duplex({ read: () => {}, write: () => {} });
   const transport = new CarrierTransport({
-    protocol: 'tunnels', queueBytesMax: 2_500, dial: async () => pipe,
+    protocol: 'tunnels',
+    queueBytesMax: 2_500,
+    dial: async () => pipe,
     events: {
       arrived: ({ bytes }) => {
         const { kind, link } = decodeMessage(bytes)!;
         heard.push(`${kind} ${String(link)}`);
         return handled;
       },
-      turnedAway: (reason) => void heard.push(reason), linkUp: () => {}, linkDown: () => {}, refused: () => {},
+      turnedAway: (reason) => void heard.push(reason),
+      linkUp: () => {},
+      linkDown: () => {},
+      refused: () => {},
     },
   });
   onTestFinished(() => transport.abort());

@@ -1,4 +1,7 @@
-/** The commands of docs/operate/launch.md and docs/operate/runbook.md, on live nodes; and the inventory against the folders of those nodes. */
+/**
+ * The commands of docs/operate/launch.md and docs/operate/runbook.md, on live nodes; and the inventory against the
+ * folders of those nodes.
+ */
 import { once } from 'node:events';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -22,26 +25,30 @@ import { isListed, writtenInFolder } from './written.ts';
 
 const patiently = { timeout: patienceMs, interval: 1_000 };
 
-/** Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program. */
+/**
+ * Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program.
+ */
 async function heldPorts(): Promise<{ port: string; release: () => Promise<unknown> }> {
   const servers = Array.from({ length: 16 }, () => createServer((socket) => socket.destroy()));
   const first = await freeRange(servers.length);
   const release = () => Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  onTestFinished(async () => void await release());
+  onTestFinished(async () => void (await release()));
   await Promise.all(servers.map((server, index) => once(server.listen(first + index, '127.0.0.1'), 'listening')));
   return { port: String(first), release };
 }
 
 /** So that the check of the disk does not depend on this machine. */
 function limitJournals(deployment: string): void {
-  for (const file of globSync(join(deployment, '*/*/node.yaml'))) writeFileSync(file, 'journalMax: 64 MiB\n', { flag: 'a' });
+  for (const file of globSync(join(deployment, '*/*/node.yaml')))
+    writeFileSync(file, 'journalMax: 64 MiB\n', { flag: 'a' });
 }
 
 async function expectListed(deployment: string): Promise<string[]> {
   const { scenario } = await scenarioAt(deployment, [], systems);
   const { entries } = inventoryOf(await readInventory(), scenario);
-  const written = globSync(join(deployment, '*/*/data'))
-    .flatMap((data) => writtenInFolder(data, parseNodeId(basename(dirname(data)))!.role));
+  const written = globSync(join(deployment, '*/*/data')).flatMap((data) =>
+    writtenInFolder(data, parseNodeId(basename(dirname(data)))!.role),
+  );
   expect(written.filter((one) => !isListed(entries, one))).toEqual([]);
   return written.map(({ name }) => name);
 }
@@ -51,8 +58,10 @@ async function untilItPasses(words: readonly string[], folder: string): Promise<
   await expect.poll(async () => (await orreryHere(words, { folder })).exitCode, patiently).toBe(0);
 }
 
-const blocking = (stdout: string): string[] => (JSON.parse(stdout) as { checks: CheckResult[] }).checks
-  .filter(({ status, waiver }) => status !== 'passed' && waiver === null).map(({ name }) => name);
+const blocking = (stdout: string): string[] =>
+  (JSON.parse(stdout) as { checks: CheckResult[] }).checks
+    .filter(({ status, waiver }) => status !== 'passed' && waiver === null)
+    .map(({ name }) => name);
 
 test('the steps of the manual lead a chain from no-go to go', async () => {
   const folder = temporaryFolder();
@@ -68,21 +77,27 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
     const { exitCode, stdout } = await orrery(...ready!, '--seeds', '1', '--json', ...more);
     return { exitCode, blocking: blocking(stdout) };
   };
-  expect(await check()).toEqual({ exitCode: 20, blocking: ['health', 'clocks', 'backup', 'soak', 'release', 'notices'] });
+  expect(await check()).toEqual({
+    exitCode: 20,
+    blocking: ['health', 'clocks', 'backup', 'soak', 'release', 'notices'],
+  });
 
   await release();
   const running = startOrrery(start!, { folder });
   const end = ended(running);
   try {
     // A node begins its journal after its control server listens.
-    const unstarted = () => globSync(join(folder, 'chain/*/*/data')).filter((data) => !existsSync(join(data, 'journal')));
+    const unstarted = () =>
+      globSync(join(folder, 'chain/*/*/data')).filter((data) => !existsSync(join(data, 'journal')));
     await expect.poll(unstarted, patiently).toEqual([]);
     await untilItPasses(['chain', 'transfer', 'validator-00', '1', '--from', 'alice'], folder);
     for (const words of [notice!, backup!]) expect(await orrery(...words)).toMatchObject({ exitCode: 0 });
     // Two hours are too long for a test, and a checkout is no release; ready.long.test.ts has that check.
     writeSoak(join(folder, soak!.at(-1)!), ['validator']);
     await expect.poll(() => check('--waive', 'release=a checkout'), patiently).toEqual({ exitCode: 0, blocking: [] });
-    expect(await expectListed(join(folder, 'chain'))).toEqual(expect.arrayContaining(['run.lock', 'chain', 'chain/signer']));
+    expect(await expectListed(join(folder, 'chain'))).toEqual(
+      expect.arrayContaining(['run.lock', 'chain', 'chain/signer']),
+    );
     // The runbook's check of a healthy chain, and its steps for a stolen validator key.
     for (const [, ...words] of commandsOf('runbook').filter(([, verb]) => verb === 'ready' || verb === 'chain')) {
       const here = words.map((word) => (word === 'net' ? 'chain' : word));
@@ -98,7 +113,10 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
 test('the commands of the runbook work on a deployed training', async () => {
   const project = new PrivateProject();
   const { folder } = project;
-  const [{ port, release }, dataOf] = [await heldPorts(), (id: string): string => project.path(`net/127.0.0.1/${id}/data`)];
+  const [{ port, release }, dataOf] = [
+    await heldPorts(),
+    (id: string): string => project.path(`net/127.0.0.1/${id}/data`),
+  ];
   project.write('package.json', '{}');
   // On a busy machine, members with the usual timeout elect no leader, and the first round does not wait for worker-00.
   const committee = { electionTimeout: '3s', heartbeatEvery: '500ms' };
@@ -122,7 +140,7 @@ test('the commands of the runbook work on a deployed training', async () => {
   for (const [program, ...words] of commandsOf('runbook').filter(([, verb]) => verb !== 'chain')) {
     if (program === 'rm') {
       await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
-      stored.push(...await expectListed(project.path('net')));
+      stored.push(...(await expectListed(project.path('net'))));
       rmSync(project.path(words[0]!));
       continue;
     }
@@ -131,7 +149,9 @@ test('the commands of the runbook work on a deployed training', async () => {
       continue;
     }
     if (words[0] === 'restore') renameSync(dataOf('aggregator-00'), project.path('damaged'));
-    const { exitCode, stdout, stderr } = await orreryHere(words[0] === 'deploy' ? [...words, '--port', port] : words, { folder });
+    const { exitCode, stdout, stderr } = await orreryHere(words[0] === 'deploy' ? [...words, '--port', port] : words, {
+      folder,
+    });
     // A busy node may fail `health`; the test of the chain repeats `ready` until it passes.
     expect(words[0] === 'ready' ? [0, 20] : [0], stderr).toContain(exitCode);
     printed.push(stdout);
@@ -142,8 +162,9 @@ test('the commands of the runbook work on a deployed training', async () => {
   expect(project.read('net/127.0.0.1/roster.json')).not.toBe(oldRoster);
   expect(readFileSync(join(dataOf('worker-01'), 'identity.pem'), 'utf8')).toBe(project.read('net/keys/worker-01.pem'));
   expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(true);
-  expect(JSON.parse(project.read('ada.json')).dataProducts)
-    .toMatchObject([{ budget: { charges: [{}] }, rows: [{ age: 31 }, { age: 32 }] }]);
+  expect(JSON.parse(project.read('ada.json')).dataProducts).toMatchObject([
+    { budget: { charges: [{}] }, rows: [{ age: 31 }, { age: 32 }] },
+  ]);
   expect(JSON.parse(printed.at(-1)!).dataProducts).toMatchObject([{ isDeleted: true, rows: [] }]);
   expect(filesWith(project.path('backups'), Buffer.from('personal/key/ada'))).toEqual([]);
 });

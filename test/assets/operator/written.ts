@@ -18,19 +18,31 @@ import { loadScenario } from '../../../src/scenario/load.ts';
 
 export type Written = { readonly role: string; readonly kind: 'file' | 'record' | 'vault'; readonly name: string };
 
-export const isListed = (entries: Inventory['entries'], { role, kind, name }: Written): boolean => entries.some((entry) =>
-  entry.kind === kind && (entry.roles?.includes(role) ?? true)
-  && entry.names.some((pattern) => new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '.*')}$`, 'u').test(name)));
+export const isListed = (entries: Inventory['entries'], { role, kind, name }: Written): boolean =>
+  entries.some(
+    (entry) =>
+      entry.kind === kind &&
+      (entry.roles?.includes(role) ?? true) &&
+      entry.names.some((pattern) =>
+        new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '.*')}$`, 'u').test(name),
+      ),
+  );
 
 /** All that the folder of a live node holds. */
 export function writtenInFolder(folder: string, role: string): Written[] {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => !entry.isDirectory() && entry.name !== '.gitignore')
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
-  using database = existsSync(join(folder, 'records.sqlite')) ? new DatabaseSync(join(folder, 'records.sqlite'), { readOnly: true }) : null;
+  using database = existsSync(join(folder, 'records.sqlite'))
+    ? new DatabaseSync(join(folder, 'records.sqlite'), { readOnly: true })
+    : null;
   return [
     ...files.map((name): Written => ({ role, kind: 'file', name })),
-    ...(database?.prepare('SELECT key FROM records').all() ?? []).map(({ key }): Written => ({ role, kind: 'record', name: String(key) })),
+    ...(database?.prepare('SELECT key FROM records').all() ?? []).map(({ key }): Written => ({
+      role,
+      kind: 'record',
+      name: String(key),
+    })),
     ...peekVaultFile(folder).map(({ handle }): Written => ({ role, kind: 'vault', name: handle })),
   ];
 }
@@ -39,13 +51,14 @@ export function writtenInFolder(folder: string, role: string): Written[] {
 function reporting(role: RoleDefinition, note: (written: Written) => void): RoleDefinition {
   const acts = (role.acts ?? []).map((act): typeof act => ({
     ...act,
-    run: (input, vault) => act.run(input, {
-      ...vault,
-      put: (name, value, keep) => {
-        if (keep === 'disk') note({ role: role.name, kind: 'vault', name });
-        vault.put(name, value, keep);
-      },
-    }),
+    run: (input, vault) =>
+      act.run(input, {
+        ...vault,
+        put: (name, value, keep) => {
+          if (keep === 'disk') note({ role: role.name, kind: 'vault', name });
+          vault.put(name, value, keep);
+        },
+      }),
   }));
   return role.acts === undefined ? role : { ...role, acts };
 }
@@ -63,14 +76,25 @@ export async function writtenIn(file: string, overrides: readonly string[] = [])
   const nothing = (): void => {};
   try {
     await execute(scenario, registry, {
-      files: data.kind === 'read' ? data.files : new Map(), sha256: sha256Node, signatures: ed25519Node, primitives: primitivesNode,
+      files: data.kind === 'read' ? data.files : new Map(),
+      sha256: sha256Node,
+      signatures: ed25519Node,
+      primitives: primitivesNode,
       gunzip: gunzipData,
-      runnerFor: cachedRunners(pool), wallSeconds: () => performance.now() / 1_000, yieldTurn: () => new Promise(setImmediate),
-      signal: new AbortController().signal, onProgress: nothing, pure: false,
+      runnerFor: cachedRunners(pool),
+      wallSeconds: () => performance.now() / 1_000,
+      yieldTurn: () => new Promise(setImmediate),
+      signal: new AbortController().signal,
+      onProgress: nothing,
+      pure: false,
       witness: {
-        input: nothing, observed: nothing, fate: nothing, hit: nothing,
+        input: nothing,
+        observed: nothing,
+        fate: nothing,
+        hit: nothing,
         command: (_, node, command) => {
-          if (command.type === 'save' && command.value !== null) note({ role: parseNodeId(node)!.role, kind: 'record', name: command.key });
+          if (command.type === 'save' && command.value !== null)
+            note({ role: parseNodeId(node)!.role, kind: 'record', name: command.key });
         },
       },
     });

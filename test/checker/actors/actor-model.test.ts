@@ -4,22 +4,47 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
+import { nodesOf, type CheckedSystem } from '../../../src/checker/actors/system.ts';
 import { choose, expand, uniform } from '../../../src/kernel/draws.ts';
-import { satisfied, unmet, violated } from '../../../src/kernel/properties.ts';
-import type { Property } from '../../../src/kernel/properties.ts';
-import { nodesOf } from '../../../src/checker/actors/system.ts';
-import type { CheckedSystem } from '../../../src/checker/actors/system.ts';
+import { satisfied, unmet, violated, type Property } from '../../../src/kernel/properties.ts';
 import { actionsOf, exploreSystem } from './explored.ts';
-import { asker, breaker, clockReader, drawer, keeper, maximum, noteProtocol, raiser, receiver, sender, waiter } from './small-roles.ts';
+import {
+  asker,
+  breaker,
+  clockReader,
+  drawer,
+  keeper,
+  maximum,
+  noteProtocol,
+  raiser,
+  receiver,
+  sender,
+  waiter,
+} from './small-roles.ts';
 
-const alone = (role: RoleDefinition, more: Partial<CheckedSystem> = {}): CheckedSystem =>
-  ({ nodes: nodesOf([{ role, count: 1 }]), network: 'unordered', ...more });
-const pair = (from: RoleDefinition, to: RoleDefinition, more: Partial<CheckedSystem> = {}): CheckedSystem =>
-  ({ nodes: nodesOf([{ role: from, count: 1 }, { role: to, count: 1 }]), network: 'unordered', ...more });
+const alone = (role: RoleDefinition, more: Partial<CheckedSystem> = {}): CheckedSystem => ({
+  nodes: nodesOf([{ role, count: 1 }]),
+  network: 'unordered',
+  ...more,
+});
+const pair = (from: RoleDefinition, to: RoleDefinition, more: Partial<CheckedSystem> = {}): CheckedSystem => ({
+  nodes: nodesOf([
+    { role: from, count: 1 },
+    { role: to, count: 1 },
+  ]),
+  network: 'unordered',
+  ...more,
+});
 
 /** What a node has noted in each state, each once. */
 const notesOf = (system: CheckedSystem, node: string): readonly string[] =>
-  [...new Set(exploreSystem(system).states().map((state) => /"noted":\[(.*?)\]/u.exec(state[node]!)?.[1] ?? state[node]!))].sort();
+  [
+    ...new Set(
+      exploreSystem(system)
+        .states()
+        .map((state) => /"noted":\[(.*?)\]/u.exec(state[node]!)?.[1] ?? state[node]!),
+    ),
+  ].sort();
 
 describe('draws', () => {
   it('are tried in every outcome, and a later one for each of an earlier', () => {
@@ -31,7 +56,9 @@ describe('draws', () => {
     const twice = drawer((dice) => 10 * choose(dice, 'coin', 2) + choose(dice, 'coin', 2));
     expect(notesOf(alone(twice), 'drawer-00')).toEqual(['0', '11']);
     const otherwise = drawer((dice) => choose(dice, 'coin', 2) + choose(dice, 'coin', 4));
-    expect(() => exploreSystem(alone(otherwise))).toThrow('of one input are correlated in a run: give each a purpose of its own');
+    expect(() => exploreSystem(alone(otherwise))).toThrow(
+      'of one input are correlated in a run: give each a purpose of its own',
+    );
   });
 
   it('of one outcome only are no choice', () => {
@@ -45,7 +72,9 @@ describe('draws', () => {
   });
 
   it('of whole streams are refused', () => {
-    expect(() => exploreSystem(alone(drawer((dice) => expand(dice, 'stream')(0))))).toThrow('which cannot be enumerated: use choose');
+    expect(() => exploreSystem(alone(drawer((dice) => expand(dice, 'stream')(0))))).toThrow(
+      'which cannot be enumerated: use choose',
+    );
   });
 });
 
@@ -74,9 +103,12 @@ describe('the network', () => {
   });
 
   it('delivers again and again where it is told to', () => {
-    const within: CheckedSystem['within'] = (view) => (view.chart('receiver-00')!.context['noted'] as unknown[]).length <= 2;
+    const within: CheckedSystem['within'] = (view) =>
+      (view.chart('receiver-00')!.context['noted'] as unknown[]).length <= 2;
     // Words of at most two letters over an alphabet of three.
-    expect(exploreSystem(pair(sender(3), receiver(), { network: 'unordered-duplicating', within })).unique).toBe(1 + 3 + 9);
+    expect(exploreSystem(pair(sender(3), receiver(), { network: 'unordered-duplicating', within })).unique).toBe(
+      1 + 3 + 9,
+    );
   });
 
   it('leaves a frame in flight whose delivery changes nothing', () => {
@@ -93,12 +125,17 @@ describe('the network', () => {
   it('loses and doubles within budgets', () => {
     const once = exploreSystem(pair(sender(1), receiver(), { budgets: { losses: 1 } }));
     expect(once.unique).toBe(3);
-    expect(notesOf(pair(sender(1), receiver(), { budgets: { duplications: 1 } }), 'receiver-00')).toEqual(['', '1', '1,1']);
+    expect(notesOf(pair(sender(1), receiver(), { budgets: { duplications: 1 } }), 'receiver-00')).toEqual([
+      '',
+      '1',
+      '1,1',
+    ]);
   });
 
   it('loses and doubles nothing on a stream', () => {
-    expect(() => exploreSystem(pair(sender(1), receiver(), { network: 'ordered', budgets: { losses: 1 } })))
-      .toThrow('the budget of losses is for an unordered network, and this one is ordered');
+    expect(() => exploreSystem(pair(sender(1), receiver(), { network: 'ordered', budgets: { losses: 1 } }))).toThrow(
+      'the budget of losses is for an unordered network, and this one is ordered',
+    );
   });
 
   it('is cut and heals within a budget, and a cut holds back what crosses it', () => {
@@ -111,7 +148,9 @@ describe('the network', () => {
 
 describe('timers', () => {
   it('fire in any order, and one that is off never does', () => {
-    const states = exploreSystem(alone(waiter())).states().map((state) => state['waiter-00']!.split(' ')[0]);
+    const states = exploreSystem(alone(waiter()))
+      .states()
+      .map((state) => state['waiter-00']!.split(' ')[0]);
     expect(states.sort()).toEqual(['early', 'late', 'waiting']);
   });
 
@@ -127,7 +166,9 @@ describe('a disk', () => {
   });
 
   it('keeps any prefix of the unanswered saves in a crash, and a restart finds it', () => {
-    const found = notesOf(alone(keeper(), { budgets: { crashes: 1 } }), 'keeper-00').filter((notes) => !notes.includes(','));
+    const found = notesOf(alone(keeper(), { budgets: { crashes: 1 } }), 'keeper-00').filter(
+      (notes) => !notes.includes(','),
+    );
     expect(found.filter((notes) => notes.startsWith('"found'))).toEqual(['"found "', '"found a"', '"found ab"']);
   });
 
@@ -142,7 +183,9 @@ describe('a disk', () => {
 
 describe('a task', () => {
   it('gives each of its declared answers', () => {
-    const computes: CheckedSystem['computes'] = { add: (input) => [{ result: (input as number) + 1 }, { failed: 'noRoom' }] };
+    const computes: CheckedSystem['computes'] = {
+      add: (input) => [{ result: (input as number) + 1 }, { failed: 'noRoom' }],
+    };
     expect(notesOf(alone(asker(), { computes }), 'asker-00')).toEqual(['', '"noRoom"', '21']);
   });
 
@@ -153,7 +196,9 @@ describe('a task', () => {
 
 describe('properties', () => {
   const inOrder: Property<{ last: number }> = {
-    name: 'numbers are noted in order', kind: 'always', watches: ['noted'],
+    name: 'numbers are noted in order',
+    kind: 'always',
+    watches: ['noted'],
     start: () => ({ last: 0 }),
     observe(state, { data }) {
       const number = data['number'] as number;
@@ -163,8 +208,11 @@ describe('properties', () => {
     },
   };
   const threeNoted: Property<null> = {
-    name: 'three is noted', kind: 'sometimes', watches: ['noted'],
-    start: () => null, observe: (_, { data }) => (data['number'] === 3 ? satisfied : unmet),
+    name: 'three is noted',
+    kind: 'sometimes',
+    watches: ['noted'],
+    start: () => null,
+    observe: (_, { data }) => (data['number'] === 3 ? satisfied : unmet),
   };
 
   it('fold over what nodes record, and the shortest way to a violation is found', () => {
@@ -177,28 +225,41 @@ describe('properties', () => {
   });
 
   it('hold where the network keeps order', () => {
-    const explored = exploreSystem(pair(sender(3), receiver(), { properties: [inOrder, threeNoted], network: 'ordered' }));
+    const explored = exploreSystem(
+      pair(sender(3), receiver(), { properties: [inOrder, threeNoted], network: 'ordered' }),
+    );
     expect(explored.end).toBe('complete');
     expect(actionsOf(explored, threeNoted.name)).toHaveLength(3);
   });
 
   it('may look at single states', () => {
-    const empty: CheckedSystem['predicates'] = [{
-      name: 'something is in flight', kind: 'always', holds: (view) => view.frames().length > 0,
-    }];
-    expect(actionsOf(exploreSystem(pair(sender(2), receiver(), { predicates: empty })), 'something is in flight')).toHaveLength(2);
+    const empty: CheckedSystem['predicates'] = [
+      {
+        name: 'something is in flight',
+        kind: 'always',
+        holds: (view) => view.frames().length > 0,
+      },
+    ];
+    expect(
+      actionsOf(exploreSystem(pair(sender(2), receiver(), { predicates: empty })), 'something is in flight'),
+    ).toHaveLength(2);
   });
 
   it('are refused where they watch what is never told', () => {
     const properties = [{ ...threeNoted, watches: ['noted', 'world-restored'] }];
-    expect(() => exploreSystem(pair(sender(1), receiver(), { properties }))).toThrow('"three is noted" watches world-restored');
+    expect(() => exploreSystem(pair(sender(1), receiver(), { properties }))).toThrow(
+      '"three is noted" watches world-restored',
+    );
   });
 
   it('are refused where a kind is misspelt, in a property or by a role', () => {
     const misspelt = [{ ...threeNoted, watches: ['noetd'] }];
     const words = '"three is noted" watches "noetd", which no role declares under "records"; did you mean "noted"?';
     expect(() => exploreSystem(pair(sender(1), receiver(), { properties: misspelt }))).toThrow(words);
-    const [from, to] = [sender(1), receiver()].map((role) => ({ ...role, protocols: [{ ...noteProtocol, records: {} }] }));
+    const [from, to] = [sender(1), receiver()].map((role) => ({
+      ...role,
+      protocols: [{ ...noteProtocol, records: {} }],
+    }));
     const recorded = 'the role receiver records "noted", which it does not declare, and "noetd" is waited for';
     expect(() => exploreSystem(pair(from!, to!, { properties: misspelt }))).toThrow(recorded);
     expect(() => exploreSystem(pair(from!, to!, { properties: [threeNoted] }))).not.toThrow();

@@ -1,22 +1,22 @@
+import type { RoleDefinition } from '../../../src/actors/define.ts';
 /**
  * The shipped committee as a checked system: one client, one aggregator, two workers and a bootstrap,
  * one round. Tasks answer what they compute in a run, since one input has one result.
  */
 import { builtinRoles } from '../../../src/actors/registry.ts';
+import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
+import { runTask } from '../../../src/compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { assert, present } from '../../../src/kernel/assert.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { toHex } from '../../../src/kernel/bytes.ts';
-import { bytesToSign } from '../../../src/protocols/signed-frames.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { bytesToSign } from '../../../src/protocols/signed-frames.ts';
 import { prepare } from '../../../src/scenario/prepare.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
-import { sha256Node } from '../../../src/platform/sha256.ts';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
-import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
-import { runTask } from '../../../src/compute/inline-runner.ts';
 import { systemsOf } from '../../support/systems-of.ts';
 
 const words = `
@@ -32,10 +32,17 @@ expect:
   - sometimes: the committee took a checkpoint
 `;
 
-const clientIsDone = (view: SystemView): boolean => (view.chart('client-00')?.value as { asking?: unknown } | undefined)?.asking === 'done';
+const clientIsDone = (view: SystemView): boolean =>
+  (view.chart('client-00')?.value as { asking?: unknown } | undefined)?.asking === 'done';
 
-/** The committee's nodes as a run configures them, and what they need of the world. `planted` take the place of shipped roles. */
-export function smallCommittee(more: Pick<CheckedSystem, 'budgets' | 'crashing'>, planted: readonly RoleDefinition[] = []): CheckedSystem {
+/**
+ * The committee's nodes as a run configures them, and what they need of the world. `planted` take the place of shipped
+ * roles.
+ */
+export function smallCommittee(
+  more: Pick<CheckedSystem, 'budgets' | 'crashing'>,
+  planted: readonly RoleDefinition[] = [],
+): CheckedSystem {
   const roles = builtinRoles.map((role) => planted.find(({ name }) => name === role.name) ?? role);
   const registry = createRegistry(systemsOf(roles));
   const opened = openScenario(words, 'small-committee.yaml');
@@ -48,10 +55,12 @@ export function smallCommittee(more: Pick<CheckedSystem, 'budgets' | 'crashing'>
   const supplies = { files: new Map(), gunzip: gunzipData, sha256: sha256Node, publicKeyOf };
   const { specifications } = prepare(resolution.scenario, registry, supplies, blobs);
   const tasks = new Map(builtinRoles.flatMap((role) => role.tasks).map((task) => [task.name, task]));
-  const answers = (name: string) => (input: Parameters<typeof runTask>[1]): readonly TaskAnswer[] => {
-    const answer = runTask(present(tasks.get(name), name), input, blobs);
-    return ['refused' in answer ? { failed: answer.refused } : answer];
-  };
+  const answers =
+    (name: string) =>
+    (input: Parameters<typeof runTask>[1]): readonly TaskAnswer[] => {
+      const answer = runTask(present(tasks.get(name), name), input, blobs);
+      return ['refused' in answer ? { failed: answer.refused } : answer];
+    };
   return {
     nodes: specifications,
     network: 'ordered',

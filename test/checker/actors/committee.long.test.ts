@@ -5,9 +5,9 @@
  * One timer may fire, which the election takes; whatever nodes then wait for in vain is left waiting.
  */
 import { describe, expect, it } from 'vitest';
+import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { rowOf } from '../../../src/actors/learning/roster.ts';
 import { altered, withActions } from '../../support/altered-actions.ts';
 import { smallCommittee } from './committee-system.ts';
@@ -41,6 +41,8 @@ describe('one round of the smallest committee', () => {
     const planted = withActions(aggregator, { takeUpdate: countingAgain });
     const explored = exploreSystem(smallCommittee({ budgets: { firings: 2 } }, [planted]), { statesMax });
     expect(explored.end).toBe('violation');
-    expect([...explored.found.keys()]).toContain('every counted update was sent for that round by an admitted worker, once');
+    expect([...explored.found.keys()]).toContain(
+      'every counted update was sent for that round by an admitted worker, once',
+    );
   });
 });

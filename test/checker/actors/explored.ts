@@ -1,14 +1,12 @@
+import { actorModel, type CheckedAction } from '../../../src/checker/actors/actor-model.ts';
+import type { CheckedState } from '../../../src/checker/actors/state-layout.ts';
+import type { CheckedSystem } from '../../../src/checker/actors/system.ts';
 /** Checks a system in a test: every state of it, and what was found. */
 import { BreadthFirst } from '../../../src/checker/breadth-first.ts';
 import { DepthFirst } from '../../../src/checker/depth-first.ts';
-import { wholeExploration } from '../../../src/checker/exploration.ts';
-import type { ExplorationOptions } from '../../../src/checker/exploration.ts';
+import { wholeExploration, type ExplorationOptions } from '../../../src/checker/exploration.ts';
 import type { Model, ModelPath } from '../../../src/checker/model.ts';
 import { pathTo } from '../../../src/checker/path.ts';
-import { actorModel } from '../../../src/checker/actors/actor-model.ts';
-import type { CheckedAction } from '../../../src/checker/actors/actor-model.ts';
-import type { CheckedState } from '../../../src/checker/actors/state-layout.ts';
-import type { CheckedSystem } from '../../../src/checker/actors/system.ts';
 
 /** More than any test here has; an exploration that would go on for ever ends there. */
 const statesMax = 200_000;
@@ -34,7 +32,10 @@ export function exploreModel(
   while (!exploration.advance(10_000));
   const { visited, generated, end, found } = exploration;
   return {
-    model, unique: visited.count, generated, end,
+    model,
+    unique: visited.count,
+    generated,
+    end,
     found: new Map(found.map(({ property, state }) => [property, pathTo(model, visited, state)])),
     states: () => Array.from({ length: visited.count }, (_, number) => model.describe!(exploration.stateOf(number))),
   };

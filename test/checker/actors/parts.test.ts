@@ -8,15 +8,17 @@ describe('a memory of pairs', () => {
   const word = fc.oneof(fc.nat(20), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }));
 
   it('works something out once a pair, and never takes one pair for another', () => {
-    fc.assert(fc.property(fc.array(fc.tuple(word, word), { maxLength: 300 }), (pairs) => {
-      const memory = new PairMemory<string>();
-      const worked: string[] = [];
-      for (const [first, second] of [...pairs, ...pairs]) {
-        const text = `${first} ${second}`;
-        expect(memory.of(first, second, () => (worked.push(text), text))).toBe(text);
-      }
-      expect(worked).toEqual([...new Set(worked)]);
-    }));
+    fc.assert(
+      fc.property(fc.array(fc.tuple(word, word), { maxLength: 300 }), (pairs) => {
+        const memory = new PairMemory<string>();
+        const worked: string[] = [];
+        for (const [first, second] of [...pairs, ...pairs]) {
+          const text = `${first} ${second}`;
+          expect(memory.of(first, second, () => (worked.push(text), text))).toBe(text);
+        }
+        expect(worked).toEqual([...new Set(worked)]);
+      }),
+    );
   });
 
   it('gives places in the order of keeping, and -1 for what it does not know', () => {
@@ -32,7 +34,9 @@ describe('a memory of pairs', () => {
 describe('a table of parts', () => {
   it('gives equal values one number, whatever the order of their keys', () => {
     const table = new PartTable();
-    expect([{ a: 1, b: [2] }, { b: [2], a: 1 }, { a: 1, b: [] }, [], null].map((value) => table.numberOf(value))).toEqual([0, 0, 1, 2, 3]);
+    expect(
+      [{ a: 1, b: [2] }, { b: [2], a: 1 }, { a: 1, b: [] }, [], null].map((value) => table.numberOf(value)),
+    ).toEqual([0, 0, 1, 2, 3]);
     expect(table.valueOf(1)).toEqual({ a: 1, b: [] });
   });
 

@@ -23,7 +23,10 @@ describe('a register', () => {
     const explored = exploreModel(singleCopyRegister.build({ servers: 2, clients: 2 }));
     expect(explored.end).toBe('violation');
     expect(actionsOf(explored, promise).map((action) => action.replace(/ .*: (\w+).*/u, ' $1'))).toEqual([
-      'register-client-00 Put', 'single-copy-server-00 PutDone', 'register-client-00 Get', 'single-copy-server-01 GetDone',
+      'register-client-00 Put',
+      'single-copy-server-00 PutDone',
+      'register-client-00 Get',
+      'single-copy-server-01 GetDone',
     ]);
   });
 

@@ -7,19 +7,17 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import singleCopyRegister from '../../../examples/single-copy-register.ts';
 import { registerClient } from '../../../examples/register-client.ts';
+import singleCopyRegister from '../../../examples/single-copy-register.ts';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
+import { systems } from '../../../src/actors/systems.ts';
+import { nodesOf, type Budgets, type CheckedSystem } from '../../../src/checker/actors/system.ts';
 import type { ScenarioText } from '../../../src/checker/model.ts';
 import { choose } from '../../../src/kernel/draws.ts';
-import { systems } from '../../../src/actors/systems.ts';
-import { loadScenario } from '../../../src/scenario/load.ts';
 import { TrialRunner, trialEnd } from '../../../src/run/trial.ts';
-import { nodesOf } from '../../../src/checker/actors/system.ts';
-import type { Budgets, CheckedSystem } from '../../../src/checker/actors/system.ts';
-import { exploreModel, exploreSystem } from './explored.ts';
-import type { Explored } from './explored.ts';
+import { loadScenario } from '../../../src/scenario/load.ts';
 import { drawnExpiryServer, expiringServer, forgetfulServer, hastyServer } from './expiring-server.ts';
+import { exploreModel, exploreSystem, type Explored } from './explored.ts';
 import { drawer } from './small-roles.ts';
 
 const promise = 'the register is linearizable';
@@ -39,7 +37,8 @@ async function runOf(text: ScenarioText) {
   const file = join(folder, 'scenario.yaml');
   await writeFile(file, text.files.get('scenario.yaml')!);
   const loaded = await loadScenario({ file, overrides: [], systems });
-  if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
+  if (loaded.kind === 'refused')
+    throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
   const execution = await new TrialRunner().execute(loaded.scenario, { registry: loaded.registry, files: new Map() });
   return trialEnd(execution);
 }
@@ -48,7 +47,10 @@ async function runOf(text: ScenarioText) {
 function forgetting(server: RoleDefinition, budgets: Budgets): CheckedSystem {
   const client = registerClient(server.name);
   return {
-    nodes: nodesOf([{ role: server, count: 1 }, { role: client, count: 1 }]),
+    nodes: nodesOf([
+      { role: server, count: 1 },
+      { role: client, count: 1 },
+    ]),
     network: 'unordered',
     budgets,
     crashing: [`${server.name}-00`],
@@ -62,10 +64,13 @@ const seenFromFolder = (file: string): string => relative(folder, join(here, fil
 /** A model's file: it exports the roles of its nodes. Which server a client asks is part of its role. */
 async function writeModelFile(server: string): Promise<string> {
   const name = `./${server}.ts`;
-  await writeFile(join(folder, name), `export * from '${seenFromFolder('expiring-server.ts')}';
+  await writeFile(
+    join(folder, name),
+    `export * from '${seenFromFolder('expiring-server.ts')}';
 import { registerClient } from '${seenFromFolder('../../../examples/register-client.ts')}';
 export const client = registerClient('${server}');
-`);
+`,
+  );
   return name;
 }
 
@@ -76,7 +81,9 @@ describe('a counterexample as a scenario', () => {
     expect(end.verdict).toBe('fail');
     expect(end.findings[0]!.property).toBe(promise);
     // Every fault hit, or the run would say besides that it was vacuous.
-    expect(end.findings.filter((finding) => finding.class === 'vacuous' && !finding.message.includes('somebody got'))).toEqual([]);
+    expect(
+      end.findings.filter((finding) => finding.class === 'vacuous' && !finding.message.includes('somebody got')),
+    ).toEqual([]);
   });
 
   it('has crashes and restarts at their times', async () => {
@@ -115,12 +122,18 @@ describe('a counterexample as a scenario', () => {
   it('is refused where the delay of a timer that has to fire is drawn', () => {
     const system = forgetting(drawnExpiryServer, {});
     const explored = exploreSystem({ ...system, uniforms: { expiry: [0] } });
-    expect(scenarioOf(explored, promise)).toHaveProperty('refused', expect.stringContaining('a delay that a run draws for itself'));
+    expect(scenarioOf(explored, promise)).toHaveProperty(
+      'refused',
+      expect.stringContaining('a delay that a run draws for itself'),
+    );
   });
 
   it('is refused for a promise about single states', () => {
     const predicates: CheckedSystem['predicates'] = [{ name: 'nobody is there', kind: 'always', holds: () => false }];
     const explored = exploreSystem({ ...forgetting(forgetfulServer, {}), predicates });
-    expect(scenarioOf(explored, 'nobody is there')).toHaveProperty('refused', expect.stringContaining('looks at whole states'));
+    expect(scenarioOf(explored, 'nobody is there')).toHaveProperty(
+      'refused',
+      expect.stringContaining('looks at whole states'),
+    );
   });
 });

@@ -1,11 +1,10 @@
 /** Interchangeable nodes: states that differ by names alone count once, and by nothing else. */
 import { describe, expect, it } from 'vitest';
 import singleCopyRegister, { client, singleCopyServer } from '../../../examples/single-copy-register.ts';
-import { symmetryMistake } from '../../../src/checker/symmetry-check.ts';
 import { actorModel } from '../../../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../../../src/checker/actors/system.ts';
-import type { CheckedSystem } from '../../../src/checker/actors/system.ts';
 import { ValueRenaming } from '../../../src/checker/actors/renamed-values.ts';
+import { nodesOf, type CheckedSystem } from '../../../src/checker/actors/system.ts';
+import { symmetryMistake } from '../../../src/checker/symmetry-check.ts';
 import { exploreModel, exploreSystem } from './explored.ts';
 import { keeper, sender, witness } from './small-roles.ts';
 
@@ -13,7 +12,10 @@ const senders = ['sender-00', 'sender-01', 'sender-02'];
 
 function witnessed(asSet: boolean, more: Partial<CheckedSystem> = {}): CheckedSystem {
   return {
-    nodes: nodesOf([{ role: sender(1, 'witness'), count: 3 }, { role: witness(asSet), count: 1 }]),
+    nodes: nodesOf([
+      { role: sender(1, 'witness'), count: 3 },
+      { role: witness(asSet), count: 1 },
+    ]),
     network: 'unordered',
     interchangeable: [senders],
     setsOfNodes: asSet ? ['peers', 'noted'] : ['peers'],
@@ -36,7 +38,8 @@ describe('interchangeable nodes', () => {
     const cut = { budgets: { partitions: 1 } };
     // A set of those heard of, and a network that is whole, was cut, or is cut into two of its seven pairs of sides.
     expect(exploreSystem(witnessed(true, cut)).unique).toBe(8 * 9);
-    // While it is cut, how many on either side were heard of tells states apart: (a + 1)(b + 1) for a + b = 3, but b = 0.
+    // While it is cut, how many on either side were heard of tells states apart: (a + 1)(b + 1) for a + b = 3, but b =
+    // 0.
     expect(exploreSystem(witnessed(true, cut), { symmetry: true }).unique).toBe(4 * 2 + (4 + 6 + 6));
   });
 
@@ -61,7 +64,8 @@ describe('interchangeable nodes', () => {
 describe('a renaming', () => {
   it('commutes with what the system does, on sampled states', () => {
     const size = { walks: 40, stepsMax: 30, seed: 5 };
-    const model = (asSet: boolean) => exploreSystem(witnessed(asSet, { budgets: { crashes: 1, partitions: 1 } }), { statesMax: 1 }).model;
+    const model = (asSet: boolean) =>
+      exploreSystem(witnessed(asSet, { budgets: { crashes: 1, partitions: 1 } }), { statesMax: 1 }).model;
     expect(symmetryMistake(model(true), size)).toBeNull();
     expect(symmetryMistake(model(false), size)).toBeNull();
   });
@@ -69,29 +73,51 @@ describe('a renaming', () => {
   it('of nodes that are not alike is found out', () => {
     const { model } = exploreModel(singleCopyRegister.build({ servers: 2, clients: 2 }));
     const alike = actorModel({
-      nodes: nodesOf([{ role: singleCopyServer, count: 2 }, { role: client, count: 2 }]),
+      nodes: nodesOf([
+        { role: singleCopyServer, count: 2 },
+        { role: client, count: 2 },
+      ]),
       network: 'unordered',
       interchangeable: [['register-client-00', 'register-client-01']],
     });
     expect(model.symmetry).toBeUndefined();
     // Each client asks a server of its own.
-    expect(symmetryMistake({ ...alike, name: 'alike', about: '' }, { walks: 40, stepsMax: 30, seed: 5 })).not.toBeNull();
+    expect(
+      symmetryMistake({ ...alike, name: 'alike', about: '' }, { walks: 40, stepsMax: 30, seed: 5 }),
+    ).not.toBeNull();
   });
 });
 
 describe('a renaming of values', () => {
-  const renaming = new ValueRenaming(new Map([['node-00', 'node-01'], ['node-01', 'node-00']]), ['votes']);
+  const renaming = new ValueRenaming(
+    new Map([
+      ['node-00', 'node-01'],
+      ['node-01', 'node-00'],
+    ]),
+    ['votes'],
+  );
 
   it('reaches texts, parts of texts and keys, and nothing that only begins alike', () => {
-    const value = { 'node-00': ['node-01', 'x', 7], request: 'node-00/3', other: 'node-001 node-00x', bytes: new Uint8Array([1]) };
+    const value = {
+      'node-00': ['node-01', 'x', 7],
+      request: 'node-00/3',
+      other: 'node-001 node-00x',
+      bytes: new Uint8Array([1]),
+    };
     expect(renaming.of(value)).toEqual({
-      'node-01': ['node-00', 'x', 7], request: 'node-01/3', other: 'node-001 node-00x', bytes: new Uint8Array([1]),
+      'node-01': ['node-00', 'x', 7],
+      request: 'node-01/3',
+      other: 'node-001 node-00x',
+      bytes: new Uint8Array([1]),
     });
   });
 
   it('puts declared sets into id order again, and leaves other lists in theirs', () => {
     const list = ['node-00', 'node-01', 'node-02'];
-    expect(renaming.of({ votes: list, arrived: list })).toEqual({ votes: list, arrived: ['node-01', 'node-00', 'node-02'] });
+    expect(renaming.of({ votes: list, arrived: list })).toEqual({
+      votes: list,
+      arrived: ['node-01', 'node-00', 'node-02'],
+    });
     expect(renaming.of({ votes: 'node-00' })).toEqual({ votes: 'node-01' });
   });
 });

@@ -11,9 +11,12 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { checkedWith } from './attacks.ts';
 
 describe.each(['XX', 'XK'])('%s with two sessions', (pattern) => {
-  it.each(['again', 'back', 'insider'])('has no attack with second=%s, nor when static keys leak afterwards', (second) => {
-    expect(checkedWith(handshake, { pattern, second, leak: 'afterwards' }).outcome).toBe('pass');
-  });
+  it.each(['again', 'back', 'insider'])(
+    'has no attack with second=%s, nor when static keys leak afterwards',
+    (second) => {
+      expect(checkedWith(handshake, { pattern, second, leak: 'afterwards' }).outcome).toBe('pass');
+    },
+  );
 });
 
 describe.each(patternNames)('the payloads of %s', (pattern) => {
@@ -21,10 +24,12 @@ describe.each(patternNames)('the payloads of %s', (pattern) => {
     expect(checkedWith(noisePayloads, { pattern }).outcome).toBe('pass');
   });
 
-  it.each(patterns[pattern].messages.flatMap(({ source, destination }, index) => [
-    ...(source < 2 ? [{ raise: 'source', message: index + 1, property: 'agreement' }] : []),
-    ...(destination < 5 ? [{ raise: 'destination', message: index + 1, property: 'secret' }] : []),
-  ]))('have no stronger $raise in message $message', async ({ property, ...values }) => {
+  it.each(
+    patterns[pattern].messages.flatMap(({ source, destination }, index) => [
+      ...(source < 2 ? [{ raise: 'source', message: index + 1, property: 'agreement' }] : []),
+      ...(destination < 5 ? [{ raise: 'destination', message: index + 1, property: 'secret' }] : []),
+    ]),
+  )('have no stronger $raise in message $message', async ({ property, ...values }) => {
     const check = checkedWith(noisePayloads, { pattern, ...values });
     expect(check.failed).toEqual([property]);
     expect(await check.replay(property, 'examples/noise-payloads.ts')).toEqual([property]);
@@ -51,15 +56,25 @@ describe('Needham-Schroeder', () => {
 
 describe('docs/guides/intruder.md', () => {
   const page = readFileSync('docs/guides/intruder.md', 'utf8');
-  const orrery = (cwd: string, line: string) => spawnSync(
-    process.execPath,
-    [resolve('bin/orrery.mjs'), ...line.split(' ').slice(1).map((word) => (word.startsWith('examples/') ? resolve(word) : word))],
-    { cwd, encoding: 'utf8' },
-  );
+  const orrery = (cwd: string, line: string) =>
+    spawnSync(
+      process.execPath,
+      [
+        resolve('bin/orrery.mjs'),
+        ...line
+          .split(' ')
+          .slice(1)
+          .map((word) => (word.startsWith('examples/') ? resolve(word) : word)),
+      ],
+      { cwd, encoding: 'utf8' },
+    );
 
   it('shows commands that find an attack and replay it', () => {
     const folder = temporaryFolder();
-    const [check, run] = /```sh\n(.*?)\n```/su.exec(page)![1]!.split('\n').map((line) => orrery(folder, line));
+    const [check, run] = /```sh\n(.*?)\n```/su
+      .exec(page)![1]!
+      .split('\n')
+      .map((line) => orrery(folder, line));
     expect(check!.stdout).toContain('Budgets: messages=8 refusals=0 ownValues=1 leaks=0');
     expect(run!.stderr).toContain('peer-00 dialled peer-01, and both have finished with the intruder between them');
     const again = orrery(folder, `orrery run examples/handshake.ts ${/again: .*? (--.*)/u.exec(check!.stdout)![1]!}`);
@@ -70,7 +85,9 @@ describe('docs/guides/intruder.md', () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'login.ts'), /```ts\n(.*?)```/su.exec(page)![1]!);
     expect(orrery(folder, 'orrery check login.ts --out attack').stdout).toContain('agreement: FAILS, after 2 steps');
-    expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toContain('property: agreement');
+    expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toContain(
+      'property: agreement',
+    );
     expect(orrery(folder, 'orrery check login.ts --set named=true').status).toBe(0);
   });
 });

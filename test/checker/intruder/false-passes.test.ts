@@ -1,13 +1,30 @@
-/** Unsafe roles that are written in unusual ways. The checker finds the attack or refuses the model, and never passes it. */
-import { expect, it } from 'vitest';
 import {
-  MacSchema, NonceSchema, Private, Schema, SignatureSchema, agreement, defineAct, privateHandle, protocol, role, sealedSchema, secret,
-  securityObservations, sessionHandle, violated,
+  MacSchema,
+  NonceSchema,
+  Private,
+  Schema,
+  SignatureSchema,
+  agreement,
+  defineAct,
+  privateHandle,
+  protocol,
+  role,
+  sealedSchema,
+  secret,
+  securityObservations,
+  sessionHandle,
+  violated,
+  type ActContext,
+  type Property,
 } from 'orrery';
-import type { ActContext, Property } from 'orrery';
+/**
+ * Unsafe roles that are written in unusual ways. The checker finds the attack or refuses the model, and never passes
+ * it.
+ */
+import { expect, it } from 'vitest';
+import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { nodesOf } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { concatBytes, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import { counting } from '../../support/whispers.ts';
 import { checked } from './attacks.ts';
@@ -16,7 +33,11 @@ type Make = (key: Uint8Array, vault: ActContext) => Uint8Array;
 
 const [none, nonce] = [new Uint8Array(0), new Uint8Array(12)];
 const lost: Property = {
-  name: 'lost', kind: 'always', watches: ['world-intruder-learned'], start: () => null, observe: () => violated('a secret is lost'),
+  name: 'lost',
+  kind: 'always',
+  watches: ['world-intruder-learned'],
+  start: () => null,
+  observe: () => violated('a secret is lost'),
 };
 const failures = (one: RoleDefinition, properties: Property[] = [lost]): readonly string[] =>
   checked(intruderModel({ nodes: nodesOf([{ role: one, count: 2 }]), intruder: { messages: 1 }, properties })).failed;
@@ -46,7 +67,10 @@ function trader(token: Schema.Codec<Uint8Array>, make: Make | null, take: (token
 }
 
 const hashed: Make = (key, { primitives }) => primitives.hash('SHA256', key);
-const sealing = (text: Uint8Array): Make => (key, { primitives }) => primitives.seal('AESGCM', key, nonce, none, text);
+const sealing =
+  (text: Uint8Array): Make =>
+  (key, { primitives }) =>
+    primitives.seal('AESGCM', key, nonce, none, text);
 
 it.each<[string, Schema.Codec<Uint8Array>, Make]>([
   ['a nonce that is a hash', NonceSchema, hashed],
@@ -55,12 +79,27 @@ it.each<[string, Schema.Codec<Uint8Array>, Make]>([
   ['a ciphertext', sealedSchema([[]]), sealing(none)],
   ['a ciphertext in plain bytes', Schema.Uint8Array, sealing(none)],
 ])('replays %s to a role that only compares it', (_, schema, make) => {
-  expect(failures(trader(schema, make, (token) => (...own) => (equalBytes(token, make(...own)) ? token : none)))).toEqual(['lost']);
+  expect(
+    failures(
+      trader(
+        schema,
+        make,
+        (token) =>
+          (...own) =>
+            equalBytes(token, make(...own)) ? token : none,
+      ),
+    ),
+  ).toEqual(['lost']);
 });
 
 it('puts its own key into a field of plain bytes', () => {
-  const agrees = (token: Uint8Array): Make => (key, { primitives }) => primitives.agree(key, token) ?? none;
-  expect(failures(trader(Schema.Uint8Array, (key, { primitives }) => primitives.publicKey(key), agrees))).toEqual(['lost']);
+  const agrees =
+    (token: Uint8Array): Make =>
+    (key, { primitives }) =>
+      primitives.agree(key, token) ?? none;
+  expect(failures(trader(Schema.Uint8Array, (key, { primitives }) => primitives.publicKey(key), agrees))).toEqual([
+    'lost',
+  ]);
 });
 
 it('fills a field of plain bytes that it has never heard', () => {
@@ -68,40 +107,69 @@ it('fills a field of plain bytes that it has never heard', () => {
 });
 
 it('computes a MAC that is a hash of public values', () => {
-  const compares = (token: Uint8Array): Make => (_, vault) => (equalBytes(token, hashed(nonce, vault)) ? token : none);
+  const compares =
+    (token: Uint8Array): Make =>
+    (_, vault) =>
+      equalBytes(token, hashed(nonce, vault)) ? token : none;
   expect(failures(trader(MacSchema, null, compares))).toEqual(['lost']);
 });
 
 it('forges a MAC in a field of plain bytes', () => {
-  const verifies = (token: Uint8Array): Make => (_, { primitives }) => (primitives.verifyMac('SHA256', nonce, nonce, token) ? token : none);
-  expect(failures(trader(Schema.Uint8Array, (_, { primitives }) => primitives.mac('SHA256', nonce, none), verifies))).toEqual(['lost']);
+  const verifies =
+    (token: Uint8Array): Make =>
+    (_, { primitives }) =>
+      primitives.verifyMac('SHA256', nonce, nonce, token) ? token : none;
+  expect(
+    failures(trader(Schema.Uint8Array, (_, { primitives }) => primitives.mac('SHA256', nonce, none), verifies)),
+  ).toEqual(['lost']);
 });
 
 it('refuses a role that uses a nonce twice', () => {
   const twice: Make = (...own) => concatBytes(sealing(none)(...own), sealing(nonce)(...own));
-  expect(() => failures(trader(Schema.Uint8Array, twice, () => () => none))).toThrow('two ciphertexts have the same key and nonce');
+  expect(() => failures(trader(Schema.Uint8Array, twice, () => () => none))).toThrow(
+    'two ciphertexts have the same key and nonce',
+  );
 });
 
 it('reads private content in a session whose key it has', () => {
   const begin = defineAct('test/begin', (_: Record<never, never>, vault) => {
     vault.put(privateHandle('text'), vault.random(32), 'memory');
     vault.markSecret('text', vault.get(privateHandle('text')) as Uint8Array);
-    vault.put(sessionHandle('teller-00', 's'), { cipher: counting.name, state: { key: new Uint8Array(32), next: 0 } }, 'memory');
+    vault.put(
+      sessionHandle('teller-00', 's'),
+      { cipher: counting.name, state: { key: new Uint8Array(32), next: 0 } },
+      'memory',
+    );
     return null;
   });
-  expect(failures(role('teller', {
-    protocol: protocol('tales', { messages: { Tale: { text: Private } }, sealed: ['Tale'] }),
-    acts: [begin],
-    ciphers: [counting],
-    start: (node) => node.vault(0, begin.call({})),
-    on: { vaultDone: (_, node) => node.sendSealed('teller-00', 's', 'Tale', { text: { private: privateHandle('text') } }) },
-  }))).toEqual(['lost']);
+  expect(
+    failures(
+      role('teller', {
+        protocol: protocol('tales', { messages: { Tale: { text: Private } }, sealed: ['Tale'] }),
+        acts: [begin],
+        ciphers: [counting],
+        start: (node) => node.vault(0, begin.call({})),
+        on: {
+          vaultDone: (_, node) =>
+            node.sendSealed('teller-00', 's', 'Tale', { text: { private: privateHandle('text') } }),
+        },
+      }),
+    ),
+  ).toEqual(['lost']);
 });
 
 it.each([
-  ['secret-claimed', (peer: string) => ({ secret: 'kye', peer }), 'claims the secret "kye", which none of its acts has marked'],
+  [
+    'secret-claimed',
+    (peer: string) => ({ secret: 'kye', peer }),
+    'claims the secret "kye", which none of its acts has marked',
+  ],
   ['secret-claimed', () => ({ secret: 'key', peer: 'owner-01' }), 'the peer "owner-01", which is not a key'],
-  ['agreement-claimed', () => ({ side: 'initiator', peer: 'owner-01', binding: '' }), 'the peer "owner-01", which is not a key'],
+  [
+    'agreement-claimed',
+    () => ({ side: 'initiator', peer: 'owner-01', binding: '' }),
+    'the peer "owner-01", which is not a key',
+  ],
   ['key-owned', (_: string, key: string) => ({ key }), 'owns several keys'],
 ] as const)('refuses a %s that it could not hold the role to', (kind, dataOf, words) => {
   const begin = defineAct('test/begin', (_: Record<never, never>, { primitives, random, markSecret }) => {

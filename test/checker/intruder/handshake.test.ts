@@ -4,12 +4,17 @@ import handshake from '../../../examples/handshake.ts';
 import { checkedWith } from './attacks.ts';
 
 const compatible = (attack: string): object => ({ handshake: 'compatible', attack });
-const forgedReply = /forges CompatibleReply .*key=key\(intruder#key1\).* for peer-00, which believes that it comes from key\(peer-01\)/u;
+const forgedReply =
+  /forges CompatibleReply .*key=key\(intruder#key1\).* for peer-00, which believes that it comes from key\(peer-01\)/u;
 
 describe('the role peer under attack', () => {
   it.each([
     ['no initiator is deceived', compatible('initiator'), [forgedReply]],
-    ['no responder is deceived', compatible('responder'), [/forges CompatibleHello .*key=key\(peer-00\) challenge=intruder#nonce1/u]],
+    [
+      'no responder is deceived',
+      compatible('responder'),
+      [/forges CompatibleHello .*key=key\(peer-00\) challenge=intruder#nonce1/u],
+    ],
     ['no man in the middle', compatible('middle'), [forgedReply, /forges CompatibleHello .*key=key\(intruder#key1\)/u]],
     ['secret', compatible('secret'), [forgedReply]],
     ['secret', { pinned: false }, [/forges XxReply .*sealedKey=\{key\(intruder#key1\)\}/u]],
@@ -30,7 +35,9 @@ describe('the role peer under attack', () => {
 
   it('loses no secret to a recipe that computes another value', async () => {
     const check = checkedWith(handshake, compatible('secret'));
-    expect(await check.replay('secret', '.', (text) => text.replace(/learn: .* \}/u, 'learn: "own(guess, 32)" }'))).toEqual([]);
+    expect(
+      await check.replay('secret', '.', (text) => text.replace(/learn: .* \}/u, 'learn: "own(guess, 32)" }')),
+    ).toEqual([]);
   });
 
   it.each(['XX', 'XK', 'IK'])('keeps the promises of one session of %s, whenever keys leak', (pattern) => {

@@ -1,29 +1,43 @@
+import {
+  MacSchema,
+  NonceSchema,
+  Schema,
+  agreement,
+  defineAct,
+  protocol,
+  role,
+  violated,
+  type ActContext,
+  type Property,
+} from 'orrery';
 /** The intruder against small roles with planted mistakes, and the vault in a check without it. */
 import { describe, expect, it } from 'vitest';
 import { peer } from '../../../src/actors/peers/peer.ts';
 import { actorModel } from '../../../src/checker/actors/actor-model.ts';
-import { decodedSections, nodesOf } from '../../../src/checker/actors/system.ts';
-import type { CheckedNode } from '../../../src/checker/actors/system.ts';
+import { decodedSections, nodesOf, type CheckedNode } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
 import type { Intruder } from '../../../src/checker/intruder/system.ts';
-import { MacSchema, NonceSchema, Schema, agreement, defineAct, protocol, role, violated } from 'orrery';
-import type { ActContext, Property } from 'orrery';
 import { equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { irrelevant } from '../../../src/kernel/properties.ts';
-import { checked } from './attacks.ts';
-import type { Checked } from './attacks.ts';
+import { checked, type Checked } from './attacks.ts';
 
 type Knock = { readonly nonce: Uint8Array; readonly mac: Uint8Array };
 type Guard = (knock: Knock, key: Uint8Array, vault: ActContext) => boolean;
 type Notice = (key: Uint8Array, vault: ActContext) => Value;
 
 const never = (kind: string, node?: string): Property => ({
-  name: kind, kind: 'always', watches: [kind], start: () => null,
+  name: kind,
+  kind: 'always',
+  watches: [kind],
+  start: () => null,
   observe: (_, seen) => (node === undefined || seen.node === node ? violated('it happened') : irrelevant),
 });
 
-/** Two doors, each with a random key. A door sends its `notice` as it starts, and opens to a knock that its `guard` accepts. */
+/**
+ * Two doors, each with a random key. A door sends its `notice` as it starts, and opens to a knock that its `guard`
+ * accepts.
+ */
 function doors(guard: Guard, notice: Notice = () => null): CheckedNode[] {
   const lock = defineAct('door/lock', (_: Record<never, never>, vault) => {
     const key = vault.random(32);
@@ -34,7 +48,10 @@ function doors(guard: Guard, notice: Notice = () => null): CheckedNode[] {
   const listen = defineAct('door/listen', (knock: Knock, vault) => guard(knock, vault.get('key') as Uint8Array, vault));
   const door = role('door', {
     protocol: protocol('doors', {
-      messages: { Notice: { text: Schema.Unknown }, Knock: { proof: Schema.Struct({ nonce: NonceSchema, mac: MacSchema }) } },
+      messages: {
+        Notice: { text: Schema.Unknown },
+        Knock: { proof: Schema.Struct({ nonce: NonceSchema, mac: MacSchema }) },
+      },
       observations: { opened: {} },
     }),
     acts: [lock, listen],
@@ -53,12 +70,21 @@ function doors(guard: Guard, notice: Notice = () => null): CheckedNode[] {
 
 function peers(options: object): CheckedNode[] {
   const population = [{ role: peer, count: 2 }];
-  const sessions = { limits: 'off', strangers: 'accept', answers: 1, dials: [{ from: 'peer-00', to: 'peer-01' }], ...options };
+  const sessions = {
+    limits: 'off',
+    strangers: 'accept',
+    answers: 1,
+    dials: [{ from: 'peer-00', to: 'peer-01' }],
+    ...options,
+  };
   return nodesOf(population, decodedSections(population, { sessions }));
 }
 
-const attacked = (nodes: CheckedNode[], intruder: Partial<Intruder> = {}, property: Property = never('opened')): Checked =>
-  checked(intruderModel({ nodes, intruder: { messages: 2, ...intruder }, properties: [property] }));
+const attacked = (
+  nodes: CheckedNode[],
+  intruder: Partial<Intruder> = {},
+  property: Property = never('opened'),
+): Checked => checked(intruderModel({ nodes, intruder: { messages: 2, ...intruder }, properties: [property] }));
 
 const verifies: Guard = ({ nonce, mac }, key, { primitives }) => primitives.verifyMac('SHA256', key, nonce, mac);
 const compares: Guard = ({ nonce, mac }, key, { primitives }) => equalBytes(primitives.mac('SHA256', key, nonce), mac);
@@ -70,12 +96,15 @@ describe('the intruder', () => {
   });
 
   it('learns a secret from its hexadecimal form, and not from its hash', () => {
-    const learns = (notice: Notice): string => attacked(doors(verifies, notice), {}, never('world-intruder-learned')).outcome;
+    const learns = (notice: Notice): string =>
+      attacked(doors(verifies, notice), {}, never('world-intruder-learned')).outcome;
     expect([learns(toHex), learns((key, { primitives }) => primitives.hash('SHA256', key))]).toEqual(['fail', 'pass']);
   });
 
   it('finds a role that goes on after a failed test', () => {
-    expect(attacked(doors((...inputs) => !verifies(...inputs))).story('opened')).toEqual([expect.stringContaining('mac=intruder#junk')]);
+    expect(attacked(doors((...inputs) => !verifies(...inputs))).story('opened')).toEqual([
+      expect.stringContaining('mac=intruder#junk'),
+    ]);
   });
 
   it('finds a fallback after a refusal, within its budgets', () => {
@@ -84,16 +113,23 @@ describe('the intruder', () => {
       vault.put('failed', true, 'memory');
       return hasFailed;
     });
-    const outcomes = [{}, { refusals: 1, messages: 1 }, { refusals: 1 }].map((budgets) => attacked(nodes, budgets).outcome);
+    const outcomes = [{}, { refusals: 1, messages: 1 }, { refusals: 1 }].map(
+      (budgets) => attacked(nodes, budgets).outcome,
+    );
     expect(outcomes).toEqual(['pass', 'pass', 'fail']);
   });
 
   it('seals in one session what it has opened in another', () => {
     const opensWithImpostor: Property<{ isDeceived: boolean }> = {
-      name: 'impostor', kind: 'always', watches: ['agreement-claimed', 'session-opened'], start: () => ({ isDeceived: false }),
+      name: 'impostor',
+      kind: 'always',
+      watches: ['agreement-claimed', 'session-opened'],
+      start: () => ({ isDeceived: false }),
       observe(state, { kind, data }) {
         if (kind === 'agreement-claimed') state.isDeceived ||= data['peer'] !== data['presented'];
-        return kind === 'session-opened' && state.isDeceived && data['peer'] === 'peer-01' ? violated('it opened') : irrelevant;
+        return kind === 'session-opened' && state.isDeceived && data['peer'] === 'peer-01'
+          ? violated('it opened')
+          : irrelevant;
       },
     };
     const check = attacked(peers({ pinned: false }), { messages: 4, values: { session: [] } }, opensWithImpostor);
@@ -106,8 +142,12 @@ describe('the intruder', () => {
 
   it('refuses what it cannot check', () => {
     const cuts: Guard = (knock, key, vault) => verifies(knock, key.subarray(0, 16), vault);
-    expect(() => attacked(doors(cuts))).toThrow('in the vault of door-00, code cuts into or changes an output of `random`');
-    expect(() => attacked(doors(verifies), { insiders: ['door-07'] })).toThrow('the insider door-07 is not one of the nodes');
+    expect(() => attacked(doors(cuts))).toThrow(
+      'in the vault of door-00, code cuts into or changes an output of `random`',
+    );
+    expect(() => attacked(doors(verifies), { insiders: ['door-07'] })).toThrow(
+      'the insider door-07 is not one of the nodes',
+    );
     expect(() => attacked(doors(verifies), { messages: -1 })).toThrow('intruder.messages must be a whole number');
     expect(() => attacked(doors(verifies), {}, agreement)).toThrow('"agreement" needs the keys of honest nodes');
   });
@@ -115,11 +155,21 @@ describe('the intruder', () => {
 
 describe('a vault in a check without an intruder', () => {
   it('shakes hands and opens sealed frames', () => {
-    const check = checked(actorModel({ nodes: peers({}), network: 'unordered', properties: [never('session-opened', 'peer-00')] }));
-    expect(check.story('session-opened').map((line) => line.split(' ')[3])).toEqual(['XxHello', 'XxReply', 'XxProof', 'Sealed']);
+    const check = checked(
+      actorModel({ nodes: peers({}), network: 'unordered', properties: [never('session-opened', 'peer-00')] }),
+    );
+    expect(check.story('session-opened').map((line) => line.split(' ')[3])).toEqual([
+      'XxHello',
+      'XxReply',
+      'XxProof',
+      'Sealed',
+    ]);
   });
 
-  it.each([['disk', 'fail'], ['memory', 'pass']] as const)('restarts with an entry kept in %s, and draws anew', (keep, outcome) => {
+  it.each([
+    ['disk', 'fail'],
+    ['memory', 'pass'],
+  ] as const)('restarts with an entry kept in %s, and draws anew', (keep, outcome) => {
     const nodes = doors(verifies, (key, vault) => {
       const former = vault.get('former') as Uint8Array | undefined;
       vault.put('former', key, keep);

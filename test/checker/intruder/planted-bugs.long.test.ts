@@ -1,4 +1,7 @@
-/** Bugs planted in Noise and in the role `peer`. Without them the same checks pass (handshake.test.ts, examples.long.test.ts). */
+/**
+ * Bugs planted in Noise and in the role `peer`. Without them the same checks pass (handshake.test.ts,
+ * examples.long.test.ts).
+ */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import handshake from '../../../examples/handshake.ts';
 import { patterns } from '../../../src/crypto/noise-patterns.ts';
@@ -17,7 +20,8 @@ describe.each(['XX', 'XK'] as const)('the intruder finds in %s', (pattern) => {
     ['se', 'no responder is deceived', { attack: 'responder' }],
     ['ee', 'secret', { attack: 'secret', leak: 'afterwards' }],
   ])('an X25519 operation %s that mixes nothing secret', (skipped, property, values) => {
-    // Another token would hide the bug, and none would leave fields unsealed. So the operation stays, with a constant result.
+    // Another token would hide the bug, and none would leave fields unsealed. So the operation stays, with a constant
+    // result.
     const agree = SymbolicPrimitives.prototype.agree;
     let isSkipped = false;
     const messages = patterns[pattern].messages.map((message) => ({
@@ -45,19 +49,23 @@ describe.each(['XX', 'XK'] as const)('the intruder finds in %s', (pattern) => {
       const opened = isPayload && how !== 'ignored' ? undefined : open.apply(this, inputs);
       return isPayload ? new Uint8Array(0) : opened;
     });
-    for (const side of ['initiator', 'responder']) expect(check({ attack: side }).failed).toEqual([`no ${side} is deceived`]);
+    for (const side of ['initiator', 'responder'])
+      expect(check({ attack: side }).failed).toEqual([`no ${side} is deceived`]);
   });
 
   it('an ephemeral key that is no secret', () => {
     const { run } = initiate;
-    vi.spyOn(initiate, 'run').mockImplementation((input, vault) => run(input, { ...vault, random: (bytes) => new Uint8Array(bytes) }));
+    vi.spyOn(initiate, 'run').mockImplementation((input, vault) =>
+      run(input, { ...vault, random: (bytes) => new Uint8Array(bytes) }),
+    );
     expect(check({ attack: 'initiator' }).failed).toEqual(['no initiator is deceived']);
   });
 
   it('an ephemeral key that is used again', () => {
     const { run } = respond;
     vi.spyOn(respond, 'run').mockImplementation((input, vault) =>
-      run(input, { ...vault, random: () => vault.primitives.hash('SHA256', identityOf(vault).secret) }));
+      run(input, { ...vault, random: () => vault.primitives.hash('SHA256', identityOf(vault).secret) }),
+    );
     expect(check({ attack: 'secret', leak: 'afterwards' }).failed).toEqual(['secret']);
     expect(check({ attack: 'responder', sessions: 2 }).failed).toEqual(['no responder is deceived']);
   });

@@ -1,5 +1,15 @@
 /** `orrery backup` and `orrery restore` on the folders of nodes, with everything that they refuse. */
-import { chmodSync, cpSync, existsSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  globSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
@@ -8,16 +18,19 @@ import { copyStorage, fillFolder } from '../../../src/live/node/storage/node-cop
 import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';
 import { writeVaultFile } from '../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
 import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network-folder.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
 
 const rows = new TextEncoder().encode('the rows of a shard');
 const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
 
-/** A network whose aggregators and worker have stored something, and its backup `monday`, taken while their folders were open. */
+/**
+ * A network whose aggregators and worker have stored something, and its backup `monday`, taken while their folders were
+ * open.
+ */
 async function backedUpNetwork() {
   const { folder } = await writeLiveNetwork(temporaryFolder(), { aggregators: 3, workers: 1 });
   const dataOf = (node: string): string => join(folder, 'nodes', node);
@@ -26,14 +39,18 @@ async function backedUpNetwork() {
   const open = [...members, 'worker-00'].map((node) => openNodeFolder(dataOf(node)));
   for (const one of open) {
     one.beginLife();
-    const records = { 'vote-odd': { revision: 7, value: { term: 3, returning: false } }, shard: { revision: 8, value: shard } };
+    const records = {
+      'vote-odd': { revision: 7, value: { term: 3, returning: false } },
+      shard: { revision: 8, value: shard },
+    };
     const all = Object.entries({ ...records, old: { revision: 9, gone: true } });
     await Promise.all(all.map(([key, value]) => one.records.save(key, value, () => rows)));
   }
   writeVaultFile(dataOf('worker-00'), [{ handle: 'personal/key/ada', value: 'a planted key', keep: 'disk' }]);
   const taken = await run('backup', '.', '--out', 'monday', '--json');
   for (const one of open) one.close();
-  const lose = (...nodes: readonly string[]): void => nodes.forEach((node) => rmSync(dataOf(node), { recursive: true }));
+  const lose = (...nodes: readonly string[]): void =>
+    nodes.forEach((node) => rmSync(dataOf(node), { recursive: true }));
   return { folder, backup: join(folder, 'monday'), dataOf, run, lose, taken, shard };
 }
 
@@ -41,9 +58,16 @@ const refusal = (words: string) => ({ exitCode: 2, stdout: '', stderr: expect.st
 
 it('a backup is private and holds no person, and a restored member has its key and records and knows that it was restored', async () => {
   const { backup, dataOf, run, lose, taken, shard } = await backedUpNetwork();
-  expect(taken.stdout.trim().split('\n').map((line) => JSON.parse(line).node)).toEqual([...members, 'worker-00']);
+  expect(
+    taken.stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line).node),
+  ).toEqual([...members, 'worker-00']);
   expect(taken.stderr).toContain('client-00 is left out: it has not run');
-  const files = globSync('**', { cwd: backup }).map((name) => join(backup, name)).filter((path) => statSync(path).isFile());
+  const files = globSync('**', { cwd: backup })
+    .map((name) => join(backup, name))
+    .filter((path) => statSync(path).isFile());
   expect(new Set(files.map((path) => statSync(path).mode & 0o777))).toEqual(new Set([0o600]));
   expect(files.filter((path) => readFileSync(path, 'latin1').includes('a planted key'))).toEqual([]);
   const [first] = nodesOfBackup(backup);
@@ -62,7 +86,10 @@ it('a backup is private and holds no person, and a restored member has its key a
   expect(opened.lives).toBeGreaterThan(first!.lives);
 
   chmodSync(backup, 0o755);
-  expect(await run('backup', '--verify', 'monday')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('chmod 700') });
+  expect(await run('backup', '--verify', 'monday')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('chmod 700'),
+  });
 });
 
 it('an encrypted backup shows no content, and is restored only with its passphrase', async () => {
@@ -88,7 +115,9 @@ describe('restore refuses', () => {
     for (const name of ['backup.json', 'worker-00.cbor', ...globSync('blobs/*', { cwd: backup })]) {
       const path = join(backup, name);
       const whole = readFileSync(path);
-      const flipped = [1, whole.length >> 1, whole.length - 8].map((at) => () => writeFileSync(path, whole.with(at, whole[at]! ^ 1)));
+      const flipped = [1, whole.length >> 1, whole.length - 8].map(
+        (at) => () => writeFileSync(path, whole.with(at, whole[at]! ^ 1)),
+      );
       for (const harm of [...flipped, () => truncateSync(path, whole.length - 3), () => rmSync(path)]) {
         harm();
         expect(describeBackup(backup)).toEqual({ kind: 'refused', words: expect.stringContaining(path) });
@@ -97,7 +126,9 @@ describe('restore refuses', () => {
     }
     lose('worker-00');
     writeFileSync(join(backup, 'backup.json'), '{ "format": 3 }');
-    expect(await run('restore', 'monday', '.', '--node', 'worker-00')).toEqual(refusal('has format 3, and this Orrery reads formats 1'));
+    expect(await run('restore', 'monday', '.', '--node', 'worker-00')).toEqual(
+      refusal('has format 3, and this Orrery reads formats 1'),
+    );
     expect(existsSync(dataOf('worker-00'))).toBe(false);
   });
 
@@ -116,7 +147,9 @@ describe('restore refuses', () => {
     const { dataOf, run, lose } = await backedUpNetwork();
     lose('aggregator-00', 'worker-00');
     cpSync(join(dataOf('aggregator-01'), 'identity.pem'), join(dataOf('worker-00'), 'identity.pem'));
-    expect(await run('restore', 'monday', '.', '--node', 'aggregator-00', '--node', 'worker-00')).toEqual(refusal('nothing was changed'));
+    expect(await run('restore', 'monday', '.', '--node', 'aggregator-00', '--node', 'worker-00')).toEqual(
+      refusal('nothing was changed'),
+    );
     expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(false);
   });
 
@@ -129,9 +162,14 @@ describe('restore refuses', () => {
     for (const data of [lost, survivor]) openNodeFolder(data).close();
     await run('backup', '.', '--node', 'validator-00', '--out', 'monday');
     rmSync(lost, { recursive: true });
-    expect(await run('restore', 'monday', '.', '--rewind')).toEqual(refusal('validator-01 has records and is not in the backup'));
+    expect(await run('restore', 'monday', '.', '--rewind')).toEqual(
+      refusal('validator-01 has records and is not in the backup'),
+    );
     rmSync(survivor, { recursive: true });
-    expect(await run('restore', 'monday', '.', '--rewind')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('are 1 of 4') });
+    expect(await run('restore', 'monday', '.', '--rewind')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('are 1 of 4'),
+    });
   });
 
   it('swapped arguments, and a node without its configuration until it is deployed again', async () => {
@@ -156,7 +194,9 @@ describe('restore refuses', () => {
     const other = await writeLiveNetwork(temporaryFolder());
     expect(await run('restore', backup, other.folder, '--node', 'worker-00')).toEqual(refusal('of another network'));
     lose(...members, 'worker-00');
-    expect(await run('restore', 'monday', '.')).toEqual(refusal('1 of 3 nodes of the role aggregator can be restored at one time'));
+    expect(await run('restore', 'monday', '.')).toEqual(
+      refusal('1 of 3 nodes of the role aggregator can be restored at one time'),
+    );
     const scenario = join(folder, 'small.yaml');
     writeFileSync(scenario, readFileSync(scenario, 'utf8').replace('name: small', 'name: other'));
     expect(await run('restore', 'monday', '.', '--rewind')).toEqual(refusal('of the scenario small'));
@@ -167,7 +207,9 @@ it('backup refuses a folder with a backup, and a role without a rule', async () 
   const { run } = await backedUpNetwork();
   expect(await run('backup', '.', '--out', 'monday')).toEqual(refusal('monday is not empty'));
   const { folder } = await writeParcelNetwork(temporaryFolder(), 1);
-  expect(await run('backup', folder, '--node', 'depot-00', '--out', 'tuesday')).toEqual(refusal('has no rule of recovery'));
+  expect(await run('backup', folder, '--node', 'depot-00', '--out', 'tuesday')).toEqual(
+    refusal('has no rule of recovery'),
+  );
 });
 
 it('no node starts from a restore that did not end', async () => {
@@ -181,5 +223,9 @@ it('no node starts from a restore that did not end', async () => {
 it('the stored backup of format 1 opens', () => {
   const backup = join(repositoryRoot, 'test/compatibility/stored/backup');
   const { stored, blobs } = readBackedUp(backup, nodesOfBackup(backup)[0]!);
-  expect([stored.records['vote-odd'], stored.vault, blobs.size]).toEqual([{ term: 3, returning: false }, { entry: 1 }, 1]);
+  expect([stored.records['vote-odd'], stored.vault, blobs.size]).toEqual([
+    { term: 3, returning: false },
+    { entry: 1 },
+    1,
+  ]);
 });

@@ -5,11 +5,9 @@ import { taskMemory } from '../../../src/compute/task-runners.ts';
 import { Accelerator } from '../../../src/compute/webgpu/accelerator.ts';
 import { HeldDevice, silenceMsMax } from '../../../src/compute/webgpu/held-device.ts';
 import type { TaskAnswer, TaskRunner } from '../../../src/host/task-runner.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { deviceFailed } from '../../../src/kernel/tasks.ts';
-import type { Placement } from '../../../src/kernel/tasks.ts';
+import { deviceFailed, type Placement } from '../../../src/kernel/tasks.ts';
 import { encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
@@ -57,8 +55,8 @@ function accelerated(prepare: (device: GPUDevice, index: number) => void = () =>
 }
 
 /** Makes a device silent, and resolves when it is first waited for. */
-const silenced = (device: GPUDevice, waited: () => void): void => void vi.spyOn(device.queue, 'onSubmittedWorkDone')
-  .mockImplementationOnce(() => new Promise(() => waited()));
+const silenced = (device: GPUDevice, waited: () => void): void =>
+  void vi.spyOn(device.queue, 'onSubmittedWorkDone').mockImplementationOnce(() => new Promise(() => waited()));
 
 afterEach(() => {
   vi.useRealTimers();
@@ -73,7 +71,12 @@ describe.skipIf(!hasSwiftShader)('an accelerator (needs SwiftShader)', () => {
       return resultOf(await train(on, { steps: 3, optimizer: 'adam', optimizerState: optimizerState!, round: 3 }));
     };
     const [found, wanted] = [await inTwoRounds(runner), await inTwoRounds(exact)];
-    expect(found).toMatchObject({ samples: 29, loss: expect.closeTo(wanted.loss, 5), optimizerState: { steps: 6 }, numerics });
+    expect(found).toMatchObject({
+      samples: 29,
+      loss: expect.closeTo(wanted.loss, 5),
+      optimizerState: { steps: 6 },
+      numerics,
+    });
     expect(apart(found.update, wanted.update)).toBeLessThan(1e-6);
     expect(apart(found.optimizerState!.moments, wanted.optimizerState!.moments)).toBeLessThan(1e-6);
     expect({ placed, asked: cache.hits + cache.misses }).toEqual({ placed: [swiftShader, swiftShader], asked: 0 });
@@ -82,10 +85,14 @@ describe.skipIf(!hasSwiftShader)('an accelerator (needs SwiftShader)', () => {
 
   it('keeps other tasks off the device, and refuses bad input in the words of the exact kernels', async () => {
     const { runner, devices } = accelerated();
-    expect(runner.begin(evaluateTask, { model, weights, test: shard, seed }).answer()).toHaveProperty('result.accuracy');
+    expect(runner.begin(evaluateTask, { model, weights, test: shard, seed }).answer()).toHaveProperty(
+      'result.accuracy',
+    );
     expect(devices).toEqual([]);
     for (const change of [{ batch: 0 }, { weights: shard }, { shard: weights }]) {
-      expect(await train(runner, change)).toEqual({ refused: (await train(exact, change) as { refused: string }).refused });
+      expect(await train(runner, change)).toEqual({
+        refused: ((await train(exact, change)) as { refused: string }).refused,
+      });
     }
     const diverged = await train(runner, { rate: 1_000, epochs: 20, weightDecay: 1 });
     expect(diverged).toEqual({ refused: expect.stringMatching(/^training diverged/u) });

@@ -18,7 +18,9 @@ describe.skipIf(!hasSwiftShader)('the process of a device (needs SwiftShader)', 
       vi.useRealTimers();
     });
     expect(await device.open(lost)).toBe('google swiftshader');
-    const child = (listened.mock.contexts as ChildProcess[]).find(({ spawnargs }) => spawnargs.join().includes('device-main'))!;
+    const child = (listened.mock.contexts as ChildProcess[]).find(({ spawnargs }) =>
+      spawnargs.join().includes('device-main'),
+    )!;
     const { model, data } = caseOf(['dense 3']);
     const training = { model, data, weights: firstWeights(model, 1), options: usual };
     expect(await device.train(training)).toMatchObject({ steps: 6 });

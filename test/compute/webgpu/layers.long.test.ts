@@ -13,19 +13,23 @@ it('the drawn models have every kind of layer and every loss', () => {
   expect(new Set(cases.map(({ model }) => model.loss)).size).toBe(4);
 });
 
-describe.skipIf(!hasSwiftShader)('training through WebGPU agrees with WebAssembly within rounding (needs SwiftShader)', () => {
-  const device = suiteDevice();
+describe.skipIf(!hasSwiftShader)(
+  'training through WebGPU agrees with WebAssembly within rounding (needs SwiftShader)',
+  () => {
+    const device = suiteDevice();
 
-  it.each(cases.map((one) => [one.model.layers.join(', '), one] as const))('for %s', (_, { model, data }) =>
-    expectAgreement(device(), model, data));
+    it.each(cases.map((one) => [one.model.layers.join(', '), one] as const))('for %s', (_, { model, data }) =>
+      expectAgreement(device(), model, data),
+    );
 
-  it('for the cnn', () => {
-    const cnn = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } as const;
-    return expectAgreement(device(), cnn, drawDigits(1, 10, 10).train, { batch: 6 });
-  });
+    it('for the cnn', () => {
+      const cnn = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } as const;
+      return expectAgreement(device(), cnn, drawDigits(1, 10, 10).train, { batch: 6 });
+    });
 
-  it('for a model that begins without weights, and whose running statistics AdamW must leave alone', () => {
-    const { model, data } = caseOf(['dropout 0.2', 'batchnorm', 'dense 3']);
-    return expectAgreement(device(), model, data, { optimizer: 'adamw', weightDecay: 0.5 });
-  });
-});
+    it('for a model that begins without weights, and whose running statistics AdamW must leave alone', () => {
+      const { model, data } = caseOf(['dropout 0.2', 'batchnorm', 'dense 3']);
+      return expectAgreement(device(), model, data, { optimizer: 'adamw', weightDecay: 0.5 });
+    });
+  },
+);

@@ -26,29 +26,39 @@ faults:
 expect: [{ sometimes: round-closed }]
 `;
 
-it.each(['before', 'after'])('a worker that restarts in a round sends its update again, if its device fails %s that', async (when) => {
-  const file = join(temporaryFolder(), 'restart.yaml');
-  writeFileSync(file, scenario);
-  const loaded = await loadScenario({ file, overrides: [], systems });
-  if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
-  let trainings = 0;
-  const accelerator = new Accelerator(() => ({
-    open: async () => 'a device that rounds differently',
-    release: () => {},
-    async train({ model, weights, data, options }) {
-      if ((trainings += 1) === (when === 'before' ? 1 : 2)) throw new DeviceFailure('it is gone');
-      return trainLocally(model, weights, data, { ...options, rate: options.rate * 1.000_01 });
-    },
-  }));
-  const said: Observation[] = [];
-  const { summary } = await execute(loaded.scenario, loaded.registry, {
-    files: new Map(), gunzip: gunzipData, sha256: sha256Node, signatures: ed25519Node, pure: false, signal: new AbortController().signal,
-    runnerFor: (blobs) => accelerator.beside(new InlineRunner(blobs), blobs),
-    wallSeconds: () => 0, yieldTurn: async () => {}, onProgress: () => {},
-    watch: { observe: (one) => void said.push(one) },
-  });
-  expect(said.filter(({ kind }) => kind === 'equivocation-proved')).toEqual([]);
-  const sent = said.filter(({ kind }) => kind === 'update-sent').map(({ data }) => data['update']);
-  expect(sent).toEqual([expect.any(String), sent[0]]);
-  expect(summary.findings).toEqual([]);
-});
+it.each(['before', 'after'])(
+  'a worker that restarts in a round sends its update again, if its device fails %s that',
+  async (when) => {
+    const file = join(temporaryFolder(), 'restart.yaml');
+    writeFileSync(file, scenario);
+    const loaded = await loadScenario({ file, overrides: [], systems });
+    if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
+    let trainings = 0;
+    const accelerator = new Accelerator(() => ({
+      open: async () => 'a device that rounds differently',
+      release: () => {},
+      async train({ model, weights, data, options }) {
+        if ((trainings += 1) === (when === 'before' ? 1 : 2)) throw new DeviceFailure('it is gone');
+        return trainLocally(model, weights, data, { ...options, rate: options.rate * 1.000_01 });
+      },
+    }));
+    const said: Observation[] = [];
+    const { summary } = await execute(loaded.scenario, loaded.registry, {
+      files: new Map(),
+      gunzip: gunzipData,
+      sha256: sha256Node,
+      signatures: ed25519Node,
+      pure: false,
+      signal: new AbortController().signal,
+      runnerFor: (blobs) => accelerator.beside(new InlineRunner(blobs), blobs),
+      wallSeconds: () => 0,
+      yieldTurn: async () => {},
+      onProgress: () => {},
+      watch: { observe: (one) => void said.push(one) },
+    });
+    expect(said.filter(({ kind }) => kind === 'equivocation-proved')).toEqual([]);
+    const sent = said.filter(({ kind }) => kind === 'update-sent').map(({ data }) => data['update']);
+    expect(sent).toEqual([expect.any(String), sent[0]]);
+    expect(summary.findings).toEqual([]);
+  },
+);

@@ -15,8 +15,18 @@ type Call = (...given: unknown[]) => unknown;
 
 /** For each function of node:fs, the position of the path that it changes. */
 const pathPositions = {
-  writeFile: 0, appendFile: 0, write: 0, open: 0, mkdir: 0, rm: 0, unlink: 0, truncate: 0,
-  rename: 1, link: 1, symlink: 1, copyFile: 1,
+  writeFile: 0,
+  appendFile: 0,
+  write: 0,
+  open: 0,
+  mkdir: 0,
+  rm: 0,
+  unlink: 0,
+  truncate: 0,
+  rename: 1,
+  link: 1,
+  symlink: 1,
+  copyFile: 1,
 };
 const writingBytes = ['writeFile', 'appendFile', 'write'];
 const needingSpace = new Set([...writingBytes, 'copyFile', 'symlink']);

@@ -14,20 +14,36 @@ const readers = [
   ...below('peer', 'page, status, list, ping, nearest, locate, disconnect, remove, key-exchange, chat, encryption'),
   ...below('peer', 'proxy, dataset, training, gradient, work, bundle send, bundle remove'),
   ...below('privacy', 'plan, spent, inventory, verify'),
-  ...below('chain', 'status, block, account, validators, parameters, model, market, transfer, stake, unstake, register'),
+  ...below(
+    'chain',
+    'status, block, account, validators, parameters, model, market, transfer, stake, unstake, register',
+  ),
   ...below('chain', 'unjail, propose, vote, proposal, trust, verify, key show, council show, council send'),
-  'market', 'vm disassemble', 'tunnel status', 'tunnel classify', 'data list', 'data show',
+  'market',
+  'vm disassemble',
+  'tunnel status',
+  'tunnel classify',
+  'data list',
+  'data show',
 ];
 
 /** They write only through the code of a command that is tried. */
 const delegates = {
-  'ui': 'run', 'chat': 'peer start', 'chain start': 'node', 'tunnel serve': 'peer start', 'tunnel connect': 'peer start',
-  'chain council cancel': 'chain council schedule', 'chain council members': 'chain council schedule',
-  'infer': 'data fetch', 'serve': 'data fetch',
+  ui: 'run',
+  chat: 'peer start',
+  'chain start': 'node',
+  'tunnel serve': 'peer start',
+  'tunnel connect': 'peer start',
+  'chain council cancel': 'chain council schedule',
+  'chain council members': 'chain council schedule',
+  infer: 'data fetch',
+  serve: 'data fetch',
 };
 
-const commandsOf = ({ commands }: Command): string[] => commands.flatMap((command) =>
-  (command.commands.length === 0 ? [command.name()] : commandsOf(command).map((name) => `${command.name()} ${name}`)));
+const commandsOf = ({ commands }: Command): string[] =>
+  commands.flatMap((command) =>
+    command.commands.length === 0 ? [command.name()] : commandsOf(command).map((name) => `${command.name()} ${name}`),
+  );
 
 test('every command that writes meets accidents', () => {
   const lines = [...writers, ...writersWithWorkers, ...writersWithProcesses, fetchingData].map(({ line }) => line);

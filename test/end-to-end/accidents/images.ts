@@ -1,5 +1,14 @@
 /** The content of a folder at one moment, in memory. */
-import { lstatSync, mkdirSync, readFileSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 /** A folder has neither `text` nor `target`. */
@@ -14,15 +23,17 @@ interface Entry {
 export type Image = ReadonlyMap<string, Entry>;
 
 export function imageOf(root: string, folder = ''): Image {
-  return new Map(readdirSync(join(root, folder)).flatMap((child): [string, Entry][] => {
-    const name = join(folder, child);
-    const path = join(root, name);
-    const found = lstatSync(path);
-    const { mode } = found;
-    if (found.isDirectory()) return [[name, { mode }], ...imageOf(root, name)];
-    if (found.isSymbolicLink()) return [[name, { mode, target: readlinkSync(path) }]];
-    return found.isFile() ? [[name, { mode, text: readFileSync(path, 'latin1') }]] : [];
-  }));
+  return new Map(
+    readdirSync(join(root, folder)).flatMap((child): [string, Entry][] => {
+      const name = join(folder, child);
+      const path = join(root, name);
+      const found = lstatSync(path);
+      const { mode } = found;
+      if (found.isDirectory()) return [[name, { mode }], ...imageOf(root, name)];
+      if (found.isSymbolicLink()) return [[name, { mode, target: readlinkSync(path) }]];
+      return found.isFile() ? [[name, { mode, text: readFileSync(path, 'latin1') }]] : [];
+    }),
+  );
 }
 
 export function restoreImage(root: string, image: Image): void {

@@ -7,8 +7,7 @@ import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { ended, launcher } from '../orrery-process.ts';
 import { watchChanges } from './changes.ts';
-import { imageOf, restoreImage } from './images.ts';
-import type { Image } from './images.ts';
+import { imageOf, restoreImage, type Image } from './images.ts';
 
 export interface Invocation {
   readonly folder: string;
@@ -32,8 +31,12 @@ const noSpace = (): Error => Object.assign(new Error('ENOSPC: write'), { code: '
 
 /** The locks of this process become those of one that has ended. */
 function withDeadLocks(image: Image): Image {
-  return new Map([...image].map(([name, entry]) =>
-    [name, name.endsWith(lockFileName) ? { ...entry, text: entry.text!.replace(/"started":"/u, '$&0') } : entry]));
+  return new Map(
+    [...image].map(([name, entry]) => [
+      name,
+      name.endsWith(lockFileName) ? { ...entry, text: entry.text!.replace(/"started":"/u, '$&0') } : entry,
+    ]),
+  );
 }
 
 /** A kill is simulated by restoring, after the command, what was on the disk at that moment. */
@@ -58,8 +61,12 @@ export const simulatedMachine: Machine = async ({ folder, line, until, accident 
   const before = process.cwd();
   process.chdir(folder);
   const exitCode = await main(line.split(' '), {
-    result: print, words: print, bytes: async () => {}, nowMs: () => performance.now(),
-    environment: {}, interrupted: interruption.signal,
+    result: print,
+    words: print,
+    bytes: async () => {},
+    nowMs: () => performance.now(),
+    environment: {},
+    interrupted: interruption.signal,
   }).finally(() => {
     stopWatching();
     process.chdir(before);
@@ -79,7 +86,8 @@ const onSmallDisk = `
   code=$?
   cp -a . "$RESULT" && exit $code`;
 
-export const canMount = (): boolean => spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
+export const canMount = (): boolean =>
+  spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
 
 export const realMachine: Machine = async ({ folder, line, until, accident }) => {
   const isFull = accident?.kind === 'full disk';
@@ -87,8 +95,12 @@ export const realMachine: Machine = async ({ folder, line, until, accident }) =>
   const wrapper = isFull ? ['unshare', '-rm', 'sh', '-c', onSmallDisk, 'sh'] : [];
   const [program, ...words] = [...wrapper, ...node, launcher, ...line.split(' ')];
   const env = {
-    ...process.env, PWD: folder, DISK: temporaryFolder(), RESULT: temporaryFolder(),
-    FREE_BYTES: String(accident?.freeBytes), KILL_AT_CHANGE: String(accident?.kind === 'kill' ? accident.change : -1),
+    ...process.env,
+    PWD: folder,
+    DISK: temporaryFolder(),
+    RESULT: temporaryFolder(),
+    FREE_BYTES: String(accident?.freeBytes),
+    KILL_AT_CHANGE: String(accident?.kind === 'kill' ? accident.change : -1),
   };
   const child = spawn(program!, words, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
   const signalGroup = (signal: NodeJS.Signals): void => {

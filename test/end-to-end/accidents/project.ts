@@ -75,7 +75,11 @@ export const projectFiles: Readonly<Record<string, string>> = {
   'sound.yaml': ticking('sound'),
   'faulty.yaml': ticking('faulty'),
   'sweep.yaml': JSON.stringify({
-    name: 'sweep', about: 'Ticks by nodes.', scenario: 'sound.yaml', seeds: 1, small: { seeds: 1 },
+    name: 'sweep',
+    about: 'Ticks by nodes.',
+    scenario: 'sound.yaml',
+    seeds: 1,
+    small: { seeds: 1 },
     axes: { nodes: { path: 'nodes.sound', values: [1, 2] } },
     measures: [{ measure: 'count', with: { of: 'ticked' }, as: 'ticks' }],
     charts: [{ chart: 'study-lines', title: 'Ticks', x: 'nodes', y: 'ticks' }],

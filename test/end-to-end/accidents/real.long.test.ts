@@ -7,11 +7,17 @@ import { writers } from './writers.ts';
 
 const drawsMax = Number(process.env['ORRERY_ACCIDENTS'] ?? 1);
 const lacksMounts = !canMount();
-const withDatabase = writers.filter(({ line }) => /^(?:backup|restore|peer start|privacy (?:enrol|delete|reset))/u.test(line));
+const withDatabase = writers.filter(({ line }) =>
+  /^(?:backup|restore|peer start|privacy (?:enrol|delete|reset))/u.test(line),
+);
 
 for (const writer of [...withDatabase, ...writersWithWorkers, ...writersWithProcesses]) {
-  test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () => expectSurvival(writer, realMachine, drawsMax));
+  test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () =>
+    expectSurvival(writer, realMachine, drawsMax),
+  );
 }
 
-test.skipIf(lacksMounts || process.env['ORRERY_DATA'] === undefined)('orrery data fetch (needs mount namespaces and ORRERY_DATA)', () =>
-  expectSurvival(fetchingData, realMachine, drawsMax));
+test.skipIf(lacksMounts || process.env['ORRERY_DATA'] === undefined)(
+  'orrery data fetch (needs mount namespaces and ORRERY_DATA)',
+  () => expectSurvival(fetchingData, realMachine, drawsMax),
+);

@@ -1,6 +1,6 @@
 /**
- * Ordinary accidents: a command that writes runs twice, onto files of the user, after an edit of its scenario, on a full
- * disk, and with a kill in the middle. No file of the user is lost, no stack trace is shown, and the same command
+ * Ordinary accidents: a command that writes runs twice, onto files of the user, after an edit of its scenario, on a
+ * full disk, and with a kill in the middle. No file of the user is lost, no stack trace is shown, and the same command
  * finishes the work afterwards.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -8,12 +8,9 @@ import { dirname, join } from 'node:path';
 import { assert, expect } from 'vitest';
 import { randomFraction } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { filesOf, imageOf, restoreImage } from './images.ts';
-import type { Image } from './images.ts';
-import { simulatedMachine } from './machines.ts';
-import type { Invocation, Machine, Outcome } from './machines.ts';
-import { projectFiles } from './project.ts';
-import type { Writer } from './project.ts';
+import { filesOf, imageOf, restoreImage, type Image } from './images.ts';
+import { simulatedMachine, type Invocation, type Machine, type Outcome } from './machines.ts';
+import { projectFiles, type Writer } from './project.ts';
 
 const usersText = 'A year of my work, with no other copy.\n';
 
@@ -21,11 +18,14 @@ const usersText = 'A year of my work, with no other copy.\n';
 const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$/u;
 
 /** 2 is a refused command, 3 an operation that a peer refused, and 21 a live run whose node crashed. */
-const exitCodesAfter = { 'kill': [null, 2], 'full disk': [2, 3, 21] };
+const exitCodesAfter = { kill: [null, 2], 'full disk': [2, 3, 21] };
 
 function drawn<Item>(items: readonly Item[], count: number): Item[] {
   const ranked = items.map((item) => ({ item, rank: randomFraction() }));
-  return ranked.sort((left, right) => left.rank - right.rank).slice(0, count).map(({ item }) => item);
+  return ranked
+    .sort((left, right) => left.rank - right.rank)
+    .slice(0, count)
+    .map(({ item }) => item);
 }
 
 class Trial {
@@ -50,7 +50,9 @@ class Trial {
       const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: earlier });
       assert.equal(exitCode, 0, `${earlier}: ${output}`);
     }
-    this.#inputs = new Map([...this.files()].filter(([name]) => updates?.test(name) !== true && !bookkeeping.test(name)));
+    this.#inputs = new Map(
+      [...this.files()].filter(([name]) => updates?.test(name) !== true && !bookkeeping.test(name)),
+    );
   }
 
   files(): Map<string, string> {
@@ -64,15 +66,28 @@ class Trial {
   }
 
   /** Runs the command, and checks what holds in every situation. */
-  async run(situation: string, otherCodes: readonly (number | null)[], accident?: Invocation['accident']): Promise<Outcome> {
+  async run(
+    situation: string,
+    otherCodes: readonly (number | null)[],
+    accident?: Invocation['accident'],
+  ): Promise<Outcome> {
     const { until, exitCode = 0 } = this.#writer;
-    const outcome = await this.#machine({ folder: this.folder, line: this.#line, until, ...(accident && { accident }) });
+    const outcome = await this.#machine({
+      folder: this.folder,
+      line: this.#line,
+      until,
+      ...(accident && { accident }),
+    });
     const told = `${situation}: ${outcome.output}`;
     assert.isFalse(/internal error|(?:^|\\n)\s+at .+:\d+:\d+/mu.test(outcome.output), `a stack trace, ${told}`);
     assert.oneOf(outcome.exitCode, [exitCode, ...otherCodes], told);
     const files = this.files();
     const lost = [...this.#inputs].filter(([name, text]) => files.get(name) !== text);
-    assert.deepEqual(lost.map(([name]) => name), [], `lost files, ${told}`);
+    assert.deepEqual(
+      lost.map(([name]) => name),
+      [],
+      `lost files, ${told}`,
+    );
     return outcome;
   }
 
@@ -85,9 +100,14 @@ class Trial {
   async expectResults(results: ReadonlyMap<string, string>, situation: string): Promise<void> {
     const { usedBy, varying } = this.#writer;
     const files = this.files();
-    const torn = [...results].filter(([name, text]) =>
-      varying?.test(name) !== true && (files.get(name)?.length ?? -1) < 0.75 * text.length);
-    assert.deepEqual(torn.map(([name]) => name), [], `missing or torn results, ${situation}`);
+    const torn = [...results].filter(
+      ([name, text]) => varying?.test(name) !== true && (files.get(name)?.length ?? -1) < 0.75 * text.length,
+    );
+    assert.deepEqual(
+      torn.map(([name]) => name),
+      [],
+      `missing or torn results, ${situation}`,
+    );
     if (usedBy === undefined) return;
     const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: usedBy });
     assert.equal(exitCode, 0, `${usedBy}, ${situation}: ${output}`);
@@ -99,7 +119,10 @@ class Trial {
     const { output } = await this.run(`with the user's ${name}`, [2]);
     const files = this.files();
     const places = this.#writer.movesAside === true ? [...files.values()] : [files.get(name)];
-    assert.isTrue(places.some((text) => text?.includes(usersText)), `the user's ${name} is kept: ${output}`);
+    assert.isTrue(
+      places.some((text) => text?.includes(usersText)),
+      `the user's ${name} is kept: ${output}`,
+    );
   }
 }
 
@@ -111,7 +134,9 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
   const fresh = imageOf(folder);
   const first = await trial.run('the first time', []);
   const done = imageOf(folder);
-  const results = new Map([...trial.files()].filter(([name, text]) => fresh.get(name)?.text !== text && !bookkeeping.test(name)));
+  const results = new Map(
+    [...trial.files()].filter(([name, text]) => fresh.get(name)?.text !== text && !bookkeeping.test(name)),
+  );
   expect(results.size, 'written files').toBeGreaterThan(0);
   const second = await trial.repeat('the second time');
   await trial.expectResults(results, 'the second time');
@@ -122,8 +147,10 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
   for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'));
 
   const bytes = [...results.values()].reduce((sum, text) => sum + text.length + 4_096, 0);
-  const moments = [{ image: fresh, time: 'first', ...first }, { image: done, time: 'second', ...second }]
-    .flatMap((run) => Array.from({ length: run.changes }, (_, change) => ({ ...run, change })));
+  const moments = [
+    { image: fresh, time: 'first', ...first },
+    { image: done, time: 'second', ...second },
+  ].flatMap((run) => Array.from({ length: run.changes }, (_, change) => ({ ...run, change })));
   for (const kind of ['full disk', 'kill'] as const) {
     for (const { image, time, change, changes } of drawn(moments, drawsMax)) {
       const situation = `a ${kind} at change ${change} of the ${time} time`;
@@ -145,5 +172,8 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
   await trial.run('after an edit', writer.isOnce === true || writer.refusesEdit === true ? [2] : []);
   const kept = new Set(trial.files().values());
   const irreplaceable = [...results].filter(([name]) => /\.(?:pem|key|wallet|safetensors)$/u.test(name));
-  expect(irreplaceable.filter(([, content]) => !kept.has(content)).map(([name]) => name), 'lost by an edit').toEqual([]);
+  expect(
+    irreplaceable.filter(([, content]) => !kept.has(content)).map(([name]) => name),
+    'lost by an edit',
+  ).toEqual([]);
 }

@@ -23,7 +23,9 @@ async function withValidator(project: string): Promise<string> {
   withChain(folder);
   execFileSync('cp', [join(project, 'package.json'), folder]);
   expect(await exitCodeOf(folder, `${deployChain} --port ${await freeRange(2)}`)).toBe(0);
-  await new NodeProcess(join(folder, 'chain/127.0.0.1/validator-00'), 'node').says(({ message }) => message.includes('begins'));
+  await new NodeProcess(join(folder, 'chain/127.0.0.1/validator-00'), 'node').says(({ message }) =>
+    message.includes('begins'),
+  );
   await expect.poll(() => exitCodeOf(folder, 'chain account alice'), patiently).toBe(0);
   return `--net ${join(folder, 'chain')}`;
 }
@@ -44,7 +46,8 @@ async function withPeer(project: string): Promise<string> {
 
 async function withMirror(): Promise<string> {
   const mirror = createServer(({ url }, response) =>
-    createReadStream(join(process.env['ORRERY_DATA']!, basename(url!))).pipe(response));
+    createReadStream(join(process.env['ORRERY_DATA']!, basename(url!))).pipe(response),
+  );
   onTestFinished(() => mirror.close().closeAllConnections());
   await once(mirror.listen(0, '127.0.0.1'), 'listening');
   return `--from http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
@@ -58,22 +61,35 @@ export const fetchingData: Writer = { line: 'data fetch mnist --to data', prepar
 
 /** A process of its own makes the runs, which costs a second each time. */
 export const writersWithWorkers: readonly Writer[] = [
-  { line: 'hunt faulty.yaml --seeds 1..2 --jobs 1 --out hunted --coverage coverage.json', exitCode: 20, edit: moreFaulty },
+  {
+    line: 'hunt faulty.yaml --seeds 1..2 --jobs 1 --out hunted --coverage coverage.json',
+    exitCode: 20,
+    edit: moreFaulty,
+  },
   { line: 'study sweep.yaml --jobs 1', edit: moreTickers },
 ];
 
 export const writersWithProcesses: readonly Writer[] = [
   { line: 'study sweep.yaml --jobs 1 --gallery gallery', edit: moreTickers },
   { line: 'hunt-worker --queue pglite:queue --once --jobs 1', varying: /^queue\/.+\//u },
-  { line: 'run sound.yaml --world tcp --no-report --out live', edit: moreTickers, movesAside: true, varying: /^live\/nodes/u },
+  {
+    line: 'run sound.yaml --world tcp --no-report --out live',
+    edit: moreTickers,
+    movesAside: true,
+    varying: /^live\/nodes/u,
+  },
   { line: 'soak faulty.yaml --for 10m --fault-every off --seed 1', exitCode: 20, isOnce: true, varying: /./u },
   {
-    line: 'node --config net/127.0.0.1/sound-00/node.yaml', prepare: withNode, edit: moreTickers,
-    until: /finish/u, refusesEdit: true,
+    line: 'node --config net/127.0.0.1/sound-00/node.yaml',
+    prepare: withNode,
+    edit: moreTickers,
+    until: /finish/u,
+    refusesEdit: true,
   },
   {
     line: 'privacy model small.yaml live/nodes/aggregator-00',
-    after: ['run small.yaml --world tcp --no-report --out live'], isOnce: true,
+    after: ['run small.yaml --world tcp --no-report --out live'],
+    isOnce: true,
   },
   { line: 'peer model get --out model.safetensors', prepare: withPeer },
   { line: 'peer bundle get bob notes --out notes.tar', prepare: withPeer },

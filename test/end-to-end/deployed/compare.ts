@@ -28,11 +28,19 @@ export async function command(project: Project, ...words: string[]): Promise<voi
 const nodesMax = 16;
 
 /** Deploys a scenario, and moves each node to a machine of its own. Gives the folders of the machines by node. */
-export async function deployApart(project: Project, scenario: string, ...flags: string[]): Promise<Map<string, string>> {
+export async function deployApart(
+  project: Project,
+  scenario: string,
+  ...flags: string[]
+): Promise<Map<string, string>> {
   const port = String(await freeRange(2 * nodesMax));
   await command(project, 'deploy', scenario, '--target', 'systemd', '--out', 'net', '--port', port, ...flags);
   const host = join(project.folder, 'net', '127.0.0.1');
-  const machines = new Map(readdirSync(host).filter((name) => parseNodeId(name)).map((id) => [id, temporaryFolder()]));
+  const machines = new Map(
+    readdirSync(host)
+      .filter((name) => parseNodeId(name))
+      .map((id) => [id, temporaryFolder()]),
+  );
   for (const [id, machine] of machines) renameSync(join(host, id), join(machine, id));
   for (const machine of machines.values()) cpSync(host, machine, { recursive: true });
   rmSync(dirname(host), { recursive: true });
@@ -51,7 +59,18 @@ function flagsOfDeployment({ rows, rowsOfSites }: Training): string[] {
 }
 
 async function enrolSites(project: Project, training: Training, machines: ReadonlyMap<string, string>): Promise<void> {
-  await command(project, 'privacy', 'consent', 'ada', '--from', '2020-01-01', '--until', '2999-01-01', '--out', 'consent.jsonl');
+  await command(
+    project,
+    'privacy',
+    'consent',
+    'ada',
+    '--from',
+    '2020-01-01',
+    '--until',
+    '2999-01-01',
+    '--out',
+    'consent.jsonl',
+  );
   for (const site of training.rowsOfSites.keys()) {
     const id = makeNodeId('worker', site);
     const flags = ['--consent', 'consent.jsonl', '--rows', tableOfSite(site), ...flagsOfDeployment(training)];
@@ -62,12 +81,14 @@ async function enrolSites(project: Project, training: Training, machines: Readon
 /** Waits until the client has finished, and stops the other nodes. Gives the folder of a node with the last model. */
 async function trainOn(project: Project, machines: ReadonlyMap<string, string>): Promise<string> {
   const nodes = new Map(Array.from(machines, ([id, machine]) => [id, startNode(project, id, machine)]));
-  await Promise.all(Array.from(nodes, async ([id, node]) => {
-    const exitCode = await node.exited;
-    const failures = node.lines.filter(({ level, message }) => level === 'error' || message === 'training-stopped');
-    assert.deepEqual({ exitCode, failures }, { exitCode: 0, failures: [] }, `${id}: ${node.rest.join('\n')}`);
-    if (id === 'client-00') await Promise.all(Array.from(nodes.values(), (other) => other.signal('SIGTERM')));
-  }));
+  await Promise.all(
+    Array.from(nodes, async ([id, node]) => {
+      const exitCode = await node.exited;
+      const failures = node.lines.filter(({ level, message }) => level === 'error' || message === 'training-stopped');
+      assert.deepEqual({ exitCode, failures }, { exitCode: 0, failures: [] }, `${id}: ${node.rest.join('\n')}`);
+      if (id === 'client-00') await Promise.all(Array.from(nodes.values(), (other) => other.signal('SIGTERM')));
+    }),
+  );
   // A follower may be stopped before it has learned of the last round.
   const hasLastModel = ({ lines }: NodeProcess): boolean =>
     lines.some(({ message }) => message.startsWith(`wrote the model of round ${rounds} `));
@@ -80,7 +101,8 @@ const tensorsIn = (...folder: string[]): readonly NamedTensor[] =>
 
 /** The final weights of both trainings. */
 export async function trainBothWays(
-  training: Training, project: Project,
+  training: Training,
+  project: Project,
 ): Promise<Record<'simulated' | 'deployed', readonly NamedTensor[]>> {
   for (const [name, text] of Object.entries(projectFiles(training))) {
     mkdirSync(dirname(join(project.folder, name)), { recursive: true });

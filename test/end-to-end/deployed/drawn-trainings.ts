@@ -1,6 +1,5 @@
 /** Draws fault-free trainings that together have every feature whose deployment could differ from its simulation. */
-import { seededRandom } from '../../support/seeded-random.ts';
-import type { SeededRandom } from '../../support/seeded-random.ts';
+import { seededRandom, type SeededRandom } from '../../support/seeded-random.ts';
 
 export interface Training {
   readonly learner: 'mlp' | 'own' | 'trainer';
@@ -24,7 +23,9 @@ function drawTraining({ randomInt }: SeededRandom): Training {
   // A sum of masked updates can be neither compared by a rule nor compressed.
   const rule = masks === 'off' ? oneOf('mean', 'median', 'own') : 'mean';
   return {
-    masks, rows, rule,
+    masks,
+    rows,
+    rule,
     compression: masks === 'off' ? oneOf('off', 'off', 'int8', 'top-k', 'qsgd', 'sign') : 'off',
     learner: oneOf('mlp', 'own', 'trainer'),
     strategy: oneOf('fedavg', 'fedadam', 'fedprox', 'scaffold', 'own'),

@@ -1,4 +1,6 @@
-/** With the packed package in an empty folder: every example and template runs and deploys, and drawn trainings agree. */
+/**
+ * With the packed package in an empty folder: every example and template runs and deploys, and drawn trainings agree.
+ */
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -7,8 +9,7 @@ import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { orrery } from '../orrery-process.ts';
-import { command, deployApart, startNode, trainBothWays } from './compare.ts';
-import type { Project } from './compare.ts';
+import { command, deployApart, startNode, trainBothWays, type Project } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
 import { installPackage } from './packed-package.ts';
 
@@ -51,7 +52,9 @@ async function expectToRunAndDeploy(project: Project, scenario: string): Promise
 const shipped = (pattern: string): string[] => globSync(pattern, { cwd: repositoryRoot }).sort();
 const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, file), 'utf8').includes('defineModel(');
 
-test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) => expectToRunAndDeploy(projectWithExamples(), file));
+test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) =>
+  expectToRunAndDeploy(projectWithExamples(), file),
+);
 
 test('an example runs and deploys where it is installed', () =>
   expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));

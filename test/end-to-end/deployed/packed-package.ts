@@ -1,4 +1,6 @@
-/** Packs Orrery and installs it into an empty folder. Its dependencies are linked, because no test reaches a registry. */
+/**
+ * Packs Orrery and installs it into an empty folder. Its dependencies are linked, because no test reaches a registry.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,7 +9,10 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 /** Folders of a checkout that the build does not read. */
 const leftOut = new Set(['.git', 'node_modules', 'dist', 'runs', 'hunts', 'studies', 'coverage']);
 
-/** Packs a copy of the checkout, because another test may be building in the checkout itself. Gives the package's folder. */
+/**
+ * Packs a copy of the checkout, because another test may be building in the checkout itself. Gives the package's
+ * folder.
+ */
 export function installPackage(folder: string): string {
   const copy = join(folder, 'checkout');
   for (const name of readdirSync(repositoryRoot)) {

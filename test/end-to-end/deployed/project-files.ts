@@ -6,8 +6,10 @@ import type { Training } from './drawn-trainings.ts';
 export const rounds = 3;
 export const scenarioFile = 'study/drawn.yaml';
 
-const svm = readFileSync(new URL('../../../examples/own-model/linear-svm.ts', import.meta.url), 'utf8')
-  .replaceAll(/\.\.\/\.\.\/src\/(.+)\.ts/gu, 'orrery/$1');
+const svm = readFileSync(new URL('../../../examples/own-model/linear-svm.ts', import.meta.url), 'utf8').replaceAll(
+  /\.\.\/\.\.\/src\/(.+)\.ts/gu,
+  'orrery/$1',
+);
 
 /** Depends on the order of the updates and on their samples. */
 const rule = `import { damping } from './lib/constants.mjs';
@@ -79,8 +81,15 @@ function scenarioOf(drawn: Training): object {
     nodes: { bootstrap: 1, aggregator: aggregators, worker: drawn.rowsOfSites.length, client: 1 },
     ...(drawn.strategy === 'own' && { strategies: { own: '../code/strategy.ts' } }),
     training: {
-      dataset: 'csv:tables/sites/', testData: 'tables/test.csv', partition: 'files', rounds, seed, batch: 8, rate: 0.02,
-      ...patience, ...learners[learner],
+      dataset: 'csv:tables/sites/',
+      testData: 'tables/test.csv',
+      partition: 'files',
+      rounds,
+      seed,
+      batch: 8,
+      rate: 0.02,
+      ...patience,
+      ...learners[learner],
       strategy: drawn.strategy,
       aggregate: drawn.rule === 'own' ? '../code/my rule.ts' : drawn.rule,
       ...(rows !== 'dealt' && { consent: { rows: 'dealt' } }),
@@ -97,7 +106,12 @@ function tableOf(rows: number, site: number, seed: number): string {
   const { randomInt } = seededRandom(`site ${site} of ${seed}`);
   const lines = Array.from({ length: rows }, () => {
     const dose = randomInt(100);
-    return [dose / 10, randomInt(20, 90), ['north', 'south'][randomInt(2)], dose > 30 + 15 * site ? 'high' : 'low'].join();
+    return [
+      dose / 10,
+      randomInt(20, 90),
+      ['north', 'south'][randomInt(2)],
+      dose > 30 + 15 * site ? 'high' : 'low',
+    ].join();
   });
   return ['dose,age,ward,label', ...lines, ''].join('\n');
 }

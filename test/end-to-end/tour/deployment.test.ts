@@ -4,8 +4,7 @@ import { expect, test } from 'vitest';
 import { copyStorage } from '../../../src/live/node/storage/node-copy.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
-import { beginStop } from './stop.ts';
-import type { Shell } from './stop.ts';
+import { beginStop, type Shell } from './stop.ts';
 
 const ids = ['inference-client-00', 'layer-server-00', 'validator-00'] as const;
 const [client, server, validator] = ids;
@@ -39,8 +38,9 @@ async function buyCompletion(shell: Shell): Promise<void> {
   expect(await response.json()).toMatchObject({ choices: [{ text }] });
 
   // Three tokens of the prompt and all but the last of the answer pass eight layers: 112 units, at 100 each.
-  await eventually(() => shell.run('receipts chain'))
-    .toContain(`${server}: 112 units countersigned, 11,200 tokens paid`);
+  await eventually(() => shell.run('receipts chain')).toContain(
+    `${server}: 112 units countersigned, 11,200 tokens paid`,
+  );
   await eventually(() => shell.json(`chain account ${client}`)).toMatchObject({ balance: String(1_000_000 - 11_200) });
   expect(await api.stop()).toMatchObject({ exitCode: 0 });
 }
@@ -71,10 +71,15 @@ test('chain, deploy, node, status, ready, serve, receipts, backup, restore: a ne
   await Promise.all(nodes.map((node) => node.says(({ message }) => message.includes('life 0 begins'))));
 
   await buyCompletion(shell);
-  await eventually(() => shell.json(`status ${folderOf(server)}`))
-    .toMatchObject({ node: server, scenario: 'paid', phase: 'living', life: 0 });
-  await eventually(() => shell.json('ready chain --only secrets,health'))
-    .toMatchObject({ checks: ['configuration', 'secrets', 'health'].map((name) => ({ name, status: 'passed' })) });
+  await eventually(() => shell.json(`status ${folderOf(server)}`)).toMatchObject({
+    node: server,
+    scenario: 'paid',
+    phase: 'living',
+    life: 0,
+  });
+  await eventually(() => shell.json('ready chain --only secrets,health')).toMatchObject({
+    checks: ['configuration', 'secrets', 'health'].map((name) => ({ name, status: 'passed' })),
+  });
 
   expect(await Promise.all(nodes.map((node) => node.signal('SIGTERM')))).toEqual([0, 0, 0]);
   await loseAndRestoreValidator(shell);

@@ -19,7 +19,11 @@ test('run, replay, report, export: a stored run is repeated and shown', async ()
   expect(shell.read('report.html')).toContain('each total is given once');
 
   await shell.run('export runs/counting/1 --format jsonl --out run.jsonl');
-  const lines = shell.read('run.jsonl').trim().split('\n').map((line) => JSON.parse(line) as { kind: string });
+  const lines = shell
+    .read('run.jsonl')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { kind: string });
   expect(lines[0]).toMatchObject({ kind: 'run', scenario: 'counting', trace });
   expect(lines.filter(({ kind }) => kind === 'step')).toHaveLength(events);
 });
@@ -36,7 +40,9 @@ test('init, list, hunt, shrink, why: the bug of a new project is found, reduced 
     scenarios: [{ verdicts: { pass: 1, fail: 1 }, failures: [{ property, firstSeed: 3 }] }],
   });
   expect(await shell.json('shrink --out small.yaml --minutes 10')).toMatchObject({
-    shrink: 'minimal', before: { faults: 5, nodes: 4 }, after: { faults: 1, nodes: 3 },
+    shrink: 'minimal',
+    before: { faults: 5, nodes: 4 },
+    after: { faults: 1, nodes: 3 },
   });
   expect(shell.read('small.yaml')).toContain('kill: { id: server-00 }');
   expect(await shell.json('why small.yaml')).toMatchObject({
@@ -48,7 +54,9 @@ test('init, list, hunt, shrink, why: the bug of a new project is found, reduced 
 test('study: each client of the template adds ten grants', async () => {
   const shell = beginStop();
   await shell.run('init .');
-  shell.write('sweep.yaml', `
+  shell.write(
+    'sweep.yaml',
+    `
 name: sweep
 about: Grants by the number of clients.
 scenario: scenarios/ids.yaml
@@ -56,7 +64,8 @@ set: { chaos.kinds: [pause] }
 axes: { clients: { path: nodes.client, values: [2, 3] } }
 seeds: 1
 measures: [{ measure: count, with: { of: granted }, as: grants }]
-`);
+`,
+  );
   expect(await shell.run('study sweep.yaml --jobs 1 --out sweep')).toContain('cells=2 runs=2 failed=0');
   const means = shell.read('sweep/table.csv').match(/^\d,grants,times,1,\d+/gmu);
   expect(means).toEqual(['2,grants,times,1,20', '3,grants,times,1,30']);
@@ -66,7 +75,9 @@ test('check: two-phase commit with three managers is safe in all its 288 states'
   const shell = beginStop();
   const safety = { name: 'no manager commits what another aborts', verdict: 'holds' };
   expect(await shell.json(['check', join(repositoryRoot, 'examples/two-phase-commit.ts')])).toMatchObject({
-    check: 'pass', unique: 288, properties: expect.arrayContaining([expect.objectContaining(safety)]),
+    check: 'pass',
+    unique: 288,
+    properties: expect.arrayContaining([expect.objectContaining(safety)]),
   });
 });
 

@@ -28,10 +28,15 @@ test('soak: the work of a live node is counted, and its broken property is found
   const shell = beginStop();
   shell.write('package.json', '{ "type": "module" }');
   shell.write('countdown.ts', countdown);
-  shell.write('countdown.yaml', JSON.stringify({
-    name: 'countdown', roles: { countdown: './countdown.ts' }, nodes: { countdown: 1 },
-    expect: [{ sometimes: 'ticked' }],
-  }));
+  shell.write(
+    'countdown.yaml',
+    JSON.stringify({
+      name: 'countdown',
+      roles: { countdown: './countdown.ts' },
+      nodes: { countdown: 1 },
+      expect: [{ sometimes: 'ticked' }],
+    }),
+  );
   const finding = { class: 'fail', message: expect.stringContaining('"a tick is left"') };
   expect(await shell.json('soak countdown.yaml --for 10m --fault-every off --seed 1 --out soak', 20)).toMatchObject({
     verdict: 'fail',

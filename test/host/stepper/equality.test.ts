@@ -4,8 +4,7 @@ import { expect, test } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
 import { chartOf, chartShape, eventTypes } from '../../support/chart-arbitrary.ts';
-import { factsOf, ListenedStepper } from '../../support/listened-stepper.ts';
-import type { ShownStep } from '../../support/listened-stepper.ts';
+import { factsOf, ListenedStepper, type ShownStep } from '../../support/listened-stepper.ts';
 
 /** Far fewer than in a run, as many drawn charts go in circles. */
 const microstepsMax = 40;
@@ -22,7 +21,10 @@ function count({ error, snapshot, took }: ShownStep, before: Snapshot | undefine
 }
 
 function expectSame(compiled: ShownStep, reference: ShownStep): void {
-  expect({ ...compiled, snapshot: factsOf(compiled.snapshot) }).toEqual({ ...reference, snapshot: factsOf(reference.snapshot) });
+  expect({ ...compiled, snapshot: factsOf(compiled.snapshot) }).toEqual({
+    ...reference,
+    snapshot: factsOf(reference.snapshot),
+  });
 }
 
 function armedAfter(armed: readonly string[], commands: readonly StepCommand[]): string[] {
@@ -35,7 +37,10 @@ function armedAfter(armed: readonly string[], commands: readonly StepCommand[]):
 }
 
 function revived(machine: AnyStateMachine, snapshot: Snapshot): Snapshot {
-  return machine.restoreSnapshot(JSON.parse(JSON.stringify(machine.getPersistedSnapshot(snapshot))), {} as never) as Snapshot;
+  return machine.restoreSnapshot(
+    JSON.parse(JSON.stringify(machine.getPersistedSnapshot(snapshot))),
+    {} as never,
+  ) as Snapshot;
 }
 
 /** Gives a chart events and its own timers, by number, and compares each step. */
@@ -63,10 +68,13 @@ function compareSteps(machine: AnyStateMachine, events: readonly number[], input
 
 test('the compiled stepper takes the steps of the reference: states, contexts, commands, transitions and errors', () => {
   const events = fc.array(fc.nat(40), { minLength: 12, maxLength: 24 });
-  fc.assert(fc.property(chartShape, events, fc.nat(5), (shape, numbers, beginning) => {
-    const machine = chartOf(shape);
-    (machine.options as { maxIterations: number }).maxIterations = microstepsMax;
-    compareSteps(machine, numbers, { count: beginning });
-  }), { numRuns: 500 });
+  fc.assert(
+    fc.property(chartShape, events, fc.nat(5), (shape, numbers, beginning) => {
+      const machine = chartOf(shape);
+      (machine.options as { maxIterations: number }).maxIterations = microstepsMax;
+      compareSteps(machine, numbers, { count: beginning });
+    }),
+    { numRuns: 500 },
+  );
   for (const times of Object.values(seen)) expect(times).toBeGreaterThan(10);
 });

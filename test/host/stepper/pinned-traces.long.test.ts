@@ -1,6 +1,6 @@
 /**
- * Every scenario that ships has the same trace under the reference stepper as under the compiled one, for which it was pinned,
- * and where receivers read their own copies of messages, as live nodes do.
+ * Every scenario that ships has the same trace under the reference stepper as under the compiled one, for which it was
+ * pinned, and where receivers read their own copies of messages, as live nodes do.
  */
 import { expect, test } from 'vitest';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';

@@ -1,11 +1,10 @@
 /** Which stepper a chart gets, and that it makes no difference to a run. */
 import { describe, expect, it, test } from 'vitest';
-import { enqueueActions, fromCallback, log, setup } from 'xstate';
-import type { AnyStateMachine } from 'xstate';
+import { enqueueActions, fromCallback, log, setup, type AnyStateMachine } from 'xstate';
 import { act } from '../../../src/actors/define.ts';
+import { builtinRoles } from '../../../src/actors/registry.ts';
 import { reasonForReference } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
-import { builtinRoles } from '../../../src/actors/registry.ts';
 import { survivors } from '../../support/garbage.ts';
 import { factsOf, ListenedStepper } from '../../support/listened-stepper.ts';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
@@ -20,14 +19,29 @@ describe('a chart is left to the reference', () => {
   it.each<[string, unknown]>([
     ['its steps were altered by hand', Object.create(plain, { transition: { value: plain.transition } })],
     ['its state "m" invokes an actor', setup({ actors: { idle } }).createMachine({ id: 'm', invoke: { src: 'idle' } })],
-    ['its state "m.a" has an output', setup({}).createMachine({ id: 'm', initial: 'a', states: { a: { type: 'final', output: 1 } } })],
-    ['its state "m.b" is a history', setup({}).createMachine({ id: 'm', initial: 'a', states: { a: {}, b: { type: 'history' } } })],
-    ['its state "m" has a transition to several states at once', setup({}).createMachine({
-      id: 'm', type: 'parallel', states: { a: {}, b: {} }, on: { go: { target: ['.a', '.b'] } },
-    })],
+    [
+      'its state "m.a" has an output',
+      setup({}).createMachine({ id: 'm', initial: 'a', states: { a: { type: 'final', output: 1 } } }),
+    ],
+    [
+      'its state "m.b" is a history',
+      setup({}).createMachine({ id: 'm', initial: 'a', states: { a: {}, b: { type: 'history' } } }),
+    ],
+    [
+      'its state "m" has a transition to several states at once',
+      setup({}).createMachine({
+        id: 'm',
+        type: 'parallel',
+        states: { a: {}, b: {} },
+        on: { go: { target: ['.a', '.b'] } },
+      }),
+    ],
     ['it uses the action "xstate.log"', setup({}).createMachine({ entry: log('hello') })],
     ['it uses the action "xstate.enqueueActions"', setup({}).createMachine({ exit: enqueueActions(() => {}) })],
-    ['it uses the action "shout", which was not made by act()', setup({ actions: { shout: () => {} } }).createMachine({ entry: 'shout' })],
+    [
+      'it uses the action "shout", which was not made by act()',
+      setup({ actions: { shout: () => {} } }).createMachine({ entry: 'shout' }),
+    ],
     ['it gives parameters to an action', setup({ actions: { shout } as never }).createMachine(withParameters as never)],
     ['its guard "unknown" is not implemented', setup({}).createMachine({ on: { go: { guard: 'unknown' as never } } })],
   ])('because %s', (reason, machine) => {
@@ -42,10 +56,12 @@ describe('a chart is left to the reference', () => {
 test('a chart with more combinations of states than are remembered is stepped all the same, and lets the old ones go', async () => {
   const regions = Array.from({ length: 13 }, (_, index) => index);
   const region = (index: number) => ({
-    initial: 'off', states: { off: { on: { [`turn${index}`]: 'on' } }, on: { on: { [`turn${index}`]: 'off' } } },
+    initial: 'off',
+    states: { off: { on: { [`turn${index}`]: 'on' } }, on: { on: { [`turn${index}`]: 'off' } } },
   });
   const machine = setup({}).createMachine({
-    type: 'parallel', states: Object.fromEntries(regions.map((index) => [`region${index}`, region(index)])),
+    type: 'parallel',
+    states: Object.fromEntries(regions.map((index) => [`region${index}`, region(index)])),
   });
   const [reference, compiled] = [ListenedStepper.reference(machine), ListenedStepper.compiled(machine)];
   let one = reference.start({}).snapshot!;
@@ -65,5 +81,7 @@ test('a chart with more combinations of states than are remembered is stepped al
 // The compiled stepper's traces are those of test/scenarios.test.ts; pinned-traces.long.test.ts takes every scenario.
 const someScenarios = ['examples/ring/lossy-ring.yaml', 'scenarios/committee-chaos.yaml'];
 test.each(someScenarios)('%s has its pinned trace under the reference', async (file) => {
-  expect(lineOf(file, await verdictOf(file, 1, 'surrogate', { stepper: 'reference' }))).toBe(pinnedLines().get(file)?.line);
+  expect(lineOf(file, await verdictOf(file, 1, 'surrogate', { stepper: 'reference' }))).toBe(
+    pinnedLines().get(file)?.line,
+  );
 });

@@ -20,8 +20,15 @@ for index in range(${scripts.length}):
         waits = {"retryAfterMs": 1000 * (getattr(error, "retry_after", 0) or 0)}
         print(json.dumps({**vars(error), **waits, "error": type(error).__name__, "mayHaveBeenDone": error.may_have_been_done}))
 `);
-  const got = lines.trim().split('\n').map((line, index) => [scripts[index]![0], JSON.parse(line) as unknown, asked[index]]);
-  const request = { path: '/v1/operations/chain.possession', authorization: 'Bearer sesame', body: `{"account": "${digest}"}` };
+  const got = lines
+    .trim()
+    .split('\n')
+    .map((line, index) => [scripts[index]![0], JSON.parse(line) as unknown, asked[index]]);
+  const request = {
+    path: '/v1/operations/chain.possession',
+    authorization: 'Bearer sesame',
+    body: `{"account": "${digest}"}`,
+  };
   expect(got).toMatchObject(scripts.map(([title, replies, outcome]) => [title, outcome, replies.map(() => request)]));
   const [first, second] = asked[scripts.findIndex(([title]) => title === 'waits add up')]!;
   expect(second!.atMs - first!.atMs).toBeGreaterThan(900);
@@ -35,6 +42,11 @@ it('pip installs it by its path, with its types, and it sends bytes and escaped 
   await outputOf(python, '-m', 'pip', 'install', ...offline, '--target', target, source);
   expect(existsSync(join(target, 'orrery_client', 'py.typed'))).toBe(true);
   const { address, asked } = await scriptedNode();
-  await runPython(`import orrery_client\norrery_client.NodeClient("${address}/0").call("box.put", {"$key": [b"\\x01"]})`, target);
-  expect(asked[0]).toMatchObject([{ path: '/v1/operations/box.put', authorization: undefined, body: '{"$$key": [{"$bytes": "01"}]}' }]);
+  await runPython(
+    `import orrery_client\norrery_client.NodeClient("${address}/0").call("box.put", {"$key": [b"\\x01"]})`,
+    target,
+  );
+  expect(asked[0]).toMatchObject([
+    { path: '/v1/operations/box.put', authorization: undefined, body: '{"$$key": [{"$bytes": "01"}]}' },
+  ]);
 });

@@ -4,7 +4,9 @@ import { afterWorkingTime } from '../../../src/live/node/working-time.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Waits for 300 ms while each look at the clock is so late, and says how long that took and how many looks there were. */
+/**
+ * Waits for 300 ms while each look at the clock is so late, and says how long that took and how many looks there were.
+ */
 async function waited(lateMs: number): Promise<{ readonly milliseconds: number; readonly looks: number }> {
   const action = vi.fn<() => void>();
   let [stolenMs, looks] = [0, 0];

@@ -1,8 +1,7 @@
 /** The table of docs/operate/live.md says what the program takes: make it anew from the failure of this test. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { nodeKeyNames, nodeKeys } from '../../../src/live/service/node-keys.ts';
-import type { NodeKey } from '../../../src/live/service/node-keys.ts';
+import { nodeKeyNames, nodeKeys, type NodeKey } from '../../../src/live/service/node-keys.ts';
 
 it('docs/operate/live.md has every key of a node with its meaning and default', () => {
   const rows = nodeKeyNames.map((name) => {

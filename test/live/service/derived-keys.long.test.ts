@@ -7,7 +7,8 @@ import { rosterText } from '../../../src/live/service/roster.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const node = 'node --id peer-00 --scenario net.yaml --roster roster.json --data data --listen /ip4/127.0.0.1/tcp/0 --control off';
+const node =
+  'node --id peer-00 --scenario net.yaml --roster roster.json --data data --listen /ip4/127.0.0.1/tcp/0 --control off';
 const deploy = 'deploy net.yaml --target compose --out out';
 
 /** A user's role whose names are also those of built-in things. */
@@ -31,12 +32,18 @@ export const peer = role('peer', {
 
 function project(more = ''): { folder: string; orrery: (line: string) => Promise<string> } {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'net.yaml'), `name: net\nnodes: { peer: 2 }\nexpect: [sometimes: session-opened]\n${more}`);
+  writeFileSync(
+    join(folder, 'net.yaml'),
+    `name: net\nnodes: { peer: 2 }\nexpect: [sometimes: session-opened]\n${more}`,
+  );
   writeFileSync(join(folder, 'package.json'), '{}');
   writeFileSync(join(folder, 'own.ts'), ownRole);
   const keys = makeKeyFiles(join(folder, 'keys'), ['peer-00', 'peer-01']);
   if (keys.kind === 'refused') throw new Error('no keys were made');
-  writeFileSync(join(folder, 'roster.json'), rosterText([...keys.publicKeys].map(([id, publicKey]) => ({ id, publicKey, addresses: [] }))));
+  writeFileSync(
+    join(folder, 'roster.json'),
+    rosterText([...keys.publicKeys].map(([id, publicKey]) => ({ id, publicKey, addresses: [] }))),
+  );
   mkdirSync(join(folder, 'data'), { mode: 0o700 });
   copyFileSync(join(folder, 'keys', 'peer-00.pem'), join(folder, 'data', 'identity.pem'));
   return {
@@ -50,13 +57,16 @@ function project(more = ''): { folder: string; orrery: (line: string) => Promise
 
 test('`node` and `deploy` refuse the peers of a scenario', async () => {
   const { folder, orrery } = project();
-  for (const line of [node, deploy]) expect(await orrery(line)).toMatch(/^2 .*anyone can compute them: set `identity: own`/su);
+  for (const line of [node, deploy])
+    expect(await orrery(line)).toMatch(/^2 .*anyone can compute them: set `identity: own`/su);
   expect(existsSync(join(folder, 'out'))).toBe(false);
-  for (const set of ['nodes.peer=1', 'sessions.identity=own']) expect(await orrery(`${deploy} --set ${set}`)).toMatch(/^0 /u);
+  for (const set of ['nodes.peer=1', 'sessions.identity=own'])
+    expect(await orrery(`${deploy} --set ${set}`)).toMatch(/^0 /u);
 });
 
 test('an own role may derive a key in a run, and not under `node`', async () => {
   const { orrery } = project('roles: { peer: ./own.ts }\nsessions: { identity: 1 }\n');
-  for (const world of ['sim', 'memory']) expect(await orrery(`run net.yaml --world ${world} --no-report --out ${world}`)).toMatch(/^0 /u);
+  for (const world of ['sim', 'memory'])
+    expect(await orrery(`run net.yaml --world ${world} --no-report --out ${world}`)).toMatch(/^0 /u);
   expect(await orrery(node)).toMatch(/^[1-9].*anyone can compute a scenarioKey/su);
 });

@@ -15,10 +15,15 @@ async function refusalsOf(world: 'memory' | 'tcp', set: string): Promise<string>
 
 const slow = 'faults=[{ id: a, at: 1s, slow: { nodes: { worker: 1 }, factor: 4 }, for: 1s }]';
 const torn = 'faults=[{ id: a, at: 1s, disk: { nodes: { worker: 1 }, tornWrites: true } }]';
-const narrow = 'faults=[{ id: a, at: 1s, link: { from: { worker: all }, to: { aggregator: all }, bandwidth: 1 Mbit/s } }]';
+const narrow =
+  'faults=[{ id: a, at: 1s, link: { from: { worker: all }, to: { aggregator: all }, bandwidth: 1 Mbit/s } }]';
 
 it.each([
-  ['memory', slow, /^faults\.a \(slow worker-\d\d\): a live world does not slow processors down\. The world sim can do it\.$/u],
+  [
+    'memory',
+    slow,
+    /^faults\.a \(slow worker-\d\d\): a live world does not slow processors down\. The world sim can do it\.$/u,
+  ],
   ['tcp', torn, /the disk is a real one/u],
   ['tcp', narrow, /cannot limit bandwidth/u],
   ['memory', 'faults=[{ id: a, at: 1s, powerOff: { worker: 1 } }]', /cannot lose their power one by one; say kill/u],
@@ -37,6 +42,7 @@ it.each([
 });
 
 it('points to chaos.kinds for a fault that was drawn', async () => {
-  expect(await refusalsOf('memory', 'chaos={ until: 5s, strikes: 3, atOnce: { worker: 1 }, kinds: [slow] }'))
-    .toContain('list only other kinds in chaos.kinds');
+  expect(await refusalsOf('memory', 'chaos={ until: 5s, strikes: 3, atOnce: { worker: 1 }, kinds: [slow] }')).toContain(
+    'list only other kinds in chaos.kinds',
+  );
 });

@@ -10,12 +10,21 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 async function crashOf(world: 'memory' | 'tcp', instead: string): Promise<string> {
   const folder = temporaryFolder();
   const scenario = writeCountingRole(folder, `context.said < 2 ? context.said + 1 : ${instead}`);
-  const { verdict, words } = await command('run', scenario, '--world', world, '--out', join(folder, 'run'), '--no-report');
+  const { verdict, words } = await command(
+    'run',
+    scenario,
+    '--world',
+    world,
+    '--out',
+    join(folder, 'run'),
+    '--no-report',
+  );
   expect(verdict.verdict, words).toBe('crash');
   return verdict.findings[0]!.message.replaceAll(/^ +\d+\.\d{6} s /gmu, '');
 }
 
-const lastLines = '; its last lines:\nlife 0 begins\nsaid number=1\nsaid number=2\ntook xstate.after.pause.counting.pausing';
+const lastLines =
+  '; its last lines:\nlife 0 begins\nsaid number=1\nsaid number=2\ntook xstate.after.pause.counting.pausing';
 
 test('an actor that crashes while its process lives', async () => {
   const words = await crashOf('memory', 'Date.now()');
@@ -31,6 +40,8 @@ test('a process that is killed in the middle of a step', async () => {
 
 test('what a process wrote before it ended comes behind the lines of its node', () => {
   const ended = withLastLines('its process ended with code 1', ['Error: no room']);
-  expect(withLastLines(ended, ['life 0 begins'])).toBe('its process ended with code 1; its last lines:\n  life 0 begins\n  Error: no room');
+  expect(withLastLines(ended, ['life 0 begins'])).toBe(
+    'its process ended with code 1; its last lines:\n  life 0 begins\n  Error: no room',
+  );
   expect(withLastLines(ended, [])).toBe(ended);
 });

@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { loadNode } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
 import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
+import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -19,9 +19,16 @@ expect: [{ sometimes: the committee took a checkpoint }]
 /** The id that the bootstrap of a network has for it. Anybody can work out the keys. */
 async function idOf(scenario: string): Promise<string> {
   const folder = temporaryFolder();
-  const peers = nodeIdsOf({ bootstrap: [0], aggregator: [0], worker: [0], client: [0] })
-    .map((id) => ({ id, publicKey: ed25519Node.signerOf(secretOf(id)).publicKey, addresses: [] }));
-  const [file, roster, data] = ['small.yaml', 'roster.json', 'data'].map((name) => join(folder, name)) as [string, string, string];
+  const peers = nodeIdsOf({ bootstrap: [0], aggregator: [0], worker: [0], client: [0] }).map((id) => ({
+    id,
+    publicKey: ed25519Node.signerOf(secretOf(id)).publicKey,
+    addresses: [],
+  }));
+  const [file, roster, data] = ['small.yaml', 'roster.json', 'data'].map((name) => join(folder, name)) as [
+    string,
+    string,
+    string,
+  ];
   const flags = { id: 'bootstrap-00', scenario: file, roster, data };
   writeFileSync(roster, rosterText(peers));
   writeFileSync(file, scenario);

@@ -1,17 +1,14 @@
 /** What a live node holds in memory while models come and go. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { act, compute, roleSetup } from '../../../src/actors/define.ts';
-import type { RoleEvent } from '../../../src/actors/define.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import type { BlobStore } from '../../../src/kernel/blobs.ts';
+import { act, compute, roleSetup, type RoleEvent } from '../../../src/actors/define.ts';
+import { InlineRunner } from '../../../src/compute/inline-runner.ts';
+import type { BlobRef, BlobStore } from '../../../src/kernel/blobs.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
-import { beginLife } from '../../../src/live/service/life.ts';
-import type { NodeReport } from '../../../src/live/node/host/orders.ts';
-import { unconducted } from '../../../src/live/node/host/orders.ts';
+import { unconducted, type NodeReport } from '../../../src/live/node/host/orders.ts';
 import { LentBlobs } from '../../../src/live/node/host/sender-port.ts';
-import { InlineRunner } from '../../../src/compute/inline-runner.ts';
+import { beginLife } from '../../../src/live/service/life.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { memoryNetwork } from '../../support/memory-network.ts';
 import { roleOf } from '../../support/planted-role.ts';
@@ -24,7 +21,10 @@ type Made = { readonly count: number; readonly model: BlobRef };
 
 /** Makes a model from the one before, which has to be there. */
 const successor: TaskDefinition = {
-  name: 'test/successor', version: 1, work: () => 1, small: () => true,
+  name: 'test/successor',
+  version: 1,
+  work: () => 1,
+  small: () => true,
   run: (input, { read, write }) => {
     const { key, before } = input as { key: number; before: Made | null };
     const bytes = before === null ? new Uint8Array(modelBytes).fill(key) : read(before.model).slice();
@@ -35,42 +35,55 @@ const successor: TaskDefinition = {
 };
 
 /** Trains two models side by side, and remembers only the last of each. */
-const trainer = roleOf(roleSetup<{ made: number }, RoleEvent>().createMachine({
-  context: { made: 0 },
-  initial: 'training',
-  states: {
-    training: {
-      on: {
-        restored: { actions: act(() => ({ commands: [1, 2].map((key) => compute(successor.name, String(key), { key, before: null })) })) },
-        computed: [
-          { guard: ({ context }) => context.made === 2 * modelsMax - 1, target: 'done' },
-          {
-            actions: act<{ made: number }, RoleEvent>(({ context, event }) => {
-              const { key, result } = event as unknown as { key: string; result: Made };
-              const commands = result.count === modelsMax ? [] : [compute(successor.name, key, { key: Number(key), before: result })];
-              return { context: { made: context.made + 1 }, commands };
-            }),
+const trainer = roleOf(
+  roleSetup<{ made: number }, RoleEvent>().createMachine({
+    context: { made: 0 },
+    initial: 'training',
+    states: {
+      training: {
+        on: {
+          restored: {
+            actions: act(() => ({
+              commands: [1, 2].map((key) => compute(successor.name, String(key), { key, before: null })),
+            })),
           },
-        ],
+          computed: [
+            { guard: ({ context }) => context.made === 2 * modelsMax - 1, target: 'done' },
+            {
+              actions: act<{ made: number }, RoleEvent>(({ context, event }) => {
+                const { key, result } = event as unknown as { key: string; result: Made };
+                const commands =
+                  result.count === modelsMax
+                    ? []
+                    : [compute(successor.name, key, { key: Number(key), before: result })];
+                return { context: { made: context.made + 1 }, commands };
+              }),
+            },
+          ],
+        },
       },
+      done: { type: 'final' },
     },
-    done: { type: 'final' },
-  },
-}));
+  }),
+);
 
 test('models that nobody needs any more are freed early, and none that the actor has yet to hear of', async () => {
   const folder = temporaryFolder();
   const network = await memoryNetwork(folder);
   const ended = Promise.withResolvers<NodeReport>();
   let kept: BlobStore | undefined;
-  const life = await beginLife({ ...network, registry: { ...network.registry, tasks: new Map([[successor.name, successor]]) } }, {
-    specification: { id: node, role: trainer, config: {} },
-    folder: join(folder, node), keeping: { secret: secretOf(node) },
-    runnerFor: (blobs) => new InlineRunner((kept = blobs)),
-    standing: unconducted,
-    report: (report) => void (report.kind === 'ended' && ended.resolve(report)),
-    transportOptions: { listen: [] },
-  });
+  const life = await beginLife(
+    { ...network, registry: { ...network.registry, tasks: new Map([[successor.name, successor]]) } },
+    {
+      specification: { id: node, role: trainer, config: {} },
+      folder: join(folder, node),
+      keeping: { secret: secretOf(node) },
+      runnerFor: (blobs) => new InlineRunner((kept = blobs)),
+      standing: unconducted,
+      report: (report) => void (report.kind === 'ended' && ended.resolve(report)),
+      transportOptions: { listen: [] },
+    },
+  );
   onTestFinished(() => life.folder.close());
   expect(await ended.promise).toMatchObject({ how: 'finished' });
   expect(kept!.residentBytesPeak).toBeLessThan(limits.liveBlobBytesBeforeCollection + 8 * modelBytes);

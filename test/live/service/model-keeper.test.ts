@@ -8,13 +8,23 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A keeper that has seen these rounds. The node had the model of each but round 9, and has freed them since. */
 function keeperAfter(rounds: readonly number[], folder: string, confidential = false) {
-  const protocols = swarmPeer.protocols.map((protocol) => (protocol.outcome === undefined ? protocol
-    : { ...protocol, outcome: { ...protocol.outcome, modelFile: (_: unknown, weights: Uint8Array) => weights } }));
+  const protocols = swarmPeer.protocols.map((protocol) =>
+    protocol.outcome === undefined
+      ? protocol
+      : { ...protocol, outcome: { ...protocol.outcome, modelFile: (_: unknown, weights: Uint8Array) => weights } },
+  );
   const blobs = new Map(rounds.filter((round) => round !== 9).map((round) => [`of-${round}`, Uint8Array.of(round)]));
   const said: string[] = [];
   const log = { say: (level: string, message: string) => void said.push(`${level}: ${message}`) };
-  const keeper = new ModelKeeper({ role: { protocols, confidential }, sections: {}, folder, log, named: (blob) => blobs.get(blob) });
-  for (const round of rounds) keeper.wrote({ at: 0, entry: 'observed', kind: 'round-evaluated', data: { round, weights: `of-${round}` } });
+  const keeper = new ModelKeeper({
+    role: { protocols, confidential },
+    sections: {},
+    folder,
+    log,
+    named: (blob) => blobs.get(blob),
+  });
+  for (const round of rounds)
+    keeper.wrote({ at: 0, entry: 'observed', kind: 'round-evaluated', data: { round, weights: `of-${round}` } });
   blobs.clear();
   return { keeper, said };
 }

@@ -20,11 +20,19 @@ it('a line has its time, level, network, code, node and frame', () => {
   const [json, ...more] = logged('json', tell);
   expect(more).toEqual([]);
   expect(JSON.parse(json!)).toEqual({
-    time: expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/u), level: 'info', run: '0123456789ab', code: 'ba9876543210', node: 'worker-03',
-    message: 'update-sent', frame, data: { round: 5, update: { $bytes: '01ff' }, words: 'a\nb' },
+    time: expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/u),
+    level: 'info',
+    run: '0123456789ab',
+    code: 'ba9876543210',
+    node: 'worker-03',
+    message: 'update-sent',
+    frame,
+    data: { round: 5, update: { $bytes: '01ff' }, words: 'a\nb' },
   });
   const [text] = logged('text', tell);
-  expect(text).toMatch(/^\S+Z info {2}worker-03 update-sent round=5 .*words="a\\nb" \[worker-03#0>aggregator-00 .*\]$/u);
+  expect(text).toMatch(
+    /^\S+Z info {2}worker-03 update-sent round=5 .*words="a\\nb" \[worker-03#0>aggregator-00 .*\]$/u,
+  );
 });
 
 it('a value that nobody could read is cut short, and the line stays JSON', () => {

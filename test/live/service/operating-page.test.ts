@@ -1,13 +1,14 @@
-/** The tables of docs/operate/operating.md say what the program does, and the dashboard asks for metrics that there are. */
+/**
+ * The tables of docs/operate/operating.md say what the program does, and the dashboard asks for metrics that there are.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { exitCodes } from '../../../src/terminal/exit-codes.ts';
-import { Metrics } from '../../../src/live/node/telemetry/metrics.ts';
-import { metricTable } from '../../../src/live/node/telemetry/metric-table.ts';
-import type { MetricName, MetricRow } from '../../../src/live/node/telemetry/metric-table.ts';
 import { trainingWork } from '../../../src/actors/learning/training-work.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import { metricTable, type MetricName, type MetricRow } from '../../../src/live/node/telemetry/metric-table.ts';
+import { Metrics } from '../../../src/live/node/telemetry/metrics.ts';
 import { SystemGauges } from '../../../src/live/node/telemetry/system-gauges.ts';
+import { exitCodes } from '../../../src/terminal/exit-codes.ts';
 
 const textOf = (name: string): string => readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -16,7 +17,10 @@ const page = textOf('operate/operating.md');
 /** The rows of the table whose first column has a name. */
 function tableOf(column: string): string[] {
   const lines = page.slice(page.indexOf(`\n| ${column} |`) + 1).split('\n');
-  return lines.slice(2, lines.findIndex((line) => !line.startsWith('|')));
+  return lines.slice(
+    2,
+    lines.findIndex((line) => !line.startsWith('|')),
+  );
 }
 
 const gauges = [
@@ -33,8 +37,15 @@ it('every metric has its row, and a name as Prometheus wants it', () => {
 });
 
 it('the height of a chain is that of its newest final block', () => {
-  const followed = new SystemGauges(systems.flatMap((system) => system.gauges ?? []), { role: 'validator', config: {}, vault: () => [] });
-  for (const [kind, height] of [['chain-restored', 3], ['block-finalized', 4], ['block-proposed', 5]] as const) {
+  const followed = new SystemGauges(
+    systems.flatMap((system) => system.gauges ?? []),
+    { role: 'validator', config: {}, vault: () => [] },
+  );
+  for (const [kind, height] of [
+    ['chain-restored', 3],
+    ['block-finalized', 4],
+    ['block-proposed', 5],
+  ] as const) {
     followed.wrote({ at: 0, entry: 'observed', kind, data: { height } });
   }
   const shown = new Metrics();
@@ -55,13 +66,18 @@ it('every query of the dashboard names a metric that is exported', () => {
   }
   for (const { name, about } of gauges) all.show(name, about, 1);
   const exported = new Set(Array.from(all.text().matchAll(/^([a-z_]+)/gmu), ([name]) => name));
-  const { panels } = JSON.parse(textOf('grafana-live-nodes.json')) as { panels: { title: string; targets: { expr: string }[] }[] };
+  const { panels } = JSON.parse(textOf('grafana-live-nodes.json')) as {
+    panels: { title: string; targets: { expr: string }[] }[];
+  };
   const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
   expect(queries.length).toBeGreaterThan(panels.length - 1);
   for (const { name } of gauges) expect(queries.join()).toContain(name);
   for (const query of queries) {
     const names = query.match(/\b(?:orrery|process|nodejs)_[a-z_]+/gu) ?? [];
     expect(names.length, query).toBeGreaterThan(0);
-    expect(names.filter((name) => !exported.has(name)), query).toEqual([]);
+    expect(
+      names.filter((name) => !exported.has(name)),
+      query,
+    ).toEqual([]);
   }
 });

@@ -3,8 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { BlobStore } from '../../../src/kernel/blobs.ts';
-import { preparedFileName, preparedSections } from '../../../src/live/service/load-node.ts';
-import type { PreparedSections } from '../../../src/live/service/load-node.ts';
+import { preparedFileName, preparedSections, type PreparedSections } from '../../../src/live/service/load-node.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('they are made once for each key, and again where the disk has changed them', () => {

@@ -2,20 +2,24 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';
-import { withHash } from '../../../src/protocols/personal-data/documents.ts';
 import { loadNode } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
 import { NodeLog } from '../../../src/live/service/node-log.ts';
 import { serveNode } from '../../../src/live/service/serve-node.ts';
+import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
+import { withHash } from '../../../src/protocols/personal-data/documents.ts';
 import { writeLiveNetwork } from '../../support/live-network-folder.ts';
 import { freePorts } from '../../support/ports.ts';
 import { clinic, privacy, PrivateProject, publicTable } from '../../support/private-project.ts';
 
 const aggregator = 'nodes/aggregator-00';
-const reordered = publicTable.split('\n').map((line) => line.split(',').toReversed()).join('\n');
-const scenario = (training: object): string => clinic({ rounds: 1, retryAfter: '200ms', roundTimeout: 'off', ...training }, 1);
+const reordered = publicTable
+  .split('\n')
+  .map((line) => line.split(',').toReversed())
+  .join('\n');
+const scenario = (training: object): string =>
+  clinic({ rounds: 1, retryAfter: '200ms', roundTimeout: 'off', ...training }, 1);
 
 class Deployment extends PrivateProject {
   log = '';
@@ -36,7 +40,14 @@ class Deployment extends PrivateProject {
     };
     const log = new NodeLog({ form: 'text', level: 'info', run: '', code: '', node: id, write });
     const stop = new AbortController();
-    const ended = serveNode({ configuration, loaded: loaded.node, log, token: undefined, traces: undefined, signal: stop.signal });
+    const ended = serveNode({
+      configuration,
+      loaded: loaded.node,
+      log,
+      token: undefined,
+      traces: undefined,
+      signal: stop.signal,
+    });
     this.#running.push({ stop, ended: ended.catch(() => {}) });
     return { ended };
   }
@@ -85,10 +96,21 @@ async function deployed(): Promise<Deployment> {
 
 test('an artifact has the weakest settings that trained its model, and metrics have what was spent', async () => {
   const project = await deployed();
-  const noisier = { privacy: { ...privacy, noiseMultiplier: 20, delta: 1e-9, clip: 0.1, samplingRate: '25%' }, seed: 2 };
+  const noisier = {
+    privacy: { ...privacy, noiseMultiplier: 20, delta: 1e-9, clip: 0.1, samplingRate: '25%' },
+    seed: 2,
+  };
   await project.train({});
   const { spent } = (await project.accounts())['ada']!;
-  const truth = { private: true, epsilon: spent, noiseMultiplier: 2, delta: 1e-5, clip: 1, samplingRate: 0.5, rounds: 1 };
+  const truth = {
+    private: true,
+    epsilon: spent,
+    noiseMultiplier: 2,
+    delta: 1e-5,
+    clip: 1,
+    samplingRate: 0.5,
+    rounds: 1,
+  };
   const artifact = await project.artifact(noisier);
   expect(artifact).toMatchObject(truth);
   project.write('false.json', JSON.stringify(withHash({ ...(artifact as object), noiseMultiplier: 20 })));
@@ -110,7 +132,12 @@ test('an artifact has the weakest settings that trained its model, and metrics h
   expect(await project.artifact({ privacy: undefined })).toMatchObject(truth);
 
   await project.train({ ...noisier, rounds: 2 }, { privacy: { ...privacy, noiseMultiplier: 1.5 } });
-  expect(await project.artifact(noisier)).toMatchObject({ private: true, noiseMultiplier: 1.5, delta: 1e-5, rounds: 2 });
+  expect(await project.artifact(noisier)).toMatchObject({
+    private: true,
+    noiseMultiplier: 1.5,
+    delta: 1e-5,
+    rounds: 2,
+  });
 
   const folder = openNodeFolder(project.path(aggregator));
   await folder.records.save('orrery/provenance', null, () => new Uint8Array(0));
@@ -146,11 +173,17 @@ test('a restart and a resumed run match a reordered table and keep the best mode
   project.write('plain.yaml', scenario(training));
   const run = (flags: string) => project.output(`run plain.yaml --no-report --threads 1 ${flags}`);
   await run('--out whole --set training.rounds=9 --set training.saveEvery=1');
-  const [best, last] = [project.model('whole/checkpoints/1/model.safetensors'), project.model('whole/model.safetensors')];
+  const [best, last] = [
+    project.model('whole/checkpoints/1/model.safetensors'),
+    project.model('whole/model.safetensors'),
+  ];
   expect(best).not.toEqual(last);
   await run('--out live --set training.rounds=9 --world memory --set committee.checkpointEvery=1');
   await project.train(training);
-  for (const [edit, words] of [[{ model: 'mlp' }, 'holds another model'], [{ ignore: ['age'] }, 'columns "age"']] as const) {
+  for (const [edit, words] of [
+    [{ model: 'mlp' }, 'holds another model'],
+    [{ ignore: ['age'] }, 'columns "age"'],
+  ] as const) {
     await expect((await project.start('aggregator-00', { ...training, ...edit })).ended).rejects.toThrow(words);
   }
   expect(project.model()).toEqual(best);

@@ -2,16 +2,20 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { ed25519Node } from '../../../src/platform/ed25519.ts';
-import { problemText } from '../../../src/scenario/problems.ts';
 import { loadNode } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
 import type { NodeFlags } from '../../../src/live/service/node-layers.ts';
 import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
+import { ed25519Node } from '../../../src/platform/ed25519.ts';
+import { problemText } from '../../../src/scenario/problems.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const [proxy, secret, onion] = ['socks5://proxy.test:9050', 'socks5://ada:hunter2@proxy.test:9050', '/dns4/name.onion/tcp/4001'];
+const [proxy, secret, onion] = [
+  'socks5://proxy.test:9050',
+  'socks5://ada:hunter2@proxy.test:9050',
+  '/dns4/name.onion/tcp/4001',
+];
 const network = `name: small
 nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 }
 training: { model: bowl, dimensions: 8 }
@@ -27,7 +31,8 @@ async function load(given: NodeFlags): Promise<unknown> {
   writeFileSync(flags.roster, rosterText(peers));
   writeFileSync(flags.scenario, network);
   const read = await readNodeConfiguration({ flags: { ...flags, ...given }, environment: {}, hostname: '' });
-  const loaded = read.kind === 'refused' ? read : await loadNode(read.configuration, { systems, dataFolders: undefined });
+  const loaded =
+    read.kind === 'refused' ? read : await loadNode(read.configuration, { systems, dataFolders: undefined });
   return loaded.kind === 'refused' ? loaded.problems.map(problemText).join('\n') : loaded.node.transportOptions;
 }
 

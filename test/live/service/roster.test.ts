@@ -3,9 +3,9 @@ import { createPrivateKey, sign } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { makeKeyFiles } from '../../../src/live/service/key-files.ts';
 import { nodeIdsOf, readRoster, rosterText } from '../../../src/live/service/roster.ts';
+import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -23,7 +23,13 @@ describe('key files', () => {
     const folder = join(temporaryFolder(), 'keys');
     const { publicKeys, added } = madeKeys(folder);
     expect(added).toBe(4);
-    expect(readdirSync(folder)).toEqual(['.gitignore', 'bootstrap-00.pem', 'worker-00.pem', 'worker-01.pem', 'worker-03.pem']);
+    expect(readdirSync(folder)).toEqual([
+      '.gitignore',
+      'bootstrap-00.pem',
+      'worker-00.pem',
+      'worker-01.pem',
+      'worker-03.pem',
+    ]);
     for (const [id, publicKey] of publicKeys) {
       const file = join(folder, `${id}.pem`);
       expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -41,7 +47,9 @@ describe('key files', () => {
     writeFileSync(join(folder, 'worker-00.pem'), 'a poem');
     const refused = makeKeyFiles(folder, ids);
     const words = refused.kind === 'refused' ? refused.problems.map(problemText) : [];
-    expect(words).toEqual([`${folder}/worker-00.pem: holds no Ed25519 key in PEM: move it away, and a new key is made`]);
+    expect(words).toEqual([
+      `${folder}/worker-00.pem: holds no Ed25519 key in PEM: move it away, and a new key is made`,
+    ]);
     expect(readFileSync(join(folder, 'worker-00.pem'), 'utf8')).toBe('a poem');
   });
 });
@@ -56,7 +64,9 @@ describe('the roster', () => {
     const file = join(temporaryFolder(), 'roster.json');
     writeFileSync(file, text);
     const read = await readRoster(file, nodes);
-    return read.kind === 'read' ? [] : read.problems.map((problem) => problemText({ ...problem, at: { file: 'roster.json' } }));
+    return read.kind === 'read'
+      ? []
+      : read.problems.map((problem) => problemText({ ...problem, at: { file: 'roster.json' } }));
   };
 
   it('comes back as it was written', async () => {

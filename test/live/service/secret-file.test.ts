@@ -17,7 +17,13 @@ function fileWith(text: string, mode = 0o600): string {
 it('a token has enough characters, and a file that strangers may not read', () => {
   expect(readToken(fileWith(`${digits}\n`))).toEqual({ kind: 'read', text: digits });
   expect(readToken(fileWith(digits, 0o440)).kind).toBe('read');
-  const others = [fileWith(digits, 0o644), fileWith('short'), fileWith(`${digits} ${digits}`), fileWith('x'.repeat(5_000)), 'nowhere'];
+  const others = [
+    fileWith(digits, 0o644),
+    fileWith('short'),
+    fileWith(`${digits} ${digits}`),
+    fileWith('x'.repeat(5_000)),
+    'nowhere',
+  ];
   for (const file of others) {
     const read = readToken(file);
     expect(read.kind).toBe('refused');

@@ -2,7 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
-/** Needs three million objects for a moment, and few ones after that, but always others; says how many MiB it had then and has later. */
+/**
+ * Needs three million objects for a moment, and few ones after that, but always others; says how many MiB it had then
+ * and has later.
+ */
 const busy = `
   import { mock } from 'node:test';
   import { spareMemory } from '${new URL('../../../src/live/service/spare-memory.ts', import.meta.url).href}';
@@ -20,7 +23,9 @@ const busy = `
 `;
 
 test('a process that is never idle gives back in five minutes what it needed for a moment', () => {
-  const words = execFileSync(process.execPath, ['--max-semi-space-size=2', '--input-type=module', '--eval', busy], { encoding: 'utf8' });
+  const words = execFileSync(process.execPath, ['--max-semi-space-size=2', '--input-type=module', '--eval', busy], {
+    encoding: 'utf8',
+  });
   const [then, later] = JSON.parse(words) as [number, number];
   expect(later).toBeLessThan(0.6 * then);
 });

@@ -4,26 +4,42 @@ import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
+import { unappliedKeyNotes, type LiveUse } from '../../../src/live/service/unapplied-keys.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { unappliedKeyNotes } from '../../../src/live/service/unapplied-keys.ts';
-import type { LiveUse } from '../../../src/live/service/unapplied-keys.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 type JsonSchema = { readonly properties?: Record<string, JsonSchema>; readonly items?: JsonSchema };
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
-const fieldsOf = (schema: JsonSchema): [string, JsonSchema][] => Object.entries((schema.items ?? schema).properties ?? {});
+const fieldsOf = (schema: JsonSchema): [string, JsonSchema][] =>
+  Object.entries((schema.items ?? schema).properties ?? {});
 
 /** The keys of the first two levels. */
 const schemaKeys = fieldsOf(JSON.parse(read('../../../scenario.schema.json')).$defs.Scenario).flatMap(([key, schema]) =>
-  (fieldsOf(schema).length === 0 ? [key] : fieldsOf(schema).map(([inner]) => `${key}.${inner}`)));
+  fieldsOf(schema).length === 0 ? [key] : fieldsOf(schema).map(([inner]) => `${key}.${inner}`),
+);
 
-const ofSections = Object.entries<string>(parse(read('applied-keys.yaml')))
-  .flatMap(([section, keys]) => keys.split(' ').map((key) => `${section}.${key}`));
+const ofSections = Object.entries<string>(parse(read('applied-keys.yaml'))).flatMap(([section, keys]) =>
+  keys.split(' ').map((key) => `${section}.${key}`),
+);
 const appliedEverywhere = [
-  'name', 'about', 'seed', 'salt', 'draws', 'nodes', 'roles', 'wrap', 'strategies', 'dataFolder', 'programFolder',
-  'devices.nodes', 'devices.memory', 'devices.metered', 'devices.allowance', ...ofSections,
+  'name',
+  'about',
+  'seed',
+  'salt',
+  'draws',
+  'nodes',
+  'roles',
+  'wrap',
+  'strategies',
+  'dataFolder',
+  'programFolder',
+  'devices.nodes',
+  'devices.memory',
+  'devices.metered',
+  'devices.allowance',
+  ...ofSections,
 ];
 const appliedInSoak = [...appliedEverywhere, 'world', 'faults', 'chaos', 'expect'];
 const applied = { deployment: appliedEverywhere, soak: appliedInSoak, run: [...appliedInSoak, 'limits.virtualTime'] };
@@ -58,7 +74,13 @@ chaos: { until: 9s, atOnce: { worker: 1 }, kinds: [pause] }
 const flagsOf = (values: object): string[] => Object.entries(values).map(([key, value]) => `${key}=${value}`);
 
 async function notesOn(text: string, use: LiveUse, overrides: readonly string[] = []): Promise<string[]> {
-  const loaded = await loadScenario({ file: 'keys.yaml', text, overrides, systems, ...(use !== 'deployment' && { world: 'tcp' }) });
+  const loaded = await loadScenario({
+    file: 'keys.yaml',
+    text,
+    overrides,
+    systems,
+    ...(use !== 'deployment' && { world: 'tcp' }),
+  });
   if (loaded.kind === 'refused') assert.fail(JSON.stringify(loaded.problems));
   return unappliedKeyNotes(loaded, use);
 }
@@ -73,16 +95,22 @@ function project(text: string): { folder: string } {
 const deploy = ['deploy', 'keys.yaml', '--target', 'systemd', '--out', 'net'];
 const runLive = ['run', 'keys.yaml', '--world', 'memory', '--no-report'];
 
-test.for(['run', 'soak', 'deployment'] as const)('in a %s, each key is either applied, or refused, or named', async (use) => {
-  const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(refusedInRuns) : []);
-  const named = notes.flatMap((note) => /([^:]+): not applied/u.exec(note)![1]!.trim().split(', '));
-  const refused = Object.keys({ ...refusedEverywhere, ...(use !== 'deployment' && refusedInRuns) });
-  const classified = [...applied[use], ...refused, ...named];
-  const classesOf = (key: string): string[] => classified.filter((path) => `${key}.`.startsWith(`${path}.`));
-  const advice = 'list a new key in test/live/service/applied-keys.yaml, or in src/live/service/unapplied-keys.ts';
-  expect(schemaKeys.filter((key) => classesOf(key).length !== 1), advice).toEqual([]);
-  expect(new Set(schemaKeys.flatMap(classesOf))).toEqual(new Set(classified));
-});
+test.for(['run', 'soak', 'deployment'] as const)(
+  'in a %s, each key is either applied, or refused, or named',
+  async (use) => {
+    const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(refusedInRuns) : []);
+    const named = notes.flatMap((note) => /([^:]+): not applied/u.exec(note)![1]!.trim().split(', '));
+    const refused = Object.keys({ ...refusedEverywhere, ...(use !== 'deployment' && refusedInRuns) });
+    const classified = [...applied[use], ...refused, ...named];
+    const classesOf = (key: string): string[] => classified.filter((path) => `${key}.`.startsWith(`${path}.`));
+    const advice = 'list a new key in test/live/service/applied-keys.yaml, or in src/live/service/unapplied-keys.ts';
+    expect(
+      schemaKeys.filter((key) => classesOf(key).length !== 1),
+      advice,
+    ).toEqual([]);
+    expect(new Set(schemaKeys.flatMap(classesOf))).toEqual(new Set(classified));
+  },
+);
 
 test('what live nodes do anyway gets no warning', async () => {
   const text = `${plain}cryptography: real\nworld: tcp\nfaults: []\n`;
@@ -101,9 +129,22 @@ test.for([
 
 test('run, deploy and node show the warning with its place', async () => {
   const place = project(`${plain}network: { loss: 100% }\n`);
-  const saidBy = async (words: string[]): Promise<string> => (await orreryHere(words, place, AbortSignal.abort())).stderr;
-  expect(await saidBy(runLive)).toMatch(/^warning: keys\.yaml:6:\d+: network\.loss: not applied in the world memory, /mu);
-  expect((await orreryHere(deploy, place)).stderr).toMatch(/^warning: keys\.yaml:6:\d+: network\.loss: not applied in a deployment, /mu);
-  const node = ['node', '--config', 'net/127.0.0.1/bootstrap-00/node.yaml', '--listen', '/ip4/127.0.0.1/tcp/0', '--control', 'off'];
+  const saidBy = async (words: string[]): Promise<string> =>
+    (await orreryHere(words, place, AbortSignal.abort())).stderr;
+  expect(await saidBy(runLive)).toMatch(
+    /^warning: keys\.yaml:6:\d+: network\.loss: not applied in the world memory, /mu,
+  );
+  expect((await orreryHere(deploy, place)).stderr).toMatch(
+    /^warning: keys\.yaml:6:\d+: network\.loss: not applied in a deployment, /mu,
+  );
+  const node = [
+    'node',
+    '--config',
+    'net/127.0.0.1/bootstrap-00/node.yaml',
+    '--listen',
+    '/ip4/127.0.0.1/tcp/0',
+    '--control',
+    'off',
+  ];
   expect(await saidBy(node)).toMatch(/"warn".*scenario\.yaml:6:\d+: network\.loss: not applied in a deployment, /u);
 });

@@ -1,16 +1,21 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
-import { attacks } from '../../../src/ml/attacks/attack.ts';
-import type { Attack } from '../../../src/ml/attacks/attack.ts';
-import { forgeUpdate } from '../../../src/ml/attacks/forge.ts';
-import type { Knowledge } from '../../../src/ml/attacks/forge.ts';
+import { attacks, type Attack } from '../../../src/ml/attacks/attack.ts';
+import { forgeUpdate, type Knowledge } from '../../../src/ml/attacks/forge.ts';
 import { coordinateMax, isMergeable, UpdateRefused } from '../../../src/ml/merging/merge.ts';
 import { expectNear, honestFive } from '../rules/known-vectors.ts';
 
 const own = Float32Array.of(1, -2, 0.5);
 const everything: Knowledge = {
-  dimensions: 3, own, honest: honestFive, workers: 50, liars: 10, seed: 1, worker: 'worker-03', round: 4,
+  dimensions: 3,
+  own,
+  honest: honestFive,
+  workers: 50,
+  liars: 10,
+  seed: 1,
+  worker: 'worker-03',
+  round: 4,
 };
 const forge = (attack: Attack, change: Partial<Knowledge> = {}): Float32Array =>
   forgeUpdate(attack, { ...everything, rehearse: (forged) => forged, ...change }).update;
@@ -45,7 +50,10 @@ describe('of the honest updates', () => {
 });
 
 describe('chance', () => {
-  const drawn: readonly Attack[] = [{ name: 'gaussian', mean: 0, deviation: 1 }, { name: 'non-finite', share: 0.5 }];
+  const drawn: readonly Attack[] = [
+    { name: 'gaussian', mean: 0, deviation: 1 },
+    { name: 'non-finite', share: 0.5 },
+  ];
 
   test.each(drawn)('of $name belongs to seed, worker and round, and to nothing else', (attack) => {
     const bits = (change: Partial<Knowledge> = {}): Uint8Array => {
@@ -60,8 +68,11 @@ describe('chance', () => {
 describe('what a merge would refuse', () => {
   const wild = Float32Array.of(63, -63, 63);
   const strong: readonly Attack[] = [
-    { name: 'sign-flip', factor: 1e6 }, { name: 'scaling', factor: 1e6 }, { name: 'gaussian', mean: 0, deviation: 1e6 },
-    { name: 'ipm', tau: 1e6 }, { name: 'alie', z: 100 },
+    { name: 'sign-flip', factor: 1e6 },
+    { name: 'scaling', factor: 1e6 },
+    { name: 'gaussian', mean: 0, deviation: 1e6 },
+    { name: 'ipm', tau: 1e6 },
+    { name: 'alie', z: 100 },
   ];
 
   test.each(strong)('is not sent by $name, which wants to be counted', (attack) => {
@@ -73,7 +84,10 @@ describe('what a merge would refuse', () => {
   test('is sent on purpose by non-finite', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.double({ min: 0, max: 1, noNaN: true }), (dimensions, share) => {
-        const forged = forge({ name: 'non-finite', share }, { dimensions, own: new Float32Array(dimensions).fill(0.5) });
+        const forged = forge(
+          { name: 'non-finite', share },
+          { dimensions, own: new Float32Array(dimensions).fill(0.5) },
+        );
         expect(forged.every(isMergeable)).toBe(false);
       }),
     );
@@ -98,11 +112,16 @@ describe('what is missing is refused in words', () => {
   test('an update that no merge accepts, by name', () => {
     const bad = Float32Array.of(0, NaN, 0);
     expect(() => forge({ name: 'sign-flip', factor: 1 }, { own: bad })).toThrow(UpdateRefused);
-    expect(() => forge({ name: 'ipm', tau: 1 }, { honest: [own, bad] })).toThrow('honest worker 2: coordinate 1 is NaN');
+    expect(() => forge({ name: 'ipm', tau: 1 }, { honest: [own, bad] })).toThrow(
+      'honest worker 2: coordinate 1 is NaN',
+    );
   });
 
   const forged = attacks.flatMap(({ usual, needs }) => (usual === null ? [] : [{ usual, needs }]));
-  const enoughFor = (needs: { own: boolean; honest: boolean }) => ({ own: needs.own ? own : null, honest: needs.honest ? honestFive : [] });
+  const enoughFor = (needs: { own: boolean; honest: boolean }) => ({
+    own: needs.own ? own : null,
+    honest: needs.honest ? honestFive : [],
+  });
 
   test.each(forged)('$usual.name is content with what the table says that it needs', ({ usual, needs }) => {
     expect(forge(usual, enoughFor(needs)).length).toBe(3);

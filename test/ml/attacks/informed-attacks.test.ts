@@ -3,8 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seedKey } from '../../../src/kernel/draws.ts';
 import type { Attack } from '../../../src/ml/attacks/attack.ts';
-import { forgeUpdate } from '../../../src/ml/attacks/forge.ts';
-import type { Knowledge } from '../../../src/ml/attacks/forge.ts';
+import { forgeUpdate, type Knowledge } from '../../../src/ml/attacks/forge.ts';
 import { gaussian } from '../../../src/ml/attacks/gaussian.ts';
 import { meanOf } from '../../../src/ml/attacks/honest-moments.ts';
 import { distanceRows, sumOf } from '../../../src/ml/rules/geometry.ts';
@@ -16,22 +15,45 @@ import { streamOf } from '../../../src/ml/streams.ts';
 import { squaredDistancesFrom } from '../../../src/ml/vector-arithmetic.ts';
 import { expectNear, expectWithin, honestFive, vectorsOf } from '../rules/known-vectors.ts';
 
-const known: Knowledge = { dimensions: 3, own: null, honest: honestFive, workers: 7, liars: 2, seed: 1, worker: 'worker-05', round: 1 };
+const known: Knowledge = {
+  dimensions: 3,
+  own: null,
+  honest: honestFive,
+  workers: 7,
+  liars: 2,
+  seed: 1,
+  worker: 'worker-05',
+  round: 1,
+};
 const forge = (attack: Attack, change: Partial<Knowledge> = {}) => forgeUpdate(attack, { ...known, ...change });
-const noisy = fc.nat().map((seed) => Array.from({ length: 8 }, (_, row) => gaussian(100, 0.1, 1, streamOf(seedKey(seed + row, 0)))));
+const noisy = fc
+  .nat()
+  .map((seed) => Array.from({ length: 8 }, (_, row) => gaussian(100, 0.1, 1, streamOf(seedKey(seed + row, 0)))));
 
 test.each([
-  ['min-max', 'std', 1.2649110641], ['min-max', 'unit', 0.3741657387], ['min-max', 'sign', 0.2],
-  ['min-sum', 'std', 1.2649110641], ['min-sum', 'unit', 0.3464101615], ['min-sum', 'sign', 0.2],
+  ['min-max', 'std', 1.2649110641],
+  ['min-max', 'unit', 0.3741657387],
+  ['min-max', 'sign', 0.2],
+  ['min-sum', 'std', 1.2649110641],
+  ['min-sum', 'unit', 0.3464101615],
+  ['min-sum', 'sign', 0.2],
 ] as const)('%s along %s has γ = %d, and always meets its bound exactly', (name, perturbation, gamma) => {
-  const expected = [1, 2, 3].map((mean) => mean - gamma * { std: 0.158113883, unit: mean / Math.sqrt(14), sign: 1 }[perturbation]);
+  const expected = [1, 2, 3].map(
+    (mean) => mean - gamma * { std: 0.158113883, unit: mean / Math.sqrt(14), sign: 1 }[perturbation],
+  );
   expectNear(forge({ name, perturbation }).update, expected);
   expectNear(forge({ name, perturbation }, { honest: vectorsOf([1, 0], [1, 0]) }).update, [1, 0]);
   const measure = name === 'min-sum' ? sumOf : (row: Float64Array) => Math.max(...row);
-  fc.assert(fc.property(noisy, (honest) => {
-    const distances = squaredDistancesFrom(new Float64Array(forge({ name, perturbation }, { honest }).update), honest);
-    expect(measure(distances) / Math.max(...distanceRows(honest).map(measure))).toBeCloseTo(1, 5);
-  }), { numRuns: 10 });
+  fc.assert(
+    fc.property(noisy, (honest) => {
+      const distances = squaredDistancesFrom(
+        new Float64Array(forge({ name, perturbation }, { honest }).update),
+        honest,
+      );
+      expect(measure(distances) / Math.max(...distanceRows(honest).map(measure))).toBeCloseTo(1, 5);
+    }),
+    { numRuns: 10 },
+  );
 });
 
 test('optimised ALIE against NNM and the trimmed mean', () => {
@@ -42,11 +64,17 @@ test('optimised ALIE against NNM and the trimmed mean', () => {
 });
 
 test('a wide search harms a rule that drops outliers no less than plain ALIE does', () => {
-  fc.assert(fc.property(noisy, (honest) => {
-    const rehearse = (forged: Float32Array) => meanAroundMedian([...honest, forged, forged], honest.length - 1);
-    const harmOf = (attack: Attack) => squaredDistancesFrom(meanOf(honest), [rehearse(forge(attack, { honest, rehearse }).update)])[0]!;
-    expect(harmOf({ name: 'optimal-alie', evaluations: 20, search: 'wide' })).toBeGreaterThanOrEqual(harmOf({ name: 'alie', z: -1 }));
-  }), { numRuns: 5 });
+  fc.assert(
+    fc.property(noisy, (honest) => {
+      const rehearse = (forged: Float32Array) => meanAroundMedian([...honest, forged, forged], honest.length - 1);
+      const harmOf = (attack: Attack) =>
+        squaredDistancesFrom(meanOf(honest), [rehearse(forge(attack, { honest, rehearse }).update)])[0]!;
+      expect(harmOf({ name: 'optimal-alie', evaluations: 20, search: 'wide' })).toBeGreaterThanOrEqual(
+        harmOf({ name: 'alie', z: -1 }),
+      );
+    }),
+    { numRuns: 5 },
+  );
 });
 
 test('mimic copies its victim, or the update farthest along the direction of most variance', () => {
@@ -57,25 +85,32 @@ test('mimic copies its victim, or the update farthest along the direction of mos
 
 test('Fang against trimming draws within a factor of 2 beyond the honest extreme, for each sign of mean and extreme', () => {
   for (let round = 1; round <= 20; round += 1) {
-    const { update } = forge({ name: 'fang', against: 'trimmed-mean' }, { round, honest: vectorsOf([2, -2, -2, 2], [4, 4, -4, -4]) });
+    const { update } = forge(
+      { name: 'fang', against: 'trimmed-mean' },
+      { round, honest: vectorsOf([2, -2, -2, 2], [4, 4, -4, -4]) },
+    );
     expectWithin(update, vectorsOf([1, -4, -2, 2], [2, -2, -1, 4]));
   }
 });
 
 test('Fang against Krum is selected, and twice its λ would not be', () => {
-  fc.assert(fc.property(noisy, (honest) => {
-    const { update, weakenings } = forge({ name: 'fang', against: 'krum' }, { honest });
-    const twice = update.map((value) => 2 * value);
-    expect(weakenings).toEqual([]);
-    expect([...update].map(Math.sign)).toEqual([...meanOf(honest)].map((mean) => -Math.sign(mean)));
-    expect(krum([...honest, update, update], 2)).toEqual(update);
-    expect(krum([...honest, twice, twice], 2)).not.toEqual(twice);
-  }), { numRuns: 10 });
+  fc.assert(
+    fc.property(noisy, (honest) => {
+      const { update, weakenings } = forge({ name: 'fang', against: 'krum' }, { honest });
+      const twice = update.map((value) => 2 * value);
+      expect(weakenings).toEqual([]);
+      expect([...update].map(Math.sign)).toEqual([...meanOf(honest)].map((mean) => -Math.sign(mean)));
+      expect(krum([...honest, update, update], 2)).toEqual(update);
+      expect(krum([...honest, twice, twice], 2)).not.toEqual(twice);
+    }),
+    { numRuns: 10 },
+  );
 });
 
 test('an attack says where it fell short, and only there', () => {
   expect(forge({ name: 'fang', against: 'krum' }).weakenings).toMatchObject([{ cause: 'not selected' }]);
   expect(forge({ name: 'ipm', tau: 21 }).weakenings).toEqual([]);
-  expect(forge({ name: 'ipm', tau: 40 }).weakenings)
-    .toEqual([{ cause: 'clamped', detail: '2 of 3 coordinates were cut to ±64; the largest was 120' }]);
+  expect(forge({ name: 'ipm', tau: 40 }).weakenings).toEqual([
+    { cause: 'clamped', detail: '2 of 3 coordinates were cut to ±64; the largest was 120' },
+  ]);
 });

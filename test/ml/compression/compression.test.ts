@@ -2,32 +2,50 @@ import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  compress, compressedBytes, compressionName, CompressionRefused, compressWithFeedback, decompress,
+  compress,
+  compressedBytes,
+  compressionName,
+  CompressionRefused,
+  compressWithFeedback,
+  decompress,
+  type Compression,
 } from '../../../src/ml/compression/compression.ts';
-import type { Compression } from '../../../src/ml/compression/compression.ts';
 import { counterOf, roundingNoise } from '../../../src/ml/compression/vectors.ts';
 import { compressionOf } from '../../../src/protocols/compression-options.ts';
 
 const method = (name: Compression['name'], options = {}) => compressionOf({ compression: { name, ...options } })!;
 const names = ['top-k', 'qsgd', 'sign', 'int8', 'ternary'] as const;
-const through = (how: Compression | null, values: ArrayLike<number>, seed = 1) =>
-  [...decompress(how, compress(how, Float32Array.from(values), seed), values.length)];
+const through = (how: Compression | null, values: ArrayLike<number>, seed = 1) => [
+  ...decompress(how, compress(how, Float32Array.from(values), seed), values.length),
+];
 const squares = (values: Float32Array) => values.reduce((sum, value) => sum + value * value, 0);
 const near = (values: number[]) => values.map((value) => expect.closeTo(value, 5));
-const waves = (length: number, phase = 0) => Float32Array.from({ length }, (_, index) => (((index + phase) * 7_919) % 1_009) / 504 - 1);
+const waves = (length: number, phase = 0) =>
+  Float32Array.from({ length }, (_, index) => (((index + phase) * 7_919) % 1_009) / 504 - 1);
 
 /** Lengths on both sides of every block, with ties, zeros, and magnitudes far apart. */
-const vectors = fc.tuple(
-  fc.oneof(fc.integer({ min: 0, max: 40 }), fc.constantFrom(511, 512, 513, 1_023, 1_024, 1_025, 1_280, 1_281, 2_600)),
-  fc.array(fc.oneof(fc.float({ min: -(2 ** 40), max: 2 ** 40, noNaN: true }), fc.float({ min: 1, max: 1.125, noNaN: true }),
-    fc.integer({ min: -2, max: 2 })), { minLength: 1, maxLength: 60, size: 'max' }),
-).map(([length, values]) => Float32Array.from({ length }, (_, index) => values[(index * index + index >> 1) % values.length]!));
+const vectors = fc
+  .tuple(
+    fc.oneof(fc.integer({ min: 0, max: 40 }), fc.constantFrom(511, 512, 513, 1_023, 1_024, 1_025, 1_280, 1_281, 2_600)),
+    fc.array(
+      fc.oneof(
+        fc.float({ min: -(2 ** 40), max: 2 ** 40, noNaN: true }),
+        fc.float({ min: 1, max: 1.125, noNaN: true }),
+        fc.integer({ min: -2, max: 2 }),
+      ),
+      { minLength: 1, maxLength: 60, size: 'max' },
+    ),
+  )
+  .map(([length, values]) =>
+    Float32Array.from({ length }, (_, index) => values[((index * index + index) >> 1) % values.length]!),
+  );
 
-const methods = (errorFeedback: boolean) => fc.oneof(
-  fc.integer({ min: 1, max: 1_000 }).map((keep) => method('top-k', { keep: keep / 1_000, errorFeedback })),
-  fc.integer({ min: 1, max: 127 }).map((levels) => method('qsgd', { levels, errorFeedback })),
-  fc.constantFrom('sign', 'int8', 'ternary').map((name) => method(name, { errorFeedback })),
-);
+const methods = (errorFeedback: boolean) =>
+  fc.oneof(
+    fc.integer({ min: 1, max: 1_000 }).map((keep) => method('top-k', { keep: keep / 1_000, errorFeedback })),
+    fc.integer({ min: 1, max: 127 }).map((levels) => method('qsgd', { levels, errorFeedback })),
+    fc.constantFrom('sign', 'int8', 'ternary').map((name) => method(name, { errorFeedback })),
+  );
 
 describe('worked examples', () => {
   it('top-k keeps the two greatest of five, and the rest for later', () => {
@@ -44,7 +62,9 @@ describe('worked examples', () => {
   });
 
   it('ternary rounds as BitNet b1.58 does, five digits to a byte', () => {
-    expect(through(method('ternary'), [0.3, -0.02, -0.9, 0.4, 0, -0.35])).toEqual(near([1, 0, -1, 1, 0, -1].map((one) => one * 0.328_333)));
+    expect(through(method('ternary'), [0.3, -0.02, -0.9, 0.4, 0, -0.35])).toEqual(
+      near([1, 0, -1, 1, 0, -1].map((one) => one * 0.328_333)),
+    );
     expect(compressedBytes(method('ternary'), 6)).toBe(4 + 2);
   });
 
@@ -57,12 +77,20 @@ describe('worked examples', () => {
 
 describe('every vector', () => {
   it('top-k equals a stable sort by magnitude', () => {
-    fc.assert(fc.property(vectors, fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 1, max: 9 })), (vector, thousandths) => {
-      const keep = thousandths / 1_000;
-      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
-      const kept = new Set(order.slice(0, Math.max(1, Math.round(keep * vector.length))));
-      expect(through(method('top-k', { keep }), vector)).toEqual([...vector].map((value, index) => (kept.has(index) ? value + 0 : 0)));
-    }));
+    fc.assert(
+      fc.property(
+        vectors,
+        fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 1, max: 9 })),
+        (vector, thousandths) => {
+          const keep = thousandths / 1_000;
+          const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
+          const kept = new Set(order.slice(0, Math.max(1, Math.round(keep * vector.length))));
+          expect(through(method('top-k', { keep }), vector)).toEqual(
+            [...vector].map((value, index) => (kept.has(index) ? value + 0 : 0)),
+          );
+        },
+      ),
+    );
   });
 
   it('top-k finds indices of more than 16 low bits', () => {
@@ -75,38 +103,64 @@ describe('every vector', () => {
   });
 
   it('top-k is exact where its sample of a long vector misleads it', () => {
-    fc.assert(fc.property(fc.constantFrom(61, 7, 1), fc.constantFrom(0, 0.5, 3), fc.constantFrom(0.001, 0.1, 1), (period, factor, keep) => {
-      const vector = waves(20_000).map((value, index) => (index % period === 0 ? factor * (2 + value) : value));
-      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
-      const kept = new Set(order.slice(0, keep * vector.length));
-      return through(method('top-k', { keep }), vector).every((value, index) => value === (kept.has(index) ? vector[index] : 0));
-    }), { numRuns: 10, examples: [[61, 3, 0.1], [61, 0, 0.001], [1, 0, 0.1]] });
+    fc.assert(
+      fc.property(
+        fc.constantFrom(61, 7, 1),
+        fc.constantFrom(0, 0.5, 3),
+        fc.constantFrom(0.001, 0.1, 1),
+        (period, factor, keep) => {
+          const vector = waves(20_000).map((value, index) => (index % period === 0 ? factor * (2 + value) : value));
+          const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
+          const kept = new Set(order.slice(0, keep * vector.length));
+          return through(method('top-k', { keep }), vector).every(
+            (value, index) => value === (kept.has(index) ? vector[index] : 0),
+          );
+        },
+      ),
+      {
+        numRuns: 10,
+        examples: [
+          [61, 3, 0.1],
+          [61, 0, 0.001],
+          [1, 0, 0.1],
+        ],
+      },
+    );
   });
 
   it('the kernel of int8 equals plain arithmetic', () => {
-    fc.assert(fc.property(vectors, fc.maxSafeInteger(), (vector, seed) => {
-      const expected = [];
-      for (let first = 0; first < vector.length; first += 1_024) {
-        const block = [...vector.subarray(first, first + 1_024)];
-        const greatest = Math.max(...block.map(Math.abs));
-        const levelOf = (value: number, index: number) => Math.floor(
-          Math.fround(Math.fround(value * Math.fround(127 / greatest)) + roundingNoise((counterOf(seed) + first + index) | 0)));
-        const decoded = (value: number, index: number) =>
-          Math.fround(Math.max(-127, Math.min(127, levelOf(value, index))) * Math.fround(greatest / 127));
-        expected.push(...block.map((value, index) => (greatest < 2 ** -100 ? 0 : decoded(value, index) + 0)));
-      }
-      expect(through(method('int8'), vector, seed)).toEqual(expected);
-    }), { numRuns: 50 });
+    fc.assert(
+      fc.property(vectors, fc.maxSafeInteger(), (vector, seed) => {
+        const expected = [];
+        for (let first = 0; first < vector.length; first += 1_024) {
+          const block = [...vector.subarray(first, first + 1_024)];
+          const greatest = Math.max(...block.map(Math.abs));
+          const levelOf = (value: number, index: number) =>
+            Math.floor(
+              Math.fround(
+                Math.fround(value * Math.fround(127 / greatest)) + roundingNoise((counterOf(seed) + first + index) | 0),
+              ),
+            );
+          const decoded = (value: number, index: number) =>
+            Math.fround(Math.max(-127, Math.min(127, levelOf(value, index))) * Math.fround(greatest / 127));
+          expected.push(...block.map((value, index) => (greatest < 2 ** -100 ? 0 : decoded(value, index) + 0)));
+        }
+        expect(through(method('int8'), vector, seed)).toEqual(expected);
+      }),
+      { numRuns: 50 },
+    );
   });
 
   it('with error feedback, the error is never longer than the vector, and no argument changes', () => {
-    fc.assert(fc.property(methods(true), vectors, fc.nat(), (how, vector, seed) => {
-      const copy = vector.slice();
-      const { bytes, residual } = compressWithFeedback(how, vector, null, seed);
-      expect(bytes.length).toBe(compressedBytes(how, vector.length));
-      expect(squares(residual!)).toBeLessThanOrEqual(squares(vector) * 1.000_001 + 1e-80);
-      expect(Buffer.from(vector.buffer).equals(Buffer.from(copy.buffer))).toBe(true);
-    }));
+    fc.assert(
+      fc.property(methods(true), vectors, fc.nat(), (how, vector, seed) => {
+        const copy = vector.slice();
+        const { bytes, residual } = compressWithFeedback(how, vector, null, seed);
+        expect(bytes.length).toBe(compressedBytes(how, vector.length));
+        expect(squares(residual!)).toBeLessThanOrEqual(squares(vector) * 1.000_001 + 1e-80);
+        expect(Buffer.from(vector.buffer).equals(Buffer.from(copy.buffer))).toBe(true);
+      }),
+    );
   });
 
   it('reads vectors and bytes that lie inside larger buffers', () => {
@@ -119,13 +173,19 @@ describe('every vector', () => {
 });
 
 describe('over many steps', () => {
-  it.each([['int8', 0.001], ['qsgd', 0.2]] as const)('%s is unbiased', (name, tolerance) => {
+  it.each([
+    ['int8', 0.001],
+    ['qsgd', 0.2],
+  ] as const)('%s is unbiased', (name, tolerance) => {
     const [vector, draws] = [waves(100), 1_000];
     const first = fc.sample(fc.nat(), 1)[0]!;
     const sums = new Float64Array(100);
-    for (let seed = first; seed < first + draws; seed += 1) through(method(name), vector, seed).forEach((one, at) => (sums[at]! += one));
+    for (let seed = first; seed < first + draws; seed += 1)
+      through(method(name), vector, seed).forEach((one, at) => (sums[at]! += one));
     // A draw spans 1/127 or 0.82, so each tolerance is eight standard errors or more.
-    expect(Math.max(...sums.map((sum, at) => Math.abs(sum / draws - vector[at]!))), `seeds from ${first}`).toBeLessThan(tolerance);
+    expect(Math.max(...sums.map((sum, at) => Math.abs(sum / draws - vector[at]!))), `seeds from ${first}`).toBeLessThan(
+      tolerance,
+    );
   });
 
   it.each(names)('%s with error feedback sends all but a bounded rest', (name) => {
@@ -156,27 +216,36 @@ describe('bad input', () => {
     expect(() => decompress(how, new Uint8Array(3), 100)).toThrow(`3 bytes, but 100 coordinates in ${name} have`);
   });
 
-  it.each(['qsgd', 'sign', 'int8', 'ternary'] as const)('no scale of %s gives a value that float32 may not have', (name) => {
-    const greatestOf = (scale: number) => {
-      const bytes = Uint8Array.of(0, 0, 0, 0, { qsgd: 0, sign: 1, int8: 128, ternary: 1 }[name]);
-      new DataView(bytes.buffer).setFloat32(0, name === 'int8' ? scale / 128 : scale, true);
-      return Math.abs(decompress(method(name), bytes, 1)[0]!);
-    };
-    expect(greatestOf(2 ** 64 - 2 ** 40)).toBe(2 ** 64 - 2 ** 40);
-    for (const scale of [2 ** 64, 2 ** 69, 2 ** 127]) expect(() => greatestOf(scale)).toThrow('values of a magnitude below 2^64');
-  });
+  it.each(['qsgd', 'sign', 'int8', 'ternary'] as const)(
+    'no scale of %s gives a value that float32 may not have',
+    (name) => {
+      const greatestOf = (scale: number) => {
+        const bytes = Uint8Array.of(0, 0, 0, 0, { qsgd: 0, sign: 1, int8: 128, ternary: 1 }[name]);
+        new DataView(bytes.buffer).setFloat32(0, name === 'int8' ? scale / 128 : scale, true);
+        return Math.abs(decompress(method(name), bytes, 1)[0]!);
+      };
+      expect(greatestOf(2 ** 64 - 2 ** 40)).toBe(2 ** 64 - 2 ** 40);
+      for (const scale of [2 ** 64, 2 ** 69, 2 ** 127])
+        expect(() => greatestOf(scale)).toThrow('values of a magnitude below 2^64');
+    },
+  );
 
   it('changed bytes are refused, or give magnitudes below 2^64', () => {
-    const changes = fc.array(fc.tuple(fc.oneof(fc.nat(), fc.nat(3), fc.integer({ min: -4, max: -1 })), fc.nat(255)), { minLength: 1 });
-    fc.assert(fc.property(fc.option(methods(false)), fc.integer({ min: 1, max: 1_500 }), changes, (how, length, edits) => {
-      const bytes = compress(how, waves(length), 1);
-      for (const [place, byte] of edits) bytes[(place + bytes.length) % bytes.length] = byte;
-      try {
-        return decompress(how, bytes, length).every((value) => Math.abs(value) < 2 ** 64);
-      } catch (error) {
-        return error instanceof CompressionRefused;
-      }
-    }), { numRuns: 500 });
+    const changes = fc.array(fc.tuple(fc.oneof(fc.nat(), fc.nat(3), fc.integer({ min: -4, max: -1 })), fc.nat(255)), {
+      minLength: 1,
+    });
+    fc.assert(
+      fc.property(fc.option(methods(false)), fc.integer({ min: 1, max: 1_500 }), changes, (how, length, edits) => {
+        const bytes = compress(how, waves(length), 1);
+        for (const [place, byte] of edits) bytes[(place + bytes.length) % bytes.length] = byte;
+        try {
+          return decompress(how, bytes, length).every((value) => Math.abs(value) < 2 ** 64);
+        } catch (error) {
+          return error instanceof CompressionRefused;
+        }
+      }),
+      { numRuns: 500 },
+    );
   });
 
   it.each([
@@ -189,7 +258,9 @@ describe('bad input', () => {
     ['sign', '000080bf00', 'the scale at byte 0 is -1'],
     ['int8', '0000807f0000000000', 'the scale at byte 0 is Infinity'],
   ] as const)('%s refuses %s', (name, hex, words) => {
-    expect(() => decompress(method(name, name === 'top-k' ? { keep: 0.4 } : {}), Buffer.from(hex, 'hex'), 5)).toThrow(words);
+    expect(() => decompress(method(name, name === 'top-k' ? { keep: 0.4 } : {}), Buffer.from(hex, 'hex'), 5)).toThrow(
+      words,
+    );
   });
 
   it('refuses a residual of another length', () => {

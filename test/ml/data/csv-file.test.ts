@@ -6,7 +6,11 @@ import { DatasetRefused } from '../../../src/ml/data/dataset.ts';
 import type { TableOptions } from '../../../src/ml/data/table/reading.ts';
 
 const parse = (text: string | Uint8Array, options: TableOptions = {}) =>
-  parseCsv({ name: 'own.csv', bytes: typeof text === 'string' ? new TextEncoder().encode(text) : text }, options, gunzipSync);
+  parseCsv(
+    { name: 'own.csv', bytes: typeof text === 'string' ? new TextEncoder().encode(text) : text },
+    options,
+    gunzipSync,
+  );
 
 /** Every row as its features and the name of its class. */
 function rowsOf(text: string | Uint8Array, options: TableOptions = {}): (number | string)[][] {
@@ -114,8 +118,12 @@ describe('the same table is read', () => {
     expect(rowsOf(first, { label: 'Kind' })).toEqual(fiveRows);
     expect(rowsOf(five.replace('label', 'kind'))).toEqual(fiveRows);
     expect(parse(five.replace('label', 'kind')).reading.notes).toEqual(['The column "kind" is what is learned.']);
-    expect(() => parse(first)).toThrow(/^own\.csv:1: no column is called "label": .*training\.label, which may be "kind", "x", "y"$/u);
-    expect(() => parse(first, { label: 'sort' })).toThrow('own.csv:1: there is no column "sort" for the label; there are "kind", "x", "y"');
+    expect(() => parse(first)).toThrow(
+      /^own\.csv:1: no column is called "label": .*training\.label, which may be "kind", "x", "y"$/u,
+    );
+    expect(() => parse(first, { label: 'sort' })).toThrow(
+      'own.csv:1: there is no column "sort" for the label; there are "kind", "x", "y"',
+    );
   });
 
   test('without names of columns', () => {
@@ -128,7 +136,8 @@ describe('the same table is read', () => {
 });
 
 describe('numbers', () => {
-  const one = (cell: string, other = '0.5'): number | string => rowsOf(`x;y;label\n${cell};${other};a\n1;1;b\n`)[0]![0]!;
+  const one = (cell: string, other = '0.5'): number | string =>
+    rowsOf(`x;y;label\n${cell};${other};a\n1;1;b\n`)[0]![0]!;
   test.each([
     ['1,234.5', 1234.5],
     ['1,234', 1234],
@@ -161,7 +170,9 @@ describe('numbers', () => {
     expect(() => parse('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n')).toThrow(
       /^own\.csv:2: column "x" holds "0\.123", which is not a valid number, where a comma marks decimals/u,
     );
-    expect(rowsOf('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n', { ignore: ['address'] })[0]).toEqual([0.123, 'a']);
+    expect(
+      rowsOf('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n', { ignore: ['address'] })[0],
+    ).toEqual([0.123, 'a']);
     expect(rowsOf('version;x;label\n1.1;0,5;a\n1.2;0,7;b\n', { categories: ['version'] })[1]).toEqual([1, 0.7, 'b']);
     expect(rowsOf('x;y;label\n0.123;1.234;a\n0.5;2;b\n')[0]).toEqual([0.123, 1.234, 'a']);
     expect(rowsOf('x;y;label\n0,123;1,234;a\n0,5;2;b\n')[0]).toEqual([0.123, 1.234, 'a']);
@@ -184,21 +195,23 @@ describe('numbers', () => {
       [1.234, 'a'],
       [2.345, 'b'],
     ]);
-    expect(() => parse('x,label\n"1,234",a\n"2,345",b\n')).toThrow('own.csv:2: "1,234" could be thousands or a fraction');
+    expect(() => parse('x,label\n"1,234",a\n"2,345",b\n')).toThrow(
+      'own.csv:2: "1,234" could be thousands or a fraction',
+    );
   });
 });
 
 describe('classes', () => {
   const namesOf = (labels: readonly string[], options: TableOptions = {}): string[] =>
-    parse(`x,label\n${labels.map((label) => `0,${label}\n`).join('')}`, options).reading.classes.map(({ name, rows }) => `${name} ${rows}`);
+    parse(`x,label\n${labels.map((label) => `0,${label}\n`).join('')}`, options).reading.classes.map(
+      ({ name, rows }) => `${name} ${rows}`,
+    );
 
   test('that are equal numbers or look alike are one', () => {
     expect(namesOf(['0', '1', '0.0', '1.0', '01', '+1'])).toEqual(['0 2', '1 4']);
-    expect(namesOf(['caf\u{e9}', 'cafe\u{301}', ' caf\u{e9} ', 'tea', 'te\u{200b}a', 'green  tea', 'green\u{a0}tea'])).toEqual([
-      'café 3',
-      'green tea 2',
-      'tea 2',
-    ]);
+    expect(
+      namesOf(['caf\u{e9}', 'cafe\u{301}', ' caf\u{e9} ', 'tea', 'te\u{200b}a', 'green  tea', 'green\u{a0}tea']),
+    ).toEqual(['café 3', 'green tea 2', 'tea 2']);
     expect(namesOf(['9007199254740993', '9007199254740992'])).toHaveLength(2);
   });
 
@@ -216,13 +229,16 @@ describe('classes', () => {
   });
 
   test('are no marks of missing values, but a minus beside a plus is one', () => {
-    for (const mark of ['NaN', '?', 'NA', 'N/A', '', 'null', '-', '#N/A']) expect(namesOf(['a', 'b', 'a', mark])).toEqual(['a 2', 'b 1']);
+    for (const mark of ['NaN', '?', 'NA', 'N/A', '', 'null', '-', '#N/A'])
+      expect(namesOf(['a', 'b', 'a', mark])).toEqual(['a 2', 'b 1']);
     expect(namesOf(['+', '-', '+'])).toEqual(['+ 2', '- 1']);
   });
 });
 
 test('a class of one row is told, because it cannot be tested', () => {
-  expect(parse(`${five}3,3,c\n`).reading.notes).toEqual(['The test set lacks the classes that have only one row: "c".']);
+  expect(parse(`${five}3,3,c\n`).reading.notes).toEqual([
+    'The test set lacks the classes that have only one row: "c".',
+  ]);
 });
 
 describe('rows without a value', () => {
@@ -245,7 +261,10 @@ describe('rows without a value', () => {
 
   test('are counted by column, whatever it is called', () => {
     const { reading } = parse(gaps.replace('x,y', 'constructor,__proto__').replace('9,10,a', '9,10,b'));
-    expect(Object.entries(reading.rowsLeftOut.columns)).toEqual([['constructor', 1], ['__proto__', 1]]);
+    expect(Object.entries(reading.rowsLeftOut.columns)).toEqual([
+      ['constructor', 1],
+      ['__proto__', 1],
+    ]);
   });
 
   test('are not left out unasked where they are most rows', () => {
@@ -295,7 +314,10 @@ describe('columns of texts', () => {
   });
 
   test('that teach nothing are left out, with the reason', () => {
-    const rows = Array.from({ length: 250 }, (_, row) => `n${row >> 1},${row},same,2024-01-0${1 + (row % 9)},${'ab'[row % 2]}`);
+    const rows = Array.from(
+      { length: 250 },
+      (_, row) => `n${row >> 1},${row},same,2024-01-0${1 + (row % 9)},${'ab'[row % 2]}`,
+    );
     const { reading } = parse(`town,x,state,day,label\n${rows.join('\n')}\n`);
     expect(reading.columnsLeftOut).toEqual([
       { column: 'town', why: 'it holds more than 100 different texts' },
@@ -329,20 +351,25 @@ test('a file of many pieces is read as one, quotes and line ends across their bo
     if (row[1] === (index % 89) + 0.25) sums[1]! += 1;
   }
   expect(sums).toEqual([60_000, 60_000]);
-  expect(() => parse(`x,y,label\r\n${rows.join('\r\n')}\r\nsix,1,a\r\n`)).toThrow('own.csv:120002: column "x" holds "six"');
+  expect(() => parse(`x,y,label\r\n${rows.join('\r\n')}\r\nsix,1,a\r\n`)).toThrow(
+    'own.csv:120002: column "x" holds "six"',
+  );
 });
 
-test.each([' ', '  '])('fields that %j separates stay apart where a piece of the file ends between them', (separator) => {
-  const rows = Array.from({ length: 400_000 }, (_, row) => [row % 7, row % 5, 'ab'[row % 2]].join(separator));
-  const { labels, readRow } = parse(`${['x', 'y', 'label'].join(separator)}\n${rows.join('\n')} `);
-  const row = new Float64Array(2);
-  let right = 0;
-  for (let index = 0; index < labels.length; index += 1) {
-    readRow(index, row);
-    if (row[0] === index % 7 && row[1] === index % 5) right += 1;
-  }
-  expect(right).toBe(rows.length);
-});
+test.each([' ', '  '])(
+  'fields that %j separates stay apart where a piece of the file ends between them',
+  (separator) => {
+    const rows = Array.from({ length: 400_000 }, (_, row) => [row % 7, row % 5, 'ab'[row % 2]].join(separator));
+    const { labels, readRow } = parse(`${['x', 'y', 'label'].join(separator)}\n${rows.join('\n')} `);
+    const row = new Float64Array(2);
+    let right = 0;
+    for (let index = 0; index < labels.length; index += 1) {
+      readRow(index, row);
+      if (row[0] === index % 7 && row[1] === index % 5) right += 1;
+    }
+    expect(right).toBe(rows.length);
+  },
+);
 
 test('decimal commas between commas move no value into another column', () => {
   const values = fc.tuple(fc.nat(99), fc.integer({ min: 1, max: 9 }), fc.nat(99), fc.constantFrom('a', 'b'));
@@ -352,8 +379,8 @@ test('decimal commas between commas move no value into another column', () => {
       const listed = isSorted ? rows.toSorted((one, other) => one[0] - other[0]) : rows;
       // Whole numbers that count 1, 2, 3 … are the row names of R to the last one, and nothing tells them apart.
       fc.pre(listed.some(([whole], row) => whole !== listed[0]![0] + row));
-      const lines = [['x', 'y'], ...listed.map(([whole, decimal, y]) => [`${whole},${decimal}`, `${y}`])].map((line, row) =>
-        line.toSpliced(labelAt, 0, row === 0 ? 'label' : listed[row - 1]![3]).join(','),
+      const lines = [['x', 'y'], ...listed.map(([whole, decimal, y]) => [`${whole},${decimal}`, `${y}`])].map(
+        (line, row) => line.toSpliced(labelAt, 0, row === 0 ? 'label' : listed[row - 1]![3]).join(','),
       );
       expect(() => parse(lines.join('\n'))).toThrow(/^own\.csv:2: 4 fields, but the table has 3 columns: put numbers/u);
     }),
@@ -363,13 +390,18 @@ test('decimal commas between commas move no value into another column', () => {
 test('amounts in the place of classes are pointed out', () => {
   const table = (label: (row: number) => number): string =>
     ['x,label', ...Array.from({ length: 40 }, (_, row) => `${row % 7},${label(row)}`)].join('\n');
-  expect(parse(table((row) => row / 4)).reading.notes.join(' ')).toContain('"label" holds 40 different numbers, and each is a class');
+  expect(parse(table((row) => row / 4)).reading.notes.join(' ')).toContain(
+    '"label" holds 40 different numbers, and each is a class',
+  );
   expect(parse(table((row) => row % 20)).reading.notes.join(' ')).not.toContain('amounts');
 });
 
 test('row names of R are left out, whichever rows are left', () => {
   const named = (names: readonly string[]): string =>
-    five.split('\n').map((line, row) => (row === 0 || line === '' ? line : `${names[row - 1]},${line}`)).join('\n');
+    five
+      .split('\n')
+      .map((line, row) => (row === 0 || line === '' ? line : `${names[row - 1]},${line}`))
+      .join('\n');
   expect(rowsOf(named(['96', '97', '98', '99', '100']))).toEqual(fiveRows);
   const decimals = five.replaceAll(/\d+/gu, '$&.0');
   expect(rowsOf(named(['7', '3', '12', '1', '5']).replaceAll(/(?<=,)\d+/gu, '$&.0'))).toEqual(rowsOf(decimals));
@@ -385,25 +417,51 @@ describe('what is wrong is said with file and line', () => {
     ['two labels', 'x,label,label\n1,2,a', /^own\.csv:1: two columns are called "label"$/u],
     ['a short row', `${five}11,a\n`, /^own\.csv:7: 2 fields, but the table has 3 columns$/u],
     ['a long row', five.replace('5,6', '5,six,7'), /^own\.csv:4: 4 fields, but the table has 3 columns$/u],
-    ['a long row between semicolons', inTurn(';').replace('5;6', '5;6;7'), /^own\.csv:4: 4 fields, but the table has 3 columns$/u],
-    ['a decimal comma between commas', five.replace('5,6', '5,6,7'), /4 fields, but the table has 3 columns: put numbers with a/u],
-    ['text for a number', five.replace('6', 'six'), /^own\.csv:4: column "y" holds "six", which is not a valid number/u],
+    [
+      'a long row between semicolons',
+      inTurn(';').replace('5;6', '5;6;7'),
+      /^own\.csv:4: 4 fields, but the table has 3 columns$/u,
+    ],
+    [
+      'a decimal comma between commas',
+      five.replace('5,6', '5,6,7'),
+      /4 fields, but the table has 3 columns: put numbers with a/u,
+    ],
+    [
+      'text for a number',
+      five.replace('6', 'six'),
+      /^own\.csv:4: column "y" holds "six", which is not a valid number/u,
+    ],
     ['a hexadecimal number', five.replace('6', '0x6'), /holds "0x6"/u],
     ['a number beyond float32', five.replace('6', '1e39'), /holds "1e39"/u],
     ['an infinite number', five.replace('6', 'Infinity'), /holds "Infinity"/u],
     ['an endless text', five.replace('6', 'z'.repeat(1_000)), /holds "z{40}…"/u],
     ['one class', five.replaceAll(',b', ',a'), /^own\.csv: every label is "a"; at least 2 classes are needed$/u],
-    ['no value of the label', five.replaceAll(/,[ab]/gu, ','), /^own\.csv: the column "label", which is to be learned, is empty$/u],
+    [
+      'no value of the label',
+      five.replaceAll(/,[ab]/gu, ','),
+      /^own\.csv: the column "label", which is to be learned, is empty$/u,
+    ],
     ['an open quote', `${five}"1,2,a\n`, /^own\.csv:7: quoted field unterminated$/u],
-    ['a line behind a field of two lines', 'x,"two\nlines",label\n1,2,a\n3,z,b\n4,4,b\n', /^own\.csv:4: column "two lines" holds "z"/u],
-    ['a workbook', 'PK\u{3}\u{4}and more', /^own\.csv: is a workbook or a ZIP archive, not text: save the sheet as CSV$/u],
+    [
+      'a line behind a field of two lines',
+      'x,"two\nlines",label\n1,2,a\n3,z,b\n4,4,b\n',
+      /^own\.csv:4: column "two lines" holds "z"/u,
+    ],
+    [
+      'a workbook',
+      'PK\u{3}\u{4}and more',
+      /^own\.csv: is a workbook or a ZIP archive, not text: save the sheet as CSV$/u,
+    ],
   ])('%s', (_what, text, words) => {
     expect(() => parse(text)).toThrow(DatasetRefused);
     expect(() => parse(text)).toThrow(words);
   });
 
   test('bytes that are no text, and a damaged gzip file', () => {
-    expect(() => parse(Uint8Array.from({ length: 500 }, (_, index) => (index * 7) % 256))).toThrow('own.csv: is not text');
+    expect(() => parse(Uint8Array.from({ length: 500 }, (_, index) => (index * 7) % 256))).toThrow(
+      'own.csv: is not text',
+    );
     expect(() => parse(gzipSync(five).subarray(0, 20))).toThrow('own.csv: the gzip file is damaged');
   });
 
@@ -411,18 +469,24 @@ describe('what is wrong is said with file and line', () => {
     const header = Array.from({ length: 1_000_000 }, (_, index) => `c${index}`).join(',');
     expect(() => parse(`${header},label\n`)).toThrow(/^own\.csv:1: \d+ columns of features are more than 4096$/u);
     const rows = Array.from({ length: 300 }, (_, index) => `1,n${index}`).join('\n');
-    expect(() => parse(`x,label\n${rows}`)).toThrow('own.csv: there are 300 different labels in column "label"; at most 256 are possible');
+    expect(() => parse(`x,label\n${rows}`)).toThrow(
+      'own.csv: there are 300 different labels in column "label"; at most 256 are possible',
+    );
   });
 
   test('quotes and spaces without end take no longer than others', () => {
     const quotes = `${five}"${'x"'.repeat(150_000)}${' '.repeat(500_000)}\n1,2,a\n`;
     expect(() => parse(quotes)).toThrow('own.csv:7: trailing quote on quoted field is malformed');
-    expect(() => parse(`"${'abc,def\n'.repeat(2_000_000)}`)).toThrow('own.csv:1: the row has no end within 8 million characters');
+    expect(() => parse(`"${'abc,def\n'.repeat(2_000_000)}`)).toThrow(
+      'own.csv:1: the row has no end within 8 million characters',
+    );
     expect(() => parse('\n'.repeat(2_000_000))).toThrow('own.csv: is empty');
   });
 
   test('a row too short is told before a table of all rows is made', () => {
     const header = Array.from({ length: 4_096 }, (_, index) => `c${index}`).join(',');
-    expect(() => parse(`${header},label\n${'1\n'.repeat(2_500_000)}`)).toThrow('own.csv:2: 1 fields, but the table has 4097 columns');
+    expect(() => parse(`${header},label\n${'1\n'.repeat(2_500_000)}`)).toThrow(
+      'own.csv:2: 1 fields, but the table has 4097 columns',
+    );
   });
 });

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../../src/kernel/bytes.ts';
-import type { Dataset, NumberDataset, PixelDataset } from '../../../src/ml/data/dataset.ts';
 import {
   DatasetRefused,
   decodeDataset,
@@ -10,6 +9,9 @@ import {
   pixelStatistics,
   samplesInBytes,
   selectSamples,
+  type Dataset,
+  type NumberDataset,
+  type PixelDataset,
 } from '../../../src/ml/data/dataset.ts';
 
 const small: PixelDataset = {
@@ -44,7 +46,10 @@ function damagedOf(dataset: Dataset, offset: number, ...bytes: number[]): Uint8A
   return encoded;
 }
 
-const both = [['bytes', small], ['numbers', numbers]] as const;
+const both = [
+  ['bytes', small],
+  ['numbers', numbers],
+] as const;
 
 test.each(both)('a dataset of %s is read back as it was written, from any place in memory', (_, dataset) => {
   const encoded = encodeDataset(dataset);

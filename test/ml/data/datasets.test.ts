@@ -2,10 +2,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { DatasetRefused } from '../../../src/ml/data/dataset.ts';
-import type { DatasetSplit, NumberDataset, PixelDataset } from '../../../src/ml/data/dataset.ts';
-import { datasets, findDataset } from '../../../src/ml/data/datasets.ts';
-import type { Gunzip } from '../../../src/ml/data/datasets.ts';
+import {
+  DatasetRefused,
+  type DatasetSplit,
+  type NumberDataset,
+  type PixelDataset,
+} from '../../../src/ml/data/dataset.ts';
+import { datasets, findDataset, type Gunzip } from '../../../src/ml/data/datasets.ts';
 
 const imagesName = 't10k-images-idx3-ubyte.gz';
 const labelsName = 't10k-labels-idx1-ubyte.gz';
@@ -32,7 +35,14 @@ function loadMnist(imageBytes: Uint8Array | undefined, labelBytes: Uint8Array | 
 }
 
 test('datasets are found by name, and only those that exist', () => {
-  expect(datasets.map(({ name }) => name)).toEqual(['digits', 'mnist', 'mnist-60k', 'fashion-mnist', 'uci-digits', 'breast-cancer']);
+  expect(datasets.map(({ name }) => name)).toEqual([
+    'digits',
+    'mnist',
+    'mnist-60k',
+    'fashion-mnist',
+    'uci-digits',
+    'breast-cancer',
+  ]);
   expect(findDataset('fashion-mnist')?.files.every((file) => file.startsWith('fashion-mnist/'))).toBe(true);
   expect(findDataset('csv:own/table.csv')?.files).toEqual(['own/table.csv']);
   expect(findDataset('mnist')?.files).toEqual([imagesName, labelsName]);
@@ -41,7 +51,8 @@ test('datasets are found by name, and only those that exist', () => {
 });
 
 test('digits are drawn from the seed of the input', () => {
-  const load = (seed: number) => findDataset('digits')!.load({ files: new Map(), gunzip, seed }) as DatasetSplit<PixelDataset>;
+  const load = (seed: number) =>
+    findDataset('digits')!.load({ files: new Map(), gunzip, seed }) as DatasetSplit<PixelDataset>;
   expect(load(1).test.pixels).not.toEqual(load(2).test.pixels);
 });
 
@@ -86,16 +97,29 @@ describe('a bad MNIST file is refused under its name', () => {
 });
 
 describe('sets that their publisher split', () => {
-  const [trainImages, trainLabels, testImages, testLabels] = findDataset('mnist-60k')!.files as [string, string, string, string];
+  const [trainImages, trainLabels, testImages, testLabels] = findDataset('mnist-60k')!.files as [
+    string,
+    string,
+    string,
+    string,
+  ];
   const load = (forTesting: readonly [Uint8Array, Uint8Array]) => {
-    const files = new Map([[trainImages, images], [trainLabels, labels], [testImages, forTesting[0]], [testLabels, forTesting[1]]]);
+    const files = new Map([
+      [trainImages, images],
+      [trainLabels, labels],
+      [testImages, forTesting[0]],
+      [testLabels, forTesting[1]],
+    ]);
     return findDataset('mnist-60k')!.load({ files, gunzip, seed: 1 }) as DatasetSplit<PixelDataset>;
   };
 
   test('stay split, and share the statistics of training', () => {
     const { train, test: testSet } = load([idx(0x803, [2, 1, 1], [7, 9]), idx(0x801, [2], [3, 4])]);
     expect([...train.labels]).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    expect([[...testSet.labels], [...testSet.pixels]]).toEqual([[3, 4], [7, 9]]);
+    expect([[...testSet.labels], [...testSet.pixels]]).toEqual([
+      [3, 4],
+      [7, 9],
+    ]);
     expect([testSet.mean, testSet.deviation]).toEqual([train.mean, train.deviation]);
     expect(train.mean).toBeCloseTo(112.5 / 255, 6);
   });
@@ -121,7 +145,11 @@ describe('.xy files', () => {
   const row = Array.from({ length: 30 }, (_, index) => index);
   const features = [0, 1, 2, 3, 4].flatMap((add) => row.map((value) => value + add));
   const load = (bytes: Uint8Array) =>
-    findDataset('breast-cancer')!.load({ files: new Map([['breast_cancer.xy', bytes]]), gunzip, seed: 1 }) as DatasetSplit<NumberDataset>;
+    findDataset('breast-cancer')!.load({
+      files: new Map([['breast_cancer.xy', bytes]]),
+      gunzip,
+      seed: 1,
+    }) as DatasetSplit<NumberDataset>;
 
   test('become standardised rows, every fifth for testing', () => {
     const { train, test: testSet } = load(xy(30, 5, [...features, 0, 1, 0, 1, 1]));

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { DatasetSplit } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../../src/ml/models/models.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
+import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
 
 /** Test accuracy after training on all training samples in one place. */

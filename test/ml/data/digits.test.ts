@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/kernel/bytes.ts';
 import { encodeDataset, selectSamples } from '../../../src/ml/data/dataset.ts';
-import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { glyphs } from '../../../src/ml/data/digits.ts';
+import { drawDigits, glyphs } from '../../../src/ml/data/digits.ts';
 import { sha256 } from '../federation.ts';
 
 test('the whole dataset has its promised size and balance', () => {

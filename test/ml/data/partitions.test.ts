@@ -2,8 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { Labels } from '../../../src/ml/data/dataset.ts';
-import { samplesOfShare } from '../../../src/ml/data/partitions.ts';
-import type { Partition } from '../../../src/ml/data/partitions.ts';
+import { samplesOfShare, type Partition } from '../../../src/ml/data/partitions.ts';
 
 const workersUpTo = (count: number) => Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
 
@@ -84,14 +83,19 @@ describe('sorted', () => {
     const data = evenLabels(1_000, 10);
     const shares = sharesOf({ name: 'sorted' }, 3, workersUpTo(8), data);
     expect(shares.map((share) => share.length)).toEqual(shares.map(() => 125));
-    for (const share of shares) expect(histogram(share, data).filter((count) => count > 0).length).toBeLessThanOrEqual(3);
+    for (const share of shares)
+      expect(histogram(share, data).filter((count) => count > 0).length).toBeLessThanOrEqual(3);
   });
 
   test('does not hand labels out by name, and mixes the samples of one label', () => {
     const data = evenLabels(400, 4);
     const owners = (seed: number) => ownersOf({ name: 'sorted' }, seed, workersUpTo(8), data);
     expect(owners(1)).not.toEqual(owners(2));
-    expect(owners(1).filter((_, sample) => sample % 4 === 0).slice(0, 50)).toContain(owners(1)[396]);
+    expect(
+      owners(1)
+        .filter((_, sample) => sample % 4 === 0)
+        .slice(0, 50),
+    ).toContain(owners(1)[396]);
   });
 });
 
@@ -136,8 +140,9 @@ describe('dirichlet', () => {
   test('shares of a class have the spread of Dir(α): variance (1/n)(1 − 1/n) / (αn + 1)', () => {
     const workers = workersUpTo(10);
     const data = evenLabels(2_000, 2);
-    const parts = Array.from({ length: 40 }, (_, seed) => sharesOf({ name: 'dirichlet', alpha: 0.5 }, seed, workers, data))
-      .flatMap((shares) => shares.map((share) => histogram(share, data)[0]! / 1_000));
+    const parts = Array.from({ length: 40 }, (_, seed) =>
+      sharesOf({ name: 'dirichlet', alpha: 0.5 }, seed, workers, data),
+    ).flatMap((shares) => shares.map((share) => histogram(share, data)[0]! / 1_000));
     const variance = parts.reduce((sum, part) => sum + (part - 0.1) * (part - 0.1), 0) / parts.length;
     expect(variance / ((0.1 * 0.9) / 6)).toBeGreaterThan(0.75);
     expect(variance / ((0.1 * 0.9) / 6)).toBeLessThan(1.25);
@@ -172,7 +177,11 @@ describe('dirichlet', () => {
 
 test('seeds divide differently', () => {
   const data = evenLabels(300, 3);
-  for (const partition of [{ name: 'sorted' }, { name: 'similarity', gamma: 0.5 }, { name: 'dirichlet', alpha: 1 }] as const) {
+  for (const partition of [
+    { name: 'sorted' },
+    { name: 'similarity', gamma: 0.5 },
+    { name: 'dirichlet', alpha: 1 },
+  ] as const) {
     expect(ownersOf(partition, 1, workersUpTo(5), data)).not.toEqual(ownersOf(partition, 2, workersUpTo(5), data));
   }
 });

@@ -43,7 +43,11 @@ test('when a worker leaves, few samples of the others change hands', () => {
   const moved = [1, 2, 3, 4].map((seed) => {
     const leaver = workers[seed * 7]!;
     const before = owners(seed, workers, 8_000);
-    const after = owners(seed, workers.filter((worker) => worker !== leaver), 8_000);
+    const after = owners(
+      seed,
+      workers.filter((worker) => worker !== leaver),
+      8_000,
+    );
     expect(after).not.toContain(leaver);
     return after.filter((owner, sample) => before[sample] !== leaver && before[sample] !== owner).length;
   });
@@ -65,7 +69,11 @@ test('seeds share the data out differently', () => {
 
 test('a worker that takes no part, or one named twice, is a programmer error', () => {
   const shareOf = (workers: readonly string[], worker: string) =>
-    samplesOfShare({ partition: { name: 'iid' }, seed: 1, workers, data: '' }, { labels: new Uint8Array(4), classes: 1 }, worker);
+    samplesOfShare(
+      { partition: { name: 'iid' }, seed: 1, workers, data: '' },
+      { labels: new Uint8Array(4), classes: 1 },
+      worker,
+    );
   expect(() => shareOf(workersUpTo(2), 'worker-07')).toThrow('worker-07 is not among');
   expect(() => shareOf(['worker-00', 'worker-00'], 'worker-00')).toThrow('named once');
 });

@@ -2,7 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stratified } from '../../../src/ml/data/splits.ts';
 
-const labelled = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 1, maxLength: 200 }).map((labels) => Uint8Array.from(labels));
+const labelled = fc
+  .array(fc.integer({ min: 0, max: 4 }), { minLength: 1, maxLength: 200 })
+  .map((labels) => Uint8Array.from(labels));
 
 test('a fifth of each class is for testing, whatever the order, and no class of two samples is missing from a part', () => {
   fc.assert(

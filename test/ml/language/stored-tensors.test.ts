@@ -10,7 +10,13 @@ function valueOfHalf(bits: number): number {
 }
 
 it('widens every F16 number exactly', () => {
-  const sizes = { num_hidden_layers: 1, hidden_size: 4, intermediate_size: 4, num_attention_heads: 1, vocab_size: 16_384 };
+  const sizes = {
+    num_hidden_layers: 1,
+    hidden_size: 4,
+    intermediate_size: 4,
+    num_attention_heads: 1,
+    vocab_size: 16_384,
+  };
   const config = readConfig(JSON.stringify({ model_type: 'llama', tie_word_embeddings: true, ...sizes }));
   const halves = Uint16Array.from({ length: 65_536 }, (_, bits) => bits);
   const read = (): Uint8Array => new Uint8Array(halves.buffer);

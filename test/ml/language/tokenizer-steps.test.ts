@@ -6,8 +6,7 @@ import { expect, test } from 'vitest';
 import type { JsonObject } from '../../../src/ml/language/json-files.ts';
 import { normalizerOf } from '../../../src/ml/language/normalizers.ts';
 import { preTokenizerOf } from '../../../src/ml/language/pre-tokenizers.ts';
-import { tokenizerOf } from '../../../src/ml/language/tokenizer.ts';
-import type { Tokenizer } from '../../../src/ml/language/tokenizer.ts';
+import { tokenizerOf, type Tokenizer } from '../../../src/ml/language/tokenizer.ts';
 import { capturePrinted } from '../../support/printed.ts';
 
 interface References extends Record<'normalizers' | 'preTokenizers' | 'tokenizers', [JsonObject, string][]> {
@@ -40,11 +39,17 @@ test.each(references.preTokenizers)('%j gives the pieces of the reference', (cha
 
 test.each(references.tokenizers)('tokenizer %# encodes and decodes as the reference', (change, digests) => {
   const { encode, decode } = changed(change);
-  expect(deviations(digests, (text) => [encode(text), decode(encode(text))]), JSON.stringify(change)).toEqual([]);
+  expect(
+    deviations(digests, (text) => [encode(text), decode(encode(text))]),
+    JSON.stringify(change),
+  ).toEqual([]);
 });
 
 test.each<[string, JsonObject]>([
-  ['the pre-tokenizer "UnicodeScripts"', { pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'UnicodeScripts' }] } }],
+  [
+    'the pre-tokenizer "UnicodeScripts"',
+    { pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'UnicodeScripts' }] } },
+  ],
   ['the normalizer "constructor"', { normalizer: { type: 'constructor' } }],
   ['the post-processor "Mirror"', { post_processor: { type: 'Mirror' } }],
   ['the model "Morphemes"', { model: { ...base.model, type: 'Morphemes' } }],

@@ -2,8 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { tokenizerOf } from '../../../src/ml/language/tokenizer.ts';
-import type { Tokenizer, TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
+import { tokenizerOf, type Tokenizer, type TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
 import { ModelRefused } from '../../../src/ml/models/model-refused.ts';
 import { tinyFolder } from '../../scenario/language-models/model-folders.ts';
 import { fixtures, referenceOf } from '../../support/reference-logits.ts';
@@ -13,14 +12,21 @@ const tiny: TokenizerFiles = {
   settings: readFileSync(join(tinyFolder, 'tokenizer_config.json'), 'utf8'),
   chatTemplate: null,
 };
-const pieces: TokenizerFiles = { ...tiny, tokenizer: readFileSync(join(fixtures, 'sentence-pieces.json'), 'utf8'), settings: '{}' };
+const pieces: TokenizerFiles = {
+  ...tiny,
+  tokenizer: readFileSync(join(fixtures, 'sentence-pieces.json'), 'utf8'),
+  settings: '{}',
+};
 
 function streamed(tokenizer: Tokenizer, tokens: readonly number[], prompt: readonly number[] = []): string[] {
   const stream = tokenizer.newStream(prompt);
   return [...tokens.map((token) => stream.push(token)), stream.end()];
 }
 
-describe.each([['tiny', tiny], ['sentence-pieces', pieces]])('%s', (name, files) => {
+describe.each([
+  ['tiny', tiny],
+  ['sentence-pieces', pieces],
+])('%s', (name, files) => {
   const tokenizer = tokenizerOf(files, 512);
 
   it('gives the tokens of the reference', () => {
@@ -29,21 +35,30 @@ describe.each([['tiny', tiny], ['sentence-pieces', pieces]])('%s', (name, files)
   });
 
   it('streams a text in whole characters', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFEFF\uFFFD▁]/gu, '')}`), (text) => {
-      const parts = streamed(tokenizer, tokenizer.encode(text));
-      expect([parts.join(''), parts.every((part) => part.isWellFormed())]).toEqual([text, true]);
-    }));
+    fc.assert(
+      fc.property(
+        fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFEFF\uFFFD▁]/gu, '')}`),
+        (text) => {
+          const parts = streamed(tokenizer, tokenizer.encode(text));
+          expect([parts.join(''), parts.every((part) => part.isWellFormed())]).toEqual([text, true]);
+        },
+      ),
+    );
   });
 
   it('streams any tokens, known or not, to the text that they decode to', () => {
-    fc.assert(fc.property(fc.array(fc.nat(520), { maxLength: 30 }), (tokens) => {
-      expect(streamed(tokenizer, tokens).join('')).toBe(tokenizer.decode(tokens));
-    }));
+    fc.assert(
+      fc.property(fc.array(fc.nat(520), { maxLength: 30 }), (tokens) => {
+        expect(streamed(tokenizer, tokens).join('')).toBe(tokenizer.decode(tokens));
+      }),
+    );
   });
 
   it('keeps the space between a prompt and its continuation', () => {
     const prompt = tokenizer.encode('Mars 🪐');
-    expect(streamed(tokenizer, tokenizer.encode('Mars 🪐 is red').slice(prompt.length), prompt).join('')).toBe(' is red');
+    expect(streamed(tokenizer, tokenizer.encode('Mars 🪐 is red').slice(prompt.length), prompt).join('')).toBe(
+      ' is red',
+    );
   });
 });
 
@@ -60,13 +75,29 @@ describe('chat templates', () => {
   });
 
   it('come from their own file, or else are the default among several', () => {
-    const settings = JSON.stringify({ chat_template: [{ name: 'tools', template: 'a' }, { name: 'default', template: 'b' }] });
-    expect([rendered({ settings }), rendered({ settings, chatTemplate: '{{ range(5, 0, -2) | join }}' })]).toEqual(['b', '531']);
+    const settings = JSON.stringify({
+      chat_template: [
+        { name: 'tools', template: 'a' },
+        { name: 'default', template: 'b' },
+      ],
+    });
+    expect([rendered({ settings }), rendered({ settings, chatTemplate: '{{ range(5, 0, -2) | join }}' })]).toEqual([
+      'b',
+      '531',
+    ]);
   });
 
   it('write the first token themselves, so that it is there once', () => {
-    const files = { ...pieces, settings: '{"bos_token":{"content":"<s>"}}', chatTemplate: '{{ bos_token }}{{ messages[0].content }}' };
-    expect(tokenizerOf(files, 512).encodeChat(messages).filter((token) => token === 0)).toEqual([0]);
+    const files = {
+      ...pieces,
+      settings: '{"bos_token":{"content":"<s>"}}',
+      chatTemplate: '{{ bos_token }}{{ messages[0].content }}',
+    };
+    expect(
+      tokenizerOf(files, 512)
+        .encodeChat(messages)
+        .filter((token) => token === 0),
+    ).toEqual([0]);
   });
 
   it('see that there are no tools or documents, as in transformers', () => {
@@ -81,7 +112,10 @@ describe('chat templates', () => {
     ['the chat template fails', '{% if %}'],
     ['the chat template fails', '{% macro f() %}{{ f() }}{% endmacro %}{{ f() }}'],
     ['more than 10,000 numbers', '{{ range(999999999999) }}'],
-    ['more than 1,000,000 steps', `{% set r = range(9999) %}{% for a in r %}{% set b = [${'1,'.repeat(200)}1] %}{% endfor %}`],
+    [
+      'more than 1,000,000 steps',
+      `{% set r = range(9999) %}{% for a in r %}{% set b = [${'1,'.repeat(200)}1] %}{% endfor %}`,
+    ],
     ['builds too much text', doubling('"a"')],
     ['builds too much text', doubling('[1]')],
     ['more than 100,000 characters', 'a'.repeat(100_001)],

@@ -1,31 +1,38 @@
 /** The attacks on updates that are made here, where it is known what they contain. */
 import { describe, expect, it } from 'vitest';
-import { selectSamples } from '../../../src/ml/data/dataset.ts';
-import type { Dataset } from '../../../src/ml/data/dataset.ts';
+import { selectSamples, type Dataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { dot, errorsUnder, rowsOf, unitsOf } from '../../../src/ml/leakage/first-layer.ts';
-import type { View } from '../../../src/ml/leakage/first-layer.ts';
+import { dot, errorsUnder, rowsOf, unitsOf, type View } from '../../../src/ml/leakage/first-layer.ts';
 import { bestMatches, reconstruct } from '../../../src/ml/leakage/inversion.ts';
 import { measureLeakage } from '../../../src/ml/leakage/leakage.ts';
 import { commonBasis, membershipLeak, membershipScores } from '../../../src/ml/leakage/membership.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
-import { networkOf } from '../../../src/ml/models/network.ts';
-import type { Network } from '../../../src/ml/models/network.ts';
+import { networkOf, type Network } from '../../../src/ml/models/network.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
 
 const { train, test } = drawDigits(1, 400, 300);
 const softmax = networkOf({ name: 'softmax', inputs: 784, classes: 10 });
 const mlp = networkOf({ name: 'mlp', inputs: 784, hidden: 16, classes: 10 });
-const shardOf = (first: number, count: number): Dataset => selectSamples(train, Array.from({ length: count }, (_, row) => first + row));
+const shardOf = (first: number, count: number): Dataset =>
+  selectSamples(
+    train,
+    Array.from({ length: count }, (_, row) => first + row),
+  );
 
 function viewOf(network: Network, shard: Dataset, more: { epochs?: number; momentum?: number } = {}): View {
   const weights = firstWeights(network.model, 1);
   const options = { seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch: 32, rate: 0.1, momentum: 0, ...more };
   const trained = trainNetwork(network, weights, shard, options).weights;
-  return { weights: new Float64Array(weights), update: new Float64Array(trained).map((value, index) => value - weights[index]!) };
+  return {
+    weights: new Float64Array(weights),
+    update: new Float64Array(trained).map((value, index) => value - weights[index]!),
+  };
 }
 
-describe.each([['softmax', softmax], ['mlp', mlp]] as const)('an update of %s from one row', (_, network) => {
+describe.each([
+  ['softmax', softmax],
+  ['mlp', mlp],
+] as const)('an update of %s from one row', (_, network) => {
   const shard = shardOf(7, 1);
   const [row] = rowsOf(shard, [0]);
 
@@ -40,7 +47,8 @@ describe.each([['softmax', softmax], ['mlp', mlp]] as const)('an update of %s fr
   it('is the gradient that the membership attack computes', () => {
     const view = viewOf(network, shard);
     const errors = errorsUnder(network, view.weights)(row!);
-    for (const [index, { bias }] of unitsOf(network.dense[0]!, view.update).entries()) expect(bias).toBeCloseTo(-0.1 * errors[index]!, 6);
+    for (const [index, { bias }] of unitsOf(network.dense[0]!, view.update).entries())
+      expect(bias).toBeCloseTo(-0.1 * errors[index]!, 6);
     expect(membershipScores(network, [view], [row!], [])[0]).toBeCloseTo(1, 6);
   });
 });
@@ -54,7 +62,12 @@ describe('the scores of membership', () => {
   });
 
   it('allow one false positive in a hundred', () => {
-    expect(membershipLeak([99.5, 98.5, 97.5, 0], Array.from({ length: 100 }, (_, score) => score)).tpr).toBe(0.5);
+    expect(
+      membershipLeak(
+        [99.5, 98.5, 97.5, 0],
+        Array.from({ length: 100 }, (_, score) => score),
+      ).tpr,
+    ).toBe(0.5);
   });
 });
 
@@ -71,8 +84,11 @@ it('a match ignores brightness, contrast and sign', () => {
 });
 
 describe('what leaks', () => {
-  const victims = (rows: number, count: number, trainedOn: number) => Array.from({ length: count }, (_, index) =>
-    ({ shard: shardOf(index * rows, rows), views: [viewOf(softmax, shardOf(trainedOn + index * rows, rows))] }));
+  const victims = (rows: number, count: number, trainedOn: number) =>
+    Array.from({ length: count }, (_, index) => ({
+      shard: shardOf(index * rows, rows),
+      views: [viewOf(softmax, shardOf(trainedOn + index * rows, rows))],
+    }));
 
   it('is the membership of nearly every row that made the update', () => {
     const { auc, tpr, rows } = measureLeakage(softmax, victims(20, 10, 0), test)!;
@@ -97,9 +113,19 @@ describe('what leaks', () => {
   });
 
   it('is nothing in an update of zeros, and unknown without strangers', () => {
-    const [{ shard, views: [view] }] = victims(10, 1, 0) as [ReturnType<typeof victims>[number]];
+    const [
+      {
+        shard,
+        views: [view],
+      },
+    ] = victims(10, 1, 0) as [ReturnType<typeof victims>[number]];
     const zeros = [{ shard, views: [{ ...view!, update: view!.update.map(() => 0) }] }];
-    expect(measureLeakage(softmax, zeros, selectSamples(test, [0, 1, 2]))).toMatchObject({ auc: 0.5, tpr: 0, similarity: 0, rows: 2 });
+    expect(measureLeakage(softmax, zeros, selectSamples(test, [0, 1, 2]))).toMatchObject({
+      auc: 0.5,
+      tpr: 0,
+      similarity: 0,
+      rows: 2,
+    });
     expect(measureLeakage(softmax, zeros, selectSamples(test, [0]))).toBeNull();
   });
 });

@@ -9,12 +9,17 @@ const seed = fc.maxSafeNat();
 const round = fc.maxSafeNat();
 
 /** Some sums of one length, whose total stays below 2^53. */
-const parts = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 150 })).chain(([count, dimensions]) => {
-  const reach = Math.floor(largest / count);
-  const coordinate = fc.oneof(fc.integer({ min: -reach, max: reach }), fc.constantFrom(reach, -reach, 0));
-  const part = fc.array(coordinate, { minLength: dimensions, maxLength: dimensions });
-  return fc.array(part.map((values) => Float64Array.from(values)), { minLength: count, maxLength: count });
-});
+const parts = fc
+  .tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 150 }))
+  .chain(([count, dimensions]) => {
+    const reach = Math.floor(largest / count);
+    const coordinate = fc.oneof(fc.integer({ min: -reach, max: reach }), fc.constantFrom(reach, -reach, 0));
+    const part = fc.array(coordinate, { minLength: dimensions, maxLength: dimensions });
+    return fc.array(
+      part.map((values) => Float64Array.from(values)),
+      { minLength: count, maxLength: count },
+    );
+  });
 
 /** The factors themselves: the fingerprint of 1 in one coordinate and 0 in all others. */
 function factorsOf(dimensions: number, ofSeed: number, ofRound: number): number[] {
@@ -50,7 +55,15 @@ test('the largest sums of thousands of coordinates are exact', () => {
   const dot = factors.reduce((added, factor) => added + BigInt(factor) * BigInt(largest), 0n);
   const sum = new Float64Array(3_000).fill(largest);
   expect(BigInt(fingerprintOf(sum, 4, 9))).toBe(dot % prime);
-  expect(BigInt(fingerprintOf(sum.map((value) => -value), 4, 9))).toBe((prime - (dot % prime)) % prime);
+  expect(
+    BigInt(
+      fingerprintOf(
+        sum.map((value) => -value),
+        4,
+        9,
+      ),
+    ),
+  ).toBe((prime - (dot % prime)) % prime);
 });
 
 test('a change of any single coordinate is seen, unless it is a multiple of the prime', () => {
@@ -90,7 +103,9 @@ test('nothing has the fingerprint 0, also as −0', () => {
 });
 
 test('a fingerprint from a message that is too large counts by its remainder', () => {
-  expect(combineFingerprints([largest, fingerprintPrime, 5])).toBe(((largest % fingerprintPrime) + 5) % fingerprintPrime);
+  expect(combineFingerprints([largest, fingerprintPrime, 5])).toBe(
+    ((largest % fingerprintPrime) + 5) % fingerprintPrime,
+  );
 });
 
 test.each([-1, 0.5, NaN])('%d is no fingerprint', (value) => {

@@ -1,7 +1,15 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { PartialSum, WeightedUpdate } from '../../../src/ml/merging/merge.ts';
-import { addSums, applySum, coordinateMax, mergedSamplesMax, sumUpdates, UpdateRefused } from '../../../src/ml/merging/merge.ts';
+import {
+  addSums,
+  applySum,
+  coordinateMax,
+  mergedSamplesMax,
+  sumUpdates,
+  UpdateRefused,
+  type PartialSum,
+  type WeightedUpdate,
+} from '../../../src/ml/merging/merge.ts';
 
 const dimensions = 5;
 const coordinate = fc.float({ min: -63, max: 63, noNaN: true });
@@ -65,7 +73,11 @@ test('sums are exact: BigInt agrees', () => {
 test('halves are rounded up, as Math.round does, in every place of a group of four', () => {
   const halves = Float32Array.from([-2.5, -1.5, -0.5, 0.5, 1.5], (value) => value / 2 ** 30);
   for (let count = 1; count <= 9; count += 1) {
-    const updates = Array.from({ length: count }, (_, index) => ({ worker: 'worker-00', samples: index + 1, delta: halves }));
+    const updates = Array.from({ length: count }, (_, index) => ({
+      worker: 'worker-00',
+      samples: index + 1,
+      delta: halves,
+    }));
     expect(Array.from(sumUpdates(updates, dimensions).sums, BigInt)).toEqual(
       Array.from(halves, (_, index) => exactSumOf(updates, index)),
     );
@@ -97,7 +109,10 @@ describe('limits', () => {
 
   test('an unfit update is found in every place among others', () => {
     for (let place = 0; place < 6; place += 1) {
-      const updates = Array.from({ length: 6 }, (_, index) => ({ ...with0(index === place ? NaN : 1), worker: `worker-0${index}` }));
+      const updates = Array.from({ length: 6 }, (_, index) => ({
+        ...with0(index === place ? NaN : 1),
+        worker: `worker-0${index}`,
+      }));
       expect(() => sumUpdates(updates, dimensions)).toThrow(`update of worker-0${place}: coordinate 0 is NaN`);
     }
   });

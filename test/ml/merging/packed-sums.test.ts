@@ -1,8 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { InvariantViolation } from '../../../src/kernel/assert.ts';
-import { mergedSamplesMax } from '../../../src/ml/merging/merge.ts';
-import type { PartialSum } from '../../../src/ml/merging/merge.ts';
+import { mergedSamplesMax, type PartialSum } from '../../../src/ml/merging/merge.ts';
 import { packedSumBytesMax, packSum, PackedSumRefused, unpackSum } from '../../../src/ml/merging/packed-sums.ts';
 
 const largest = Number.MAX_SAFE_INTEGER;

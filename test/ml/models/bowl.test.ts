@@ -17,7 +17,12 @@ test('the start has accuracy 0, the optimum 1, and a worse place than the start 
   const start = firstPosition(1_000, 1);
   expect(evaluateQuadratic(start, 1).accuracy).toBe(0);
   expect(evaluateQuadratic(new Float32Array(1_000), 1)).toEqual({ accuracy: 1, loss: 0 });
-  expect(evaluateQuadratic(start.map((value) => value * 2), 1).accuracy).toBe(0);
+  expect(
+    evaluateQuadratic(
+      start.map((value) => value * 2),
+      1,
+    ).accuracy,
+  ).toBe(0);
 });
 
 test('workers pull differently, each the same way every time', () => {

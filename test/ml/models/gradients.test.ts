@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Dataset } from '../../../src/ml/data/dataset.ts';
-import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../../src/ml/models/models.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
+import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
 
 const models: readonly NetworkModel[] = [

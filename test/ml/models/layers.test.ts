@@ -11,12 +11,12 @@ import { loadLayers } from '../../../src/ml/training/layer-network.ts';
 import { evaluateLocally, trainLocally } from '../../../src/ml/training/local-training.ts';
 import { explainedShare } from '../../../src/ml/training/losses.ts';
 import type { Objective } from '../../../src/ml/training/objective.ts';
-import { caseOf, randomCase, vectors } from './random-layers.ts';
-import type { Case } from './random-layers.ts';
+import { caseOf, randomCase, vectors, type Case } from './random-layers.ts';
 
 const options = { seed: 1, worker: 'worker-1', round: 1, epochs: 2, batch: 17, rate: 0.02, momentum: 0.9 };
 const cases = Array.from({ length: 60 }, (_, seed) => randomCase(seed, 0.3));
-const distance = (one: Float32Array, other: Float32Array): number => Math.max(...one.map((value, at) => Math.abs(value - other[at]!)));
+const distance = (one: Float32Array, other: Float32Array): number =>
+  Math.max(...one.map((value, at) => Math.abs(value - other[at]!)));
 
 /** What finite differences say of the gradients, multiplied by `factor`. */
 function checked({ model, data }: Case, factor: number): string | undefined {
@@ -45,22 +45,28 @@ test('gradients agree with finite differences over random architectures with eve
 test('training has the same bits on every machine', () => {
   const hash = createHash('sha256');
   for (const [index, { model, data }] of cases.entries()) {
-    hash.update(trainLocally(model, firstWeights(model, 1), data, { ...options, optimizer: index % 2 === 0 ? 'sgd' : 'adam' }).weights);
+    hash.update(
+      trainLocally(model, firstWeights(model, 1), data, { ...options, optimizer: index % 2 === 0 ? 'sgd' : 'adam' })
+        .weights,
+    );
   }
   expect(hash.digest('hex').slice(0, 16)).toMatchInlineSnapshot(`"40399810f1cb1ae9"`);
 });
 
-test.each([{}, { optimizer: 'adam', weightDecay: 0.1, proximal: 0.5 }] as const)('layers learn as the mlp does with %o', (more) => {
-  for (const loss of ['cross-entropy', 'mse'] as const) {
-    const { model, data } = caseOf(['dense 9', 'relu', 'dense 3'], vectors, loss);
-    const [start, given] = [firstWeights(model, 1), { ...options, ...more }];
-    const own = trainLocally(model, start, data, given);
-    const builtIn = trainLocally({ name: 'mlp', inputs: 12, hidden: 9, classes: 3 }, start, data, given);
-    expect(distance(own.weights, builtIn.weights)).toBeLessThan(1e-6);
-    expect(own.steps).toBe(4);
-    expect(own.lossRms).toBeGreaterThan(own.loss);
-  }
-});
+test.each([{}, { optimizer: 'adam', weightDecay: 0.1, proximal: 0.5 }] as const)(
+  'layers learn as the mlp does with %o',
+  (more) => {
+    for (const loss of ['cross-entropy', 'mse'] as const) {
+      const { model, data } = caseOf(['dense 9', 'relu', 'dense 3'], vectors, loss);
+      const [start, given] = [firstWeights(model, 1), { ...options, ...more }];
+      const own = trainLocally(model, start, data, given);
+      const builtIn = trainLocally({ name: 'mlp', inputs: 12, hidden: 9, classes: 3 }, start, data, given);
+      expect(distance(own.weights, builtIn.weights)).toBeLessThan(1e-6);
+      expect(own.steps).toBe(4);
+      expect(own.lossRms).toBeGreaterThan(own.loss);
+    }
+  },
+);
 
 test('a step follows the gradient, the weight decay, the proximal term and the correction', () => {
   const model = { name: 'bowl', dimensions: 7 } as const;
@@ -69,9 +75,17 @@ test('a step follows the gradient, the weight decay, the proximal term and the c
   const plain = { ...options, epochs: 1, momentum: 0, rate: 0.5 };
   const step = (from: Float32Array): Float32Array => {
     const { update } = trainQuadratic(from, plain);
-    return from.map((value, at) => value + update[at]! - 0.5 * (0.1 * value + 0.3 * (value - start[at]!) + correction[at]!));
+    return from.map(
+      (value, at) => value + update[at]! - 0.5 * (0.1 * value + 0.3 * (value - start[at]!) + correction[at]!),
+    );
   };
-  const { weights } = trainLocally(model, start, null, { ...plain, epochs: 2, weightDecay: 0.1, proximal: 0.3, correction });
+  const { weights } = trainLocally(model, start, null, {
+    ...plain,
+    epochs: 2,
+    weightDecay: 0.1,
+    proximal: 0.3,
+    correction,
+  });
   expect(distance(weights, step(step(start)))).toBeLessThan(1e-6);
 });
 
@@ -101,5 +115,7 @@ test('batch normalisation bears a last batch of one sample, a vast variance and 
 });
 
 test('R² measures each output from its own mean, and is at least 0', () => {
-  expect([0, 1, 9, NaN].map((error) => explainedShare(Float32Array.of(1, 10, 3, 12), 2, error))).toEqual([1, 0.75, 0, 0]);
+  expect([0, 1, 9, NaN].map((error) => explainedShare(Float32Array.of(1, 10, 3, 12), 2, error))).toEqual([
+    1, 0.75, 0, 0,
+  ]);
 });

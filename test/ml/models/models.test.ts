@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
-import type { Model, PlacedTensor } from '../../../src/ml/models/models.ts';
-import { parameterCount, tensorsOf } from '../../../src/ml/models/models.ts';
+import { parameterCount, tensorsOf, type Model, type PlacedTensor } from '../../../src/ml/models/models.ts';
 
 /** The values of one tensor, as a view into the parameter vector. */
 function valuesOf(parameters: Float32Array, tensors: readonly PlacedTensor[], name: string): Float32Array {

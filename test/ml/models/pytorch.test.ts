@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { normalisedPixels } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
+import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../src/ml/models/model-file.ts';
 import { tensorsOf } from '../../../src/ml/models/models.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
@@ -19,8 +19,9 @@ const model = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } a
 
 test.skipIf(!hasPyTorch)('PyTorch loads our file, gives our scores, and saves what we read (needs PyTorch)', () => {
   const folder = temporaryFolder();
-  const [given, images, written] = ['given.safetensors', 'images.bin', 'written.safetensors'].map((name) => join(folder, name)) as
-    [string, string, string];
+  const [given, images, written] = ['given.safetensors', 'images.bin', 'written.safetensors'].map((name) =>
+    join(folder, name),
+  ) as [string, string, string];
   const parameters = firstWeights(model, 6);
   const samples = 4;
   const { train } = drawDigits(1, samples, 1);
@@ -37,7 +38,9 @@ test.skipIf(!hasPyTorch)('PyTorch loads our file, gives our scores, and saves wh
   const [scores, line] = [network.scoresOf(Uint32Array.of(0, 1, 2, 3)).slice(), columnsFor(samples)];
   network.free();
   said.scores.forEach((row, sample) => {
-    row.forEach((score, label) => expect(score, `image ${sample}, class ${label}`).toBeCloseTo(scores[label * line + sample]!, 4));
+    row.forEach((score, label) =>
+      expect(score, `image ${sample}, class ${label}`).toBeCloseTo(scores[label * line + sample]!, 4),
+    );
   });
   expect(parametersOfFile(model, new Uint8Array(readFileSync(written)))).toEqual(parameters);
 });

@@ -2,8 +2,7 @@
  * The small convolutional network in plain loops and float64, channels first as in PyTorch: what the
  * kernels' loss and gradients are compared with. It shares nothing with src/ml but names and shapes.
  */
-import { tensorsOf } from '../../../src/ml/models/models.ts';
-import type { NetworkModel } from '../../../src/ml/models/models.ts';
+import { tensorsOf, type NetworkModel } from '../../../src/ml/models/models.ts';
 
 /** [channels][height][width] as one array. */
 interface Planes {
@@ -12,7 +11,11 @@ interface Planes {
   readonly values: Float64Array;
 }
 
-const planes = (channels: number, side: number): Planes => ({ channels, side, values: new Float64Array(channels * side * side) });
+const planes = (channels: number, side: number): Planes => ({
+  channels,
+  side,
+  values: new Float64Array(channels * side * side),
+});
 
 function convolve(input: Planes, weight: Float32Array, bias: Float32Array): Planes {
   const output = planes(bias.length, input.side - 4);
@@ -23,7 +26,11 @@ function convolve(input: Planes, weight: Float32Array, bias: Float32Array): Plan
 }
 
 /** Every product of a convolution by 5 × 5 filters: its output, input and weight [out, in, 5, 5]. */
-function visitProducts(input: Planes, output: Planes, visit: (output: number, input: number, weight: number) => void): void {
+function visitProducts(
+  input: Planes,
+  output: Planes,
+  visit: (output: number, input: number, weight: number) => void,
+): void {
   for (let o = 0; o < output.channels; o += 1)
     for (let y = 0; y < output.side; y += 1)
       for (let x = 0; x < output.side; x += 1)
@@ -123,7 +130,11 @@ export function referenceCnn(
       });
     });
     const toSecond = unpool(second, secondPooled, back);
-    const toFirst = unpool(first, firstPooled, convolveBack(firstPooled, toSecond, weights('conv2.weight'), into('conv2')).values);
+    const toFirst = unpool(
+      first,
+      firstPooled,
+      convolveBack(firstPooled, toSecond, weights('conv2.weight'), into('conv2')).values,
+    );
     convolveBack(image, toFirst, weights('conv1.weight'), into('conv1'));
   });
   return { loss, gradient };

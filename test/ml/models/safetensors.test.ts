@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../../src/kernel/bytes.ts';
-import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
+import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../src/ml/models/model-file.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
@@ -49,8 +49,11 @@ test('what was written is read back, from any place in memory', () => {
       const { tensors: read, metadata } = readSafetensors(shifted.subarray(shift));
       expect(metadata).toEqual({ format: 'pt' });
       expect(read.map(({ name }) => name)).toEqual(tensors.map(({ name }) => name).sort());
-      const byName = new Map(read.map(({ name, shape, values }) => [name, { shape, bytes: toHex(bytesOfFloats(values)) }]));
-      for (const { name, shape, values } of tensors) expect(byName.get(name)).toEqual({ shape, bytes: toHex(bytesOfFloats(values)) });
+      const byName = new Map(
+        read.map(({ name, shape, values }) => [name, { shape, bytes: toHex(bytesOfFloats(values)) }]),
+      );
+      for (const { name, shape, values } of tensors)
+        expect(byName.get(name)).toEqual({ shape, bytes: toHex(bytesOfFloats(values)) });
     }),
   );
 });
@@ -71,7 +74,8 @@ test('a file that another program padded less, ordered otherwise or gave metadat
 
 describe('what is no such file is refused in words', () => {
   const one = (entry: string): string => `{"a":${entry}}`;
-  const shifted = (from: string, to: string): string => smallHeader.replace(`"data_offsets":${from}`, `"data_offsets":${to}`);
+  const shifted = (from: string, to: string): string =>
+    smallHeader.replace(`"data_offsets":${from}`, `"data_offsets":${to}`);
   const whole = '{"dtype":"F32","shape":[3],"data_offsets":[0,12]}';
   test.each([
     ['nothing', new Uint8Array(3), /3 bytes are fewer/u],
@@ -86,7 +90,11 @@ describe('what is no such file is refused in words', () => {
     ['no UTF-8', fileOf(one(whole)).with(10, 0xff), /not UTF-8/u],
     ['a name twice', fileOf(`{"a":${whole},"a":${whole}}`), /two entries called "a"/u],
     ['a name twice, written differently', fileOf(String.raw`{"a":${whole},"\u0061":${whole}}`), /two entries called/u],
-    ['a field twice', fileOf(one('{"dtype":"F16","dtype":"F32","shape":[3],"data_offsets":[0,12]}')), /two entries called "dtype"/u],
+    [
+      'a field twice',
+      fileOf(one('{"dtype":"F16","dtype":"F32","shape":[3],"data_offsets":[0,12]}')),
+      /two entries called "dtype"/u,
+    ],
     ['an entry that is none', fileOf(one('7')), /not described by an object/u],
     ['an unknown field', fileOf(one(whole.replace('{', '{"stride":1,'))), /unknown field "stride"/u],
     ['halves', fileOf(one(whole.replace('F32', 'F16'))), /"a" holds F16; only F32 is read/u],
@@ -96,8 +104,16 @@ describe('what is no such file is refused in words', () => {
     ['an unknown type', fileOf(one(whole.replace('F32', 'F33'))), /unknown type "F33"/u],
     ['no type', fileOf(one('{"shape":[3],"data_offsets":[0,12]}')), /"a" has no type/u],
     ['half a side', fileOf(one(whole.replace('[3]', '[1.5,2]'))), /no shape of whole numbers/u],
-    ['a shape of other size', fileOf(one(whole.replace('[3]', '[2]'))), /shape \[2\], which is 8 bytes, and offsets 0 to 12/u],
-    ['a shape beyond all numbers', fileOf(one(whole.replace('[3]', '[4294967296,4294967296,0.0,3]'))), /offsets 0 to 12/u],
+    [
+      'a shape of other size',
+      fileOf(one(whole.replace('[3]', '[2]'))),
+      /shape \[2\], which is 8 bytes, and offsets 0 to 12/u,
+    ],
+    [
+      'a shape beyond all numbers',
+      fileOf(one(whole.replace('[3]', '[4294967296,4294967296,0.0,3]'))),
+      /offsets 0 to 12/u,
+    ],
     ['offsets that run backwards', fileOf(one(whole.replace('[0,12]', '[12,0]'))), /offsets 12 to 0/u],
     ['one offset', fileOf(one(whole.replace('[0,12]', '[12]'))), /no pair of offsets/u],
     ['a hole', fileOf(shifted('[8,12]', '[12,16]'), new Uint8Array(16)), /a hole before tensor "b"/u],
@@ -105,8 +121,16 @@ describe('what is no such file is refused in words', () => {
     ['metadata that is no text', fileOf(`{"__metadata__":{"epoch":3},"a":${whole}}`), /something other than text/u],
     // Each of these took minutes, or all of the stack, from a reader that looked for patterns.
     ['a header of blanks', fileOf(`{${' '.repeat(3_000_000)}"a":7}`), /not described by an object/u],
-    ['a name without end', fileOf(`{"${'x'.repeat(12_000_000)}":7}`), /^tensor "x{60}…" is not described by an object$/u],
-    ['texts that are no names', fileOf(String.raw`{"__metadata__":{"a":"\\","b":":{\"a\":"},"a":7}`), /"a" is not described by an object/u],
+    [
+      'a name without end',
+      fileOf(`{"${'x'.repeat(12_000_000)}":7}`),
+      /^tensor "x{60}…" is not described by an object$/u,
+    ],
+    [
+      'texts that are no names',
+      fileOf(String.raw`{"__metadata__":{"a":"\\","b":":{\"a\":"},"a":7}`),
+      /"a" is not described by an object/u,
+    ],
   ])('%s', (_what, bytes, words) => {
     expect(() => readSafetensors(bytes)).toThrow(SafetensorsRefused);
     expect(() => readSafetensors(bytes)).toThrow(words);
@@ -134,7 +158,10 @@ describe('a model file', () => {
   test('has the parameter blob as its data section, so their SHA-256 is one', () => {
     expect(toHex(sha256(file.subarray(file.length - blob.length)))).toBe(toHex(sha256(blob)));
     expect(readSafetensors(file).tensors.map(({ name, shape }) => [name, shape])).toEqual([
-      ['layer1.bias', [5]], ['layer1.weight', [5, 12]], ['layer2.bias', [3]], ['layer2.weight', [3, 5]],
+      ['layer1.bias', [5]],
+      ['layer1.weight', [5, 12]],
+      ['layer2.bias', [3]],
+      ['layer2.weight', [3, 5]],
     ]);
   });
 
@@ -163,8 +190,16 @@ describe('a model file', () => {
 
   test.each([
     ['a wider layer', { ...model, hidden: 6 }, /"layer1.bias" has the shape \[5\], but model mlp has \[6\]/u],
-    ['more layers than it has', { name: 'softmax', inputs: 12, classes: 5 }, /are "layer2.bias", .* model are "layer1.bias"/u],
-    ['another model', { name: 'bowl', dimensions: 83 }, /are "layer1.bias", .*, but those of the model are "position"/u],
+    [
+      'more layers than it has',
+      { name: 'softmax', inputs: 12, classes: 5 },
+      /are "layer2.bias", .* model are "layer1.bias"/u,
+    ],
+    [
+      'another model',
+      { name: 'bowl', dimensions: 83 },
+      /are "layer1.bias", .*, but those of the model are "position"/u,
+    ],
   ] as const)('is refused for %s', (_what, other, words) => {
     expect(() => parametersOfFile(other, file)).toThrow(SafetensorsRefused);
     expect(() => parametersOfFile(other, file)).toThrow(words);

@@ -1,11 +1,27 @@
 /** The values that each kind of tensor gets after a step. test/ml/pairs tries them in whole trainings. */
 import { expect, test } from 'vitest';
 import type { Model } from '../../../src/ml/models/models.ts';
-import { encodeDifference, faultOfTensors, namesVariance, settleModel, untrainedTensorsOf } from '../../../src/ml/models/tensor-kinds.ts';
+import {
+  encodeDifference,
+  faultOfTensors,
+  namesVariance,
+  settleModel,
+  untrainedTensorsOf,
+} from '../../../src/ml/models/tensor-kinds.ts';
 
-const marks = [{}, { kind: 'frozen' }, { kind: 'statistic' }, { kind: 'variance' }, { kind: 'counter' }, { sameAs: '0' }] as const;
+const marks = [
+  {},
+  { kind: 'frozen' },
+  { kind: 'statistic' },
+  { kind: 'variance' },
+  { kind: 'counter' },
+  { sameAs: '0' },
+] as const;
 const model: Model = {
-  name: 'process', inputs: 1, classes: 1, tensors: marks.map((mark, place) => ({ name: String(place), shape: [], ...mark })),
+  name: 'process',
+  inputs: 1,
+  classes: 1,
+  tensors: marks.map((mark, place) => ({ name: String(place), shape: [], ...mark })),
 };
 
 test('each kind takes a change in its own way', () => {
@@ -22,5 +38,10 @@ test('a name tells a variance from what may be negative', () => {
 });
 
 test.each(['missing', 'tied', 'longer'])('a tie to the tensor "%s" is a fault', (sameAs) => {
-  expect(faultOfTensors([{ name: 'longer', shape: [3] }, { name: 'tied', shape: [2], sameAs }])).toContain('sameAs of "tied"');
+  expect(
+    faultOfTensors([
+      { name: 'longer', shape: [3] },
+      { name: 'tied', shape: [2], sameAs },
+    ]),
+  ).toContain('sameAs of "tied"');
 });

@@ -1,18 +1,22 @@
 /** Few trainings in which every pair of options that is not refused occurs, found greedily in a seeded order. */
 import { seedKey } from '../../../src/kernel/draws.ts';
 import { permutation, streamOf } from '../../../src/ml/streams.ts';
-import type { LearningOption, Way } from '../../../tools/reference/learning-options.ts';
-import { pairsOf, refusalsOf } from '../../../tools/reference/learning-options.ts';
+import { pairsOf, refusalsOf, type LearningOption, type Way } from '../../../tools/reference/learning-options.ts';
 
 type Options = readonly LearningOption[];
 
-const idOf = (pair: Options): string => pair.map(({ name }) => name).toSorted().join();
+const idOf = (pair: Options): string =>
+  pair
+    .map(({ name }) => name)
+    .toSorted()
+    .join();
 
 function isAllowed(options: Options): boolean {
   const keys = new Set(options.map(({ key }) => key));
   const names = new Set(options.map(({ name }) => name));
   // Buckets of three groups or neighbours are too few for some rules.
-  const lacksUpdates = keys.has('aggregate') && (names.has('several groups') || names.has('ring')) && names.has('bucketing');
+  const lacksUpdates =
+    keys.has('aggregate') && (names.has('several groups') || names.has('ring')) && names.has('bucketing');
   return keys.size === options.length && !lacksUpdates && refusalsOf(options).length === 0;
 }
 

@@ -1,4 +1,7 @@
-/** A model file with a tensor of each kind. Some tensors record what each worker saw, so that a test can read their weights. */
+/**
+ * A model file with a tensor of each kind. Some tensors record what each worker saw, so that a test can read their
+ * weights.
+ */
 import type { Batch, FirstTensor, Gradients, Trainable, Weights } from '../../../src/ml/models/own-model.ts';
 
 /** More than any worker has samples. */
@@ -46,7 +49,9 @@ export function everyKindModel({ hasStatistics = true, declares = true } = {}): 
         ...(declares && { counts: { ...zeros(2), kind: 'counter' } }),
         ...(hasStatistics && statistics),
       };
-      return Object.fromEntries(Object.entries(tensors).map(([name, tensor]) => [name, declares ? tensor : withoutKind(tensor)]));
+      return Object.fromEntries(
+        Object.entries(tensors).map(([name, tensor]) => [name, declares ? tensor : withoutKind(tensor)]),
+      );
     },
     gradients: (weights, batch) => ({
       ...pass(weights, batch),

@@ -21,7 +21,9 @@ function reply(head: object, tensors: readonly ArrayLike<number>[] = []): void {
 
 function split(vector: Float32Array, listed: Listed): Record<string, Float32Array> {
   let at = 0;
-  return Object.fromEntries(listed.map(({ name, shape }) => [name, vector.slice(at, (at += shape.reduce((a, b) => a * b, 1)))]));
+  return Object.fromEntries(
+    listed.map(({ name, shape }) => [name, vector.slice(at, (at += shape.reduce((a, b) => a * b, 1)))]),
+  );
 }
 
 const model = everyKindModel();
@@ -34,16 +36,26 @@ for (;;) {
   if (call === 'initialize') {
     const own = model.firstWeights(dataShape, () => 0);
     const first = Object.entries({ ...own, twin: { ...own['head']!, sameAs: 'head' } });
-    reply({ id, tensors: first.map(([name, tensor]) => ({ name, ...tensor, values: undefined })) }, first.map(([, { values }]) => values));
+    reply(
+      { id, tensors: first.map(([name, tensor]) => ({ name, ...tensor, values: undefined })) },
+      first.map(([, { values }]) => values),
+    );
     continue;
   }
   const given = split(new Float32Array(read(bytes).buffer), arrays);
   const weights = split(given['weights']!, tensors);
   const correction = given['correction'] && split(given['correction'], tensors);
   const y = Float32Array.from(new Int32Array(given['y']!.buffer));
-  const { loss, gradients, statistics } = model.gradients(weights, { ...dataShape, size: y.length, x: given['x']!, y }, () => 0);
-  const trained = Object.entries(weights).map(([name, values]) => statistics?.[name]
-    ?? values.map((value, at) => value - rate * ((gradients[name]?.[at] ?? 0) + (correction?.[name]?.[at] ?? 0))));
+  const { loss, gradients, statistics } = model.gradients(
+    weights,
+    { ...dataShape, size: y.length, x: given['x']!, y },
+    () => 0,
+  );
+  const trained = Object.entries(weights).map(
+    ([name, values]) =>
+      statistics?.[name] ??
+      values.map((value, at) => value - rate * ((gradients[name]?.[at] ?? 0) + (correction?.[name]?.[at] ?? 0))),
+  );
   // The proximal term is 0 in a first step.
   reply({ id, loss, accuracy: 0.5, applied: ['proximal', 'correction'] }, call === 'train' ? trained : []);
 }

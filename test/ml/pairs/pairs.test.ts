@@ -10,7 +10,9 @@ const folder = useProject();
 describe.each(ways)('%s', (way) => {
   const refused = pairsOf(way).filter((pair) => refusalsOf(pair).length > 0);
 
-  test.for(titled(coveringOf(way, testSeed)))('trains with %s', ([, options]) => expectAsDocumented(way, options, folder()));
+  test.for(titled(coveringOf(way, testSeed)))('trains with %s', ([, options]) =>
+    expectAsDocumented(way, options, folder()),
+  );
 
   test.for(titled(refused))('refuses %s', ([, options]) => expectAsDocumented(way, options, folder()));
 });

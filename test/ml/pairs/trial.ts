@@ -7,8 +7,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
 import { runScenario, ScenarioRefused } from '../../../src/testing/run-scenario.ts';
-import type { LearningOption, Way } from '../../../tools/reference/learning-options.ts';
-import { isRobust, refusalsOf } from '../../../tools/reference/learning-options.ts';
+import { isRobust, refusalsOf, type LearningOption, type Way } from '../../../tools/reference/learning-options.ts';
 import { testSeed } from '../../support/seed.ts';
 import { countPerStep, frozenValues, level } from './every-kind-model.ts';
 
@@ -20,15 +19,22 @@ const sizes = [2, 3, 4, 6, 9, 13];
 const rounds = 2;
 
 const sourceOf = (name: string): string =>
-  stripTypeScriptTypes(readFileSync(join(import.meta.dirname, name), 'utf8')).replace('./every-kind-model.ts', './declared.mjs');
+  stripTypeScriptTypes(readFileSync(join(import.meta.dirname, name), 'utf8')).replace(
+    './every-kind-model.ts',
+    './declared.mjs',
+  );
 
 function tableOf(rows: number): string {
-  const lines = Array.from({ length: rows }, (_, row) => `${(row % 2) + row / 20},${(row * rows) % 5},${'ab'[row % 2]}`);
+  const lines = Array.from(
+    { length: rows },
+    (_, row) => `${(row % 2) + row / 20},${(row * rows) % 5},${'ab'[row % 2]}`,
+  );
   return ['u,v,label', ...lines].join('\n');
 }
 
 function projectFiles(): Record<string, string> {
-  const model = (variant: object): string => `${sourceOf('every-kind-model.ts')}export default everyKindModel(${JSON.stringify(variant)});`;
+  const model = (variant: object): string =>
+    `${sourceOf('every-kind-model.ts')}export default everyKindModel(${JSON.stringify(variant)});`;
   return {
     ...Object.fromEntries(sizes.map((size) => [`sites/site-${size}.csv`, tableOf(size)])),
     'test.csv': tableOf(4),
@@ -38,7 +44,8 @@ function projectFiles(): Record<string, string> {
     'plain-undeclared.mjs': model({ hasStatistics: false, declares: false }),
     'trainer.mjs': sourceOf('every-kind-trainer.ts'),
     // These two know nothing of kinds, and lower every coordinate.
-    'strategy.mjs': 'export default { serverStep: ({ weights, update }) => ({ weights: weights.map((w, at) => w + update[at] - 0.02) }) };',
+    'strategy.mjs':
+      'export default { serverStep: ({ weights, update }) => ({ weights: weights.map((w, at) => w + update[at] - 0.02) }) };',
     'rule.mjs': 'export const aggregate = (updates) => updates[0].map((change) => change - 0.02);',
   };
 }
@@ -69,7 +76,11 @@ const networks = {
 export function scenarioWith(way: Way, words: object): Record<string, unknown> {
   const data = { dataset: 'csv:sites/', testData: 'test.csv', partition: 'files' };
   return {
-    name: 'pair', draws: 3, seed: testSeed, nodes: networks[way].nodes, network: { profile: 'lan' },
+    name: 'pair',
+    draws: 3,
+    seed: testSeed,
+    nodes: networks[way].nodes,
+    network: { profile: 'lan' },
     [way]: { ...data, model: './declared.mjs', rounds, rate: 0.05, ...networks[way].words, ...words },
     expect: [{ sometimes: 'round-evaluated' }],
   };
@@ -85,11 +96,15 @@ export async function trainedTensors(scenario: Record<string, unknown>, folder: 
   return tensorsIn(execution.outcome.modelFile!);
 }
 
-const includes = (options: Options, pattern: RegExp): boolean => options.some(({ key, name }) => pattern.test(`${key} ${name}`));
+const includes = (options: Options, pattern: RegExp): boolean =>
+  options.some(({ key, name }) => pattern.test(`${key} ${name}`));
 
 function wordsOf(options: Options): object {
   // DP-SGD refuses statistics, which its pairs with the models show.
-  const words = Object.assign(includes(options, /dp-sgd/u) ? { model: './plain.mjs' } : {}, ...options.map((option) => option.words));
+  const words = Object.assign(
+    includes(options, /dp-sgd/u) ? { model: './plain.mjs' } : {},
+    ...options.map((option) => option.words),
+  );
   return includes(options, /batchnorm/u) && 'personal' in words ? { ...words, personal: ['1'] } : words;
 }
 
@@ -112,15 +127,19 @@ export function expectWeighedBySamples(marks: Float32Array, what: string): void 
 function expectRightValues(way: Way, options: Options, tensors: Tensors): void {
   const { counts, head, pull } = tensors;
   const isNoisy = includes(options, /^privacy/u);
-  expect([...head!, ...pull!].some((weight) => weight !== 0) || includes(options, /fedbn|personal personal/u), 'it learns').toBe(true);
+  expect(
+    [...head!, ...pull!].some((weight) => weight !== 0) || includes(options, /fedbn|personal personal/u),
+    'it learns',
+  ).toBe(true);
   if (counts !== undefined) expect(counts[0], 'the count of steps').toBe(isNoisy ? 0 : rounds * countPerStep);
   if (tensors['level'] !== undefined) expect(tensors['level'][0], 'a statistic').not.toBe(0);
   if (isNoisy || way === 'asynchronous' || includes(options, /own rule/u)) return;
   expect(tensors['level']![0], 'a statistic on which all agree').toBeCloseTo(level, 4);
   if (way === 'gossip-averaging' || options.some(isRobust)) return;
   expectWeighedBySamples(tensors['sizes']!, 'the weights of a statistic');
-  const isLinear = !includes(options, /^compression|fedada|fedyogi|own strategy/u)
-    && !(includes(options, /adam/u) && includes(options, /synchronous|weightDecay/u));
+  const isLinear =
+    !includes(options, /^compression|fedada|fedyogi|own strategy/u) &&
+    !(includes(options, /adam/u) && includes(options, /synchronous|weightDecay/u));
   if (isLinear) expectWeighedBySamples(pull!, 'the weights of a trained tensor');
 }
 

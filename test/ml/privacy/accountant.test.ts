@@ -7,9 +7,18 @@ import { renyiCurve } from '../../../src/ml/privacy/renyi.ts';
 
 // By quadrature with 30 digits in mpmath.
 test.each([
-  [0.01, 4, 2, 6.4494250942e-6], [0.01, 4, 32, 1.0526360659e-4], [0.01, 1, 8, 8.9364390761e-4], [0.1, 1, 2, 0.0170368632362],
-  [0.1, 1, 2.5, 0.023503727261], [0.1, 1, 10.3, 2.6007421262], [0.25, 2, 5, 0.0527647167427], [0.25, 2, 1.5, 0.0128546800319],
-  [0.001, 0.8, 1.5, 2.81646456833e-6], [0.04, 1.5, 3.9, 0.00183320219958], [0.25, 1.5, 3.1, 0.0603687579749], [1, 2, 7, 0.875],
+  [0.01, 4, 2, 6.4494250942e-6],
+  [0.01, 4, 32, 1.0526360659e-4],
+  [0.01, 1, 8, 8.9364390761e-4],
+  [0.1, 1, 2, 0.0170368632362],
+  [0.1, 1, 2.5, 0.023503727261],
+  [0.1, 1, 10.3, 2.6007421262],
+  [0.25, 2, 5, 0.0527647167427],
+  [0.25, 2, 1.5, 0.0128546800319],
+  [0.001, 0.8, 1.5, 2.81646456833e-6],
+  [0.04, 1.5, 3.9, 0.00183320219958],
+  [0.25, 1.5, 3.1, 0.0603687579749],
+  [1, 2, 7, 0.875],
 ])('the divergence of a step with q %d, σ %d at order %d', (samplingRate, noiseMultiplier, order, exact) => {
   expect(renyiCurve({ samplingRate, noiseMultiplier, steps: 1 }, [order])[0]!.divergence / exact).toBeCloseTo(1, 8);
 });
@@ -45,21 +54,41 @@ test.each([
 
 /** δ(ε) of the Gaussian mechanism: Balle and Wang, ICML 2018, theorem 8. */
 const exactDelta = (epsilon: number, sigma: number): number =>
-  Math.exp(lnOfUpperTail(epsilon * sigma - 0.5 / sigma)) - Math.exp(epsilon + lnOfUpperTail(epsilon * sigma + 0.5 / sigma));
-const powersOfTen = (min: number, max: number) => fc.integer({ min: min * 100, max: max * 100 }).map((power) => 10 ** (power / 100));
+  Math.exp(lnOfUpperTail(epsilon * sigma - 0.5 / sigma)) -
+  Math.exp(epsilon + lnOfUpperTail(epsilon * sigma + 0.5 / sigma));
+const powersOfTen = (min: number, max: number) =>
+  fc.integer({ min: min * 100, max: max * 100 }).map((power) => 10 ** (power / 100));
 
 test('without sampling, ε is never below the exact one', () => {
-  fc.assert(fc.property(powersOfTen(-1, 4), powersOfTen(0, 5).map(Math.round), powersOfTen(-14, -1), (noiseMultiplier, steps, delta) => {
-    const { epsilon } = privacyLoss({ samplingRate: 1, noiseMultiplier, steps }, delta, 'pld');
-    expect(exactDelta(epsilon, noiseMultiplier / Math.sqrt(steps))).toBeLessThanOrEqual(delta);
-  }), { numRuns: 15 });
+  fc.assert(
+    fc.property(
+      powersOfTen(-1, 4),
+      powersOfTen(0, 5).map(Math.round),
+      powersOfTen(-14, -1),
+      (noiseMultiplier, steps, delta) => {
+        const { epsilon } = privacyLoss({ samplingRate: 1, noiseMultiplier, steps }, delta, 'pld');
+        expect(exactDelta(epsilon, noiseMultiplier / Math.sqrt(steps))).toBeLessThanOrEqual(delta);
+      },
+    ),
+    { numRuns: 15 },
+  );
 });
 
 test('for one sampled step, ε is never below the exact one', () => {
-  fc.assert(fc.property(powersOfTen(-1, 4), powersOfTen(-8, 0), powersOfTen(-14, -1), (noiseMultiplier, samplingRate, delta) => {
-    const { epsilon } = privacyLoss({ samplingRate, noiseMultiplier, steps: 1 }, delta, 'pld');
-    expect(samplingRate * exactDelta(Math.log1p(Math.expm1(epsilon) / samplingRate), noiseMultiplier)).toBeLessThanOrEqual(delta);
-  }), { numRuns: 15 });
+  fc.assert(
+    fc.property(
+      powersOfTen(-1, 4),
+      powersOfTen(-8, 0),
+      powersOfTen(-14, -1),
+      (noiseMultiplier, samplingRate, delta) => {
+        const { epsilon } = privacyLoss({ samplingRate, noiseMultiplier, steps: 1 }, delta, 'pld');
+        expect(
+          samplingRate * exactDelta(Math.log1p(Math.expm1(epsilon) / samplingRate), noiseMultiplier),
+        ).toBeLessThanOrEqual(delta);
+      },
+    ),
+    { numRuns: 15 },
+  );
 });
 
 test('a δ within the rounding error of PLD is answered by RDP', () => {

@@ -14,7 +14,8 @@ function entropy() {
 }
 
 /** These bytes, and then `rest` without end. */
-const scripted = (first: number[], rest: number) => (bytes: number) => Uint8Array.from({ length: bytes }, () => first.shift() ?? rest);
+const scripted = (first: number[], rest: number) => (bytes: number) =>
+  Uint8Array.from({ length: bytes }, () => first.shift() ?? rest);
 
 function noise(deviation: number, length = count, source: (bytes: number) => Uint8Array = entropy()) {
   const values = new Float64Array(length);
@@ -24,14 +25,20 @@ function noise(deviation: number, length = count, source: (bytes: number) => Uin
 
 function expectFrequency(found: number, probability: number) {
   const bound = 7.5 * Math.sqrt(count * probability * (1 - probability)) + 15;
-  expect(Math.abs(found - count * probability), `probability ${probability}, seed ${seed.toString('hex')}`).toBeLessThan(bound);
+  expect(
+    Math.abs(found - count * probability),
+    `probability ${probability}, seed ${seed.toString('hex')}`,
+  ).toBeLessThan(bound);
 }
 
 test.each([1, 2, 5, 129])('each integer has its probability at the deviation %d', (deviation) => {
   const found = new Map<number, number>();
   for (const value of noise(deviation)) found.set(value, (found.get(value) ?? 0) + 1);
   for (let value = -6 * deviation; value <= 6 * deviation; value += 1) {
-    expectFrequency(found.get(value) ?? 0, Math.exp(-0.5 * (value / deviation) ** 2) / (deviation * Math.sqrt(2 * Math.PI)));
+    expectFrequency(
+      found.get(value) ?? 0,
+      Math.exp(-0.5 * (value / deviation) ** 2) / (deviation * Math.sqrt(2 * Math.PI)),
+    );
   }
 });
 
@@ -44,7 +51,8 @@ test.each([65_537, deviationMax])('noise of the deviation %d is normal, and has 
 });
 
 test('probabilities fall within a strip too', () => {
-  // At σ = 64 the strips are 2 wide. Without the rejection, odd magnitudes would be 0.3 % too frequent: 12 standard errors here.
+  // At σ = 64 the strips are 2 wide. Without the rejection, odd magnitudes would be 0.3 % too frequent: 12 standard
+  // errors here.
   const values = noise(64, 4_000_000);
   let odd = 0;
   for (const value of values) odd += value & 1;
@@ -53,7 +61,16 @@ test('probabilities fall within a strip too', () => {
 
 test('the tails go on beyond the precision of a float', () => {
   // 2^−128 lies between the weights of k ≥ 14 and k ≥ 13.
-  expect(noise(1, 1, scripted(Array.from({ length: 16 }, () => 255), 2))[0]).toBe(13);
+  expect(
+    noise(
+      1,
+      1,
+      scripted(
+        Array.from({ length: 16 }, () => 255),
+        2,
+      ),
+    )[0],
+  ).toBe(13);
 });
 
 test('noise is added to what is there', () => {
@@ -69,7 +86,10 @@ test.each([0, 0.5, 1.5, Number.NaN, deviationMax + 1])('the deviation %d is refu
 test.each([0, 0.001, 0.3, 1])('a Poisson sample of the rate %d takes neighbours independently', (rate) => {
   const taken = poissonSample(2 * count, rate, entropy());
   expectFrequency(taken.filter((index) => index % 2 === 0).length, rate);
-  expectFrequency(taken.filter((index, place) => index % 2 === 0 && taken[place + 1] === index + 1).length, rate * rate);
+  expectFrequency(
+    taken.filter((index, place) => index % 2 === 0 && taken[place + 1] === index + 1).length,
+    rate * rate,
+  );
 });
 
 test('a tiny rate is not rounded', () => {

@@ -3,8 +3,7 @@
  *
  * One buffer is made for a whole training and filled again and again; the kernels copy it.
  */
-import { featuresPerSample, normalisedPixels } from '../../../src/ml/data/dataset.ts';
-import type { Dataset } from '../../../src/ml/data/dataset.ts';
+import { featuresPerSample, normalisedPixels, type Dataset } from '../../../src/ml/data/dataset.ts';
 
 export interface Batch {
   readonly size: number;
@@ -43,7 +42,8 @@ export class BatchReader {
   #fillColumn(column: Float32Array, rowLength: number, first: number, features: number): void {
     if ('values' in this.#dataset) {
       const { values } = this.#dataset;
-      for (let feature = 0, at = 0; feature < features; feature += 1, at += rowLength) column[at] = values[first + feature]!;
+      for (let feature = 0, at = 0; feature < features; feature += 1, at += rowLength)
+        column[at] = values[first + feature]!;
       return;
     }
     const { pixels } = this.#dataset;

@@ -9,8 +9,7 @@
  */
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor, Tensor4D } from '@tensorflow/tfjs-core';
-import { filterSide, poolSide, valuesOf } from '../../../src/ml/models/convolution-shape.ts';
-import type { ImageShape } from '../../../src/ml/models/convolution-shape.ts';
+import { filterSide, poolSide, valuesOf, type ImageShape } from '../../../src/ml/models/convolution-shape.ts';
 import type { Layer } from './layers.ts';
 
 /** Columns [channels · height · width, batch], channels first as in PyTorch, become images. Only the first layer. */

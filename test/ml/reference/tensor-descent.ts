@@ -6,13 +6,13 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@tensorflow/tfjs-core';
 import type { Dataset } from '../../../src/ml/data/dataset.ts';
-import type { TensorsByName } from './layers.ts';
 import { inputsOf } from '../../../src/ml/models/models.ts';
-import { backward, forward, loadParameters, readParameters } from './tensor-network.ts';
 import type { Network } from '../../../src/ml/models/network.ts';
-import { BatchReader } from './batches.ts';
 import { crossEntropy } from '../../../src/ml/training/cross-entropy.ts';
 import type { Descent, DescentOptions } from '../../../src/ml/training/descent.ts';
+import { BatchReader } from './batches.ts';
+import type { TensorsByName } from './layers.ts';
+import { backward, forward, loadParameters, readParameters } from './tensor-network.ts';
 
 export class TensorDescent implements Descent {
   readonly #network: Network;
@@ -41,8 +41,15 @@ export class TensorDescent implements Descent {
       const scores = activations.at(-1)!.dataSync<'float32'>();
       const scoreGradient = new Float32Array(scores.length);
       lossSum = crossEntropy(scores, batch.labels, model.classes, scoreGradient, this.#rate).lossSum;
-      const scaled = backward(this.#network, this.#parameters, activations, tf.tensor2d(scoreGradient, [model.classes, batch.size]));
-      const faster = mapTensors(scaled, (gradient, name) => tf.add(tf.mul(this.#velocities[name]!, this.#momentum), gradient));
+      const scaled = backward(
+        this.#network,
+        this.#parameters,
+        activations,
+        tf.tensor2d(scoreGradient, [model.classes, batch.size]),
+      );
+      const faster = mapTensors(scaled, (gradient, name) =>
+        tf.add(tf.mul(this.#velocities[name]!, this.#momentum), gradient),
+      );
       const moved = mapTensors(faster, (velocity, name) => tf.sub(this.#parameters[name]!, velocity));
       return [moved, faster];
     }) as [TensorsByName, TensorsByName];

@@ -7,13 +7,11 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@tensorflow/tfjs-core';
 import { unreachable } from '../../../src/kernel/assert.ts';
-import { convolutionLayer, flattenLayer, imagesLayer, poolLayer } from './convolution-layers.ts';
 import { stageShapes } from '../../../src/ml/models/convolution-shape.ts';
-import { denseLayer, reluLayer } from './layers.ts';
-import type { Layer, TensorsByName } from './layers.ts';
-import { inputsOf } from '../../../src/ml/models/models.ts';
-import type { NetworkModel } from '../../../src/ml/models/models.ts';
+import { inputsOf, type NetworkModel } from '../../../src/ml/models/models.ts';
 import type { Network } from '../../../src/ml/models/network.ts';
+import { convolutionLayer, flattenLayer, imagesLayer, poolLayer } from './convolution-layers.ts';
+import { denseLayer, reluLayer, type Layer, type TensorsByName } from './layers.ts';
 
 function layersOf(model: NetworkModel): readonly Layer[] {
   switch (model.name) {

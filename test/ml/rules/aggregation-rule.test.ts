@@ -2,9 +2,15 @@ import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
 import {
-  aggregateUpdates, AggregationRule, aggregationRuleNames, aggregationRuleOf, leastUpdates, refusalOf,
+  aggregateUpdates,
+  AggregationRule,
+  aggregationRuleNames,
+  aggregationRuleOf,
+  leastUpdates,
+  refusalOf,
+  type AggregationRuleName,
+  type RobustRule,
 } from '../../../src/ml/rules/aggregation-rule.ts';
-import type { AggregationRuleName, RobustRule } from '../../../src/ml/rules/aggregation-rule.ts';
 import { centeredClipping } from '../../../src/ml/rules/centered-clipping.ts';
 import { coordinateMedian } from '../../../src/ml/rules/coordinate-median.ts';
 import { geometricMedian } from '../../../src/ml/rules/geometric-median.ts';
@@ -16,7 +22,8 @@ import { fiveAndTwoLiars } from './known-vectors.ts';
 const settings = { byzantine: 2, clippingRadius: 1, clippingIterations: 3, smoothing: 0.1, smoothingIterations: 3 };
 const ruleOf = (name: AggregationRuleName, byzantine = settings.byzantine): AggregationRule =>
   aggregationRuleOf(name, { ...settings, byzantine });
-const robustOf = (name: Exclude<AggregationRuleName, 'mean'>, byzantine?: number) => ruleOf(name, byzantine) as RobustRule;
+const robustOf = (name: Exclude<AggregationRuleName, 'mean'>, byzantine?: number) =>
+  ruleOf(name, byzantine) as RobustRule;
 const robustNames = aggregationRuleNames.filter((name) => name !== 'mean');
 const aidsFor = ([root]: readonly Float32Array[]) => ({ root, stream: () => 0.25 });
 const decode = Schema.decodeUnknownResult(AggregationRule);
@@ -40,7 +47,10 @@ describe('a rule as data', () => {
     ['no radius', { name: 'centered-clipping', byzantine: 1, clippingRadius: 0, clippingIterations: 1 }],
     ['no step', { name: 'geometric-median', byzantine: 1, smoothing: 0.1, smoothingIterations: 0 }],
     ['no smoothing', { name: 'geometric-median', byzantine: 1, smoothing: 0, smoothingIterations: 3 }],
-    ['a radius that is no number', { name: 'centered-clipping', byzantine: 1, clippingRadius: NaN, clippingIterations: 1 }],
+    [
+      'a radius that is no number',
+      { name: 'centered-clipping', byzantine: 1, clippingRadius: NaN, clippingIterations: 1 },
+    ],
   ])('%s is refused', (_what, rule) => {
     expect(Result.isFailure(decode(rule))).toBe(true);
   });
@@ -48,7 +58,12 @@ describe('a rule as data', () => {
 
 describe('what a rule can serve', () => {
   test.each([
-    ['mean', 1], ['median', 21], ['trimmed-mean', 21], ['krum', 23], ['multi-krum', 23], ['geometric-median', 21],
+    ['mean', 1],
+    ['median', 21],
+    ['trimmed-mean', 21],
+    ['krum', 23],
+    ['multi-krum', 23],
+    ['geometric-median', 21],
     ['centered-clipping', 21],
   ] as const)('%s with 10 liars needs %i updates', (name, needed) => {
     expect(leastUpdates(ruleOf(name, 10))).toBe(needed);
@@ -58,7 +73,9 @@ describe('what a rule can serve', () => {
 
   test('is refused with the arithmetic', () => {
     expect(refusalOf(ruleOf('krum', 10), 22)).toBe('Krum with 10 liars among 22 updates: it needs 2 · 10 + 3 = 23');
-    expect(refusalOf(ruleOf('trimmed-mean', 1), 2)).toBe('the trimmed mean with 1 liar among 2 updates: it needs 2 · 1 + 1 = 3');
+    expect(refusalOf(ruleOf('trimmed-mean', 1), 2)).toBe(
+      'the trimmed mean with 1 liar among 2 updates: it needs 2 · 1 + 1 = 3',
+    );
     expect(refusalOf(ruleOf('median', 0), 0)).toBe('the median with 0 liars among 0 updates: it needs 2 · 0 + 1 = 1');
     expect(refusalOf(ruleOf('mean'), 0)).toBe('the mean of 0 updates: it needs at least 1');
   });
@@ -92,7 +109,9 @@ describe('aggregating', () => {
 
   test('only centered clipping looks at the last aggregate', () => {
     const looking = robustNames.filter((name) => {
-      const [without, withLast] = [undefined, last].map((start) => aggregateUpdates(robustOf(name, 1), updates, start, aidsFor(updates)));
+      const [without, withLast] = [undefined, last].map((start) =>
+        aggregateUpdates(robustOf(name, 1), updates, start, aidsFor(updates)),
+      );
       return without!.some((value, index) => value !== withLast![index]);
     });
     expect(looking).toEqual(['centered-clipping']);

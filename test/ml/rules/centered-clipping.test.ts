@@ -2,7 +2,15 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InvariantViolation } from '../../../src/kernel/assert.ts';
 import { centeredClipping } from '../../../src/ml/rules/centered-clipping.ts';
-import { drawnUpdates, expectNear, fiveAndTwoLiars, permutedUpdates, plus, shiftedUpdates, threeInARow } from './known-vectors.ts';
+import {
+  drawnUpdates,
+  expectNear,
+  fiveAndTwoLiars,
+  permutedUpdates,
+  plus,
+  shiftedUpdates,
+  threeInARow,
+} from './known-vectors.ts';
 
 const clipping = (clippingRadius: number, clippingIterations: number) => ({ clippingRadius, clippingIterations });
 
@@ -46,7 +54,10 @@ test('a liar of any size moves it by 2τ/n at most', () => {
       const [liar, ...honest] = updates;
       const withLiar = centeredClipping([liar!, ...honest], clipping(radius, 1));
       const withAnother = centeredClipping([liar!.map((value) => 63 - value), ...honest], clipping(radius, 1));
-      const squares = withLiar.reduce((sum, value, index) => sum + (value - withAnother[index]!) * (value - withAnother[index]!), 0);
+      const squares = withLiar.reduce(
+        (sum, value, index) => sum + (value - withAnother[index]!) * (value - withAnother[index]!),
+        0,
+      );
       expect(Math.sqrt(squares)).toBeLessThanOrEqual(((2 * radius) / updates.length) * (1 + 1e-5) + 1e-6);
     }),
   );
@@ -66,7 +77,8 @@ test('no order of the updates matters beyond rounding', () => {
   fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const found = centeredClipping(shuffled, clipping(3, 3));
-      for (const [index, value] of centeredClipping(updates, clipping(3, 3)).entries()) expect(found[index]).toBeCloseTo(value, 4);
+      for (const [index, value] of centeredClipping(updates, clipping(3, 3)).entries())
+        expect(found[index]).toBeCloseTo(value, 4);
     }),
   );
 });

@@ -3,7 +3,15 @@ import { expect, test } from 'vitest';
 import { InvariantViolation } from '../../../src/kernel/assert.ts';
 import { coordinateMedian } from '../../../src/ml/rules/coordinate-median.ts';
 import {
-  attackedUpdates, drawnUpdates, expectWithin, fiveAndTwoLiars, permutedUpdates, plus, shiftedUpdates, threeInARow, vectorsOf,
+  attackedUpdates,
+  drawnUpdates,
+  expectWithin,
+  fiveAndTwoLiars,
+  permutedUpdates,
+  plus,
+  shiftedUpdates,
+  threeInARow,
+  vectorsOf,
 } from './known-vectors.ts';
 
 test('two wild vectors among seven leave the median among the others', () => {
@@ -33,7 +41,9 @@ test('it agrees with sorting plain numbers', () => {
 test('no order of the updates changes a bit, not even of a zero', () => {
   fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
-      expect(new Uint32Array(coordinateMedian(shuffled).buffer)).toEqual(new Uint32Array(coordinateMedian(updates).buffer));
+      expect(new Uint32Array(coordinateMedian(shuffled).buffer)).toEqual(
+        new Uint32Array(coordinateMedian(updates).buffer),
+      );
     }),
   );
   expect(Object.is(coordinateMedian(vectorsOf([0], [-0], [-0]))[0], 0)).toBe(true);

@@ -4,20 +4,31 @@ import { InvariantViolation } from '../../../src/kernel/assert.ts';
 import { coordinateMedian } from '../../../src/ml/rules/coordinate-median.ts';
 import { geometricMedian } from '../../../src/ml/rules/geometric-median.ts';
 import {
-  attackedUpdates, drawnUpdates, expectNear, expectWithin, fiveAndTwoLiars, permutedUpdates, threeInARow, vectorsOf,
+  attackedUpdates,
+  drawnUpdates,
+  expectNear,
+  expectWithin,
+  fiveAndTwoLiars,
+  permutedUpdates,
+  threeInARow,
+  vectorsOf,
 } from './known-vectors.ts';
 
 const settled = { smoothing: 1e-6, smoothingIterations: 1_000 };
 
 test('two wild vectors among seven, after three steps and settled', () => {
-  expectNear(geometricMedian(fiveAndTwoLiars, { smoothing: 0.1, smoothingIterations: 3 }), [
-    1.149746582629, 1.82181580563, 3.131206239537,
-  ]);
+  expectNear(
+    geometricMedian(fiveAndTwoLiars, { smoothing: 0.1, smoothingIterations: 3 }),
+    [1.149746582629, 1.82181580563, 3.131206239537],
+  );
   expectNear(geometricMedian(fiveAndTwoLiars, settled), [1.087059994338, 1.9298322409, 3.093436033099]);
 });
 
 test('three vectors in a row, after three steps', () => {
-  expectNear(geometricMedian(threeInARow, { smoothing: 0.1, smoothingIterations: 3 }), [3.78788764, 4.78788764, 5.78788764]);
+  expectNear(
+    geometricMedian(threeInARow, { smoothing: 0.1, smoothingIterations: 3 }),
+    [3.78788764, 4.78788764, 5.78788764],
+  );
 });
 
 const length = (vector: Float32Array): number => Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
@@ -29,9 +40,12 @@ test('no update, and not their mean, has a lesser sum of distances than where it
   fc.assert(
     fc.property(drawnUpdates(), (updates) => {
       const found = distanceSum(geometricMedian(updates, settled), updates);
-      const mean = updates[0]!.map((_, index) => updates.reduce((sum, update) => sum + update[index]!, 0) / updates.length);
+      const mean = updates[0]!.map(
+        (_, index) => updates.reduce((sum, update) => sum + update[index]!, 0) / updates.length,
+      );
       // A thousand steps come this near where an update itself is the median, which is where steps are smallest.
-      for (const other of [...updates, mean]) expect(found).toBeLessThanOrEqual(distanceSum(other, updates) * 1.001 + 1e-4);
+      for (const other of [...updates, mean])
+        expect(found).toBeLessThanOrEqual(distanceSum(other, updates) * 1.001 + 1e-4);
     }),
   );
 });
@@ -49,7 +63,8 @@ test('no order of the updates matters beyond rounding', () => {
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const steps = { smoothing: 1e-3, smoothingIterations: 8 };
       const found = geometricMedian(shuffled, steps);
-      for (const [index, value] of geometricMedian(updates, steps).entries()) expect(found[index]).toBeCloseTo(value, 4);
+      for (const [index, value] of geometricMedian(updates, steps).entries())
+        expect(found[index]).toBeCloseTo(value, 4);
     }),
   );
 });

@@ -7,10 +7,20 @@
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
 
-export const vectorsOf = (...rows: readonly (readonly number[])[]): Float32Array[] => rows.map((row) => Float32Array.from(row));
+export const vectorsOf = (...rows: readonly (readonly number[])[]): Float32Array[] =>
+  rows.map((row) => Float32Array.from(row));
 
-const near = [[1, 2, 3], [1.1, 1.9, 3.2], [0.9, 2.2, 2.9], [1.2, 2.1, 3.1], [0.8, 1.8, 2.8]];
-const far = [[10, -10, 10], [10, -10, 10]];
+const near = [
+  [1, 2, 3],
+  [1.1, 1.9, 3.2],
+  [0.9, 2.2, 2.9],
+  [1.2, 2.1, 3.1],
+  [0.8, 1.8, 2.8],
+];
+const far = [
+  [10, -10, 10],
+  [10, -10, 10],
+];
 
 /** Five vectors near (1, 2, 3). */
 export const honestFive = vectorsOf(...near);
@@ -45,7 +55,8 @@ export const drawnUpdates = (least = 1): fc.Arbitrary<Float32Array[]> =>
 /** Updates and the same in another order. */
 export const permutedUpdates = (least = 1): fc.Arbitrary<[Float32Array[], Float32Array[]]> =>
   drawnUpdates(least).chain((all) =>
-    fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length, maxLength: all.length })));
+    fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length, maxLength: all.length })),
+  );
 
 export interface Shifted {
   readonly updates: Float32Array[];
@@ -55,10 +66,13 @@ export interface Shifted {
 
 /** Updates of sixteenths, and the same moved by one vector. */
 export const shiftedUpdates = (least = 1): fc.Arbitrary<Shifted> =>
-  fc.integer({ min: 1, max: 6 }).chain((dimensions) =>
-    fc.record({ updates: rows(sixteenth, dimensions, least, 11), shift: row(sixteenth, dimensions) }).map(
-      ({ updates, shift }) => ({ updates, shift, shifted: updates.map((update) => plus(update, shift)) }),
-    ));
+  fc
+    .integer({ min: 1, max: 6 })
+    .chain((dimensions) =>
+      fc
+        .record({ updates: rows(sixteenth, dimensions, least, 11), shift: row(sixteenth, dimensions) })
+        .map(({ updates, shift }) => ({ updates, shift, shifted: updates.map((update) => plus(update, shift)) })),
+    );
 
 export const plus = (a: Float32Array, b: Float32Array): Float32Array => a.map((value, index) => value + b[index]!);
 
@@ -73,7 +87,8 @@ export const attackedUpdates = (margin = 1): fc.Arbitrary<Attacked> =>
     fc.record({
       honest: rows(fc.float({ min: -1, max: 1, noNaN: true }), dimensions, liars + margin, liars + margin + 4),
       liars: rows(fc.float({ noNaN: true, noDefaultInfinity: true }), dimensions, liars, liars),
-    }));
+    }),
+  );
 
 /** The least and greatest value of a coordinate. */
 export function rangeOf(updates: readonly Float32Array[], index: number): readonly [number, number] {

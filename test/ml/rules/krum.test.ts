@@ -3,7 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { InvariantViolation } from '../../../src/kernel/assert.ts';
 import { krum, krumScores, multiKrum } from '../../../src/ml/rules/krum.ts';
 import {
-  attackedUpdates, expectNear, expectWithin, fiveAndTwoLiars, permutedUpdates, plus, shiftedUpdates, threeInARow, vectorsOf,
+  attackedUpdates,
+  expectNear,
+  expectWithin,
+  fiveAndTwoLiars,
+  permutedUpdates,
+  plus,
+  shiftedUpdates,
+  threeInARow,
+  vectorsOf,
 } from './known-vectors.ts';
 
 test('the scores of two wild vectors among seven', () => {

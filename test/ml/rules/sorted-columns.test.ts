@@ -27,5 +27,8 @@ test('a coordinate is reduced to what is returned, in its own place', () => {
 
 test('updates that begin in the midst of a buffer are read where they lie', () => {
   const whole = Float32Array.of(9, 1, 2, 9, 3, 4);
-  expect(columnsOf([whole.subarray(1, 3), whole.subarray(4, 6)])).toEqual([[1, 3], [2, 4]]);
+  expect(columnsOf([whole.subarray(1, 3), whole.subarray(4, 6)])).toEqual([
+    [1, 3],
+    [2, 4],
+  ]);
 });

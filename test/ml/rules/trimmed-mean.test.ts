@@ -3,7 +3,15 @@ import { expect, test } from 'vitest';
 import { InvariantViolation } from '../../../src/kernel/assert.ts';
 import { trimmedMean } from '../../../src/ml/rules/trimmed-mean.ts';
 import {
-  attackedUpdates, drawnUpdates, expectNear, expectWithin, fiveAndTwoLiars, permutedUpdates, plus, shiftedUpdates, threeInARow,
+  attackedUpdates,
+  drawnUpdates,
+  expectNear,
+  expectWithin,
+  fiveAndTwoLiars,
+  permutedUpdates,
+  plus,
+  shiftedUpdates,
+  threeInARow,
 } from './known-vectors.ts';
 
 const mostLiars = (updates: number): number => Math.ceil(updates / 2) - 1;

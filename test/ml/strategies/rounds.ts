@@ -1,4 +1,7 @@
-/** Rounds of a strategy without a network: from the words of a scenario to the tasks that workers and the committee ask for. */
+/**
+ * Rounds of a strategy without a network: from the words of a scenario to the tasks that workers and the committee ask
+ * for.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
@@ -9,12 +12,14 @@ import { hyperparametersOf } from '../../../src/ml/strategies/schedules.ts';
 import type { Kept, TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import type { NextModel } from '../../../src/ml/tasks/server-step.ts';
 import type { PrepareInput } from '../../../src/protocols/define.ts';
-import { trainingSection } from '../../../src/protocols/learning/training/options.ts';
-import type { TrainingOptions } from '../../../src/protocols/learning/training/options.ts';
+import { trainingSection, type TrainingOptions } from '../../../src/protocols/learning/training/options.ts';
 import { mergeFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { makeStore, runTask } from '../federation.ts';
 
-const rows = Array.from({ length: 60 }, (_, row) => `${(row * 7) % 11},${(row * row) % 13 + row / 8},${'abc'[Math.floor(row / 20)]}`);
+const rows = Array.from(
+  { length: 60 },
+  (_, row) => `${(row * 7) % 11},${((row * row) % 13) + row / 8},${'abc'[Math.floor(row / 20)]}`,
+);
 const table = new TextEncoder().encode(`x,y,label\n${rows.join('\n')}\n`);
 /** A network on 48 samples in the order of their classes. */
 export const onTable = { dataset: 'csv:table.csv', model: 'mlp', hidden: 4 };
@@ -34,7 +39,12 @@ export class Rounds {
   /** `own` is what the file of the strategy "mine" exports by default. */
   constructor(words: object, own?: unknown) {
     const mine = own === undefined ? {} : { strategies: { mine: './mine.ts' }, strategy: 'mine' };
-    const section = Schema.decodeUnknownSync(trainingSection.schema)({ model: 'bowl', dimensions: 2, ...mine, ...words }) as ValueMap;
+    const section = Schema.decodeUnknownSync(trainingSection.schema)({
+      model: 'bowl',
+      dimensions: 2,
+      ...mine,
+      ...words,
+    }) as ValueMap;
     const input: PrepareInput = {
       files: new Map([['table.csv', table]]),
       counts: { bootstrap: 1, aggregator: 1, worker: everyWorker.length, client: 1 },
@@ -44,8 +54,13 @@ export class Rounds {
     };
     this.options = trainingSection.prepare!(section, input) as unknown as TrainingOptions;
     const data = this.options.train && decodeDataset(this.store.get(this.options.train), 'table');
-    this.shards = everyWorker.map((worker) =>
-      data && this.store.put(encodeDataset(selectSamples(data, [...data.labels.keys()].slice(shardEnds[worker], shardEnds[worker + 1])))));
+    this.shards = everyWorker.map(
+      (worker) =>
+        data &&
+        this.store.put(
+          encodeDataset(selectSamples(data, [...data.labels.keys()].slice(shardEnds[worker], shardEnds[worker + 1]))),
+        ),
+    );
     this.latest = this.run('first-weights', { seed: 1 });
   }
 
@@ -62,28 +77,53 @@ export class Rounds {
   }
 
   train(worker: number, more: object = {}): TrainResult {
-    const { options, options: { strategy }, round, latest: { weights, broadcast } } = this;
+    const {
+      options,
+      options: { strategy },
+      round,
+      latest: { weights, broadcast },
+    } = this;
     const kept = this.kept.get(worker);
     const result = this.run<TrainResult>('train', {
-      weights, round, seed: 1, worker: `worker-0${worker}`, shard: this.shards[worker], ...hyperparametersOf(options, round),
-      ...(strategy && { strategy }), ...(kept && { kept }), ...(broadcast && { broadcast }), ...more,
+      weights,
+      round,
+      seed: 1,
+      worker: `worker-0${worker}`,
+      shard: this.shards[worker],
+      ...hyperparametersOf(options, round),
+      ...(strategy && { strategy }),
+      ...(kept && { kept }),
+      ...(broadcast && { broadcast }),
+      ...more,
     });
     if (result.kept !== undefined) this.kept.set(worker, result.kept);
     return result;
   }
 
   merge(results: readonly Pick<TrainResult, 'update' | 'samples'>[]): this {
-    const { options, round, latest: { weights, state = null } } = this;
+    const {
+      options,
+      round,
+      latest: { weights, state = null },
+    } = this;
     const updates = results.map(({ update, samples }, place) => ({ update, samples, worker: `worker-0${place}` }));
-    this.latest = this.run('merge', { weights, updates, before: null, rule: options.aggregate, ...mergeFields(options, round, state) });
+    this.latest = this.run('merge', {
+      weights,
+      updates,
+      before: null,
+      rule: options.aggregate,
+      ...mergeFields(options, round, state),
+    });
     this.round += 1;
     return this;
   }
 
   play(rounds: number, workersOf: (round: number) => readonly number[] = () => everyWorker): this {
-    for (let played = 0; played < rounds; played += 1) this.merge(workersOf(this.round).map((worker) => this.train(worker)));
+    for (let played = 0; played < rounds; played += 1)
+      this.merge(workersOf(this.round).map((worker) => this.train(worker)));
     return this;
   }
 }
 
-export const distance = (a: readonly number[], b: readonly number[]): number => Math.hypot(...a.map((value, index) => value - b[index]!));
+export const distance = (a: readonly number[], b: readonly number[]): number =>
+  Math.hypot(...a.map((value, index) => value - b[index]!));

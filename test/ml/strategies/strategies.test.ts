@@ -3,8 +3,7 @@ import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
 import { decodeDataset } from '../../../src/ml/data/dataset.ts';
 import type { AfterTraining, ServerStep } from '../../../src/ml/strategies/definition.ts';
-import { factorOf } from '../../../src/ml/strategies/schedules.ts';
-import type { Schedule } from '../../../src/ml/strategies/schedules.ts';
+import { factorOf, type Schedule } from '../../../src/ml/strategies/schedules.ts';
 import { strategyTensorsOf } from '../../../src/ml/strategies/strategy.ts';
 import { mergeFields, updateFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { distance, everyWorker, onTable, Rounds } from './rounds.ts';
@@ -40,17 +39,26 @@ describe('the server', () => {
     expect(new Rounds(onTable, {}).play(3).latest).toEqual(plain);
   });
 
-  test.each(['fedyogi', 'scaffold'])('of %s makes the same of updates, of partial sums and of their total', (strategy) => {
-    const rounds = new Rounds({ ...onTable, strategy }).play(1);
-    const updates = everyWorker.map((worker) => ({ ...rounds.train(worker), worker: `worker-0${worker}` }));
-    const summing = { seed: 1, round: 2, ...updateFields(rounds.options) };
-    const parts = [updates.slice(0, 1), updates.slice(1)].map((some, member) =>
-      ({ member: `${member}`, ...rounds.run<object>('sum-updates', { ...summing, updates: some }) }));
-    const common = { seed: 1, weights: rounds.latest.weights, ...mergeFields(rounds.options, 2, rounds.latest.state!) };
-    const led = rounds.run<{ total: BlobRef }>('merge-sums', { ...common, parts });
-    expect(led).toMatchObject(rounds.merge(updates).latest);
-    expect(rounds.run('apply-sum', { ...common, total: led.total, samples: 48 })).toMatchObject(rounds.latest);
-  });
+  test.each(['fedyogi', 'scaffold'])(
+    'of %s makes the same of updates, of partial sums and of their total',
+    (strategy) => {
+      const rounds = new Rounds({ ...onTable, strategy }).play(1);
+      const updates = everyWorker.map((worker) => ({ ...rounds.train(worker), worker: `worker-0${worker}` }));
+      const summing = { seed: 1, round: 2, ...updateFields(rounds.options) };
+      const parts = [updates.slice(0, 1), updates.slice(1)].map((some, member) => ({
+        member: `${member}`,
+        ...rounds.run<object>('sum-updates', { ...summing, updates: some }),
+      }));
+      const common = {
+        seed: 1,
+        weights: rounds.latest.weights,
+        ...mergeFields(rounds.options, 2, rounds.latest.state!),
+      };
+      const led = rounds.run<{ total: BlobRef }>('merge-sums', { ...common, parts });
+      expect(led).toMatchObject(rounds.merge(updates).latest);
+      expect(rounds.run('apply-sum', { ...common, total: led.total, samples: 48 })).toMatchObject(rounds.latest);
+    },
+  );
 
   test('clips around the last aggregate, and not around its own last step', () => {
     const rounds = new Rounds({ serverRate: 0.5, aggregate: 'centered-clipping', clippingIterations: 1 });
@@ -74,7 +82,14 @@ describe('SCAFFOLD', () => {
   const scaffold = (repair: number): Rounds => new Rounds({ ...steps, strategy: { name: 'scaffold', repair } });
 
   test.each([0, 0.9])('reaches the optimum of all data, from which FedAvg drifts away, at momentum %d', (momentum) => {
-    const convex = { ...onTable, model: 'softmax', weightDecay: 0.3, momentum, rate: momentum === 0 ? 0.1 : 0.02, localEpochs: 10 };
+    const convex = {
+      ...onTable,
+      model: 'softmax',
+      weightDecay: 0.3,
+      momentum,
+      rate: momentum === 0 ? 0.1 : 0.02,
+      localEpochs: 10,
+    };
     const central = new Rounds({ ...convex, localEpochs: 1, rate: 0.7 }).play(60).read();
     expect(distance(new Rounds({ ...convex, strategy: 'scaffold' }).play(50).read(), central)).toBeLessThan(1e-4);
     expect(distance(new Rounds(convex).play(50).read(), central)).toBeGreaterThan(0.02);
@@ -92,7 +107,10 @@ describe('SCAFFOLD', () => {
   });
 
   test.each<[string, (rounds: Rounds) => unknown]>([
-    ['an update that came too late', (rounds) => rounds.merge(everyWorker.map((worker) => rounds.train(worker)).slice(1))],
+    [
+      'an update that came too late',
+      (rounds) => rounds.merge(everyWorker.map((worker) => rounds.train(worker)).slice(1)),
+    ],
     ['a lost disk', (rounds) => rounds.play(1).kept.delete(0)],
   ])('recovers from %s only by its repair', (_, lose) => {
     const [unrepaired, repaired] = [scaffold(0), scaffold(0.1)].map((rounds) => {
@@ -103,21 +121,28 @@ describe('SCAFFOLD', () => {
     expect(repaired).toBeLessThan(1e-4);
   });
 
-  test.each([
-    { aggregate: 'median', byzantine: 1 }, { aggregate: 'signguard' }, { aggregate: 'fltrust' },
-  ])('keeps a forged report out of the control variate under %j', (rule) => {
-    const rounds = new Rounds({ strategy: 'scaffold', ...rule });
-    mergeOf(rounds, [1, 1, 1, 1], [1, 1, 2, 2], [1, 1, 3, 3], [1, 1, 60, -60]);
-    expect(rounds.read(rounds.latest.broadcast)).toEqual([2.5, 1.5]);
-  });
+  test.each([{ aggregate: 'median', byzantine: 1 }, { aggregate: 'signguard' }, { aggregate: 'fltrust' }])(
+    'keeps a forged report out of the control variate under %j',
+    (rule) => {
+      const rounds = new Rounds({ strategy: 'scaffold', ...rule });
+      mergeOf(rounds, [1, 1, 1, 1], [1, 1, 2, 2], [1, 1, 3, 3], [1, 1, 60, -60]);
+      expect(rounds.read(rounds.latest.broadcast)).toEqual([2.5, 1.5]);
+    },
+  );
 
   test('is attacked in its reports by what harms their trimmed mean, whatever the rule', () => {
     const reportAgainst = (aggregate: string): number[] => {
       const rounds = new Rounds({ strategy: 'scaffold', aggregate, byzantine: 1 });
       const senders = everyWorker.map((worker) => `worker-0${worker}`);
       const { update } = rounds.run<{ update: BlobRef }>('forge', {
-        seed: 1, round: 1, worker: senders[3], workers: 4, liars: 1, attack: { name: 'optimal-alie', evaluations: 20, search: 'wide' },
-        own: null, honest: [1, 2, 3].map((value) => rounds.write([value, value, value, value])),
+        seed: 1,
+        round: 1,
+        worker: senders[3],
+        workers: 4,
+        liars: 1,
+        attack: { name: 'optimal-alie', evaluations: 20, search: 'wide' },
+        own: null,
+        honest: [1, 2, 3].map((value) => rounds.write([value, value, value, value])),
         defence: { rule: rounds.options.aggregate, weights: rounds.latest.weights, before: null, senders },
       });
       return rounds.read(update).slice(2);
@@ -136,7 +161,10 @@ describe('personal layers', () => {
     const first = tensorIn(rounds, 'layer2.bias');
     const result = rounds.train(0, { measure: 'models' });
     expect(tensorIn(rounds, 'layer2.bias', result.update)).toEqual([0, 0, 0]);
-    mergeOf(rounds, rounds.read().map(() => 1));
+    mergeOf(
+      rounds,
+      rounds.read().map(() => 1),
+    );
     expect(tensorIn(rounds, 'layer2.bias')).toEqual(first);
     const { weights } = rounds.train(0, { measure: 'models', rate: 0 }).own!;
     expect(tensorIn(rounds, 'layer2.bias', weights)).toEqual(tensorIn(rounds, 'layer2.bias', result.own!.weights));
@@ -148,7 +176,10 @@ describe('personal layers', () => {
     const words = { ...onTable, strategy: 'scaffold', personal: ['layer2.bias'] };
     const rounds = new Rounds({ ...words, averagePersonal: true }).play(3);
     expect(rounds.kept).toEqual(new Rounds(words).play(3).kept);
-    const total = [6, 10, 14, 18].reduce((sum, samples, worker) => sum + samples * rounds.read(rounds.kept.get(worker)!.personal)[0]!, 0);
+    const total = [6, 10, 14, 18].reduce(
+      (sum, samples, worker) => sum + samples * rounds.read(rounds.kept.get(worker)!.personal)[0]!,
+      0,
+    );
     expect(tensorIn(rounds, 'layer2.bias')[0]).toBeCloseTo(total / 48, 6);
   });
 });
@@ -165,12 +196,17 @@ describe('a model with batch normalisation', () => {
   });
 
   test.each([
-    { aggregate: 'fltrust' }, { aggregate: 'signguard' }, { aggregate: 'centered-clipping' }, { preAggregate: 'arc', byzantine: 1 },
+    { aggregate: 'fltrust' },
+    { aggregate: 'signguard' },
+    { aggregate: 'centered-clipping' },
+    { preAggregate: 'arc', byzantine: 1 },
   ])('has its weights judged and scaled without its running statistics under %j', (rule) => {
     const after = (changes: readonly number[]): Rounds => {
       const rounds = new Rounds({ ...words, ...rule });
       const { offset, length } = strategyTensorsOf(rounds.options.model).find(({ name }) => name === '1.running_var')!;
-      const updates = changes.map((change, worker) => rounds.read(rounds.train(worker).update).fill(change, offset, offset + length));
+      const updates = changes.map((change, worker) =>
+        rounds.read(rounds.train(worker).update).fill(change, offset, offset + length),
+      );
       return mergeOf(rounds, ...updates);
     };
     const [still, moved] = [after([0, 0, 0, 0]), after([20, 22, 24, -60])];
@@ -195,13 +231,17 @@ describe('a model with batch normalisation', () => {
 
 test('numbers are learned at a lower rate than classes, unless one is given', () => {
   const numbers = { ...onTable, predict: 'numbers', label: 'y' };
-  expect([onTable, numbers, { ...numbers, rate: 0.5 }].map((words) => new Rounds(words).options.rate)).toEqual([0.1, 0.01, 0.5]);
+  expect([onTable, numbers, { ...numbers, rate: 0.5 }].map((words) => new Rounds(words).options.rate)).toEqual([
+    0.1, 0.01, 0.5,
+  ]);
 });
 
 test('a worker holds the same samples out of every round', () => {
   const rounds = new Rounds({ ...onTable, batch: 1, localEpochs: 1 });
   const { own, metrics, samples } = rounds.train(1, { measure: 'models', heldOut: 0.3 });
-  expect([samples, metrics!.steps, decodeDataset(rounds.store.get(own!.test!), 'test').labels.length]).toEqual([10, 7, 3]);
+  expect([samples, metrics!.steps, decodeDataset(rounds.store.get(own!.test!), 'test').labels.length]).toEqual([
+    10, 7, 3,
+  ]);
   expect(rounds.play(1).train(1, { measure: 'models', heldOut: 0.3 }).own!.test).toEqual(own!.test);
 });
 
@@ -213,34 +253,57 @@ test.each<[Schedule, number[]]>([
   [{ name: 'cosine' }, [1, 0.8536, 0.5, 0.1464]],
   [{ name: 'linear', to: 0.2, rounds: 2 }, [1, 0.6, 0.2, 0.2]],
 ])('the schedule %o has the factors %o', (schedule, factors) => {
-  expect([1, 2, 3, 4].map((round) => factorOf(schedule, round, 4))).toEqual(factors.map((factor) => expect.closeTo(factor, 4)));
+  expect([1, 2, 3, 4].map((round) => factorOf(schedule, round, 4))).toEqual(
+    factors.map((factor) => expect.closeTo(factor, 4)),
+  );
 });
 
 describe("a user's strategy", () => {
   test('may change what it is given, and no blob changes with it', () => {
-    const rounds = new Rounds({}, {
-      serverState: ['count'],
-      afterTraining: ({ update, weights }: AfterTraining) => ({ update: update.fill(weights.fill(1)[0]!) }),
-      serverStep: ({ weights, state, update }: ServerStep) => ({ weights: weights.fill((state['count']![0]! += update[0]!)) }),
-    }).play(2);
+    const rounds = new Rounds(
+      {},
+      {
+        serverState: ['count'],
+        afterTraining: ({ update, weights }: AfterTraining) => ({ update: update.fill(weights.fill(1)[0]!) }),
+        serverStep: ({ weights, state, update }: ServerStep) => ({
+          weights: weights.fill((state['count']![0]! += update[0]!)),
+        }),
+      },
+    ).play(2);
     const { weights, state } = rounds.latest;
-    expect([rounds.play(1).read(), rounds.read(weights), rounds.read(state)]).toEqual([[3, 3], [2, 2], [2, 0]]);
+    expect([rounds.play(1).read(), rounds.read(weights), rounds.read(state)]).toEqual([
+      [3, 3],
+      [2, 2],
+      [2, 0],
+    ]);
   });
 
   test.each<[object, string]>([
-    [{ serverStep: () => ({ weights: [0, Number.NaN] }) }, 'serverStep returned NaN in weights[1] (position); expected a finite float32'],
+    [
+      { serverStep: () => ({ weights: [0, Number.NaN] }) },
+      'serverStep returned NaN in weights[1] (position); expected a finite float32',
+    ],
     [{ serverStep: () => ({ weights: [1e39, 0] }) }, 'serverStep returned 1e+39 in weights[0]'],
     [{ serverStep: () => ({ weights: [null, 0] }) }, 'serverStep returned null in weights[0]'],
     [{ serverStep: () => ({ weights: [0] }) }, 'serverStep returned a list of 1 as weights; expected 2 numbers'],
     [{ serverStep: () => [0, 0] }, 'serverStep returned a list of 2; expected { weights, state }'],
-    [{ serverStep: () => ({ weights: [0, 0], state: { m: [0, 0] } }) }, 'serverStep returned the key "m" as state; expected none'],
+    [
+      { serverStep: () => ({ weights: [0, 0], state: { m: [0, 0] } }) },
+      'serverStep returned the key "m" as state; expected none',
+    ],
     [{ serverStep: () => Promise.reject(new Error('late')) }, 'serverStep returned a promise'],
     [{ serverStep: () => new Float32Array(-1) }, 'serverStep threw RangeError: '],
     [{ beforeTraining: () => ({ proximal: -1 }) }, 'beforeTraining returned -1 as proximal'],
     [{ beforeTraining: () => undefined }, 'beforeTraining returned undefined; expected { proximal, correction }'],
-    [{ afterTraining: () => ({ update: [64, 0] }) }, 'afterTraining returned 64 in update[0] (position); expected a number within ±64'],
+    [
+      { afterTraining: () => ({ update: [64, 0] }) },
+      'afterTraining returned 64 in update[0] (position); expected a number within ±64',
+    ],
     [{ reports: true, afterTraining: () => ({}) }, 'afterTraining returned undefined as report'],
-    [{ workerState: ['e'], afterTraining: () => ({ state: { e: [Infinity, 0] } }) }, 'afterTraining returned Infinity in state.e[0]'],
+    [
+      { workerState: ['e'], afterTraining: () => ({ state: { e: [Infinity, 0] } }) },
+      'afterTraining returned Infinity in state.e[0]',
+    ],
   ])('is refused in one message: %#', (own, message) => {
     const rounds = new Rounds({}, own);
     expect(() => rounds.play(1)).toThrow(TaskRefused);

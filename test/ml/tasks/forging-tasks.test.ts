@@ -15,9 +15,20 @@ const task = learningTasks.find(({ name }) => name === 'learning/forge')!;
 
 const bowl = { name: 'bowl', dimensions: 3 };
 const known = {
-  model: bowl, seed: 1, worker: 'worker-02', round: 5, own: blobOf(1, 2, 3), honest: [blobOf(1, 1, 1), blobOf(3, 3, 3)],
-  workers: 50, liars: 10,
-  defence: { rule: { name: 'mean' }, weights: blobOf(0, 0, 0), before: null, senders: ['worker-00', 'worker-01', 'worker-02'] },
+  model: bowl,
+  seed: 1,
+  worker: 'worker-02',
+  round: 5,
+  own: blobOf(1, 2, 3),
+  honest: [blobOf(1, 1, 1), blobOf(3, 3, 3)],
+  workers: 50,
+  liars: 10,
+  defence: {
+    rule: { name: 'mean' },
+    weights: blobOf(0, 0, 0),
+    before: null,
+    senders: ['worker-00', 'worker-01', 'worker-02'],
+  },
 };
 const forgeInput = (change: ValueMap): ValueMap => ({ ...known, attack: { name: 'sign-flip', factor: 1 }, ...change });
 const forge = (change: ValueMap): Float32Array =>
@@ -38,7 +49,9 @@ describe('learning/forge', () => {
     const { honest } = known;
     for (const name of ['ipm', 'alie']) {
       const attack = { name, tau: 1, z: 1 };
-      expect(task.work(forgeInput({ attack, honest: [...honest, ...honest] }))).toBeGreaterThan(task.work(forgeInput({ attack })));
+      expect(task.work(forgeInput({ attack, honest: [...honest, ...honest] }))).toBeGreaterThan(
+        task.work(forgeInput({ attack })),
+      );
     }
   });
 
@@ -83,7 +96,9 @@ describe('learning/train on flipped labels', () => {
     const { weights } = runTask<{ weights: BlobRef }>(store, 'first-weights', { model, seed: 1 });
     const { update } = train({ labels: 'flipped' }) as unknown as { update: BlobRef };
     const change = floatsOfBytes(store.get(update));
-    const taught = store.put(bytesOfFloats(floatsOfBytes(store.get(weights)).map((value, index) => value + change[index]!)));
+    const taught = store.put(
+      bytesOfFloats(floatsOfBytes(store.get(weights)).map((value, index) => value + change[index]!)),
+    );
     const accuracyOn = (samples: BlobRef): number =>
       runTask<{ accuracy: number }>(store, 'evaluate', { model, weights: taught, test: samples, seed: 1 }).accuracy;
     expect(accuracyOn(store.put(encodeDataset(flippedTest)))).toBeGreaterThan(0.5);

@@ -1,15 +1,19 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import { encode } from '../../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
-import { combineFingerprints, fingerprintOf } from '../../../src/ml/merging/fingerprint.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
+import { combineFingerprints, fingerprintOf } from '../../../src/ml/merging/fingerprint.ts';
 import { coordinateMax, mergedSamplesMax, sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { packSum, unpackSum } from '../../../src/ml/merging/packed-sums.ts';
-import { aggregateUpdates, aggregationRuleNames, aggregationRuleOf } from '../../../src/ml/rules/aggregation-rule.ts';
-import type { AggregationRuleName, RobustRule } from '../../../src/ml/rules/aggregation-rule.ts';
+import {
+  aggregateUpdates,
+  aggregationRuleNames,
+  aggregationRuleOf,
+  type AggregationRuleName,
+  type RobustRule,
+} from '../../../src/ml/rules/aggregation-rule.ts';
 import { centeredClipping } from '../../../src/ml/rules/centered-clipping.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
 import { makeStore, runTask } from '../federation.ts';
@@ -25,7 +29,13 @@ const weights = store.put(bytesOfFloats(Float32Array.of(1, -0.5, 0, 0.1, 40)));
 
 type Named = { readonly worker: string; readonly update: BlobRef; readonly samples: number };
 type Refused = readonly { readonly worker: string; readonly reason: string }[];
-type Summed = { sum: BlobRef | null; samples: number; fingerprint: number; counted: readonly string[]; refused: Refused };
+type Summed = {
+  sum: BlobRef | null;
+  samples: number;
+  fingerprint: number;
+  counted: readonly string[];
+  refused: Refused;
+};
 type Merged = { weights: BlobRef; total: BlobRef; samples: number; fingerprint: number };
 
 const run = <Result>(name: string, input: Value): Result => runTask<Result>(store, name, input);
@@ -40,7 +50,11 @@ function named(index: number, samples: number, ...delta: number[]): Named {
 
 const coordinate = fc.float({ min: -63, max: 63, noNaN: true });
 const delta = fc.array(coordinate, { minLength: dimensions, maxLength: dimensions });
-const weighted = fc.record({ delta, samples: fc.integer({ min: 1, max: 5_000 }), member: fc.integer({ min: 0, max: 4 }) });
+const weighted = fc.record({
+  delta,
+  samples: fc.integer({ min: 1, max: 5_000 }),
+  member: fc.integer({ min: 0, max: 4 }),
+});
 
 describe('a committee', () => {
   test('merges parts to the same bits as one that merges all updates, and all members agree', () => {
@@ -53,7 +67,9 @@ describe('a committee', () => {
         });
         if (reversed) parts.reverse();
         const merged = mergeSums(parts.map(({ member, part }) => ({ member, sum: part.sum, samples: part.samples })));
-        expect({ weights: merged.weights }).toEqual(run('merge', { model, weights, before: null, updates, rule: mean }));
+        expect({ weights: merged.weights }).toEqual(
+          run('merge', { model, weights, before: null, updates, rule: mean }),
+        );
         expect(merged.fingerprint).toBe(combineFingerprints(parts.map(({ part }) => part.fingerprint)));
         expect(applyTotal({ total: merged.total, samples: merged.samples })).toEqual({
           weights: merged.weights,
@@ -121,7 +137,8 @@ describe('unfit updates', () => {
 describe('merging by the median', () => {
   const wild = named(9, 5_000, 60, -60, 60, -60, 60);
   const updates = [named(0, 1, 1, 1, 1, 1, 1), named(1, 2_000, 2, 2, 2, 2, 2), wild];
-  const merge = (change: ValueMap): { weights: BlobRef } => run('merge', { model, weights, before: null, updates, ...change });
+  const merge = (change: ValueMap): { weights: BlobRef } =>
+    run('merge', { model, weights, before: null, updates, ...change });
 
   test('ignores samples and a wild update', () => {
     const merged = floatsOfBytes(store.get(merge({ rule: median }).weights));
@@ -137,7 +154,9 @@ describe('merging by the median', () => {
 describe('merging by a robust rule', () => {
   const before = store.put(bytesOfFloats(Float32Array.of(0.5, -0.5, 0, 0.1, 39)));
   const settings = { byzantine: 2, clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8 };
-  const robust = aggregationRuleNames.filter((name) => !['mean', 'bulyan', 'dnc', 'fltrust', 'signguard'].includes(name));
+  const robust = aggregationRuleNames.filter(
+    (name) => !['mean', 'bulyan', 'dnc', 'fltrust', 'signguard'].includes(name),
+  );
   const ruleOf = (name: AggregationRuleName): ValueMap => ({ ...aggregationRuleOf(name, settings) });
   const updates = Array.from({ length: 7 }, (_, index) => {
     const value = index < 2 ? 60 : index / 10;
@@ -150,7 +169,9 @@ describe('merging by a robust rule', () => {
     const merged = merge({ rule: ruleOf(name) });
     expect(merge({ rule: ruleOf(name), updates: updates.toReversed() })).toEqual(merged);
     expect(merge({ rule: ruleOf(name), updates: [...updates.slice(3), ...updates.slice(0, 3)] })).toEqual(merged);
-    expect(merge({ rule: ruleOf(name), updates: updates.map((update) => ({ ...update, samples: 1 })) })).toEqual(merged);
+    expect(merge({ rule: ruleOf(name), updates: updates.map((update) => ({ ...update, samples: 1 })) })).toEqual(
+      merged,
+    );
   });
 
   test.each(robust)('%s adds to the weights what the rule makes of the updates in id order', (name) => {
@@ -161,7 +182,8 @@ describe('merging by a robust rule', () => {
   });
 
   test('centered clipping begins at weights − before, and the others do not look there', () => {
-    const blobWith = (name: AggregationRuleName, model0: BlobRef | null) => merge({ rule: ruleOf(name), before: model0 }).weights.blob;
+    const blobWith = (name: AggregationRuleName, model0: BlobRef | null) =>
+      merge({ rule: ruleOf(name), before: model0 }).weights.blob;
     const looking = robust.filter((name) => blobWith(name, before) !== blobWith(name, null));
     expect(looking).toEqual(['centered-clipping']);
     const started = merge({ rule: ruleOf('centered-clipping'), before });
@@ -169,7 +191,9 @@ describe('merging by a robust rule', () => {
     const aggregate = centeredClipping(deltas, settings, Float32Array.of(0.5, 0, 0, 0, 1));
     const expected = floatsOfBytes(store.get(weights)).map((weight, index) => weight + aggregate[index]!);
     expect(floatsOfBytes(store.get(started.weights))).toEqual(expected);
-    expect(merge({ rule: ruleOf('centered-clipping'), before: weights })).toEqual(merge({ rule: ruleOf('centered-clipping') }));
+    expect(merge({ rule: ruleOf('centered-clipping'), before: weights })).toEqual(
+      merge({ rule: ruleOf('centered-clipping') }),
+    );
   });
 
   test.each([
@@ -196,7 +220,12 @@ test('work is counted from the input alone, grows with it, and a refusal costs n
   const common = { model, weights, seed, round };
   const growing: readonly (readonly [string, (count: number) => ValueMap])[] = [
     ...[mean, median].map((rule) => {
-      const inputOf = (count: number) => ({ ...common, before: null, rule, updates: Array.from({ length: count }, () => one) });
+      const inputOf = (count: number) => ({
+        ...common,
+        before: null,
+        rule,
+        updates: Array.from({ length: count }, () => one),
+      });
       return ['merge', inputOf] as const;
     }),
     ['sum-updates', (count) => ({ ...common, updates: Array.from({ length: count }, () => one) })],

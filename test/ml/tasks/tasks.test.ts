@@ -1,13 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import { encode } from '../../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
 import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
-import type { Evaluation } from '../../../src/ml/training/evaluation.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
+import type { Evaluation } from '../../../src/ml/training/evaluation.ts';
 import { makeStore, runTask } from '../federation.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 8, classes: 10 };
@@ -42,9 +41,18 @@ const taskNamed = (name: string) => learningTasks.find((task) => task.name === n
 test('names are unique, stand under learning/, and results are plain values', () => {
   expect(learningTasks.map(({ name }) => name)).toEqual(
     [
-      'first-weights', 'cut-shard', 'cut-shards', 'train', 'compress-update',
-      'merge', 'sum-updates', 'inspect-updates', 'merge-sums', 'apply-sum',
-      'evaluate', 'forge',
+      'first-weights',
+      'cut-shard',
+      'cut-shards',
+      'train',
+      'compress-update',
+      'merge',
+      'sum-updates',
+      'inspect-updates',
+      'merge-sums',
+      'apply-sum',
+      'evaluate',
+      'forge',
     ].map((name) => `learning/${name}`),
   );
   const result = run<Value>('train', trainInput());
@@ -52,13 +60,22 @@ test('names are unique, stand under learning/, and results are plain values', ()
   expect(result).toEqual(run('train', trainInput()));
 });
 
-test.each([['mlp', model], ['bowl', bowl]])('a worker that restarts trains its %s to the same bytes', (_, ofModel) => {
+test.each([
+  ['mlp', model],
+  ['bowl', bowl],
+])('a worker that restarts trains its %s to the same bytes', (_, ofModel) => {
   /** All that a life computes up to its update, with nothing left from another life. */
   const updateOfALife = (round: number): ValueMap => {
     const memory = makeStore();
     const compute = <Result>(name: string, input: Value): Result => runTask<Result>(memory, name, input);
     const all = memory.put(encodeDataset(drawDigits(1, 200, 50).train));
-    const { shard } = compute<Shard>('cut-shard', { model: ofModel, train: all, seed: 1, workers, worker: 'worker-01' });
+    const { shard } = compute<Shard>('cut-shard', {
+      model: ofModel,
+      train: all,
+      seed: 1,
+      workers,
+      worker: 'worker-01',
+    });
     const { weights } = compute<{ weights: BlobRef }>('first-weights', { model: ofModel, seed: 1 });
     return compute<ValueMap>('train', { model: ofModel, weights, shard, ...settings, round });
   };
@@ -164,8 +181,18 @@ describe('what cannot be served is refused in words', () => {
   const cases: readonly (readonly [string, string, () => ValueMap, string])[] = [
     ['an unknown model', 'first-weights', () => ({ model: { name: 'rnn' }, seed: 1 }), 'model'],
     ['a cnn of tiny images', 'first-weights', () => ({ model: { ...cnn, height: 8 }, seed: 1 }), '16'],
-    ['images of another shape', 'train', () => trainInput({ model: { ...cnn, height: 16, width: 49 }, weights: cnnWeights }), '28 × 28'],
-    ['a start of another model', 'first-weights', () => ({ model, seed: 1, start: short }), 'weights to start from: 8 bytes'],
+    [
+      'images of another shape',
+      'train',
+      () => trainInput({ model: { ...cnn, height: 16, width: 49 }, weights: cnnWeights }),
+      '28 × 28',
+    ],
+    [
+      'a start of another model',
+      'first-weights',
+      () => ({ model, seed: 1, start: short }),
+      'weights to start from: 8 bytes',
+    ],
     ['an α of 0', 'cut-shard', () => ({ ...cutInput, partition: { name: 'dirichlet', alpha: 0 } }), 'alpha'],
     ['a γ above 1', 'cut-shard', () => ({ ...cutInput, partition: { name: 'similarity', gamma: 1.1 } }), 'gamma'],
     ['an unknown partition', 'cut-shard', () => ({ ...cutInput, partition: { name: 'shards' } }), 'partition'],

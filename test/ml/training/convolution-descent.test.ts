@@ -1,4 +1,7 @@
-/** The convolution kernels against the same network in tensors. Their sums have another order, so they agree up to rounding. */
+/**
+ * The convolution kernels against the same network in tensors. Their sums have another order, so they agree up to
+ * rounding.
+ */
 import { beforeAll, expect, test } from 'vitest';
 import type { NumberDataset } from '../../../src/ml/data/dataset.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
@@ -11,7 +14,13 @@ import { startTensorLibrary } from '../reference/tensor-library.ts';
 beforeAll(startTensorLibrary);
 
 type Cnn = typeof CnnModel.Type;
-const cnn = (channels: number, height: number, width: number, classes: number): Cnn => ({ name: 'cnn', channels, height, width, classes });
+const cnn = (channels: number, height: number, width: number, classes: number): Cnn => ({
+  name: 'cnn',
+  channels,
+  height,
+  width,
+  classes,
+});
 
 interface Training {
   readonly model: Cnn;
@@ -29,7 +38,14 @@ function imagesFor({ channels, height, width, classes }: Cnn, count: number, lev
     state = (state * 48_271) % 2_147_483_647;
     return (2 * (state % levels)) / (levels - 1) - 1;
   });
-  return { channels, height, width, classes, values, labels: Uint8Array.from({ length: count }, (_, index) => index % classes) };
+  return {
+    channels,
+    height,
+    width,
+    classes,
+    values,
+    labels: Uint8Array.from({ length: count }, (_, index) => index % classes),
+  };
 }
 
 function trained(
@@ -39,7 +55,9 @@ function trained(
   const batch = Math.max(...sizes);
   const descent = new Way(networkOf(model), weights, imagesFor(model, batch, levels), { batch, rate, momentum: 0.9 });
   try {
-    const losses = sizes.map((size, turn) => descent.step(Uint32Array.from({ length: size }, (_, index) => (index + turn) % batch)) / size);
+    const losses = sizes.map(
+      (size, turn) => descent.step(Uint32Array.from({ length: size }, (_, index) => (index + turn) % batch)) / size,
+    );
     return { losses, weights: descent.weights() };
   } finally {
     descent.free();
@@ -66,12 +84,19 @@ test.each<Training>([
   { model: cnn(2, 35, 18, 3), sizes: [5, 13] },
   { model: cnn(16, 19, 21, 7), sizes: [3, 2] },
   { model: cnn(1, 128, 128, 4), sizes: [2] },
-])('steps of $sizes images of $model.channels × $model.height × $model.width agree', (training) => expectAgreement(training));
+])('steps of $sizes images of $model.channels × $model.height × $model.width agree', (training) =>
+  expectAgreement(training),
+);
 
 test('of equal values in a square the first by rows gets the gradient', () => {
   // Pixels of ±1 and weights of ±1/8 have exact sums in any order, and different patches often have the same.
   const model = cnn(1, 28, 28, 3);
-  expectAgreement({ model, sizes: [5], levels: 2, weights: firstWeights(model, 1).map((weight) => Math.sign(weight) / 8) });
+  expectAgreement({
+    model,
+    sizes: [5],
+    levels: 2,
+    weights: firstWeights(model, 1).map((weight) => Math.sign(weight) / 8),
+  });
 });
 
 test('a training that diverges shows it in the loss and in the weights', () => {

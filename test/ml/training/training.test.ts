@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
+import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 20, classes: 10 } as const;

@@ -19,15 +19,19 @@ describe('sampling', () => {
     [{ temperature: 1, topK: 3, topP: 0.72 }, [0, 0.4, 0.3, 0, 0]],
     [{ temperature: 1, topP: 0 }, [0, 1, 0, 0, 0]],
   ])('with %o draws in proportion to %o', (options, weights) => {
-    fc.assert(fc.property(fc.nat(), (seed) => {
-      const counts = weights.map(() => 0);
-      for (let position = 0; position < draws; position += 1) counts[sampleToken(logits, { ...greedy, ...options, seed }, position)]! += 1;
-      const total = weights.reduce((a, b) => a + b);
-      // More than six standard deviations.
-      for (const [token, weight] of weights.entries()) {
-        expect(Math.abs(counts[token]! / draws - weight / total)).toBeLessThanOrEqual(weight === 0 ? 0 : 0.06);
-      }
-    }), { numRuns: 2 });
+    fc.assert(
+      fc.property(fc.nat(), (seed) => {
+        const counts = weights.map(() => 0);
+        for (let position = 0; position < draws; position += 1)
+          counts[sampleToken(logits, { ...greedy, ...options, seed }, position)]! += 1;
+        const total = weights.reduce((a, b) => a + b);
+        // More than six standard deviations.
+        for (const [token, weight] of weights.entries()) {
+          expect(Math.abs(counts[token]! / draws - weight / total)).toBeLessThanOrEqual(weight === 0 ? 0 : 0.06);
+        }
+      }),
+      { numRuns: 2 },
+    );
   });
 
   it.each([Number.NaN, Infinity, -Infinity])('refuses a logit of %d', (bad) => {

@@ -23,6 +23,7 @@ it('gives the text back token by token, also where tokens end inside characters'
 });
 
 it('refuses a blob that is no tokenizer', () => {
-  expect(runTask(task, { tokenizer: blobs.put(Uint8Array.of(1)), tokens: [1], from: 0 }, blobs))
-    .toEqual({ refused: expect.stringContaining('no tokenizer') });
+  expect(runTask(task, { tokenizer: blobs.put(Uint8Array.of(1)), tokens: [1], from: 0 }, blobs)).toEqual({
+    refused: expect.stringContaining('no tokenizer'),
+  });
 });

@@ -1,6 +1,17 @@
 /** The loader in a small installation of its own. Node's loader, which runs when the cache is off, is the reference. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -17,7 +28,11 @@ function installation(files: Record<string, string>, cache = temporaryFolder()) 
   for (const [path, text] of Object.entries({ 'package.json': '{ "type": "module" }', ...files })) write(path, text);
   const run = (variables = {}): string => {
     const options = { cwd: folder, env: { NODE_COMPILE_CACHE: cache, ...variables }, encoding: 'utf8' } as const;
-    const { stdout, stderr } = spawnSync(process.execPath, ['--import=./src/platform/code-cache/loader.ts', 'user.js'], options);
+    const { stdout, stderr } = spawnSync(
+      process.execPath,
+      ['--import=./src/platform/code-cache/loader.ts', 'user.js'],
+      options,
+    );
     return (stdout + stderr).trim();
   };
   const entries = (): string[] => globSync(join(cache, 'orrery-code-*/*/!(origin)'));
@@ -60,10 +75,14 @@ test('modules behave as under Node: at the first start, and from the store', () 
       for (const name of ['throws', 'throws', 'wrong', 'misspelt', 'missing']) console.log(await tries(name));`,
   });
   const expected = run({ NODE_DISABLE_COMPILE_CACHE: '1' });
-  expect(expected).toMatch(/ forms\.ts:10:\d+ 1 true .*\n1\nthrown once\n(?:RangeError\n){2}(?:SyntaxError\n){2}ERR_MODULE_NOT_FOUND$/u);
+  expect(expected).toMatch(
+    / forms\.ts:10:\d+ 1 true .*\n1\nthrown once\n(?:RangeError\n){2}(?:SyntaxError\n){2}ERR_MODULE_NOT_FOUND$/u,
+  );
   expect(entries()).toEqual([]);
   expect([run(), run()]).toEqual([expected, expected]);
-  expect(entries().filter((path) => readFileSync(path, 'latin1').includes('return { __proto__: null, "Sep"'))).toHaveLength(1);
+  expect(
+    entries().filter((path) => readFileSync(path, 'latin1').includes('return { __proto__: null, "Sep"')),
+  ).toHaveLength(1);
 });
 
 test('an edit takes effect, even with the size and time of before', () => {

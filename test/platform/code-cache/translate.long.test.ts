@@ -19,10 +19,15 @@ test.each(['src/**/*.ts', ...libraries.map((name) => `node_modules/${name}/**/*.
     const exports = module.staticExports.flatMap(({ entries }) => entries);
     expect(outline.exportNames.toSorted(), file).toEqual(exports.map(({ exportName }) => exportName.name).sort());
     // A variable in a list of exports would be copied once.
-    const variables = new Set(program.body
-      .flatMap((node) => (node.type === 'VariableDeclaration' && node.kind !== 'const' ? node.declarations : []))
-      .flatMap(({ id }) => source.slice(id.start, id.end).match(/[\w$]+/gu)!));
-    expect(exports.filter(({ localName }) => variables.has(localName.name!)), file).toEqual([]);
+    const variables = new Set(
+      program.body
+        .flatMap((node) => (node.type === 'VariableDeclaration' && node.kind !== 'const' ? node.declarations : []))
+        .flatMap(({ id }) => source.slice(id.start, id.end).match(/[\w$]+/gu)!),
+    );
+    expect(
+      exports.filter(({ localName }) => variables.has(localName.name!)),
+      file,
+    ).toEqual([]);
     // A script would read this as the call of a function.
     expect(source, file).not.toMatch(/^(?:(?:export )?const \w+ = )?await [([]/mu);
   }

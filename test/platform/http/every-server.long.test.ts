@@ -3,22 +3,27 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { askOnce } from '../../../tools/bench/abuse/loads.ts';
-import type { Asked } from '../../../tools/bench/abuse/loads.ts';
 import type { Pressure } from '../../../src/kernel/admission.ts';
-import { readHttpSettings } from '../../../src/platform/http/limits.ts';
-import type { HttpSettings } from '../../../src/platform/http/limits.ts';
+import { readHttpSettings, type HttpSettings } from '../../../src/platform/http/limits.ts';
+import { askOnce, type Asked } from '../../../tools/bench/abuse/loads.ts';
 import { serverCases, startServer } from './servers.ts';
 
 async function served(server: (typeof serverCases)[number], limits: string) {
   const machine: { ms: number; pressure?: Pressure } = { ms: 0 };
   const lines: string[] = [];
   const settings = readHttpSettings(limits) as HttpSettings;
-  const options = { settings, now: () => machine.ms, pressure: () => machine.pressure, log: (line: string) => void lines.push(line) };
+  const options = {
+    settings,
+    now: () => machine.ms,
+    pressure: () => machine.pressure,
+    log: (line: string) => void lines.push(line),
+  };
   const { port, honest } = await startServer(server, options);
   const ask = (asked: Asked) => askOnce(port, asked);
   const statuses = async (asked: Asked, count: number): Promise<number[]> =>
-    (await Promise.all(Array.from({ length: count }, () => ask(asked)))).map(({ status }) => status).toSorted((a, b) => a - b);
+    (await Promise.all(Array.from({ length: count }, () => ask(asked))))
+      .map(({ status }) => status)
+      .toSorted((a, b) => a - b);
   const send = async (bytes: string) => {
     const socket = connect(port, '127.0.0.1').on('error', () => {});
     onTestFinished(() => void socket.destroy());
@@ -43,7 +48,10 @@ describe.each(serverCases)('the $name', (server) => {
   });
 
   it('serves an honest caller while slow ones hold every connection, and does not with the controls off', async () => {
-    for (const [preset, status] of [['standard', 200], ['off', 0]] as const) {
+    for (const [preset, status] of [
+      ['standard', 200],
+      ['off', 0],
+    ] as const) {
       const { honest, ask, send } = await served(server, `${preset}, connections=8, receive=10m`);
       for (let count = 0; count < 12; count += 1) await send('GET / HTTP/1.1\r\nHost: localhost\r\nSlow: ');
       expect((await ask(honest)).status).toBe(status);
@@ -53,7 +61,8 @@ describe.each(serverCases)('the $name', (server) => {
   it('ends a request that is slow, malformed or has large headers or a large body', async () => {
     const { honest, ask, send } = await served(server, 'published, body=1 KiB');
     expect(await text(await send('\0\r\n\r\n'))).toMatch(/^HTTP\/1.1 400 /u);
-    const padded = async (bytes: number) => (await ask({ ...honest, headers: { ...honest.headers, pad: 'x'.repeat(bytes) } })).status;
+    const padded = async (bytes: number) =>
+      (await ask({ ...honest, headers: { ...honest.headers, pad: 'x'.repeat(bytes) } })).status;
     expect([await padded(7_900), await padded(8_192)]).toEqual([200, 431]);
     const large = await ask({ ...honest, method: 'POST', headers: { ...honest.headers, 'content-length': 1_025 } });
     expect(large.status).toBe(413);
@@ -77,13 +86,19 @@ describe.each(serverCases)('the $name', (server) => {
 });
 
 describe.each(serverCases.filter(({ change }) => change !== undefined))('the $name, with its token,', (server) => {
-  const [tokenless, wrong] = [{}, { authorization: 'Bearer wrong' }].map((headers) => ({ path: server.change!, method: 'POST', headers }));
+  const [tokenless, wrong] = [{}, { authorization: 'Bearer wrong' }].map((headers) => ({
+    path: server.change!,
+    method: 'POST',
+    headers,
+  }));
 
   it('sends the challenge of RFC 6750 with every 401', async () => {
     const { ask } = await served(server, 'standard');
     const answers = [await ask(tokenless!), await ask(wrong!)];
-    expect(answers.map(({ status, headers }) => [status, headers['www-authenticate']]))
-      .toEqual([[401, 'Bearer realm="orrery"'], [401, 'Bearer realm="orrery", error="invalid_token"']]);
+    expect(answers.map(({ status, headers }) => [status, headers['www-authenticate']])).toEqual([
+      [401, 'Bearer realm="orrery"'],
+      [401, 'Bearer realm="orrery", error="invalid_token"'],
+    ]);
   });
 
   it('greylists and bans a storm of wrong tokens, and still serves all others at that address', async () => {
@@ -117,9 +132,13 @@ describe.each(serverCases.filter(({ open }) => open !== undefined))('the $name, 
 });
 
 it("sends the challenge for the explorer's websocket too", async () => {
-  const { ask } = await served(serverCases.find(({ name }) => name === 'explorer')!, 'standard');
-  expect(await ask({ path: '/api/live?token=wrong', headers: { connection: 'upgrade', upgrade: 'websocket' } }))
-    .toMatchObject({ status: 401, headers: { 'www-authenticate': expect.stringContaining('invalid_token') } });
+  const { ask } = await served(
+    serverCases.find(({ name }) => name === 'explorer')!,
+    'standard',
+  );
+  expect(
+    await ask({ path: '/api/live?token=wrong', headers: { connection: 'upgrade', upgrade: 'websocket' } }),
+  ).toMatchObject({ status: 401, headers: { 'www-authenticate': expect.stringContaining('invalid_token') } });
 });
 
 it('answers the probes of a node under pressure, from a banned address and past every rate', async () => {

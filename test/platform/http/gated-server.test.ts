@@ -2,30 +2,39 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { askOnce } from '../../../tools/bench/abuse/loads.ts';
-import { GatedServer, bearerOf, callerByToken } from '../../../src/platform/http/gated-server.ts';
-import type { HttpReason } from '../../../src/platform/http/gated-server.ts';
+import { GatedServer, bearerOf, callerByToken, type HttpReason } from '../../../src/platform/http/gated-server.ts';
 import type { HttpSettings } from '../../../src/platform/http/limits.ts';
+import { askOnce } from '../../../tools/bench/abuse/loads.ts';
 import { patiently } from '../../support/patience.ts';
 
 const job = { path: '/job', headers: { authorization: 'Bearer right' } };
 
 async function served(settings: HttpSettings) {
   const [jobs, refusals] = [new Array<ServerResponse>(), new Array<HttpReason>()];
-  const { server } = new GatedServer({
-    limits: { bodyBytes: 1_000_000 }, isJob: ({ url }) => url === '/job',
-    callerOf: (request) => (callerByToken(bearerOf(request), 'right') === 'owner' ? 'owner' : 'guest'),
-    answer: ({ url }, response) => void (url === '/job' ? jobs.push(response) : response.end()),
-  }, { settings: { receiveMs: 600_000, ...settings }, now: () => 0, pressure: () => 'processor', count: (why) => refusals.push(why) });
+  const { server } = new GatedServer(
+    {
+      limits: { bodyBytes: 1_000_000 },
+      isJob: ({ url }) => url === '/job',
+      callerOf: (request) => (callerByToken(bearerOf(request), 'right') === 'owner' ? 'owner' : 'guest'),
+      answer: ({ url }, response) => void (url === '/job' ? jobs.push(response) : response.end()),
+    },
+    {
+      settings: { receiveMs: 600_000, ...settings },
+      now: () => 0,
+      pressure: () => 'processor',
+      count: (why) => refusals.push(why),
+    },
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
   const open = async (bytes: string, localAddress = '127.0.0.1') => {
-    const socket = connect({ port, host: '127.0.0.1', localAddress }).on('error', () => {}).resume();
+    const socket = connect({ port, host: '127.0.0.1', localAddress })
+      .on('error', () => {})
+      .resume();
     socket.write(bytes);
     await once(server, bytes === '' ? 'connection' : 'request');
     return socket;
@@ -58,7 +67,8 @@ it('lets guests wait for their turn under pressure, and refuses only those whose
 
 it('makes room with a slow body, and not with older requests that are being served', async () => {
   const { port, jobs, refusals, open } = await served({ connections: 3 });
-  for (const headers of ['Authorization: Bearer right\r\nContent-Length: 9\r\n', '', 'Content-Length: 9\r\n']) await open(jobOf(headers));
+  for (const headers of ['Authorization: Bearer right\r\nContent-Length: 9\r\n', '', 'Content-Length: 9\r\n'])
+    await open(jobOf(headers));
   expect((await askOnce(port, { path: '/' })).status).toBe(200);
   expect(jobs.map(({ req }) => req.socket.destroyed)).toEqual([false, false, true]);
   expect(refusals).toEqual(['connections']);
@@ -85,7 +95,8 @@ it('stops parsing a connection that pipelines too much, and serves the next one'
 });
 
 it.each([
-  ['no Host', 'GET / HTTP/1.1\r\n\r\n', 400], ['an unknown Expect', jobOf('Expect: more\r\n'), 417],
+  ['no Host', 'GET / HTTP/1.1\r\n\r\n', 400],
+  ['an unknown Expect', jobOf('Expect: more\r\n'), 417],
 ])('counts a request with %s, and parses no flood of them', async (_, bytes, status) => {
   const { refusals, open } = await served({});
   let parsed = 0;
@@ -98,7 +109,8 @@ it.each([
 });
 
 it.each([
-  ['GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 200], ['GET / HTTP/1.1\r\nHost: localhost\r\n', 408],
+  ['GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 200],
+  ['GET / HTTP/1.1\r\nHost: localhost\r\n', 408],
   [`${jobOf('Content-Length: 2\r\n')}x`, 408],
 ])('after a stall of its own, answers %j with %i', async (bytes, status) => {
   const { server, port } = await served({ receiveMs: 100 });
@@ -113,7 +125,10 @@ it.each([
 it('does not read on in the body of a refused request', async () => {
   const { port } = await served({ underPressure: 'none' });
   const headers = { connection: 'keep-alive', 'transfer-encoding': 'chunked' };
-  expect(await askOnce(port, { path: '/', method: 'POST', headers })).toMatchObject({ status: 503, headers: { connection: 'close' } });
+  expect(await askOnce(port, { path: '/', method: 'POST', headers })).toMatchObject({
+    status: 503,
+    headers: { connection: 'close' },
+  });
 });
 
 it("serves a new connection's request before the pipelined ones of an older connection", async () => {
@@ -128,6 +143,7 @@ it("serves a new connection's request before the pipelined ones of an older conn
 
 it('asks for a declared length where the limit of bodies was lowered', async () => {
   const { port } = await served({ bodyBytes: 1_024 });
-  const post = async (headers: Record<string, string>) => (await askOnce(port, { path: '/', method: 'POST', headers, body: 'x' })).status;
+  const post = async (headers: Record<string, string>) =>
+    (await askOnce(port, { path: '/', method: 'POST', headers, body: 'x' })).status;
   expect([await post({}), await post({ 'transfer-encoding': 'chunked' })]).toEqual([200, 413]);
 });

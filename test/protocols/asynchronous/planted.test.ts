@@ -3,16 +3,26 @@ import { expect, it } from 'vitest';
 import { parameterServer } from '../../../src/actors/asynchronous/server.ts';
 import * as serving from '../../../src/actors/asynchronous/serving.ts';
 import type { Server } from '../../../src/actors/asynchronous/serving.ts';
-import { stepOf } from '../../../src/actors/asynchronous/steps.ts';
-import type { EventOf, Step } from '../../../src/actors/asynchronous/steps.ts';
+import { stepOf, type EventOf, type Step } from '../../../src/actors/asynchronous/steps.ts';
 import { withActions } from '../../support/altered-actions.ts';
 import { asynchronousRun } from '../../support/asynchronous-runs.ts';
 
 const server = { 'parameter-server': 'all' };
-const verdictsLost = { id: 'lost', at: 'round 3', link: { from: server, to: 'all', messages: ['ResultJudged'], hold: true }, for: '2s' };
-const cut = { id: 'cut', at: { observe: 'result-counted', where: { version: 2, buffered: 2 } }, powerOff: server, restart: '3s' };
+const verdictsLost = {
+  id: 'lost',
+  at: 'round 3',
+  link: { from: server, to: 'all', messages: ['ResultJudged'], hold: true },
+  for: '2s',
+};
+const cut = {
+  id: 'cut',
+  at: { observe: 'result-counted', where: { version: 2, buffered: 2 } },
+  powerOff: server,
+  restart: '3s',
+};
 const oneFast = {
-  device: { speed: '100000 FLOP/s' }, faults: [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 20 } }],
+  device: { speed: '100000 FLOP/s' },
+  faults: [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 20 } }],
 };
 
 const afterStart = (change: (context: Server) => void): Record<string, unknown> => ({
@@ -49,7 +59,10 @@ it('the server holds on to the model that was evaluated last, for a run that sto
     serving.evaluate(step);
     held.push(JSON.stringify(step.context));
   });
-  const run = await asynchronousRun({ asynchronous: { evaluateEvery: 4 }, givenRoles: [withActions(parameterServer, { evaluate }, {})] });
+  const run = await asynchronousRun({
+    asynchronous: { evaluateEvery: 4 },
+    givenRoles: [withActions(parameterServer, { evaluate }, {})],
+  });
   const earlier = run.dataOf('round-evaluated').slice(0, -1);
   expect(earlier.map(({ weights }, at) => held[at + 1]!.includes(String(weights)))).toEqual([true, true]);
 });
@@ -57,9 +70,21 @@ it('the server holds on to the model that was evaluated last, for a run that sto
 it.each([
   ['each update counts at most once', forgetsTally, {}, { faults: [verdictsLost, cut] }],
   ['the parameter server keeps what it has acknowledged', forgetsBuffer, {}, { faults: [cut] }],
-  ['counted updates are within the bound on staleness', {}, refusesNone, { ...oneFast, asynchronous: { stalenessMax: 1 } }],
-  ['a robust rule gets one update of each worker', forgetsSenders, refusesNone, { ...oneFast, asynchronous: { aggregate: 'median' } }],
+  [
+    'counted updates are within the bound on staleness',
+    {},
+    refusesNone,
+    { ...oneFast, asynchronous: { stalenessMax: 1 } },
+  ],
+  [
+    'a robust rule gets one update of each worker',
+    forgetsSenders,
+    refusesNone,
+    { ...oneFast, asynchronous: { aggregate: 'median' } },
+  ],
 ])('%s', async (property, actions, guards, parts) => {
   expect((await asynchronousRun(parts)).broken).toEqual([]);
-  expect((await asynchronousRun({ ...parts, givenRoles: [withActions(parameterServer, actions, guards)] })).broken).toEqual([property]);
+  expect(
+    (await asynchronousRun({ ...parts, givenRoles: [withActions(parameterServer, actions, guards)] })).broken,
+  ).toEqual([property]);
 });

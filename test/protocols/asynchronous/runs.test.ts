@@ -12,12 +12,18 @@ const accuracyOf = (run: Run): number => Number(run.dataOf('round-evaluated').at
 const [first, server] = [{ 'async-worker': '0..0' }, { 'parameter-server': 'all' }];
 /** A training takes about 0.1 s. */
 const device = { speed: '100000 FLOP/s' };
-const slow = (nodes: string, factor: number): object => ({ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': nodes }, factor } });
+const slow = (nodes: string, factor: number): object => ({
+  id: 'slow',
+  at: '0s',
+  slow: { nodes: { 'async-worker': nodes }, factor },
+});
 
 it('with a buffer of 1 each update makes a version', async () => {
   const run = await asynchronousRun({ asynchronous: { buffer: 1, rounds: 30 } });
   expect(run.broken).toEqual([]);
-  expect(buffersOf(run).map(({ round, updates }) => [round, updates.length])).toEqual(Array.from({ length: 30 }, (_, at) => [at + 1, 1]));
+  expect(buffersOf(run).map(({ round, updates }) => [round, updates.length])).toEqual(
+    Array.from({ length: 30 }, (_, at) => [at + 1, 1]),
+  );
   expect(accuracyOf(run)).toBeGreaterThan(0.85);
 });
 
@@ -35,7 +41,9 @@ describe('one fast worker', () => {
   const parts = { device, faults: [slow('1..3', 100)] };
 
   it('fills buffers alone under the mean', async () => {
-    expect(new Set(sendersOf(await asynchronousRun({ ...parts, asynchronous: { rounds: 2 } })))).toEqual(new Set(['async-worker-00']));
+    expect(new Set(sendersOf(await asynchronousRun({ ...parts, asynchronous: { rounds: 2 } })))).toEqual(
+      new Set(['async-worker-00']),
+    );
   });
 
   it('has one place in each under a robust rule, although it is Byzantine', async () => {
@@ -50,7 +58,10 @@ describe('one fast worker', () => {
 
 describe.each(['off', 'int8'])('bad updates, with compression %s', (compression) => {
   it.each([
-    ['async-wrong-length', /^The update of async-worker-00 was discarded: it has \d+ bytes, and an update of this model has \d+\.$/u],
+    [
+      'async-wrong-length',
+      /^The update of async-worker-00 was discarded: it has \d+ bytes, and an update of this model has \d+\.$/u,
+    ],
     ['async-non-finite', /is NaN/u],
     ['async-future-version', /it claims to be trained on version 1000000, and the model is only at version \d+/u],
     ['async-too-late', /its staleness is version \d+ − version 0 = \d+, and stalenessMax is 4/u],
@@ -65,19 +76,28 @@ describe.each(['off', 'int8'])('bad updates, with compression %s', (compression)
 });
 
 describe('a training that diverges', () => {
-  it.each([{}, { compression: 'int8', concurrency: 1 }, { aggregate: 'median', byzantine: 1 }])('stops in words with %j', async (more) => {
-    const run = await asynchronousRun({ asynchronous: { rate: 100, ...more } });
-    expect(run.dataOf('parameter-server-stopped')).toEqual([{ round: 1, words: expect.stringContaining('lower asynchronous.rate') }]);
-    expect(run.of('result-discarded').length).toBeLessThan(30);
-  });
+  it.each([{}, { compression: 'int8', concurrency: 1 }, { aggregate: 'median', byzantine: 1 }])(
+    'stops in words with %j',
+    async (more) => {
+      const run = await asynchronousRun({ asynchronous: { rate: 100, ...more } });
+      expect(run.dataOf('parameter-server-stopped')).toEqual([
+        { round: 1, words: expect.stringContaining('lower asynchronous.rate') },
+      ]);
+      expect(run.of('result-discarded').length).toBeLessThan(30);
+    },
+  );
 
   it('cannot be feigned while one honest worker is left, and the server says why it waits', async () => {
     const run = await asynchronousRun({
-      asynchronous: { rounds: 1, patience: '500ms' }, wrap: { 'async-worker': { as: 'async-non-finite', who: '1..3' } },
-      device, faults: [slow('0..0', 30)],
+      asynchronous: { rounds: 1, patience: '500ms' },
+      wrap: { 'async-worker': { as: 'async-non-finite', who: '1..3' } },
+      device,
+      faults: [slow('0..0', 30)],
     });
     expect([run.broken, run.of('parameter-server-stopped')]).toEqual([[], []]);
-    expect(run.dataOf('parameter-server-waiting')[0]!['words']).toContain('Since an update last counted, 3 workers sent bad values.');
+    expect(run.dataOf('parameter-server-waiting')[0]!['words']).toContain(
+      'Since an update last counted, 3 workers sent bad values.',
+    );
   });
 });
 
@@ -97,13 +117,19 @@ it('the residual of error feedback follows counted updates only, across restarts
   const run = await asynchronousRun({
     asynchronous: { compression: { name: 'top-k', keep: '25%' }, buffer: 1, stalenessMax: 3, rounds: 60 },
     faults: [{ id: 'dies', at, kill: { 'async-worker': 'all' }, restart: '1s' }],
-    expect: [{ sometimes: 'an update was too stale' }, { sometimes: 'a stale update counted' }, { sometimes: 'parameter-server-finished' }],
+    expect: [
+      { sometimes: 'an update was too stale' },
+      { sometimes: 'a stale update counted' },
+      { sometimes: 'parameter-server-finished' },
+    ],
   });
   const verdicts = new Set<boolean>();
   const residuals = new Map<string, unknown>();
   for (const { node, data } of run.of('result-submitted')) {
     expect(data['residualBefore']).toBe(residuals.get(node) ?? null);
-    const isCounted = run.dataOf('result-counted').some(({ worker, assignment }) => worker === node && assignment === data['assignment']);
+    const isCounted = run
+      .dataOf('result-counted')
+      .some(({ worker, assignment }) => worker === node && assignment === data['assignment']);
     if (isCounted) residuals.set(node, data['residualAfter']);
     verdicts.add(isCounted);
   }
@@ -124,31 +150,44 @@ describe('a strategy of the user', () => {
 
   it('that throws stops the training with its words', async () => {
     const run = await asynchronousRun({ asynchronous: { strategies, strategy: { name: 'own', failsAt: 2 } } });
-    expect(run.dataOf('parameter-server-stopped')).toEqual([{ round: 2, words: expect.stringContaining('as planned') }]);
+    expect(run.dataOf('parameter-server-stopped')).toEqual([
+      { round: 2, words: expect.stringContaining('as planned') },
+    ]);
     expect(run.broken).toEqual(['the last buffer was applied']);
   });
 });
 
-it.each(['kill', 'powerOff'])('after %s the server goes on with its buffer, and takes work that was under way', async (how) => {
-  const at = { observe: 'result-counted', where: { version: 3, buffered: 2 } };
-  const faults = [{ id: 'dies', at, [how]: server, restart: '2s' }];
-  const run = await asynchronousRun({ device, faults, expect: [{ sometimes: 'the parameter server resumed' }] });
-  expect(run.broken).toEqual([]);
-  expect(run.dataOf('parameter-server-started').at(-1)).toEqual({ version: 3, buffered: 2 });
-  const { at: backAt } = run.of('parameter-server-started').at(-1)!;
-  expect(run.of('result-counted').some(({ at: countedAt, data }) => countedAt > backAt && Number(data['assignment']) < 100)).toBe(true);
-});
+it.each(['kill', 'powerOff'])(
+  'after %s the server goes on with its buffer, and takes work that was under way',
+  async (how) => {
+    const at = { observe: 'result-counted', where: { version: 3, buffered: 2 } };
+    const faults = [{ id: 'dies', at, [how]: server, restart: '2s' }];
+    const run = await asynchronousRun({ device, faults, expect: [{ sometimes: 'the parameter server resumed' }] });
+    expect(run.broken).toEqual([]);
+    expect(run.dataOf('parameter-server-started').at(-1)).toEqual({ version: 3, buffered: 2 });
+    const { at: backAt } = run.of('parameter-server-started').at(-1)!;
+    expect(
+      run
+        .of('result-counted')
+        .some(({ at: countedAt, data }) => countedAt > backAt && Number(data['assignment']) < 100),
+    ).toBe(true);
+  },
+);
 
 it('a damaged disk takes the server back to an earlier version, and the training still ends', async () => {
   const rot = { id: 'rot', at: '0s', disk: { nodes: server, bitRot: '100%' } };
-  const run = await asynchronousRun({ device, faults: [rot, { id: 'cut', at: 'round 6', powerOff: server, restart: '1s' }] });
+  const run = await asynchronousRun({
+    device,
+    faults: [rot, { id: 'cut', at: 'round 6', powerOff: server, restart: '1s' }],
+  });
   expect([run.broken, run.dataOf('parameter-server-started').at(-1)]).toEqual([[], { version: 0, buffered: 0 }]);
   expect(run.dataOf('result-discarded').map(({ reason }) => reason)).toContain('futureVersion');
 });
 
 it('workers that die or lose their device cost only their work, and their places pass on', async () => {
   const run = await asynchronousRun({
-    asynchronous: { concurrency: 1, patience: '2s' }, device,
+    asynchronous: { concurrency: 1, patience: '2s' },
+    device,
     faults: [
       { id: 'gone', at: 'round 2', powerOff: { 'async-worker': '1..2' } },
       { id: 'device', at: 'round 3', compute: { nodes: first, fail: '100%' } },
@@ -157,22 +196,34 @@ it('workers that die or lose their device cost only their work, and their places
     ],
   });
   expect([run.broken, sendersOf(run).at(-1)]).toEqual([[], 'async-worker-03']);
-  expect(new Set(run.of('task-failed').map(({ node }) => node))).toEqual(new Set(['async-worker-00', 'parameter-server-00']));
+  expect(new Set(run.of('task-failed').map(({ node }) => node))).toEqual(
+    new Set(['async-worker-00', 'parameter-server-00']),
+  );
 });
 
 it('says why it waits when too few workers are left for its rule, and goes on when one returns', async () => {
   const asynchronous = { aggregate: 'median', byzantine: 1, patience: '2s' };
-  const run = await asynchronousRun({ workers: 3, asynchronous, faults: [{ id: 'away', at: 'round 3', kill: first, restart: '20s' }] });
+  const run = await asynchronousRun({
+    workers: 3,
+    asynchronous,
+    faults: [{ id: 'away', at: 'round 3', kill: first, restart: '20s' }],
+  });
   expect(run.broken).toEqual([]);
   expect(run.dataOf('parameter-server-waiting').map(({ words }) => words)).toEqual([
-    expect.stringContaining('its buffer holds 2 of 3 updates, and it waits for workers that have not contributed to it'),
+    expect.stringContaining(
+      'its buffer holds 2 of 3 updates, and it waits for workers that have not contributed to it',
+    ),
   ]);
 });
 
 it('on a slow link no model or update is sent twice', async () => {
   // Each takes 20 s, or twenty times `retryAfter`.
   const network = { profile: 'wan', bandwidth: '16 kbit/s' };
-  const run = await asynchronousRun({ workers: 1, network, asynchronous: { dimensions: 10_000, buffer: 1, rounds: 3 } });
+  const run = await asynchronousRun({
+    workers: 1,
+    network,
+    asynchronous: { dimensions: 10_000, buffer: 1, rounds: 3 },
+  });
   expect([run.broken, run.dataOf('assignment-taken').map(({ assignment }) => assignment)]).toEqual([[], [1, 2, 3]]);
   expect(run.verdict.virtualSeconds).toBeLessThan(6 * 20 * 1.05);
   expect(run.verdict.messages).toBeLessThan(70);
@@ -180,6 +231,10 @@ it('on a slow link no model or update is sent twice', async () => {
 
 it.each(['AssignmentGiven', 'ResultSubmitted', 'ResultJudged'])('a lost %s costs time and no update', async (kind) => {
   const link = { from: 'all', to: 'all', messages: [kind], break: '30%' };
-  const run = await asynchronousRun({ workers: 1, faults: [{ id: 'breaks', at: '0s', link }], asynchronous: { rounds: 4 } });
+  const run = await asynchronousRun({
+    workers: 1,
+    faults: [{ id: 'breaks', at: '0s', link }],
+    asynchronous: { rounds: 4 },
+  });
   expect([run.broken, run.of('result-submitted').length]).toEqual([[], 12]);
 });

@@ -20,7 +20,9 @@ test.each<[Line[], string[]]>([
   const broken = chainInvariants.filter((property) => {
     const state = property.start();
     const watched = lines.filter(([kind]) => property.watches.includes(kind));
-    return watched.some(([kind, data], index) => !property.observe(state, observed(index, 'validator-00', kind, data)).holds);
+    return watched.some(
+      ([kind, data], index) => !property.observe(state, observed(index, 'validator-00', kind, data)).holds,
+    );
   });
   expect(broken.map(({ name }) => name)).toEqual(expected);
 });

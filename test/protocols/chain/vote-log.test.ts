@@ -7,12 +7,15 @@ import { blobsForActs } from '../../../src/host/vault-ports.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { VaultCall } from '../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { nullifyBallot, voteKinds, type Ballot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { openLog, resumeAfter, signVotes, voteLogActs } from '../../../src/protocols/chain/vote-log.ts';
-import { nullifyBallot, voteKinds } from '../../../src/protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../../src/protocols/chain/simplex/votes.ts';
 
 function signer(hasRun = false) {
-  const ports = { primitives: standInPrimitives, blobs: blobsForActs(new BlobStore(sha256Node)), random: () => new Uint8Array(0) };
+  const ports = {
+    primitives: standInPrimitives,
+    blobs: blobsForActs(new BlobStore(sha256Node)),
+    random: () => new Uint8Array(0),
+  };
   const vault = new Vault({ name: 'signer', acts: voteLogActs }, ports);
   const run = (call: VaultCall) =>
     (vault.run({ type: 'vault', ticket: null, calls: [call] }) as { results: readonly unknown[] }).results[0];
@@ -27,23 +30,40 @@ function signer(hasRun = false) {
   return { run, restart, signs };
 }
 
-const ballots = fc.record({ vote: fc.constantFrom(...voteKinds), view: fc.integer({ min: 1, max: 4 }), digest: fc.constantFrom('a', 'b') })
-  .map(({ vote, view, digest }): Ballot => (vote === 'nullify' ? nullifyBallot(0, view) : { vote, epoch: 0, view, parent: 0, digest }));
+const ballots = fc
+  .record({
+    vote: fc.constantFrom(...voteKinds),
+    view: fc.integer({ min: 1, max: 4 }),
+    digest: fc.constantFrom('a', 'b'),
+  })
+  .map(({ vote, view, digest }): Ballot =>
+    vote === 'nullify' ? nullifyBallot(0, view) : { vote, epoch: 0, view, parent: 0, digest },
+  );
 
 test('it signs exactly what contradicts no earlier vote and is not pruned, across restarts', () => {
-  fc.assert(fc.property(fc.array(fc.tuple(ballots, fc.boolean(), fc.constantFrom(0, 0, 0, 0, 1, 2)), { size: 'medium' }), (requests) => {
-    const [{ restart, signs }, signed] = [signer(), [] as Ballot[]];
-    let floor = 0;
-    for (const [ballot, restarts, prunedTo] of requests) {
-      if (restarts) restart();
-      floor = Math.max(floor, prunedTo);
-      const contradicts = signed.some(({ vote, view, digest }) => view === ballot.view
-        && (vote === ballot.vote ? digest !== ballot.digest : [vote, ballot.vote].sort().join() === 'finalize,nullify'));
-      const isSigned = signs(ballot, prunedTo);
-      expect(isSigned).toBe(!contradicts && ballot.view > floor);
-      if (isSigned) signed.push(ballot);
-    }
-  }));
+  fc.assert(
+    fc.property(
+      fc.array(fc.tuple(ballots, fc.boolean(), fc.constantFrom(0, 0, 0, 0, 1, 2)), { size: 'medium' }),
+      (requests) => {
+        const [{ restart, signs }, signed] = [signer(), [] as Ballot[]];
+        let floor = 0;
+        for (const [ballot, restarts, prunedTo] of requests) {
+          if (restarts) restart();
+          floor = Math.max(floor, prunedTo);
+          const contradicts = signed.some(
+            ({ vote, view, digest }) =>
+              view === ballot.view &&
+              (vote === ballot.vote
+                ? digest !== ballot.digest
+                : [vote, ballot.vote].sort().join() === 'finalize,nullify'),
+          );
+          const isSigned = signs(ballot, prunedTo);
+          expect(isSigned).toBe(!contradicts && ballot.view > floor);
+          if (isSigned) signed.push(ballot);
+        }
+      },
+    ),
+  );
 });
 
 test('a lost log signs nothing until it resumes, and then only later views', () => {

@@ -3,17 +3,27 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plainDevice } from '../../../src/kernel/device.ts';
 import { DevicePolicyWords } from '../../../src/protocols/device-policy/options.ts';
-import { costFactorOf, fitReport, mayFetch, reportAfter } from '../../../src/protocols/device-policy/rules.ts';
-import type { DeviceReport } from '../../../src/protocols/device-policy/rules.ts';
+import {
+  costFactorOf,
+  fitReport,
+  mayFetch,
+  reportAfter,
+  type DeviceReport,
+} from '../../../src/protocols/device-policy/rules.ts';
 
 const policy = Schema.decodeSync(DevicePolicyWords)({ reserve: '100 B' });
 const unplugged = (batteryPercent: number) => ({ ...plainDevice, batteryPercent, isPlugged: false });
 const metered = (allowanceBytes: number | null) => ({ ...plainDevice, isMetered: true, allowanceBytes });
 
 it.each([
-  [unplugged(20), 'serving', 'none'], [unplugged(19), 'declining', 'battery'], [unplugged(4), 'leaving', 'battery'],
-  [{ ...plainDevice, batteryPercent: 1 }, 'serving', 'none'], [{ ...plainDevice, headroomCelsius: 1 }, 'declining', 'heat'],
-  [metered(101), 'serving', 'none'], [metered(100), 'leaving', 'allowance'], [metered(null), 'serving', 'none'],
+  [unplugged(20), 'serving', 'none'],
+  [unplugged(19), 'declining', 'battery'],
+  [unplugged(4), 'leaving', 'battery'],
+  [{ ...plainDevice, batteryPercent: 1 }, 'serving', 'none'],
+  [{ ...plainDevice, headroomCelsius: 1 }, 'declining', 'heat'],
+  [metered(101), 'serving', 'none'],
+  [metered(100), 'leaving', 'allowance'],
+  [metered(null), 'serving', 'none'],
 ])('%o is %s', (device, duty, reason) => {
   expect(reportAfter(fitReport, device, policy)).toMatchObject({ duty, reason });
   expect(reportAfter(fitReport, device, null)).toBe(fitReport);
@@ -29,19 +39,36 @@ it('a device at the edge of heat does not flap, and an unchanged report is the s
 
 it('no report is cheaper than silence, and every serving device is cheaper than one that declines', () => {
   const reports = (...duties: DeviceReport['duty'][]) =>
-    fc.record({ duty: fc.constantFrom(...duties), reason: fc.constant('none'), isOnBattery: fc.boolean(), isMetered: fc.boolean() });
+    fc.record({
+      duty: fc.constantFrom(...duties),
+      reason: fc.constant('none'),
+      isOnBattery: fc.boolean(),
+      isMetered: fc.boolean(),
+    });
   const cost = fc.constantFrom(1, 2, 30);
-  fc.assert(fc.property(reports('serving'), reports('declining', 'leaving'), cost, cost, (serving, other, batteryCost, meteredCost) => {
-    const chosen = Schema.decodeSync(DevicePolicyWords)({ batteryCost, meteredCost });
-    expect(costFactorOf(serving, chosen)).toBeGreaterThanOrEqual(costFactorOf(fitReport, chosen));
-    expect(costFactorOf(serving, chosen)).toBeLessThan(costFactorOf(other, chosen));
-    expect(costFactorOf(other, null)).toBe(1);
-  }));
+  fc.assert(
+    fc.property(
+      reports('serving'),
+      reports('declining', 'leaving'),
+      cost,
+      cost,
+      (serving, other, batteryCost, meteredCost) => {
+        const chosen = Schema.decodeSync(DevicePolicyWords)({ batteryCost, meteredCost });
+        expect(costFactorOf(serving, chosen)).toBeGreaterThanOrEqual(costFactorOf(fitReport, chosen));
+        expect(costFactorOf(serving, chosen)).toBeLessThan(costFactorOf(other, chosen));
+        expect(costFactorOf(other, null)).toBe(1);
+      },
+    ),
+  );
 });
 
 it.each([
-  [plainDevice, false, true], [unplugged(4), true, false], [metered(null), false, false], [metered(null), true, true],
-  [metered(600), true, true], [metered(599), true, false],
+  [plainDevice, false, true],
+  [unplugged(4), true, false],
+  [metered(null), false, false],
+  [metered(null), true, true],
+  [metered(600), true, true],
+  [metered(599), true, false],
 ])('%o, needed: %s, may fetch 500 bytes: %s', (device, isNeeded, may) => {
   expect([mayFetch(device, policy, 500, isNeeded), mayFetch(device, null, 500, isNeeded)]).toEqual([may, true]);
 });

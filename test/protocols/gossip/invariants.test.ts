@@ -7,7 +7,8 @@ import { observed } from '../../support/observations.ts';
 const heard = (sequence: number, node: string, number: number, teller = 'gossiper-00') =>
   observed(sequence, node, 'rumour-heard', { teller, number, by: 'passing' });
 const started = (sequence: number, node: string) => observed(sequence, node, 'gossiper-started');
-const killed = (sequence: number, node: string) => observed(sequence, node, 'world-killed', { incarnation: 0, how: 'kill' });
+const killed = (sequence: number, node: string) =>
+  observed(sequence, node, 'world-killed', { incarnation: 0, how: 'kill' });
 const ended = observed(99, '', 'world-run-ended', { complete: true });
 
 /** The last outcome after some observations. */
@@ -23,8 +24,16 @@ describe('a node hears each rumour once, in order', () => {
     expect(lastOf(heardOnceInOrder, ...life, started(4, 'gossiper-01'), heard(5, 'gossiper-01', 1)).holds).toBe(true);
   });
 
-  it.each([['twice', 1], ['too early', 3]])('is broken by one that is heard %s', (_, number) => {
-    const outcome = lastOf(heardOnceInOrder, started(1, 'gossiper-01'), heard(2, 'gossiper-01', 1), heard(3, 'gossiper-01', number));
+  it.each([
+    ['twice', 1],
+    ['too early', 3],
+  ])('is broken by one that is heard %s', (_, number) => {
+    const outcome = lastOf(
+      heardOnceInOrder,
+      started(1, 'gossiper-01'),
+      heard(2, 'gossiper-01', 1),
+      heard(3, 'gossiper-01', number),
+    );
     const because = `gossiper-01 heard rumour ${number} of gossiper-00 where rumour 2 was due`;
     expect(outcome).toMatchObject({ applies: true, holds: false, because });
   });
@@ -35,7 +44,10 @@ describe('every rumour reaches every living node', () => {
 
   it('is decided at the end alone', () => {
     expect(lastOf(everybodyHears, ...first, heard(4, 'gossiper-01', 1)).applies).toBe(false);
-    expect(lastOf(everybodyHears, ...first, heard(4, 'gossiper-01', 1), ended)).toMatchObject({ applies: true, holds: true });
+    expect(lastOf(everybodyHears, ...first, heard(4, 'gossiper-01', 1), ended)).toMatchObject({
+      applies: true,
+      holds: true,
+    });
   });
 
   it('names somebody who has not heard one', () => {

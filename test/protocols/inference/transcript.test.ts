@@ -3,15 +3,27 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Duty } from '../../../src/protocols/inference/observations.ts';
 import {
-  accept, discredit, duties, inputsOf, prefixOf, reachOf, split, startTranscript, undrawn, verifiedTokens,
+  accept,
+  discredit,
+  duties,
+  inputsOf,
+  prefixOf,
+  reachOf,
+  split,
+  startTranscript,
+  undrawn,
+  verifiedTokens,
+  type Row,
+  type Stage,
 } from '../../../src/protocols/inference/transcript.ts';
-import type { Row, Stage } from '../../../src/protocols/inference/transcript.ts';
 
 const [layers, length] = [4, 14];
 const prompt = [3, 1, 4];
 const servers = ['byzantine-1', 'byzantine-2', 'honest-1', 'honest-2', 'honest-3'];
 
-/** Each layer's output depends on all its earlier inputs. The head has few tokens, so that a forgery often changes none. */
+/**
+ * Each layer's output depends on all its earlier inputs. The head has few tokens, so that a forgery often changes none.
+ */
 function forward(from: number, to: number, inputs: readonly Row[]): Row[] {
   let values = inputs.map((row) => (typeof row === 'number' ? row : row[0]!));
   for (let layer = from; layer < to; layer += 1) {
@@ -54,7 +66,8 @@ class Rig {
     });
     for (const { server } of accept(transcript, stage, seat, rows.slice(seat.position), true)) {
       this.convicted.add(server);
-      for (const each of transcript.stages) for (const other of duties) if (each[other]?.server === server) each[other] = null;
+      for (const each of transcript.stages)
+        for (const other of duties) if (each[other]?.server === server) each[other] = null;
       discredit(transcript, server);
     }
     if (stage.dissent.some(({ server }) => server === seat.server)) stage[duty] = null;
@@ -79,31 +92,40 @@ class Rig {
   }
 }
 
-const moves = fc.array(fc.record({
-  what: fc.constantFrom(...Array<string>(24).fill('step'), 'replace', 'replace', 'promote', 'split'),
-  stage: fc.nat(), duty: fc.constantFrom(...duties), server: fc.constantFrom(...servers), most: fc.integer({ min: 1, max: 5 }),
-  forges: fc.boolean(),
-}), { minLength: 60, maxLength: 250, size: 'max' });
+const moves = fc.array(
+  fc.record({
+    what: fc.constantFrom(...Array<string>(24).fill('step'), 'replace', 'replace', 'promote', 'split'),
+    stage: fc.nat(),
+    duty: fc.constantFrom(...duties),
+    server: fc.constantFrom(...servers),
+    most: fc.integer({ min: 1, max: 5 }),
+    forges: fc.boolean(),
+  }),
+  { minLength: 60, maxLength: 250, size: 'max' },
+);
 
 describe('a transcript', () => {
   it('releases only the right tokens, convicts no honest server, and comes to its end', () => {
     let convictions = 0;
-    fc.assert(fc.property(fc.integer({ min: 1, max: 4 }), moves, (window, all) => {
-      const rig = new Rig(window);
-      const { transcript } = rig;
-      for (const { what, stage: index, duty, server, most, forges } of all) {
-        const stage = transcript.stages[index % transcript.stages.length]!;
-        if (what === 'replace' || stage[duty] === null) rig.seat(stage, duty, server);
-        else if (what === 'promote') Object.assign(stage, { worker: stage.checker, checker: null });
-        else if (what === 'split' && stage.to - stage.from > 1) split(transcript, stage, [stage.from + 1]);
-        else rig.step(stage, duty, most, forges);
-      }
-      rig.finish(servers);
-      expect(rig.released).toEqual(truth);
-      expect([...rig.convicted].filter((server) => server.startsWith('honest'))).toEqual([]);
-      expect(prefixOf(transcript, length)).toBe(prefixOf(startTranscript('request', truth, layers), length));
-      convictions += rig.convicted.size;
-    }), { numRuns: 100 });
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 4 }), moves, (window, all) => {
+        const rig = new Rig(window);
+        const { transcript } = rig;
+        for (const { what, stage: index, duty, server, most, forges } of all) {
+          const stage = transcript.stages[index % transcript.stages.length]!;
+          if (what === 'replace' || stage[duty] === null) rig.seat(stage, duty, server);
+          else if (what === 'promote') Object.assign(stage, { worker: stage.checker, checker: null });
+          else if (what === 'split' && stage.to - stage.from > 1) split(transcript, stage, [stage.from + 1]);
+          else rig.step(stage, duty, most, forges);
+        }
+        rig.finish(servers);
+        expect(rig.released).toEqual(truth);
+        expect([...rig.convicted].filter((server) => server.startsWith('honest'))).toEqual([]);
+        expect(prefixOf(transcript, length)).toBe(prefixOf(startTranscript('request', truth, layers), length));
+        convictions += rig.convicted.size;
+      }),
+      { numRuns: 100 },
+    );
     expect(convictions).toBeGreaterThan(50);
   });
 
@@ -123,7 +145,10 @@ describe('a transcript', () => {
     expect(rig.released).not.toEqual(truth);
   });
 
-  it.each([[1, 1], [3, 5]])('lets a worker with a window of %i run %i tokens ahead', (window, ahead) => {
+  it.each([
+    [1, 1],
+    [3, 5],
+  ])('lets a worker with a window of %i run %i tokens ahead', (window, ahead) => {
     const rig = new Rig(window);
     rig.finish(['honest-1']);
     expect(rig.transcript.tokens.length - rig.transcript.settled).toBe(ahead);

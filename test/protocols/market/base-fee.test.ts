@@ -4,7 +4,11 @@ import { nextBaseFee } from '../../../src/protocols/market/base-fee.ts';
 const target = 10_000_000;
 
 test.each([
-  [10_000_000, 1_000_000_000n], [9_000_000, 987_500_000n], [11_000_000, 1_012_500_000n], [20_000_000, 1_125_000_000n], [0, 875_000_000n],
+  [10_000_000, 1_000_000_000n],
+  [9_000_000, 987_500_000n],
+  [11_000_000, 1_012_500_000n],
+  [20_000_000, 1_125_000_000n],
+  [0, 875_000_000n],
 ])('the vector of go-ethereum for %d used', (used, next) => {
   expect(nextBaseFee(1_000_000_000n, used, target)).toBe(next);
 });

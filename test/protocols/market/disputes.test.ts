@@ -2,44 +2,59 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assertInline } from '../../../src/host/frames.ts';
-import { partBytes } from '../../../src/protocols/market/calls.ts';
-import type { CallOf } from '../../../src/protocols/market/calls.ts';
+import { stateLimits, withChanges } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { partBytes, type CallOf } from '../../../src/protocols/market/calls.ts';
 import { uploadsMax } from '../../../src/protocols/market/disputes.ts';
 import { nextPartOf } from '../../../src/protocols/market/duties.ts';
 import { uploadsKey, witnessKey } from '../../../src/protocols/market/entries.ts';
-import { stateLimits, withChanges } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import { digest } from '../chain/ledger/test-chain.ts';
 import { historyOf, TestMarket, truth } from './test-market.ts';
 
 const audited = { auditRateBps: 10_000, beaconPay: 0 };
-const dispute = (job: string, about: CallOf<'dispute'>['about']): CallOf<'dispute'> => ({ type: 'dispute', job, lease: 1, about });
-const placeOf = (market: TestMarket, job: string, segment: number): number => market.job(job).lease!.challenge!.segments.indexOf(segment);
+const dispute = (job: string, about: CallOf<'dispute'>['about']): CallOf<'dispute'> => ({
+  type: 'dispute',
+  job,
+  lease: 1,
+  about,
+});
+const placeOf = (market: TestMarket, job: string, segment: number): number =>
+  market.job(job).lease!.challenge!.segments.indexOf(segment);
 
 test('the referee runs the first wrong step, after a logarithmic number of rounds', () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: 40 }), fc.nat(), (steps, any) => {
-    const [market, wrong] = [new TestMarket(), any % steps];
-    const history = historyOf(wrong);
-    const job = market.revealed(history, market.committed(history, market.assigned(market.funded({ steps }))));
-    market.call('sponsor', dispute(job, 'lease'));
-    market.argue(job, history);
-    expect(market.events('step-refereed').map(({ step }) => step)).toEqual([wrong]);
-    expect(market.events('dispute-narrowed').length).toBeLessThanOrEqual(Math.ceil(Math.log2(steps)));
-    expect([market.gain('wen'), market.gain('sponsor'), market.member('wen').standing]).toEqual([-8_000, 2_000 - 8 * steps, 'banned']);
-    expect([market.statesOf(job).slice(-3), market.violations()]).toEqual([['disputed', 'resolved', 'funded'], []]);
-  }), { numRuns: 8 });
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 40 }), fc.nat(), (steps, any) => {
+      const [market, wrong] = [new TestMarket(), any % steps];
+      const history = historyOf(wrong);
+      const job = market.revealed(history, market.committed(history, market.assigned(market.funded({ steps }))));
+      market.call('sponsor', dispute(job, 'lease'));
+      market.argue(job, history);
+      expect(market.events('step-refereed').map(({ step }) => step)).toEqual([wrong]);
+      expect(market.events('dispute-narrowed').length).toBeLessThanOrEqual(Math.ceil(Math.log2(steps)));
+      expect([market.gain('wen'), market.gain('sponsor'), market.member('wen').standing]).toEqual([
+        -8_000,
+        2_000 - 8 * steps,
+        'banned',
+      ]);
+      expect([market.statesOf(job).slice(-3), market.violations()]).toEqual([['disputed', 'resolved', 'funded'], []]);
+    }),
+    { numRuns: 8 },
+  );
 });
 
 test('an honest worker wins against any choices, gets half of the deposit, and is paid', () => {
-  fc.assert(fc.property(fc.nat(15), (step) => {
-    const market = new TestMarket();
-    const job = market.revealed();
-    market.call('sponsor', dispute(job, 'lease'));
-    market.argue(job, truth, historyOf(step));
-    expect(market.refuses('sponsor', dispute(job, 'lease'))).toBe('alreadyReviewed');
-    market.lapse(job);
-    expect(market.statesOf(job).slice(-4)).toEqual(['disputed', 'resolved', 'accepted', 'settled']);
-    expect([market.gain('wen'), market.gain('sponsor'), market.violations()]).toEqual([1_700, -200 - 128, []]);
-  }), { numRuns: 4 });
+  fc.assert(
+    fc.property(fc.nat(15), (step) => {
+      const market = new TestMarket();
+      const job = market.revealed();
+      market.call('sponsor', dispute(job, 'lease'));
+      market.argue(job, truth, historyOf(step));
+      expect(market.refuses('sponsor', dispute(job, 'lease'))).toBe('alreadyReviewed');
+      market.lapse(job);
+      expect(market.statesOf(job).slice(-4)).toEqual(['disputed', 'resolved', 'accepted', 'settled']);
+      expect([market.gain('wen'), market.gain('sponsor'), market.violations()]).toEqual([1_700, -200 - 128, []]);
+    }),
+    { numRuns: 4 },
+  );
 });
 
 test('only the sponsor and the panel dispute, during the review, and each move has one sender and one turn', () => {
@@ -47,11 +62,17 @@ test('only the sponsor and the panel dispute, during the review, and each move h
   const job = market.committed();
   expect(market.refuses('sponsor', dispute(job, 'lease'))).toBe('wrongJobState');
   market.revealed(truth, job);
-  expect([market.refuses('wen', dispute(job, 0)), market.refuses('ann', dispute(job, 'delivery')), market.refuses('ann', dispute(job, 1))])
-    .toEqual(['noSeat', 'noSeat', 'unknownSegment']);
+  expect([
+    market.refuses('wen', dispute(job, 0)),
+    market.refuses('ann', dispute(job, 'delivery')),
+    market.refuses('ann', dispute(job, 1)),
+  ]).toEqual(['noSeat', 'noSeat', 'unknownSegment']);
   market.call('ann', dispute(job, 0));
   const [, split] = market.moveOf(job, truth, truth);
-  expect([market.refuses('ann', split), market.refuses('ben', dispute(job, 0))]).toEqual(['notOnTurn', 'wrongJobState']);
+  expect([market.refuses('ann', split), market.refuses('ben', dispute(job, 0))]).toEqual([
+    'notOnTurn',
+    'wrongJobState',
+  ]);
   market.call('wen', split);
   market.call(...market.moveOf(job, truth, truth));
   expect(market.refuses('wen', split)).toBe('wrongMove');
@@ -71,16 +92,19 @@ test('a friend that loses its dispute on purpose does not protect a cheater', ()
   expect(['wen', 'ann', 'ben'].map((name) => market.gain(name))).toEqual([100 - 8_000, -200, 2_000]);
 });
 
-test.each(['argues', 'is silent'])('an auditor that confirmed a wrong segment is slashed with its worker, which %s', (how) => {
-  const [market, history] = [new TestMarket(audited), historyOf(5)];
-  const job = market.revealed(history);
-  market.call('ann', { type: 'attest', job, lease: 1, finding: 'sound' });
-  market.call('ben', dispute(job, placeOf(market, job, 1)));
-  if (how === 'is silent') market.lapse(job);
-  market.argue(job, history);
-  expect(['wen', 'ann', 'ben'].map((name) => market.gain(name))).toEqual([-8_000, -4_000, 3_000]);
-  expect([market.refuses('wen', market.update('wen')), market.violations()]).toEqual(['banned', []]);
-});
+test.each(['argues', 'is silent'])(
+  'an auditor that confirmed a wrong segment is slashed with its worker, which %s',
+  (how) => {
+    const [market, history] = [new TestMarket(audited), historyOf(5)];
+    const job = market.revealed(history);
+    market.call('ann', { type: 'attest', job, lease: 1, finding: 'sound' });
+    market.call('ben', dispute(job, placeOf(market, job, 1)));
+    if (how === 'is silent') market.lapse(job);
+    market.argue(job, history);
+    expect(['wen', 'ann', 'ben'].map((name) => market.gain(name))).toEqual([-8_000, -4_000, 3_000]);
+    expect([market.refuses('wen', market.update('wen')), market.violations()]).toEqual(['banned', []]);
+  },
+);
 
 test('an auditor defends a sound segment when its worker fails to', () => {
   const market = new TestMarket(audited);
@@ -99,13 +123,18 @@ test('a false witness loses, and parts come whole and in order', () => {
   market.call('ann', dispute(job, 0));
   const bytes = new Uint8Array(partBytes + 1);
   const part = nextPartOf(market.job(job), bytes);
-  expect([market.refuses('wen', { ...part, part: 1 }), market.refuses('wen', { ...part, chunks: part.chunks.slice(1) })])
-    .toEqual(['wrongPart', 'wrongPart']);
+  expect([
+    market.refuses('wen', { ...part, part: 1 }),
+    market.refuses('wen', { ...part, chunks: part.chunks.slice(1) }),
+  ]).toEqual(['wrongPart', 'wrongPart']);
   assertInline(part, () => 'a part');
   market.call('wen', part);
   market.call('wen', nextPartOf(market.job(job), bytes));
-  expect([market.events('step-refereed')[0]!.found, market.gain('wen'), market.entry(witnessKey(job, 0))])
-    .toEqual([null, -8_000, undefined]);
+  expect([market.events('step-refereed')[0]!.found, market.gain('wen'), market.entry(witnessKey(job, 0))]).toEqual([
+    null,
+    -8_000,
+    undefined,
+  ]);
 });
 
 test('a sponsor can demand the result, and neither party gains by that', () => {
@@ -113,7 +142,11 @@ test('a sponsor can demand the result, and neither party gains by that', () => {
   const job = delivered.revealed();
   delivered.call('sponsor', dispute(job, 'delivery'));
   delivered.argue(job, truth);
-  expect([delivered.entry(witnessKey(job, 0)), delivered.gain('wen'), delivered.gain('sponsor')]).toEqual([[truth[16]], 1, -1 - 128]);
+  expect([delivered.entry(witnessKey(job, 0)), delivered.gain('wen'), delivered.gain('sponsor')]).toEqual([
+    [truth[16]],
+    1,
+    -1 - 128,
+  ]);
   withheld.call('sponsor', dispute(withheld.revealed(), 'delivery'));
   withheld.argue(job, historyOf(3));
   expect([withheld.events('lease-ended')[0]!.outcome, withheld.gain('wen')]).toEqual(['withheld', -8_000]);
@@ -135,7 +168,10 @@ test('a sponsor may demand the result again if another dispute has deleted it', 
 test('a full state refuses no move of a lease', () => {
   const market = new TestMarket(audited);
   const job = market.assigned();
-  market.ledger = { ...market.ledger, state: withChanges(market.ledger.state, [[`owner/${digest('a')}`, 'x'.repeat(stateLimits.growth)]]) };
+  market.ledger = {
+    ...market.ledger,
+    state: withChanges(market.ledger.state, [[`owner/${digest('a')}`, 'x'.repeat(stateLimits.growth)]]),
+  };
   expect(market.refuses('sponsor', market.draftOf())).toBe('stateFull');
   market.revealed(truth, market.committed(truth, job));
   market.call('ann', dispute(job, 0));

@@ -1,13 +1,14 @@
-/** Under any mix of due moves, stale calls and silence, no block throws, the tokens add up, and every job and lock ends. */
+/**
+ * Under any mix of due moves, stale calls and silence, no block throws, the tokens add up, and every job and lock ends.
+ */
 import * as fc from 'fast-check';
 import seedrandom from 'seedrandom';
 import { expect, test } from 'vitest';
-import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
+import { entriesOf } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import type { Call } from '../../../src/protocols/market/calls.ts';
 import { dutyOf, owesSecret, revealOf } from '../../../src/protocols/market/duties.ts';
-import { beaconKey, pricesKey, sponsorKey } from '../../../src/protocols/market/entries.ts';
-import type { MarketJob } from '../../../src/protocols/market/entries.ts';
-import { entriesOf } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { beaconKey, pricesKey, sponsorKey, type MarketJob } from '../../../src/protocols/market/entries.ts';
+import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import { digest } from '../chain/ledger/test-chain.ts';
 import { auditors, historyOf, names, TestMarket, truth } from './test-market.ts';
 
@@ -20,15 +21,24 @@ function dueCall(market: TestMarket, name: string, entry: MarketJob, pick: Pick)
   const dispute = { type: 'dispute', job, lease, about: pick([0, 1, 'lease', 'delivery'] as const) } as const;
   const attest = (finding: 'sound' | 'unavailable') => ({ type: 'attest', job, lease, finding }) as const;
   switch (dutyOf(entry, digest(name), market.height + 1)) {
-    case undefined: return undefined;
-    case 'fund': return { type: 'fund', job, baseFeeMax: 100 };
-    case 'answer': return { type: pick(['accept', 'accept', 'accept', 'decline']), job, offer };
-    case 'commit': return { type: 'commit', job, lease, root: rootOfCheckpoints(market.digestsOf(job, history)) };
-    case 'reveal': return revealOf(job, held!, market.digestsOf(job, history));
-    case 'audit': return pick([attest('sound'), attest('sound'), attest('unavailable'), dispute]);
-    case 'review': return pick([{ type: 'approve', job, lease }, dispute]);
-    case 'claim': return { type: 'claim', job };
-    default: return market.moveOf(job, history, truth)[1];
+    case undefined:
+      return undefined;
+    case 'fund':
+      return { type: 'fund', job, baseFeeMax: 100 };
+    case 'answer':
+      return { type: pick(['accept', 'accept', 'accept', 'decline']), job, offer };
+    case 'commit':
+      return { type: 'commit', job, lease, root: rootOfCheckpoints(market.digestsOf(job, history)) };
+    case 'reveal':
+      return revealOf(job, held!, market.digestsOf(job, history));
+    case 'audit':
+      return pick([attest('sound'), attest('sound'), attest('unavailable'), dispute]);
+    case 'review':
+      return pick([{ type: 'approve', job, lease }, dispute]);
+    case 'claim':
+      return { type: 'claim', job };
+    default:
+      return market.moveOf(job, history, truth)[1];
   }
 }
 
@@ -36,37 +46,59 @@ function callOf(market: TestMarket, name: string, sent: readonly Call[], pick: P
   const jobs = (market.entry(sponsorKey(digest('sponsor')))?.jobs ?? []).map((id) => market.job(id));
   const [member, luck] = [market.member(name), pick(Array.from({ length: 100 }, (_, index) => index))];
   if (luck < 20) return undefined;
-  if (luck < 28) return pick([...sent, ...jobs.map(({ id: job }) => ({ type: 'cancel', job }) as const), { type: 'withdraw' }]);
+  if (luck < 28)
+    return pick([...sent, ...jobs.map(({ id: job }) => ({ type: 'cancel', job }) as const), { type: 'withdraw' }]);
   if (luck === 28) return { type: 'leave' };
   if (owesSecret(market.entry(beaconKey), digest(name))) return market.secretOf(name);
   if (member?.standing === 'paused') return market.update(name, 500);
   if (member?.standing === 'left' && member.jobs.length === 0 && member.stake !== 0) return { type: 'withdraw' };
   if ((member?.stake ?? 0) === 0 && auditors.includes(name)) return market.joinAsAuditor(name);
   if ((member?.stake ?? 0) === 0 && ['wen', 'wil'].includes(name)) return market.joinAsWorker(name);
-  if (name === 'sponsor' && jobs.length < 3 && luck > 60) return market.draftOf({ steps: pick([1, 5, 9]), expiresAt: market.height + 40 });
+  if (name === 'sponsor' && jobs.length < 3 && luck > 60)
+    return market.draftOf({ steps: pick([1, 5, 9]), expiresAt: market.height + 40 });
   return pick(jobs.flatMap((job) => dueCall(market, name, job, pick) ?? []));
 }
 
 test('random histories of a market end with nothing locked', () => {
-  fc.assert(fc.property(fc.noShrink(fc.nat()), (seed) => {
-    const random = seedrandom(String(seed));
-    const pick: Pick = (items) => items[Math.floor(random() * items.length)]!;
-    const extremes = ['auditorSlashBps', 'auditorSilenceBps', 'silenceBps', 'bountyBps', 'depositBps'].filter(() => random() < 0.3);
-    const market = new TestMarket({
-      auditRateBps: 5_000, samples: 2, newcomerSpeed: 1_000_000, sweepBlocks: 4, failuresMax: 3,
-      ...Object.fromEntries(extremes.map((name) => [name, pick([0, 10_000])])),
-    });
-    const sent: Call[] = [];
-    while (market.height < 100) {
-      const calls = names.flatMap((name) => [callOf(market, name, sent, pick) ?? []].flat().map((call) => ({ name, call })));
-      sent.push(...calls.map(({ call }) => call));
-      market.block(calls.map(({ name, call }) => market.transaction(name, { type: 'market', call })));
-    }
-    const entries = () => entriesOf(market.ledger.state).map(([key]) => key);
-    while (entries().some((key) => key.startsWith('market/job/')) && market.height < 400) market.block();
-    expect(entries().filter((key) => /^market\/(?:job|witness|uploads|sweep|queue|undrawn|referee)/u.test(key))).toEqual([]);
-    expect(names.flatMap((name) => market.member(name) ?? []).filter(({ locked, jobs }) => locked !== 0 || jobs.length > 0)).toEqual([]);
-    expect([market.entry(pricesKey).funded, market.events('lock-ended').length]).toEqual([0, market.events('lock-opened').length]);
-    expect(market.violations()).toEqual([]);
-  }), { numRuns: 4 });
+  fc.assert(
+    fc.property(fc.noShrink(fc.nat()), (seed) => {
+      const random = seedrandom(String(seed));
+      const pick: Pick = (items) => items[Math.floor(random() * items.length)]!;
+      const extremes = ['auditorSlashBps', 'auditorSilenceBps', 'silenceBps', 'bountyBps', 'depositBps'].filter(
+        () => random() < 0.3,
+      );
+      const market = new TestMarket({
+        auditRateBps: 5_000,
+        samples: 2,
+        newcomerSpeed: 1_000_000,
+        sweepBlocks: 4,
+        failuresMax: 3,
+        ...Object.fromEntries(extremes.map((name) => [name, pick([0, 10_000])])),
+      });
+      const sent: Call[] = [];
+      while (market.height < 100) {
+        const calls = names.flatMap((name) =>
+          [callOf(market, name, sent, pick) ?? []].flat().map((call) => ({ name, call })),
+        );
+        sent.push(...calls.map(({ call }) => call));
+        market.block(calls.map(({ name, call }) => market.transaction(name, { type: 'market', call })));
+      }
+      const entries = () => entriesOf(market.ledger.state).map(([key]) => key);
+      while (entries().some((key) => key.startsWith('market/job/')) && market.height < 400) market.block();
+      expect(
+        entries().filter((key) => /^market\/(?:job|witness|uploads|sweep|queue|undrawn|referee)/u.test(key)),
+      ).toEqual([]);
+      expect(
+        names
+          .flatMap((name) => market.member(name) ?? [])
+          .filter(({ locked, jobs }) => locked !== 0 || jobs.length > 0),
+      ).toEqual([]);
+      expect([market.entry(pricesKey).funded, market.events('lock-ended').length]).toEqual([
+        0,
+        market.events('lock-opened').length,
+      ]);
+      expect(market.violations()).toEqual([]);
+    }),
+    { numRuns: 4 },
+  );
 });

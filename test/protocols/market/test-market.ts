@@ -3,19 +3,33 @@ import assert from 'node:assert/strict';
 import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/admission.ts';
 import { commitmentTo } from '../../../src/protocols/market/beacon.ts';
 import type { Call, CallOf } from '../../../src/protocols/market/calls.ts';
-import { defenderOf, firstHalfOf, nextPartOf, owesSecret, revealOf, turnOf } from '../../../src/protocols/market/duties.ts';
 import {
-  admissionKey, beaconKey, jobIdOf, marketJobKey, marketKey, memberKey, sponsorKey,
+  defenderOf,
+  firstHalfOf,
+  nextPartOf,
+  owesSecret,
+  revealOf,
+  turnOf,
+} from '../../../src/protocols/market/duties.ts';
+import {
+  admissionKey,
+  beaconKey,
+  jobIdOf,
+  marketJobKey,
+  marketKey,
+  memberKey,
+  sponsorKey,
+  type MarketJob,
+  type Member,
 } from '../../../src/protocols/market/entries.ts';
-import type { MarketJob, Member } from '../../../src/protocols/market/entries.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
-import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import { solveTicket } from '../../../src/protocols/market/work-proof/difficulty.ts';
 import { makeJob } from '../../../src/protocols/market/work-proof/kinds.ts';
 import { witnessOf } from '../../../src/protocols/market/work-proof/referee.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../src/protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
+import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { digest, TestChain, violationsOf } from '../chain/ledger/test-chain.ts';
 
 export const auditors = ['ann', 'ben', 'cat', 'dan', 'eve', 'fay'];
@@ -30,31 +44,69 @@ const stepsMost = 64;
 export function historyOf(falseFrom = Infinity): Uint8Array[] {
   const states = [firstState];
   for (let first = 0; first < stepsMost; first += 1) {
-    states.push(first === falseFrom ? makeJob('surrogate', { seed: 2 }).state : stateAfter(work, states[first]!, { first, steps: 1 }));
+    states.push(
+      first === falseFrom
+        ? makeJob('surrogate', { seed: 2 }).state
+        : stateAfter(work, states[first]!, { first, steps: 1 }),
+    );
   }
   return states;
 }
 
 export const truth = historyOf();
 
-export const manifestOf = (subject: string, purpose = 'training') => grantConsent({
-  subject: digest(subject), dataProduct: 'rows', purpose, retention: { from: '1970-01-01T00:00:00Z', until: '2100-01-01T00:00:00Z' },
-});
+export const manifestOf = (subject: string, purpose = 'training') =>
+  grantConsent({
+    subject: digest(subject),
+    dataProduct: 'rows',
+    purpose,
+    retention: { from: '1970-01-01T00:00:00Z', until: '2100-01-01T00:00:00Z' },
+  });
 
 const usual = {
-  auditRateBps: 0, auditPayBps: 500, probationLeases: 0, segments: 4, samples: 4, panel: 2, beaconMembers: 2, stakeBps: 50_000,
-  draftBlocks: 6, offerBlocks: 4, leaseBlocks: 8, beaconBlocks: 4, moveBlocks: 5, reviewBlocks: 6, sweepBlocks: 16, leaveBlocks: 5,
-  gasPerUnit: 1_000_000, ticketTries: 1, newcomerSpeed: 16_000_000, allowProfitableCheating: true,
+  auditRateBps: 0,
+  auditPayBps: 500,
+  probationLeases: 0,
+  segments: 4,
+  samples: 4,
+  panel: 2,
+  beaconMembers: 2,
+  stakeBps: 50_000,
+  draftBlocks: 6,
+  offerBlocks: 4,
+  leaseBlocks: 8,
+  beaconBlocks: 4,
+  moveBlocks: 5,
+  reviewBlocks: 6,
+  sweepBlocks: 16,
+  leaveBlocks: 5,
+  gasPerUnit: 1_000_000,
+  ticketTries: 1,
+  newcomerSpeed: 16_000_000,
+  allowProfitableCheating: true,
 };
 
 export class TestMarket extends TestChain {
   readonly consent = manifestOf('owner').hash;
 
   constructor(parameters: object = {}, auditorCount = 2, others: readonly string[] = []) {
-    super({ market: { ...usual, ...parameters }, balances: Object.fromEntries([...names, ...others].map((name) => [name, 1_000_000])) });
+    super({
+      market: { ...usual, ...parameters },
+      balances: Object.fromEntries([...names, ...others].map((name) => [name, 1_000_000])),
+    });
     this.calls([
-      ['owner', { type: 'grant-consent', manifest: manifestOf('owner'), data: terms.data, sponsor: digest('sponsor'), until: 1_000 }],
-      ['wen', this.joinAsWorker('wen')], ...auditors.slice(0, auditorCount).map((name) => [name, this.joinAsAuditor(name)] as const),
+      [
+        'owner',
+        {
+          type: 'grant-consent',
+          manifest: manifestOf('owner'),
+          data: terms.data,
+          sponsor: digest('sponsor'),
+          until: 1_000,
+        },
+      ],
+      ['wen', this.joinAsWorker('wen')],
+      ...auditors.slice(0, auditorCount).map((name) => [name, this.joinAsAuditor(name)] as const),
     ]);
   }
 
@@ -83,12 +135,16 @@ export class TestMarket extends TestChain {
   /** What the market has paid to an account, less what it has charged. */
   gain(name: string): number {
     const sum = (kind: 'market-paid' | 'market-charged') =>
-      this.events(kind).filter(({ account }) => account === digest(name)).reduce((total, { amount }) => total + Number(amount), 0);
+      this.events(kind)
+        .filter(({ account }) => account === digest(name))
+        .reduce((total, { amount }) => total + Number(amount), 0);
     return sum('market-paid') - sum('market-charged');
   }
 
   statesOf(id: string): string[] {
-    return this.events('job-moved').filter(({ job, from, to }) => job === id && from !== to).map(({ to }) => to);
+    return this.events('job-moved')
+      .filter(({ job, from, to }) => job === id && from !== to)
+      .map(({ to }) => to);
   }
 
   violations(): string[] {
@@ -100,7 +156,15 @@ export class TestMarket extends TestChain {
     const [seed, target] = [admission.seeds[0]!, ticketTarget(admission, this.entry(marketKey), this.height + 1)];
     const ticket = { seed, nonce: solveTicket(ticketChallenge(seed, digest(name)), target, 0, 100_000)! };
     return {
-      type: 'join', role: 'worker', node: 'provider-00', stake: 100_000, slots: 2, priceMin: 0, commitment: null, ticket, ...changes,
+      type: 'join',
+      role: 'worker',
+      node: 'provider-00',
+      stake: 100_000,
+      slots: 2,
+      priceMin: 0,
+      commitment: null,
+      ticket,
+      ...changes,
     };
   }
 
@@ -114,22 +178,51 @@ export class TestMarket extends TestChain {
 
   joinAsAuditor(name: string, stake = 20_000): CallOf<'join'> {
     const commitment = this.nextCommitment(name);
-    return { type: 'join', role: 'auditor', node: 'auditor-00', stake, slots: 0, priceMin: 0, commitment, ticket: null };
+    return {
+      type: 'join',
+      role: 'auditor',
+      node: 'auditor-00',
+      stake,
+      slots: 0,
+      priceMin: 0,
+      commitment,
+      ticket: null,
+    };
   }
 
   update(name: string, stake = 0): CallOf<'update'> {
     const isWorker = this.member(name)?.role !== 'auditor';
-    return { type: 'update', stake, slots: isWorker ? 2 : 0, priceMin: 0, commitment: isWorker ? null : this.nextCommitment(name) };
+    return {
+      type: 'update',
+      stake,
+      slots: isWorker ? 2 : 0,
+      priceMin: 0,
+      commitment: isWorker ? null : this.nextCommitment(name),
+    };
   }
 
   secretOf(name: string): CallOf<'beacon'> {
-    return { type: 'beacon', round: this.entry(beaconKey).round, secret: this.#secret(name, 0), next: this.nextCommitment(name) };
+    return {
+      type: 'beacon',
+      round: this.entry(beaconKey).round,
+      secret: this.#secret(name, 0),
+      next: this.nextCommitment(name),
+    };
   }
 
   draftOf(changes: Partial<CallOf<'draft'>> = {}): CallOf<'draft'> {
     return {
-      type: 'draft', number: this.entry(sponsorKey(digest('sponsor')))?.drafted ?? 0, node: 'requester-00', terms, consent: this.consent,
-      artifact: stateDigest(firstState), purpose: 'training', steps: 16, reward: 1_600, speedMin: 0, expiresAt: this.height + 300,
+      type: 'draft',
+      number: this.entry(sponsorKey(digest('sponsor')))?.drafted ?? 0,
+      node: 'requester-00',
+      terms,
+      consent: this.consent,
+      artifact: stateDigest(firstState),
+      purpose: 'training',
+      steps: 16,
+      reward: 1_600,
+      speedMin: 0,
+      expiresAt: this.height + 300,
       ...changes,
     };
   }
@@ -153,7 +246,10 @@ export class TestMarket extends TestChain {
 
   digestsOf(job: string, history: readonly Uint8Array[]): string[] {
     const [lease, { segments }] = [this.job(job).lease!, this.entry(marketKey)];
-    const firsts = Array.from({ length: segmentCount(lease, segments) }, (_, index) => segmentOf(lease, segments, index).first);
+    const firsts = Array.from(
+      { length: segmentCount(lease, segments) },
+      (_, index) => segmentOf(lease, segments, index).first,
+    );
     return [...firsts, lease.first + lease.steps].map((step) => stateDigest(history[step]!));
   }
 
@@ -177,19 +273,31 @@ export class TestMarket extends TestChain {
 
   /** The names of the auditors that have no finding yet. */
   seated(job: string): string[] {
-    return this.job(job).lease!.seats.filter(({ finding }) => finding === null).map(({ account }) => nameOf(account));
+    return this.job(job)
+      .lease!.seats.filter(({ finding }) => finding === null)
+      .map(({ account }) => nameOf(account));
   }
 
   /** The sender and the call of the next move in a dispute, if each party stands by its history. */
   moveOf(id: string, defended: readonly Uint8Array[], challenged: readonly Uint8Array[]): [string, Call] {
     const job = this.job(id);
     const [{ challenger, range, middle, subject }, defender] = [job.dispute!, nameOf(defenderOf(job.dispute!))];
-    const [turn, half, of] = [turnOf(job.dispute!), range.first + firstHalfOf(range).steps, { job: id, move: job.move }];
+    const [turn, half, of] = [
+      turnOf(job.dispute!),
+      range.first + firstHalfOf(range).steps,
+      { job: id, move: job.move },
+    ];
     if (turn === 'split') return [defender, { type: 'split', ...of, middle: stateDigest(defended[half]!) }];
     if (turn === 'choose') {
-      return [nameOf(challenger), { type: 'choose', ...of, half: middle === stateDigest(challenged[half]!) ? 'second' : 'first' }];
+      return [
+        nameOf(challenger),
+        { type: 'choose', ...of, half: middle === stateDigest(challenged[half]!) ? 'second' : 'first' },
+      ];
     }
-    const bytes = subject === 'delivery' ? defended[range.first + range.steps]! : witnessOf(work, defended[range.first]!, range.first);
+    const bytes =
+      subject === 'delivery'
+        ? defended[range.first + range.steps]!
+        : witnessOf(work, defended[range.first]!, range.first);
     return [defender, nextPartOf(job, bytes)];
   }
 

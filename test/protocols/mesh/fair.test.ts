@@ -28,28 +28,44 @@ it('is scored beside a role of the user that has the names of its observations',
 });
 
 it.each([
-  ['many messages', { messages: 0, posts: 80, long: '0%' }], ['the longest texts', { messages: 1, posts: 1, size: '16 KiB', long: '0%' }],
+  ['many messages', { messages: 0, posts: 80, long: '0%' }],
+  ['the longest texts', { messages: 1, posts: 1, size: '16 KiB', long: '0%' }],
 ])('two phones exchange %s', async (_, mesh) => {
-  const set = { 'nodes.phone': 2, radio: { width: 1, height: 1, places: [] }, mesh, expect: [{ sometimes: 'mesh-delivered' }] };
+  const set = {
+    'nodes.phone': 2,
+    radio: { width: 1, height: 1, places: [] },
+    mesh,
+    expect: [{ sometimes: 'mesh-delivered' }],
+  };
   const { findings, observations } = await runScenario(file, { set, records: ['mesh-delivered'] });
   expect([findings, observations.length]).toEqual([[], mesh.messages + mesh.posts]);
 });
 
 it('without couriers it fails, and says who missed a message', async () => {
-  const { findings: [first] } = await runScenario(file, { set: { 'mesh.copies': 'off' }, records: [] });
-  expect(first).toMatchObject({ class: 'fail', property: '99% of the reachable recipients get their private messages' });
+  const {
+    findings: [first],
+  } = await runScenario(file, { set: { 'mesh.copies': 'off' }, records: [] });
+  expect(first).toMatchObject({
+    class: 'fail',
+    property: '99% of the reachable recipients get their private messages',
+  });
   expect(first!.facts[0]!.words).toMatch(/^phone-\d+ missed what phone-\d+ sent at/u);
 });
 
 it('spray and wait makes no more couriers than there are copies', async () => {
-  const { observations, sometimes } = await runScenario(file, { set: { 'mesh.copies': 8 }, records: ['mesh-envelope-taken'] });
+  const { observations, sometimes } = await runScenario(file, {
+    set: { 'mesh.copies': 8 },
+    records: ['mesh-envelope-taken'],
+  });
   const couriers = [...Map.groupBy(observations, ({ data }) => data['packet']).values()].map(({ length }) => length);
   expect(Math.max(...couriers)).toBe(8);
   expect(sometimes['a courier delivered a message']).toBeGreaterThan(0);
 });
 
 it.each([
-  ['lifetime', '25h', '24h at most'], ['retryAfter', '1ms', 'at least 100ms'], ['syncEvery', '1ms', 'at least 1s'],
+  ['lifetime', '25h', '24h at most'],
+  ['retryAfter', '1ms', 'at least 100ms'],
+  ['syncEvery', '1ms', 'at least 1s'],
   ['sendUntil', '1s', 'before'],
 ])('refuses %s: %s', async (key, value, words) => {
   await expect(runScenario(file, { set: { [`mesh.${key}`]: value } })).rejects.toThrow(words);

@@ -9,15 +9,21 @@ import { largeMesh, verdictOf } from '../../support/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('at the festival the reachable get their messages, and most of them need couriers', async () => {
-  await fc.assert(fc.asyncProperty(fc.noBias(fc.nat()), async (seed) => {
-    const { findings, observations } = await runScenario(largeMesh, { seed, records: historyKinds });
-    expect(findings).toEqual([]);
-    const history = emptyHistory();
-    for (const observation of observations) note(history, observation);
-    const reaches = Object.groupBy(fatesOf(history, Infinity).filter(({ kind }) => kind === 'private'), ({ reach }) => reach);
-    expect(reaches.path!.length).toBeGreaterThan(10);
-    expect(reaches.couriers!.length).toBeGreaterThan(100);
-  }), { numRuns: 2, endOnFailure: true });
+  await fc.assert(
+    fc.asyncProperty(fc.noBias(fc.nat()), async (seed) => {
+      const { findings, observations } = await runScenario(largeMesh, { seed, records: historyKinds });
+      expect(findings).toEqual([]);
+      const history = emptyHistory();
+      for (const observation of observations) note(history, observation);
+      const reaches = Object.groupBy(
+        fatesOf(history, Infinity).filter(({ kind }) => kind === 'private'),
+        ({ reach }) => reach,
+      );
+      expect(reaches.path!.length).toBeGreaterThan(10);
+      expect(reaches.couriers!.length).toBeGreaterThan(100);
+    }),
+    { numRuns: 2, endOnFailure: true },
+  );
 });
 
 it('with four copies of an envelope, the festival misses its 99%', async () => {
@@ -36,15 +42,24 @@ it('the small mesh keeps all its state in snapshots, and runs alike with real cr
 });
 
 it('the invariants hold under any faults and options', async () => {
-  await assertScenario({
-    scenario: fileURLToPath(new URL('fair.yaml', import.meta.url)), records: [], keepIn: temporaryFolder(), shrinkMsMax: 0,
-    faults: { untilMs: 60_000, lastingMsMax: 20_000 },
-    settings: {
-      expect: fc.constant([{ sometimes: 'mesh-delivered' }]),
-      network: fc.constantFrom({ profile: 'bluetooth' }, { profile: 'bluetooth', loss: '10%', duplicate: '10%', reorder: '20%' }),
-      'mesh.copies': fc.constantFrom(1, 4, 'unlimited'),
-      'mesh.ttl': fc.integer({ min: 1, max: 7 }),
-      'mesh.carries': fc.constantFrom(2, 40),
+  await assertScenario(
+    {
+      scenario: fileURLToPath(new URL('fair.yaml', import.meta.url)),
+      records: [],
+      keepIn: temporaryFolder(),
+      shrinkMsMax: 0,
+      faults: { untilMs: 60_000, lastingMsMax: 20_000 },
+      settings: {
+        expect: fc.constant([{ sometimes: 'mesh-delivered' }]),
+        network: fc.constantFrom(
+          { profile: 'bluetooth' },
+          { profile: 'bluetooth', loss: '10%', duplicate: '10%', reorder: '20%' },
+        ),
+        'mesh.copies': fc.constantFrom(1, 4, 'unlimited'),
+        'mesh.ttl': fc.integer({ min: 1, max: 7 }),
+        'mesh.carries': fc.constantFrom(2, 40),
+      },
     },
-  }, { numRuns: 20 });
+    { numRuns: 20 },
+  );
 });

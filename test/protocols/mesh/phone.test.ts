@@ -2,18 +2,23 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { phone } from '../../../src/actors/mesh/phone.ts';
-import { encode } from '../../../src/kernel/codec.ts';
-import type { Value } from '../../../src/kernel/codec.ts';
+import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { bounds } from '../../../src/protocols/mesh/bounds.ts';
 import { buildFilter } from '../../../src/protocols/mesh/filter.ts';
 import { framesOf } from '../../../src/protocols/mesh/fragments.ts';
-import { decodePacket, encodePacket, packetOf, packetTypes } from '../../../src/protocols/mesh/packet.ts';
-import type { Packet } from '../../../src/protocols/mesh/packet.ts';
-import { fanOut, findSeen, lastShownRecord, nothingShown, restoreShown, withSeen, withShown } from '../../../src/protocols/mesh/rules.ts';
-import type { Seen } from '../../../src/protocols/mesh/rules.ts';
-import { actorHarness } from '../../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../../src/testing/actor-harness.ts';
+import { decodePacket, encodePacket, packetOf, packetTypes, type Packet } from '../../../src/protocols/mesh/packet.ts';
+import {
+  fanOut,
+  findSeen,
+  lastShownRecord,
+  nothingShown,
+  restoreShown,
+  withSeen,
+  withShown,
+  type Seen,
+} from '../../../src/protocols/mesh/rules.ts';
+import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 
 const [left, right, third, fourth] = ['phone-11', 'phone-12', 'phone-13', 'phone-14'];
 const stranger = '0123456789abcdef';
@@ -29,8 +34,11 @@ function linked(self: string, mesh: Record<string, unknown> = {}, neighbours = [
 const hear = (harness: ActorHarness, from: string, packet: Packet): ActorHarness =>
   harness.hear(from, { kind: 'MeshFrame', bytes: encodePacket(packet) });
 const sentBy = ({ sent }: ActorHarness, type: number): (Packet & { to: string })[] =>
-  sent.map(({ to, message }) => ({ ...(decodePacket(message['bytes'] as Uint8Array) as Packet), to })).filter((one) => one.type === type);
-const relayed = (harness: ActorHarness): string[] => sentBy(harness.pass(220), packetTypes.post).map(({ to, ttl }) => `${to} ${ttl}`);
+  sent
+    .map(({ to, message }) => ({ ...(decodePacket(message['bytes'] as Uint8Array) as Packet), to }))
+    .filter((one) => one.type === type);
+const relayed = (harness: ActorHarness): string[] =>
+  sentBy(harness.pass(220), packetTypes.post).map(({ to, ttl }) => `${to} ${ttl}`);
 const emptySync = (wantsAnnounce = 0): Packet =>
   packetOf(packetTypes.sync, stranger, 0, Uint8Array.of(wantsAnnounce, ...buildFilter([], 0)));
 const handedTo = (harness: ActorHarness, to: string): number[] =>
@@ -42,7 +50,11 @@ const post = sentBy(linked('phone-00', { posts: 1 }).pass(1_000), packetTypes.po
 function sender(mesh: Record<string, unknown> = {}) {
   const harness = linked('phone-00', { messages: 1, ...mesh });
   const [direct] = sentBy(harness.pass(1_000), packetTypes.direct);
-  return { harness, direct: direct!, envelope: sentBy(hear(harness.pass(2_000), left, emptySync()), packetTypes.envelope)[0]! };
+  return {
+    harness,
+    direct: direct!,
+    envelope: sentBy(hear(harness.pass(2_000), left, emptySync()), packetTypes.envelope)[0]!,
+  };
 }
 
 describe('flooding', () => {
@@ -54,7 +66,9 @@ describe('flooding', () => {
   });
 
   it('spares a neighbour that has sent a duplicate, and cancels after two', () => {
-    const [one, two] = [0, 1].map(() => hear(hear(linked('phone-02', {}, [left, right, third, fourth]), left, post), right, post));
+    const [one, two] = [0, 1].map(() =>
+      hear(hear(linked('phone-02', {}, [left, right, third, fourth]), left, post), right, post),
+    );
     expect(relayed(one!)).toEqual([`${third} 6`, `${fourth} 6`]);
     expect(relayed(hear(two!, third, post))).toEqual([]);
   });
@@ -62,10 +76,16 @@ describe('flooding', () => {
   it('is not ended by a forged copy or a lowered TTL that comes first', () => {
     const relay = linked('phone-02', {}, [left, right, third]);
     const forgeries = {
-      badSignature: { payload: post.payload.with(70, 0) }, unsigned: { signature: null }, wrongSender: { sender: stranger },
-      badTtl: { ttl: 8 }, unknownType: { type: 0x7f }, fromTheFuture: { timestampMs: 200_000 }, badReceipt: { type: packetTypes.receipt },
+      badSignature: { payload: post.payload.with(70, 0) },
+      unsigned: { signature: null },
+      wrongSender: { sender: stranger },
+      badTtl: { ttl: 8 },
+      unknownType: { type: 0x7f },
+      fromTheFuture: { timestampMs: 200_000 },
+      badReceipt: { type: packetTypes.receipt },
     };
-    for (const [reason, change] of Object.entries(forgeries)) expect(hear(relay, third, { ...post, ...change }).rejected).toEqual([reason]);
+    for (const [reason, change] of Object.entries(forgeries))
+      expect(hear(relay, third, { ...post, ...change }).rejected).toEqual([reason]);
     expect(relay.context).toMatchObject({ seen: [], posts: [], relays: [] });
     expect(relayed(hear(relay, third, { ...post, ttl: 1 }))).toEqual([]);
     expect(relayed(hear(relay, left, post))).toEqual([`${right} 6`, `${third} 6`]);
@@ -75,17 +95,23 @@ describe('flooding', () => {
     const relay = linked('phone-02');
     const flood = (from: string, number: number) =>
       hear(relay, from, packetOf(packetTypes.direct, stranger, number, new Uint8Array(0))).rejected;
-    expect(Array.from({ length: 52 }, (_, number) => flood(left, number)).flat()).toEqual(['tooManyFloods', 'tooManyFloods']);
+    expect(Array.from({ length: 52 }, (_, number) => flood(left, number)).flat()).toEqual([
+      'tooManyFloods',
+      'tooManyFloods',
+    ]);
     expect([flood(right, 99), flood(third, 100)]).toEqual([[], ['notANeighbour']]);
   });
 
-  it.each([['another long packet', { timestampMs: 1 }], ['the same with a higher TTL', { ttl: 7 }]])(
-    'counts each fragment of a flood against that limit, and so refuses %s', (_, change) => {
-      const relay = linked('phone-02');
-      const long = packetOf(packetTypes.direct, stranger, 0, new Uint8Array(16_000), { ttl: 2 });
-      const flood = (packet: Packet) => framesOf(packet).flatMap((bytes) => relay.hear(left, { kind: 'MeshFrame', bytes }).rejected);
-      expect([flood(long), flood({ ...long, ...change })]).toEqual([[], ['tooManyFloods']]);
-    });
+  it.each([
+    ['another long packet', { timestampMs: 1 }],
+    ['the same with a higher TTL', { ttl: 7 }],
+  ])('counts each fragment of a flood against that limit, and so refuses %s', (_, change) => {
+    const relay = linked('phone-02');
+    const long = packetOf(packetTypes.direct, stranger, 0, new Uint8Array(16_000), { ttl: 2 });
+    const flood = (packet: Packet) =>
+      framesOf(packet).flatMap((bytes) => relay.hear(left, { kind: 'MeshFrame', bytes }).rejected);
+    expect([flood(long), flood({ ...long, ...change })]).toEqual([[], ['tooManyFloods']]);
+  });
 
   it('chooses about log₂ of many neighbours, by the packet', () => {
     const many = Array.from({ length: 16 }, (_, index) => `phone-${index}`);
@@ -109,12 +135,16 @@ describe('a private message', () => {
     expect([recipient.sent, recipient.observed.map(({ kind }) => kind)]).toEqual([[], ['mesh-flood-taken']]);
     expect(recipient.saved().observed).toMatchObject([{ kind: 'mesh-delivered', data: { by: 'direct', hops: 1 } }]);
     const [receipt] = sentBy(recipient, packetTypes.receipt);
-    expect(hear(harness, left, receipt!).observed).toContainEqual(expect.objectContaining({ kind: 'mesh-acknowledged' }));
+    expect(hear(harness, left, receipt!).observed).toContainEqual(
+      expect.objectContaining({ kind: 'mesh-acknowledged' }),
+    );
     expect(sentBy(harness.pass(60_000), packetTypes.direct)).toEqual([]);
   });
 
   it('is flooded as often as `attempts` says', () => {
-    expect(sentBy(linked('phone-00', { messages: 1, attempts: 3 }, [left]).pass(200_000), packetTypes.direct)).toHaveLength(3);
+    expect(
+      sentBy(linked('phone-00', { messages: 1, attempts: 3 }, [left]).pass(200_000), packetTypes.direct),
+    ).toHaveLength(3);
   });
 
   it('opens for no other phone, and not after a change', () => {
@@ -142,9 +172,15 @@ describe('a private message', () => {
       const [key, record] = lastShownRecord(shown);
       disk[key] = record;
     }
-    expect(Math.max(...Object.values(disk).map((record) => encode(record).length))).toBeLessThan(limits.inlineValueBytesMax);
+    expect(Math.max(...Object.values(disk).map((record) => encode(record).length))).toBeLessThan(
+      limits.inlineValueBytesMax,
+    );
     for (const { floorMs, messages } of [shown, restoreShown(disk, [], 9_000)]) {
-      expect([floorMs, messages.length, Math.min(...messages.map(({ sentAtMs }) => sentAtMs))]).toEqual([4, bounds.shown, 5]);
+      expect([floorMs, messages.length, Math.min(...messages.map(({ sentAtMs }) => sentAtMs))]).toEqual([
+        4,
+        bounds.shown,
+        5,
+      ]);
     }
     expect(restoreShown({}, Object.keys(disk).slice(0, 1), 9_000).floorMs).toBe(9_000);
   });
@@ -163,20 +199,26 @@ describe('a courier', () => {
   it('drops an envelope for its receipt, not for a forged one, and when it expires', () => {
     const [receipt] = sentBy(hear(linked('phone-01'), left, envelope).saved(), packetTypes.receipt);
     const [courier, late] = [0, 1].map(() =>
-      hear(linked('phone-02', { copies: 'unlimited', lifetime: '10s' }), left, { ...envelope, ttl: 1 }));
+      hear(linked('phone-02', { copies: 'unlimited', lifetime: '10s' }), left, { ...envelope, ttl: 1 }),
+    );
     expect(handedTo(hear(courier!, right, { ...receipt!, payload: new Uint8Array(16) }), right)).toEqual([255]);
     expect(handedTo(hear(courier!, right, receipt!), right)).toEqual([]);
     expect(handedTo(late!.pass(12_000), right)).toEqual([]);
     expect(hear(late!, left, envelope).rejected).toEqual(['expired']);
   });
 
-  it.each([[{ carriesPerSender: 1 }, 'senderQuota'], [{ carries: 1 }, 'poolFull']])('with %o takes no second one', (limit, reason) => {
+  it.each([
+    [{ carriesPerSender: 1 }, 'senderQuota'],
+    [{ carries: 1 }, 'poolFull'],
+  ])('with %o takes no second one', (limit, reason) => {
     const second = sender({ size: '40 B' }).envelope;
     expect(hear(hear(linked('phone-02', limit), left, envelope), left, second).rejected).toEqual([reason]);
   });
 
   it('sees another tag for the same recipient on the next day', () => {
-    const later = linked('phone-00', { messages: 1, sendFrom: '25h', sendUntil: '25h', syncEvery: '10h' }).pass(25 * 3_600_000 + 2_000);
+    const later = linked('phone-00', { messages: 1, sendFrom: '25h', sendUntil: '25h', syncEvery: '10h' }).pass(
+      25 * 3_600_000 + 2_000,
+    );
     const [next] = sentBy(hear(later, left, emptySync()), packetTypes.envelope);
     expect(next!.payload.subarray(64, 80)).not.toEqual(envelope.payload.subarray(64, 80));
     expect(sender().envelope.payload.subarray(64, 80)).toEqual(envelope.payload.subarray(64, 80));
@@ -199,11 +241,21 @@ it('a packet of any type and content, for the phone itself or not, is never show
   const target = linked('phone-01');
   const { sender: own } = sentBy(hear(target, left, emptySync(1)), packetTypes.announce)[0]!;
   const packets = fc.record({
-    type: fc.constantFrom(...Object.values(packetTypes)), ttl: fc.nat(7), recipient: fc.constantFrom(own, stranger, null),
-    payload: fc.oneof(fc.uint8Array({ maxLength: 200, size: 'max' }), fc.nat(200).map((length) => new Uint8Array(length))),
-    signature: fc.constantFrom(null, post.signature), isResponse: fc.boolean(), timestampMs: fc.oneof(fc.nat(999), fc.maxSafeNat()),
+    type: fc.constantFrom(...Object.values(packetTypes)),
+    ttl: fc.nat(7),
+    recipient: fc.constantFrom(own, stranger, null),
+    payload: fc.oneof(
+      fc.uint8Array({ maxLength: 200, size: 'max' }),
+      fc.nat(200).map((length) => new Uint8Array(length)),
+    ),
+    signature: fc.constantFrom(null, post.signature),
+    isResponse: fc.boolean(),
+    timestampMs: fc.oneof(fc.nat(999), fc.maxSafeNat()),
   });
-  fc.assert(fc.property(packets, (fields) => {
-    expect(hear(target.pass(100), left, { ...post, ...fields }).waiting.saves).toEqual([]);
-  }), { numRuns: 300 });
+  fc.assert(
+    fc.property(packets, (fields) => {
+      expect(hear(target.pass(100), left, { ...post, ...fields }).waiting.saves).toEqual([]);
+    }),
+    { numRuns: 300 },
+  );
 });

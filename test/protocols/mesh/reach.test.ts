@@ -15,13 +15,19 @@ function reachOf(links: readonly Link[], more: readonly Seen[] = []): Record<str
     ...more,
     ...Array.from({ length: 10 }, (_, node): Seen => [0, node, 'phone-started']),
     [10, 0, 'mesh-sent', { message: 'm', to: null, lifetime: 30_000_000 }],
-    ...links.flatMap(([a, b, from, until]): Seen[] =>
-      [[from, a, 'world-radio-linked', { peer: `${b}` }], [until, a, 'world-radio-unlinked', { peer: `${b}` }]]),
+    ...links.flatMap(([a, b, from, until]): Seen[] => [
+      [from, a, 'world-radio-linked', { peer: `${b}` }],
+      [until, a, 'world-radio-unlinked', { peer: `${b}` }],
+    ]),
   ];
   for (const [seconds, node, kind, data = {}] of seen.sort((a, b) => a[0] - b[0])) {
     note(history, { at: seconds * 1_000_000, node: `${node}`, kind, data });
   }
-  return Object.fromEntries(fatesOf(history, 100_000_000).filter(({ reach }) => reach !== 'none').map(({ to, reach }) => [to, reach]));
+  return Object.fromEntries(
+    fatesOf(history, 100_000_000)
+      .filter(({ reach }) => reach !== 'none')
+      .map(({ to, reach }) => [to, reach]),
+  );
 }
 
 it('a path has at most seven links; a longer one needs couriers', () => {
@@ -30,30 +36,46 @@ it('a path has at most seven links; a longer one needs couriers', () => {
 });
 
 it('a journey keeps the order of time, and ends with the lifetime', () => {
-  const reach = reachOf([[0, 1, 20, 22], [1, 2, 30, 32], [1, 3, 12, 21], [2, 4, 39, 99], [0, 5, 1, 11]]);
+  const reach = reachOf([
+    [0, 1, 20, 22],
+    [1, 2, 30, 32],
+    [1, 3, 12, 21],
+    [2, 4, 39, 99],
+    [0, 5, 1, 11],
+  ]);
   expect(reach).toEqual({ 1: 'couriers', 2: 'couriers' });
 });
 
 it('no journey leads through a stopped phone or an adversary', () => {
-  const links: Link[] = [[0, 1, 1, 99], [1, 2, 20, 99]];
+  const links: Link[] = [
+    [0, 1, 1, 99],
+    [1, 2, 20, 99],
+  ];
   expect(reachOf(links, [[21, 1, 'world-killed']])).toEqual({ 1: 'path' });
   expect(reachOf(links, [[0, 1, 'world-adversary-started']])).toEqual({});
 });
 
 it('journeys reach the phones that an epidemic reaches second by second', () => {
-  const link = fc.tuple(fc.nat(9), fc.nat(9), fc.integer({ min: 1, max: 45 }), fc.integer({ min: 1, max: 12 }))
-    .filter(([a, b]) => a < b).map(([a, b, from, span]): Link => [a, b, from, from + span]);
-  fc.assert(fc.property(fc.uniqueArray(link, { selector: ([a, b]) => `${a} ${b}`, maxLength: 30, size: 'max' }), (links) => {
-    const since = new Map([[0, 10]]);
-    for (let second = 10; second + 2 <= 40; second += 1) {
-      for (const [a, b] of links.filter(([, , from, until]) => from <= second && second + 2 <= until)) {
-        for (const [has, lacks] of [[a, b], [b, a]] as const) {
-          if (since.get(has)! <= second && !since.has(lacks)) since.set(lacks, second + 2);
+  const link = fc
+    .tuple(fc.nat(9), fc.nat(9), fc.integer({ min: 1, max: 45 }), fc.integer({ min: 1, max: 12 }))
+    .filter(([a, b]) => a < b)
+    .map(([a, b, from, span]): Link => [a, b, from, from + span]);
+  fc.assert(
+    fc.property(fc.uniqueArray(link, { selector: ([a, b]) => `${a} ${b}`, maxLength: 30, size: 'max' }), (links) => {
+      const since = new Map([[0, 10]]);
+      for (let second = 10; second + 2 <= 40; second += 1) {
+        for (const [a, b] of links.filter(([, , from, until]) => from <= second && second + 2 <= until)) {
+          for (const [has, lacks] of [
+            [a, b],
+            [b, a],
+          ] as const) {
+            if (since.get(has)! <= second && !since.has(lacks)) since.set(lacks, second + 2);
+          }
         }
       }
-    }
-    const reach = reachOf(links);
-    const beyondPaths = [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((node) => reach[node] !== 'path');
-    expect(beyondPaths.filter((node) => node in reach)).toEqual(beyondPaths.filter((node) => since.has(node)));
-  }));
+      const reach = reachOf(links);
+      const beyondPaths = [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((node) => reach[node] !== 'path');
+      expect(beyondPaths.filter((node) => node in reach)).toEqual(beyondPaths.filter((node) => since.has(node)));
+    }),
+  );
 });

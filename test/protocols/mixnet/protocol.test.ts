@@ -11,8 +11,15 @@ describe('routes', () => {
   const bytes = new Uint8Array(32);
   const keysOf = (nodes: readonly string[]) =>
     Object.fromEntries(nodes.map((node) => [node, { node, epoch: 1, serial: 0, publicKey: bytes, signature: bytes }]));
-  const choice = { through: layersOf(mixes, 3), to: 'end-00', keys: keysOf([...mixes, 'end-00']), avoided: [], meanDelay: 1_000 };
-  const routes = (more = {}) => Array.from({ length: 2_000 }, (_, dice) => drawRoute({ ...choice, ...more }, dice, 'test')!);
+  const choice = {
+    through: layersOf(mixes, 3),
+    to: 'end-00',
+    keys: keysOf([...mixes, 'end-00']),
+    avoided: [],
+    meanDelay: 1_000,
+  };
+  const routes = (more = {}) =>
+    Array.from({ length: 2_000 }, (_, dice) => drawRoute({ ...choice, ...more }, dice, 'test')!);
 
   it('take one mix of each layer, with exponential delays', () => {
     const drawn = routes();
@@ -24,7 +31,11 @@ describe('routes', () => {
   });
 
   it('avoid suspected mixes while a layer has another, and need keys', () => {
-    const used = new Set(routes({ avoided: ['mix-00', 'mix-01', 'mix-04'] }).flat().map(({ node }) => node));
+    const used = new Set(
+      routes({ avoided: ['mix-00', 'mix-01', 'mix-04'] })
+        .flat()
+        .map(({ node }) => node),
+    );
     expect([...used].sort()).toEqual(['end-00', ...mixes.slice(1)]);
     expect(drawRoute({ ...choice, keys: keysOf(mixes) }, 1, 'test')).toBeUndefined();
     expect(drawRoute({ ...choice, keys: keysOf(['mix-00', 'mix-01', 'end-00']) }, 1, 'test')).toBeUndefined();
@@ -37,7 +48,10 @@ describe('the properties', () => {
     const expectations = [{ property: mixnetPhrases[0]!, breaks: false }];
     const evaluation = new Evaluation({ invariants: mixnetInvariants, expectations, faults: [] });
     for (const [at, line] of lines.entries()) evaluation.observe(observed(at, ...line));
-    return evaluation.finish({ sequence: 99, at: 99, complete: true, because: 'over' }).findings.map(({ message }) => message).join('\n');
+    return evaluation
+      .finish({ sequence: 99, at: 99, complete: true, because: 'over' })
+      .findings.map(({ message }) => message)
+      .join('\n');
   }
   const message = { id: '1', text: 'aa' };
   const written: Line = ['a-00', 'mix-message-written', { ...message, to: 'b-00' }];
@@ -46,7 +60,7 @@ describe('the properties', () => {
   const forwarded: Line = ['mix-00', 'mix-forwarded', { packet: 'p' }];
   const killed = (node: string): Line => [node, 'world-killed', {}];
 
-  it('allow a second arrival after the receiver\'s restart, and no answer after the sender\'s', () => {
+  it("allow a second arrival after the receiver's restart, and no answer after the sender's", () => {
     expect(findingsOf(written, forwarded, received, killed('b-00'), received, answered)).toBe('');
     expect(findingsOf(written, killed('a-00'))).toBe('');
   });

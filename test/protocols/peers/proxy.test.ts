@@ -3,9 +3,9 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
+import { liveRefusals } from '../../../src/live/service/honoured.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { liveRefusals } from '../../../src/live/service/honoured.ts';
 import { Proxying } from '../../../src/simulator/proxying.ts';
 
 const file = fileURLToPath(new URL('../../../scenarios/proxy-dies.yaml', import.meta.url));
@@ -24,7 +24,12 @@ async function run(fault: string, ...overrides: string[]) {
   const { scenario, registry } = await load(`faults=[{ id: outage, at: 5s, ${fault} }]`, ...overrides);
   const seen: Observation[] = [];
   const { verdict } = await simulateScenario(scenario, registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice: false, replayLine: '-',
+    scenarioFile: file,
+    files: new Map(),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice: false,
+    replayLine: '-',
     onObservation: (observation) => void seen.push(observation),
   });
   const of = (kind: string): Observation[] => seen.filter((one) => one.kind === kind);
@@ -62,5 +67,7 @@ it('refuses unknown clients, a second proxy, and live worlds', async () => {
   await expect(run(kill, 'proxy.clients=[peer-03]')).rejects.toThrow('peer-03 cannot use the proxy');
   await expect(run(kill, 'nodes.proxy=2')).rejects.toThrow('only one proxy');
   const { scenario, registry } = await load('faults=[]');
-  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries, registry.roles).join()).toContain('use a real proxy');
+  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries, registry.roles).join()).toContain(
+    'use a real proxy',
+  );
 });

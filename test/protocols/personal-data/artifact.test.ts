@@ -4,12 +4,18 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
+import {
+  Artifact,
+  artifactOf,
+  artifactSchemaId,
+  assumptionLines,
+  contradictionIn,
+  roundsWithinBudget,
+  trainingArtifact,
+} from '../../../src/protocols/learning/private-training/artifact.ts';
 import { epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
 import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';
-import {
-  Artifact, artifactOf, artifactSchemaId, assumptionLines, contradictionIn, roundsWithinBudget, trainingArtifact,
-} from '../../../src/protocols/learning/private-training/artifact.ts';
 import { decodeStrictly } from '../../../src/scenario/schema-problems.ts';
 
 type Options = Parameters<typeof artifactOf>[0];
@@ -17,10 +23,17 @@ type Options = Parameters<typeof artifactOf>[0];
 const sha256 = (content: string | Uint8Array): string => createHash('sha256').update(content).digest('hex');
 const sgd = { mechanism: 'dp-sgd', epsilon: 8, delta: 1e-5, clip: 1, noiseMultiplier: 4, samplingRate: 0.25, steps: 4 };
 const fedAvg = { ...sgd, mechanism: 'dp-fedavg', steps: 1 };
-const optionsOf = (privacy: object, more: object = {}): Options => ({
-  privacy, model: { name: 'softmax' }, seed: 7, start: null, train: {}, consent: { rows: 'enrolled' }, secureAggregation: { colluders: 2 },
-  ...more,
-}) as unknown as Options;
+const optionsOf = (privacy: object, more: object = {}): Options =>
+  ({
+    privacy,
+    model: { name: 'softmax' },
+    seed: 7,
+    start: null,
+    train: {},
+    consent: { rows: 'enrolled' },
+    secureAggregation: { colluders: 2 },
+    ...more,
+  }) as unknown as Options;
 const finished = { job: 'clinic', modelDigest: 'a'.repeat(64), round: 3, isSimulated: false, atUs: 86_400e6 };
 const loss = (samplingRate: number, noiseMultiplier: number, steps: number): number =>
   epsilonOf([{ samplingRate, noiseMultiplier, steps }], 1e-5);
@@ -28,8 +41,12 @@ const artifact = artifactOf(optionsOf(sgd), finished);
 
 test('dp-sgd protects a person against everyone, with amplification', () => {
   expect(artifact).toMatchObject({
-    private: true, epsilon: loss(0.25, 4, 12), guarantees: [{ observer: 'everyone', unit: 'person', amplified: true }],
-    firstWeights: 'drawn', seedDigest: sha256('7'), createdAt: '1970-01-02T00:00:00Z',
+    private: true,
+    epsilon: loss(0.25, 4, 12),
+    guarantees: [{ observer: 'everyone', unit: 'person', amplified: true }],
+    firstWeights: 'drawn',
+    seedDigest: sha256('7'),
+    createdAt: '1970-01-02T00:00:00Z',
   });
   expect([hasOwnHash(artifact), contradictionIn(artifact)]).toEqual([true, undefined]);
 });
@@ -42,8 +59,12 @@ test('under dp-fedavg, sampling amplifies nothing against aggregators', () => {
     { observer: 'aggregators', unit: 'worker', epsilon: loss(1, 4, 3), amplified: false },
     { observer: 'outsider', unit: 'worker', epsilon: loss(0.25, 4, 3), amplified: true },
   ]);
-  expect(assumptionLines(guarantees).join()).toMatch(/at most 2 workers.*against an outsider: .*skipped rounds can betray/u);
-  expect(artifactOf(optionsOf({ ...fedAvg, samplingRate: 1 }, { consent: { rows: 'dealt' } }), finished).guarantees).toHaveLength(1);
+  expect(assumptionLines(guarantees).join()).toMatch(
+    /at most 2 workers.*against an outsider: .*skipped rounds can betray/u,
+  );
+  expect(
+    artifactOf(optionsOf({ ...fedAvg, samplingRate: 1 }, { consent: { rows: 'dealt' } }), finished).guarantees,
+  ).toHaveLength(1);
 });
 
 test('a round that a worker paid twice counts twice, and no ε is above the budget', () => {
@@ -51,7 +72,11 @@ test('a round that a worker paid twice counts twice, and no ε is above the budg
   expect(document).toMatchObject({ rounds: 4, epsilon: loss(0.25, 4, 16) });
   const { privacy } = optionsOf({ ...fedAvg, epsilon: 1.5 });
   expect(artifactOf(optionsOf(privacy), finished).epsilon).toBe(1.5);
-  expect([loss(1, 4, 2) <= 1.5, roundsWithinBudget(privacy, 1, 3), roundsWithinBudget(privacy, 1, 2)]).toEqual([true, 2, 2]);
+  expect([loss(1, 4, 2) <= 1.5, roundsWithinBudget(privacy, 1, 3), roundsWithinBudget(privacy, 1, 2)]).toEqual([
+    true,
+    2,
+    2,
+  ]);
 });
 
 const start = { blob: 'b'.repeat(64) };
@@ -60,7 +85,12 @@ test.each([
   ['follows from its seed', optionsOf(sgd), true, {}],
   ['adds no noise', optionsOf({ ...sgd, mock: true }), false, { epsilon: null, noiseMultiplier: 0, guarantees: [] }],
   ['every node holds', optionsOf(sgd, { consent: { rows: 'dealt' } }), false, {}],
-  ["earlier run's 2 rounds", optionsOf(sgd, { start, resumed: { round: 2 } }), false, { rounds: 1, firstWeights: 'resumed' }],
+  [
+    "earlier run's 2 rounds",
+    optionsOf(sgd, { start, resumed: { round: 2 } }),
+    false,
+    { rounds: 1, firstWeights: 'resumed' },
+  ],
 ])('it is not private, and says "%s"', (words, options, isSimulated, fields) => {
   const made = artifactOf(options, { ...finished, isSimulated });
   expect(made).toMatchObject({ private: false, notPrivateBecause: [expect.stringContaining(words)], ...fields });
@@ -74,34 +104,79 @@ test('given first weights take the place of the seed, and are assumed to be publ
 });
 
 test.each([
-  { private: false }, { epsilon: 0.1 }, { noiseMultiplier: 0 }, { budget: 0.1 }, { epsilon: null, guarantees: [], noiseMultiplier: 0 },
+  { private: false },
+  { epsilon: 0.1 },
+  { noiseMultiplier: 0 },
+  { budget: 0.1 },
+  { epsilon: null, guarantees: [], noiseMultiplier: 0 },
   { guarantees: [{ ...artifact.guarantees[0]!, observer: 'outsider' as const }] },
 ])('%j is a contradiction', (fields) => {
   expect(contradictionIn({ ...artifact, ...fields })).toBeDefined();
 });
 
 const odd = [
-  null, true, -1, 0, 1e-31, 0.000_9, 0.5, 0.6, 1, 1.5, 1e6 + 1, 2 ** 53, [], [''], {}, '', 'x', 'a b', 'a'.repeat(63), 'A'.repeat(64),
-  'f'.repeat(64), 'a'.repeat(129), 'outsider', 'worker', 'given', 'dp-fedavg', '2026-01-01', '2026-01-01T24:00:00Z',
+  null,
+  true,
+  -1,
+  0,
+  1e-31,
+  0.000_9,
+  0.5,
+  0.6,
+  1,
+  1.5,
+  1e6 + 1,
+  2 ** 53,
+  [],
+  [''],
+  {},
+  '',
+  'x',
+  'a b',
+  'a'.repeat(63),
+  'A'.repeat(64),
+  'f'.repeat(64),
+  'a'.repeat(129),
+  'outsider',
+  'worker',
+  'given',
+  'dp-fedavg',
+  '2026-01-01',
+  '2026-01-01T24:00:00Z',
   '2026-01-01T00:00:00Z\n',
-  ...['1900-02-29', '2000-02-29', '2023-02-29', '2024-02-29', '2024-02-30', '2026-04-31', '2026-12-31'].map((day) => `${day}T00:00:00Z`),
+  ...['1900-02-29', '2000-02-29', '2023-02-29', '2024-02-29', '2024-02-30', '2026-04-31', '2026-12-31'].map(
+    (day) => `${day}T00:00:00Z`,
+  ),
 ];
 
 /** The document with one value, at any depth, replaced, removed or added. */
 function changesOf(value: unknown): unknown[] {
   if (typeof value !== 'object' || value === null) return odd;
   if (Array.isArray(value)) return [...odd, ...(value.length === 0 ? [] : changesOf(value[0]).map((item) => [item]))];
-  return [...odd, { ...value, more: 1 }, ...Object.entries(value).flatMap(([key, field]) => [
-    Object.fromEntries(Object.entries(value).filter(([other]) => other !== key)),
-    ...changesOf(field).map((changed) => ({ ...value, [key]: changed })),
-  ])];
+  return [
+    ...odd,
+    { ...value, more: 1 },
+    ...Object.entries(value).flatMap(([key, field]) => [
+      Object.fromEntries(Object.entries(value).filter(([other]) => other !== key)),
+      ...changesOf(field).map((changed) => ({ ...value, [key]: changed })),
+    ]),
+  ];
 }
 
 const retention = { from: '2026-01-01T00:00:00Z', until: '2027-01-01T00:00:00Z' };
-const consent = revokeConsent(grantConsent({ subject: 'ada', dataProduct: 'scans', purpose: 'triage', retention }), retention.until);
+const consent = revokeConsent(
+  grantConsent({ subject: 'ada', dataProduct: 'scans', purpose: 'triage', retention }),
+  retention.until,
+);
 
 describe.each([
-  ['artifact', artifactSchemaId, Artifact, artifact, 'f0410744270567a1dcd026bb810e3c85003fe88ac7225f67f2014659d4b86760'],
+  [
+    'artifact',
+    artifactSchemaId,
+    Artifact,
+    artifact,
+    'f0410744270567a1dcd026bb810e3c85003fe88ac7225f67f2014659d4b86760',
+  ],
   ['consent', consentSchemaId, Consent, consent, '561e348c65d31da02715eb154342c2aa86298c0c2f27562b719d971d0223275d'],
 ] as const)('schemas/%s.v1.json', (name, id, schema, document, digest) => {
   const text = readFileSync(new URL(`../../../schemas/${name}.v1.json`, import.meta.url), 'utf8');

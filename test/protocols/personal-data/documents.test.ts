@@ -8,10 +8,16 @@ import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../../src/proto
 const isTimestamp = Schema.is(Timestamp);
 
 test('timestamps are those of Date, rounded down to seconds', () => {
-  fc.assert(fc.property(fc.integer({ min: -86_400e3 * 400, max: Date.UTC(2250, 0) }), (ms) => {
-    const text = timestampOf(ms * 1_000);
-    expect([text, isTimestamp(text)]).toEqual([new Date(ms).toISOString().replace(/\.\d+/u, ''), true]);
-  }), { numRuns: 1_000, examples: [[0], [-1], [Date.UTC(2000, 1, 29)], [Date.UTC(2100, 2, 1) - 1], [Date.UTC(2025, 0, 1) - 1]] });
+  fc.assert(
+    fc.property(fc.integer({ min: -86_400e3 * 400, max: Date.UTC(2250, 0) }), (ms) => {
+      const text = timestampOf(ms * 1_000);
+      expect([text, isTimestamp(text)]).toEqual([new Date(ms).toISOString().replace(/\.\d+/u, ''), true]);
+    }),
+    {
+      numRuns: 1_000,
+      examples: [[0], [-1], [Date.UTC(2000, 1, 29)], [Date.UTC(2100, 2, 1) - 1], [Date.UTC(2025, 0, 1) - 1]],
+    },
+  );
 });
 
 test('a day is valid exactly if Date has it', () => {

@@ -1,19 +1,31 @@
 import { expect, test } from 'vitest';
 import type { ActContext } from '../../../src/crypto/acts.ts';
-import { encode } from '../../../src/kernel/codec.ts';
-import type { Value } from '../../../src/kernel/codec.ts';
+import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
-import { boundWords, epsilonOf, withCharge } from '../../../src/protocols/personal-data/budget.ts';
-import type { Budget } from '../../../src/protocols/personal-data/budget.ts';
+import { boundWords, epsilonOf, withCharge, type Budget } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import {
-  accountsOf, chargedBudget, deleteExpired, deletePerson, enrolledPersons, enrolPerson, hasPersonalData, openRows, personalHandles,
-  readSealedRows, revokePerson, sealRows, writeSealedRows,
+  accountsOf,
+  chargedBudget,
+  deleteExpired,
+  deletePerson,
+  enrolledPersons,
+  enrolPerson,
+  hasPersonalData,
+  openRows,
+  personalHandles,
+  readSealedRows,
+  revokePerson,
+  sealRows,
+  writeSealedRows,
 } from '../../../src/protocols/personal-data/store.ts';
 import { randomBytes } from '../../support/random.ts';
 
 const node = 'worker-00';
-const [ada, bo] = [{ subject: 'ada', dataProduct: 'scans' }, { subject: 'bo', dataProduct: 'scans' }];
+const [ada, bo] = [
+  { subject: 'ada', dataProduct: 'scans' },
+  { subject: 'bo', dataProduct: 'scans' },
+];
 const year = (number: number): string => `${number}-01-01T00:00:00Z`;
 const consentOf = (person: typeof ada, from = 2020, until = 2030) =>
   grantConsent({ ...person, purpose: 'triage', retention: { from: year(from), until: year(until) } });
@@ -25,8 +37,11 @@ const rows = Uint8Array.of(1, 2, 3);
 function enrolled(worker: string = node): ActContext {
   const entries = new Map<string, Value>();
   const vault = {
-    primitives: primitivesNode, random: (bytes: number) => new Uint8Array(randomBytes(bytes)), get: (handle: string) => entries.get(handle),
-    put: (handle: string, value: Value) => void entries.set(handle, value), forget: (handle: string) => void entries.delete(handle),
+    primitives: primitivesNode,
+    random: (bytes: number) => new Uint8Array(randomBytes(bytes)),
+    get: (handle: string) => entries.get(handle),
+    put: (handle: string, value: Value) => void entries.set(handle, value),
+    forget: (handle: string) => void entries.delete(handle),
     list: (prefix: string) => [...entries.keys()].filter((handle) => handle.startsWith(prefix)).sort(),
   } as unknown as ActContext;
   for (const person of [ada, bo]) enrolPerson(vault, worker, consentOf(person), limit);
@@ -47,7 +62,14 @@ test('a budget pays until the next charge would exceed it, and nothing refunds i
   enrolPerson(vault, node, consentOf(ada, 2026), { epsilon: 100, delta: 1e-5 });
   expect(chargedBudget(vault, node, ada, charge, { epsilon: 100, delta: 1e-5 })).toBe('spentBudget');
   expect(accountsOf(vault, node, use.at)).toMatchObject([
-    { subject: 'ada', consent: 'valid', budget: 'intact', limit, spent: expect.closeTo(2.943, 2), charges: [{ steps: 2 }] },
+    {
+      subject: 'ada',
+      consent: 'valid',
+      budget: 'intact',
+      limit,
+      spent: expect.closeTo(2.943, 2),
+      charges: [{ steps: 2 }],
+    },
     { subject: 'bo', spent: 0 },
   ]);
 });
@@ -79,7 +101,10 @@ test.each<[string, (vault: ActContext) => Value | undefined]>([
 
 test('unequal charges are kept apart and cost more together; beyond the accountant they cost everything', () => {
   const charges = withCharge(withCharge([charge], { ...charge, noiseMultiplier: 3 }), charge);
-  expect(charges).toEqual([{ ...charge, steps: 2 }, { ...charge, noiseMultiplier: 3 }]);
+  expect(charges).toEqual([
+    { ...charge, steps: 2 },
+    { ...charge, noiseMultiplier: 3 },
+  ]);
   expect(epsilonOf(charges, 1e-5)).toBeGreaterThan(epsilonOf(charges.slice(0, 1), 1e-5));
   expect(epsilonOf([{ ...charge, steps: 1e9 }], 1e-5)).toBe(Infinity);
   expect([1.0001, 0.007, 4].map(boundWords)).toEqual(['ε ≤ 1.001', 'ε ≤ 0.007', 'ε ≤ 4']);
@@ -114,17 +139,32 @@ test('a key is destroyed when the last retention of its person ends', () => {
   const vault = enrolled();
   enrolPerson(vault, node, consentOf({ ...ada, dataProduct: 'notes' }, 2020, 2040), limit);
   expect(enrolledPersons(vault)).toHaveLength(3);
-  expect([2029, 2030, 2040, 2041].map((now) => deleteExpired(vault, year(now)).has('ada'))).toEqual([false, false, true, false]);
+  expect([2029, 2030, 2040, 2041].map((now) => deleteExpired(vault, year(now)).has('ada'))).toEqual([
+    false,
+    false,
+    true,
+    false,
+  ]);
 });
 
 test('a budget whose consent is lost is still listed', () => {
   const vault = enrolled();
   vault.forget(personalHandles.consent(ada));
-  expect(accountsOf(vault, node, use.at)[0]).toMatchObject({ subject: 'ada', consent: 'invalidConsent', until: null, budget: 'intact' });
+  expect(accountsOf(vault, node, use.at)[0]).toMatchObject({
+    subject: 'ada',
+    consent: 'invalidConsent',
+    until: null,
+    budget: 'intact',
+  });
 });
 
 test('damaged rows and later formats are not read', () => {
-  for (const bytes of [rows, encode({ format: 2, rows: [] }), encode({ format: 1, rows: [null] }), encode({ format: 1, rows: [ada] })]) {
+  for (const bytes of [
+    rows,
+    encode({ format: 2, rows: [] }),
+    encode({ format: 1, rows: [null] }),
+    encode({ format: 1, rows: [ada] }),
+  ]) {
     expect(readSealedRows(bytes)).toBeUndefined();
   }
   const vault = enrolled();

@@ -1,13 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { takeSharedStep } from '../../../src/ml/training/shared-step.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { stateTasks } from '../../../src/protocols/swarm/state.ts';
-import type { Held } from '../../../src/protocols/swarm/state.ts';
+import { stateTasks, type Held } from '../../../src/protocols/swarm/state.ts';
 
 const blobs = new BlobStore(sha256Node);
 const context = { read: (ref: BlobRef) => blobs.get(ref), write: (bytes: Uint8Array) => blobs.put(bytes) };
@@ -30,49 +28,72 @@ function weightsAfter(start: readonly number[], means: readonly (readonly number
   return [...floatsOfBytes(blobs.get(held.weights))];
 }
 
-const vector = fc.array(fc.integer({ min: -1_000, max: 1_000 }).map((count) => count / 1_024), { minLength: 3, maxLength: 3 });
+const vector = fc.array(
+  fc.integer({ min: -1_000, max: 1_000 }).map((count) => count / 1_024),
+  { minLength: 3, maxLength: 3 },
+);
 const near = (values: readonly number[]): unknown[] => values.map((value) => expect.closeTo(value, 4));
 
 describe('the shared step', () => {
-  it('is Nesterov\'s on the outer gradient: 0.7 × 1.9 of the first mean, and 0.7 × 2.71 of an equal second one', () => {
+  it("is Nesterov's on the outer gradient: 0.7 × 1.9 of the first mean, and 0.7 × 2.71 of an equal second one", () => {
     expect(weightsAfter([1, 1, 1], [[-1, 0, 2]], nesterov)).toEqual(near([1 - 1.33, 1, 1 + 2.66]));
-    expect(weightsAfter([0, 0, 0], [[1, 0, 0], [1, 0, 0]], nesterov)).toEqual(near([1.33 + 1.897, 0, 0]));
+    expect(
+      weightsAfter(
+        [0, 0, 0],
+        [
+          [1, 0, 0],
+          [1, 0, 0],
+        ],
+        nesterov,
+      ),
+    ).toEqual(near([1.33 + 1.897, 0, 0]));
   });
 
   it('equals the look-ahead form of Sutskever et al. (2013) in float64', () => {
-    fc.assert(fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
-      const expected = start.map((first, at) => {
-        let [position, velocity] = [first, 0];
-        for (const mean of means) {
-          velocity = 0.9 * velocity + 0.7 * mean[at]!;
-          position += velocity;
-        }
-        return position + 0.9 * velocity;
-      });
-      expect(weightsAfter(start, means, nesterov)).toEqual(near(expected));
-    }), { numRuns: 40 });
+    fc.assert(
+      fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
+        const expected = start.map((first, at) => {
+          let [position, velocity] = [first, 0];
+          for (const mean of means) {
+            velocity = 0.9 * velocity + 0.7 * mean[at]!;
+            position += velocity;
+          }
+          return position + 0.9 * velocity;
+        });
+        expect(weightsAfter(start, means, nesterov)).toEqual(near(expected));
+      }),
+      { numRuns: 40 },
+    );
   });
 
   it('equals plain AdamW on the mean gradients', () => {
-    fc.assert(fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
-      const expected = start.map((first, at) => {
-        let [weight, mean, square] = [first, 0, 0];
-        for (const [index, update] of means.entries()) {
-          [mean, square] = [0.9 * mean - 0.1 * update[at]!, 0.999 * square + 0.001 * update[at]! ** 2];
-          const direction = mean / (1 - 0.9 ** (index + 1)) / (Math.sqrt(square / (1 - 0.999 ** (index + 1))) + 1e-8);
-          weight -= 0.05 * (0.1 * weight + direction);
-        }
-        return weight;
-      });
-      const adamW = { optimizer: 'adamw', rate: 0.05, momentum: 0, weightDecay: 0.1, moments: 2 };
-      expect(weightsAfter(start, means, adamW)).toEqual(near(expected));
-    }), { numRuns: 40 });
+    fc.assert(
+      fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
+        const expected = start.map((first, at) => {
+          let [weight, mean, square] = [first, 0, 0];
+          for (const [index, update] of means.entries()) {
+            [mean, square] = [0.9 * mean - 0.1 * update[at]!, 0.999 * square + 0.001 * update[at]! ** 2];
+            const direction = mean / (1 - 0.9 ** (index + 1)) / (Math.sqrt(square / (1 - 0.999 ** (index + 1))) + 1e-8);
+            weight -= 0.05 * (0.1 * weight + direction);
+          }
+          return weight;
+        });
+        const adamW = { optimizer: 'adamw', rate: 0.05, momentum: 0, weightDecay: 0.1, moments: 2 };
+        expect(weightsAfter(start, means, adamW)).toEqual(near(expected));
+      }),
+      { numRuns: 40 },
+    );
   });
 
   it.each(['nesterov', 'sgd'] as const)('with %s moves running statistics by their mean alone', (optimizer) => {
     const tensors = [{ name: 'running_var', shape: [1], fanIn: 1, offset: 1, length: 1, trainable: false }];
     const before = { weights: Float32Array.of(1, 1), moments: [new Float32Array(2)], steps: 0 };
-    const after = takeSharedStep(before, Float32Array.of(-0.75, -0.75), tensors, { optimizer, rate: 2, momentum: 0.9, weightDecay: 0.5 });
+    const after = takeSharedStep(before, Float32Array.of(-0.75, -0.75), tensors, {
+      optimizer,
+      rate: 2,
+      momentum: 0.9,
+      weightDecay: 0.5,
+    });
     expect(after.weights[0]).toBeLessThan(0);
     expect(after.weights[1]).toBe(0.25);
   });
@@ -97,6 +118,8 @@ describe('a state from outside', () => {
   });
 
   it('is refused for its length', () => {
-    expect(() => run('open', { state, moments: 2 })).toThrow('the state has 40 bytes, but that of this model and optimiser has 52');
+    expect(() => run('open', { state, moments: 2 })).toThrow(
+      'the state has 40 bytes, but that of this model and optimiser has 52',
+    );
   });
 });

@@ -25,14 +25,21 @@ function adamW(rate: number, decay: number): (weights: number[], gradient: reado
     return weights.map((weight, at) => {
       means[at] = 0.9 * means[at]! + 0.1 * gradient[at]!;
       squares[at] = 0.999 * squares[at]! + 0.001 * gradient[at]! ** 2;
-      return weight * (1 - rate * decay) - (rate * means[at]) / (1 - 0.9 ** steps) / (Math.sqrt(squares[at] / (1 - 0.999 ** steps)) + 1e-8);
+      return (
+        weight * (1 - rate * decay) -
+        (rate * means[at]) / (1 - 0.9 ** steps) / (Math.sqrt(squares[at] / (1 - 0.999 ** steps)) + 1e-8)
+      );
     });
   };
 }
 
 function gradientOf(peer: number, weights: readonly number[]): number[] {
   const gradient = new Float32Array(16);
-  quadraticGradient(Float32Array.from(weights), { seed: 1, worker: peerOf(peer), epochs: 1, rate: 0, momentum: 0 }, gradient);
+  quadraticGradient(
+    Float32Array.from(weights),
+    { seed: 1, worker: peerOf(peer), epochs: 1, rate: 0, momentum: 0 },
+    gradient,
+  );
   return [...gradient];
 }
 
@@ -47,11 +54,13 @@ describe('a swarm without faults', () => {
     let [weights, velocity] = [[...firstPosition(16, 1)], Array.from({ length: 16 }, () => 0)];
     for (let round = 0; round < 3; round += 1) {
       const start = weights;
-      const outer = meanOf(inner.map((move, peer) => {
-        let own = start;
-        for (let step = 0; step < 4; step += 1) own = move(own, gradientOf(peer, own));
-        return start.map((weight, at) => weight - own[at]!);
-      }));
+      const outer = meanOf(
+        inner.map((move, peer) => {
+          let own = start;
+          for (let step = 0; step < 4; step += 1) own = move(own, gradientOf(peer, own));
+          return start.map((weight, at) => weight - own[at]!);
+        }),
+      );
       velocity = velocity.map((earlier, at) => 0.9 * earlier + outer[at]!);
       weights = velocity.map((now, at) => start[at]! - 0.7 * (outer[at]! + 0.9 * now));
     }
@@ -71,7 +80,10 @@ describe('a swarm without faults', () => {
 
   it('learns with compression, and keeps one state', async () => {
     const { measures, of } = await passing(
-      '', 'swarm.localSteps=10', 'swarm.outerMomentum=0', 'swarm.compression={ name: top-k, keep: 25% }',
+      '',
+      'swarm.localSteps=10',
+      'swarm.outerMomentum=0',
+      'swarm.compression={ name: top-k, keep: 25% }',
     );
     expect(measures['accuracy']).toBeGreaterThan(0.8);
     expect(new Set(of('swarm-stepped').map(({ data }) => data['digest'])).size).toBe(8);
@@ -81,9 +93,14 @@ describe('a swarm without faults', () => {
     const lastRound = async (divides: boolean) => {
       const { of } = await passing(
         '{ id: slow, at: 0s, slow: { nodes: { swarm-peer: 0..1 }, factor: 2.5 } }',
-        'device={ speed: 0.2 MFLOP/s, spread: 0 }', 'swarm.rounds=3', 'swarm.localSteps=100', `swarm.divideBySpeed=${divides}`,
+        'device={ speed: 0.2 MFLOP/s, spread: 0 }',
+        'swarm.rounds=3',
+        'swarm.localSteps=100',
+        `swarm.divideBySpeed=${divides}`,
       );
-      const [second, third] = of('swarm-stepped').filter(({ node }) => node === peerOf(0)).slice(1);
+      const [second, third] = of('swarm-stepped')
+        .filter(({ node }) => node === peerOf(0))
+        .slice(1);
       return { us: third!.at - second!.at, samples: Number(third!.data['samples']) - Number(second!.data['samples']) };
     };
     const [even, divided] = [await lastRound(false), await lastRound(true)];
@@ -95,7 +112,9 @@ describe('a swarm without faults', () => {
 describe('a peer', () => {
   it('that comes late takes the state from the shares, and joins synchronous steps that are under way', async () => {
     const { of } = await passing(
-      '{ id: late, at: 5ms, kill: { swarm-peer: 0..0 }, restart: 9s }', 'swarm.method=synchronous', 'swarm.rounds=30',
+      '{ id: late, at: 5ms, kill: { swarm-peer: 0..0 }, restart: 9s }',
+      'swarm.method=synchronous',
+      'swarm.rounds=30',
     );
     expect(of('swarm-state-taken')[0]).toMatchObject({ node: peerOf(0), data: { from: 'shares' } });
     expect(lastMembers(of('group-joined'))).toHaveLength(4);
@@ -105,7 +124,9 @@ describe('a peer', () => {
     const { of } = await passing(
       `{ id: away, at: round 2, pause: { swarm-peer: 3..3 }, for: 3s },
        { id: slow, at: 0s, link: { from: all, to: all, messages: [SwarmState], delay: 2500ms } }`,
-      'swarm.method=synchronous', 'swarm.rounds=25', 'swarm.groupWait=1s',
+      'swarm.method=synchronous',
+      'swarm.rounds=25',
+      'swarm.groupWait=1s',
     );
     expect(of('swarm-state-taken').length).toBeGreaterThan(1);
     expect(lastMembers(of('group-joined'))).toHaveLength(4);
@@ -120,22 +141,26 @@ describe('a peer', () => {
 
   it('that cannot save the last state keeps the others from leaving, and takes it from them after a crash', async () => {
     const { of } = await passing(
-      '{ id: full, at: round 8, disk: { nodes: { swarm-peer: 1..1 }, full: true }, for: 3s }, '
-      + '{ id: end, at: { observe: swarm-stepped, where: { round: 8 }, after: 500ms }, kill: { swarm-peer: 1..1 }, restart: 3s }',
+      '{ id: full, at: round 8, disk: { nodes: { swarm-peer: 1..1 }, full: true }, for: 3s }, ' +
+        '{ id: end, at: { observe: swarm-stepped, where: { round: 8 }, after: 500ms }, kill: { swarm-peer: 1..1 }, restart: 3s }',
       'swarm.linger=20s',
     );
     const finished = of('swarm-finished');
     expect([nodesOf(finished).length, new Set(finished.map(({ data }) => data['digest'])).size]).toEqual([4, 1]);
   });
 
-  it.each([[1, '1..1'], [4, '0..3']])('finishes although the disks of %i stay full', async (_, indices) => {
+  it.each([
+    [1, '1..1'],
+    [4, '0..3'],
+  ])('finishes although the disks of %i stay full', async (_, indices) => {
     const { of } = await passing(`{ id: full, at: round 8, disk: { nodes: { swarm-peer: ${indices} }, full: true } }`);
     expect(nodesOf(of('swarm-finished'))).toHaveLength(4);
   });
 
   it('whose device fails for a while says so, is not waited for, and returns', async () => {
     const { of } = await passing(
-      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 0..0 }, fail: 100% }, for: 2s }', 'swarm.rounds=20',
+      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 0..0 }, fail: 100% }, for: 2s }',
+      'swarm.rounds=20',
     );
     expect(of('task-failed')[0]).toMatchObject({ node: peerOf(0), data: { reason: 'deviceFailed' } });
     const smaller = of('group-joined').find(({ data }) => (data['members'] as string[]).length === 3)!;
@@ -145,7 +170,8 @@ describe('a peer', () => {
 
   it('whose device is gone leaves, and the others finish', async () => {
     const { of } = await passing(
-      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 1..1 }, fail: 100% } }', 'swarm.heartbeatEvery=10s',
+      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 1..1 }, fail: 100% } }',
+      'swarm.heartbeatEvery=10s',
     );
     expect(of('swarm-peer-left')[0]!.data['words']).toContain('swarm-peer-01 leaves the swarm: 12 of its tasks failed');
     expect(nodesOf(of('swarm-finished'))).toEqual([0, 2, 3].map(peerOf));
@@ -167,9 +193,12 @@ describe('a swarm that allows for a Byzantine peer', () => {
   it.each([2, 4])('repeats round %i of 4 if it left each peer with another state', async (round) => {
     const { of } = await passing(
       `{ id: split, at: round ${round}, link: { from: all, to: all, messages: [PartReduced], hold: true }, for: 10s }`,
-      ...robust, 'swarm.crossCheck=false',
+      ...robust,
+      'swarm.crossCheck=false',
     );
-    const made = of('swarm-stepped').filter(({ data }) => data['round'] === round).map(({ data }) => data['digest']);
+    const made = of('swarm-stepped')
+      .filter(({ data }) => data['round'] === round)
+      .map(({ data }) => data['digest']);
     expect(new Set(made.slice(0, 4)).size).toBe(4);
     expect(waysBack(of('swarm-went-back'))).toEqual(['round', 'round', 'round', 'round']);
     expect(of('swarm-finished')).toHaveLength(4);
@@ -177,7 +206,10 @@ describe('a swarm that allows for a Byzantine peer', () => {
 
   it('goes back to its checkpoint if only one peer has a later state', async () => {
     const { of } = await passing(
-      '{ id: two, at: round 4, kill: { swarm-peer: 1..2 }, restart: 1s }', ...robust, 'nodes.swarm-peer=3', 'shared-checkpoints.every=100',
+      '{ id: two, at: round 4, kill: { swarm-peer: 1..2 }, restart: 1s }',
+      ...robust,
+      'nodes.swarm-peer=3',
+      'shared-checkpoints.every=100',
     );
     expect(waysBack(of('swarm-went-back'))).toEqual(['round', 'checkpoint']);
     expect(of('swarm-finished')).toHaveLength(3);
@@ -187,7 +219,11 @@ describe('a swarm that allows for a Byzantine peer', () => {
 describe('a swarm', () => {
   it('that diverges ends, although each training succeeds', async () => {
     const { of } = await swarmRun(small, 1, [
-      'nodes.swarm-peer=2', 'swarm.method=synchronous', 'swarm.rate=1000', 'swarm.weightDecay=1', 'swarm.rounds=20',
+      'nodes.swarm-peer=2',
+      'swarm.method=synchronous',
+      'swarm.rate=1000',
+      'swarm.weightDecay=1',
+      'swarm.rounds=20',
       'swarm.heartbeatEvery=1m',
     ]);
     expect(of('swarm-peer-left')[0]!.data['words']).toContain('expected a finite number');
@@ -196,9 +232,12 @@ describe('a swarm', () => {
   it('that was split goes on from the side that learned from more samples', async () => {
     const { of } = await passing(
       '{ id: cut, at: round 3, partition: [{ swarm-peer: 0..1 }, rest], for: 12s }',
-      'nodes.swarm-peer=6', 'swarm.rounds=20', 'swarm.localSteps=16',
+      'nodes.swarm-peer=6',
+      'swarm.rounds=20',
+      'swarm.localSteps=16',
     );
-    const makersOf = (digest: unknown): Observation[] => of('swarm-stepped').filter(({ data }) => data['digest'] === digest);
+    const makersOf = (digest: unknown): Observation[] =>
+      of('swarm-stepped').filter(({ data }) => data['digest'] === digest);
     let makers = makersOf(of('swarm-finished')[0]!.data['digest']);
     while (makers[0]!.data['round'] !== 6) makers = makersOf(makers[0]!.data['before']);
     expect(nodesOf(makers)).toEqual([2, 3, 4, 5].map(peerOf));
@@ -209,13 +248,17 @@ describe('a swarm', () => {
   it('goes on from its shares after all peers lost power, and one its disk', async () => {
     const { of } = await passing(`{ id: rot, at: 0s, disk: { nodes: { swarm-peer: 2..2 }, bitRot: 100% } },
       { id: dark, at: round 6, powerOff: all, restart: 2s }`);
-    expect(nodesOf(of('swarm-state-taken').filter(({ data }) => data['from'] === 'shares' && Number(data['round']) >= 4))).toHaveLength(4);
+    expect(
+      nodesOf(of('swarm-state-taken').filter(({ data }) => data['from'] === 'shares' && Number(data['round']) >= 4)),
+    ).toHaveLength(4);
     expect(of('swarm-stepped').filter(({ data }) => data['round'] === 1)).toHaveLength(4);
   });
 
   it('waits in clear words while it is too small for its rule', async () => {
     const { of } = await passing(
-      '{ id: two, at: round 3, kill: { swarm-peer: 2..3 }, restart: 12s }', 'swarm.aggregate=trimmed-mean', 'swarm.byzantine=1',
+      '{ id: two, at: round 3, kill: { swarm-peer: 2..3 }, restart: 12s }',
+      'swarm.aggregate=trimmed-mean',
+      'swarm.byzantine=1',
     );
     expect(of('group-not-formed')[0]!.data['words']).toMatch(/only 2 peers ready .*it needs 2 · 1 \+ 1 = 3/u);
     expect(of('swarm-finished')).toHaveLength(4);

@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { exportRun } from '../../../src/report/export/export-run.ts';
-import type { ExportFormat } from '../../../src/report/export/export-run.ts';
-import { record, storm, withoutReport } from '../recorded-runs.ts';
-import type { Recorded } from '../recorded-runs.ts';
+import { exportRun, type ExportFormat } from '../../../src/report/export/export-run.ts';
+import { record, storm, withoutReport, type Recorded } from '../recorded-runs.ts';
 
 /** When the run begins, for formats that have dates. */
 export const beginUnixUs = Date.UTC(2_000, 0) * 1_000;
@@ -26,7 +24,11 @@ export async function exported(folder: string, format: ExportFormat): Promise<Bu
 
 /** Lines of JSON, each as what it holds. */
 export function jsonLinesIn(bytes: Buffer): unknown[] {
-  return bytes.toString('utf8').trimEnd().split('\n').map((line) => JSON.parse(line) as unknown);
+  return bytes
+    .toString('utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as unknown);
 }
 
 /** A step as the format `jsonl` has it. */

@@ -37,9 +37,22 @@ function* talk(after: (step: number) => void): Generator<TraceRecord, void, unde
 
 const about: RunAbout = {
   verdict: { scenario: 'talk', seed: 1, world: 'sim', trace: 'a'.repeat(64) } as RunAbout['verdict'],
-  scenario: { name: 'talk', about: '', roles: [], nodes: { worker: [0, 1] }, sections: {}, faults: [], expect: [], wrap: [] },
+  scenario: {
+    name: 'talk',
+    about: '',
+    roles: [],
+    nodes: { worker: [0, 1] },
+    sections: {},
+    faults: [],
+    expect: [],
+    wrap: [],
+  },
   nodes: ['worker-00', 'worker-01'],
-  endUs: 1_000_000, beginUnixUs: 0, byzantine: new Set(), measures: [], keyFields: new Set(['step']),
+  endUs: 1_000_000,
+  beginUnixUs: 0,
+  byzantine: new Set(),
+  measures: [],
+  keyFields: new Set(['step']),
 };
 
 it.each([
@@ -60,5 +73,5 @@ it.each([
   const source = { trace, observations, definitions: new Map(), openMax: 1 };
   for (const piece of writeSteps(source, new Writer(about))) written += piece.length;
   expect(written).toBeGreaterThan(steps * 50);
-  expect(heap[1]! - heap[0]!).toBeLessThan((steps * 3 / 4) * bytesPerStepMax);
+  expect(heap[1]! - heap[0]!).toBeLessThan(((steps * 3) / 4) * bytesPerStepMax);
 });

@@ -1,11 +1,12 @@
 /** Spans of a run, read by the published schema of OpenTelemetry: requests to a collector, one a line. */
 import { beforeAll, expect, it } from 'vitest';
-import { otlpSpan } from '../../../src/live/node/telemetry/otlp-span.ts';
-import type { OtlpSpan } from '../../../src/live/node/telemetry/otlp-span.ts';
+import { otlpSpan, type OtlpSpan } from '../../../src/live/node/telemetry/otlp-span.ts';
 import { beginUnixUs, exported, jsonLinesIn, recordStorm } from './exported.ts';
 import { publishedSchema } from './published-schema.ts';
 
-const Request = publishedSchema('opentelemetry-trace').lookupType('opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest');
+const Request = publishedSchema('opentelemetry-trace').lookupType(
+  'opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest',
+);
 
 interface Span {
   readonly traceId: string;
@@ -21,10 +22,14 @@ interface Requested {
   readonly resourceSpans: readonly { readonly scopeSpans: readonly { readonly spans: readonly Span[] }[] }[];
 }
 
-/** OTLP writes ids as hexadecimal digits, where JSON of protocol buffers has base64 for bytes (OTLP, JSON Protobuf Encoding). */
+/**
+ * OTLP writes ids as hexadecimal digits, where JSON of protocol buffers has base64 for bytes (OTLP, JSON Protobuf
+ * Encoding).
+ */
 function withIdsAsBytes(json: unknown): unknown {
   return JSON.parse(JSON.stringify(json), (key, value: unknown) =>
-    /^(?:traceId|spanId|parentSpanId)$/u.test(key) ? Buffer.from(value as string, 'hex').toString('base64') : value);
+    /^(?:traceId|spanId|parentSpanId)$/u.test(key) ? Buffer.from(value as string, 'hex').toString('base64') : value,
+  );
 }
 
 const recorded = await recordStorm();
@@ -35,7 +40,9 @@ beforeAll(async () => {
     // Unknown fields and values of a wrong type are refused here.
     return Request.toJson(Request.fromJson(withIdsAsBytes(line))) as Requested;
   });
-  spans = requests.flatMap(({ resourceSpans }) => resourceSpans.flatMap(({ scopeSpans }) => scopeSpans.flatMap((scope) => scope.spans)));
+  spans = requests.flatMap(({ resourceSpans }) =>
+    resourceSpans.flatMap(({ scopeSpans }) => scopeSpans.flatMap((scope) => scope.spans)),
+  );
 });
 
 it('has a span a step, and ids of the right length that never come again', () => {
@@ -52,14 +59,22 @@ it('writes each span as a live node would', async () => {
     Object.fromEntries(attributes.map(({ key, value }) => [key, value.stringValue ?? Number(value.intValue)]));
   const [request] = jsonLinesIn(await exported(recorded.folder, 'otel')) as Requested[];
   const written = request!.resourceSpans.flatMap(({ scopeSpans }) => scopeSpans[0]!.spans) as OtlpSpan[];
-  expect(written).toEqual(written.map((span) => otlpSpan({
-    ...span,
-    startUs: micros(span.startTimeUnixNano),
-    endUs: micros(span.endTimeUnixNano),
-    attributes: plain(span.attributes),
-    links: span.links.map(({ traceId, spanId }) => ({ traceId, spanId })),
-    events: span.events.map(({ name, timeUnixNano, attributes }) => ({ name, atUs: micros(timeUnixNano), attributes: plain(attributes) })),
-  })));
+  expect(written).toEqual(
+    written.map((span) =>
+      otlpSpan({
+        ...span,
+        startUs: micros(span.startTimeUnixNano),
+        endUs: micros(span.endTimeUnixNano),
+        attributes: plain(span.attributes),
+        links: span.links.map(({ traceId, spanId }) => ({ traceId, spanId })),
+        events: span.events.map(({ name, timeUnixNano, attributes }) => ({
+          name,
+          atUs: micros(timeUnixNano),
+          attributes: plain(attributes),
+        })),
+      }),
+    ),
+  );
 });
 
 it('begins each span where its parent ended, in the same trace, and links what a timer parted', () => {

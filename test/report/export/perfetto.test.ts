@@ -1,6 +1,6 @@
+import protobuf from 'protobufjs';
 /** A trace for Perfetto, read by the schema that Perfetto publishes. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import protobuf from 'protobufjs';
 import { perfettoFields } from '../../../src/report/export/perfetto-tracks.ts';
 import { exported, recordStorm } from './exported.ts';
 import { publishedSchema } from './published-schema.ts';
@@ -41,7 +41,9 @@ beforeAll(async () => {
   const { packet } = Trace.toJson(Trace.decode(bytes)) as { readonly packet: readonly Packet[] };
   tracks = new Map(packet.flatMap(({ trackDescriptor: track }) => (track === undefined ? [] : [[track.uuid, track]])));
   events = packet
-    .flatMap(({ timestamp, trackEvent }) => (trackEvent === undefined ? [] : [{ ...trackEvent, at: Number(timestamp) }]))
+    .flatMap(({ timestamp, trackEvent }) =>
+      trackEvent === undefined ? [] : [{ ...trackEvent, at: Number(timestamp) }],
+    )
     .sort((a, b) => a.at - b.at);
 });
 
@@ -55,7 +57,8 @@ describe('a trace for Perfetto', () => {
     expect(Buffer.compare(Buffer.from(Trace.encode(Trace.decode(bytes)).finish()), bytes)).toBe(0);
     for (const [name, fields] of Object.entries(perfettoFields)) {
       const published = Trace.root.lookupType(`perfetto.protos.${name}`).fieldsById;
-      for (const [field, id] of Object.entries(fields)) expect(protobuf.util.camelCase(published[id]!.name)).toBe(field);
+      for (const [field, id] of Object.entries(fields))
+        expect(protobuf.util.camelCase(published[id]!.name)).toBe(field);
     }
   });
 
@@ -66,7 +69,8 @@ describe('a trace for Perfetto', () => {
     const begins = new Map(steps.flatMap((step) => (step.flowIds ?? []).map((flow) => [flow, step] as const)));
     const arrivals = steps.filter(({ terminatingFlowIds }) => terminatingFlowIds !== undefined);
     expect(arrivals.length).toBe(recorded.result.verdict.messages);
-    for (const { at, terminatingFlowIds } of arrivals) expect(begins.get(terminatingFlowIds![0]!)!.at).toBeLessThanOrEqual(at);
+    for (const { at, terminatingFlowIds } of arrivals)
+      expect(begins.get(terminatingFlowIds![0]!)!.at).toBeLessThanOrEqual(at);
   });
 
   it('has slices that never overlap on their track, for what computed and for each fault', () => {
@@ -86,12 +90,18 @@ describe('a trace for Perfetto', () => {
     expect({ overlapping, open: [...open] }).toEqual({ overlapping: [], open: [] });
     expect(lengths.get('/worker/worker-00/computing')).toBeGreaterThan(0);
     expect(lengths.get('/faults/cut')).toBe(1_000_000_000);
-    expect([...lengths.keys()].filter((path) => path.startsWith('/faults/')).sort())
-      .toEqual(['/faults/bounce', '/faults/cut', '/faults/death', '/faults/nap']);
+    expect([...lengths.keys()].filter((path) => path.startsWith('/faults/')).sort()).toEqual([
+      '/faults/bounce',
+      '/faults/cut',
+      '/faults/death',
+      '/faults/nap',
+    ]);
   });
 
   it('counts measures as the verdict has them', () => {
-    const accuracies = events.filter(({ type, trackUuid }) => type === 'TYPE_COUNTER' && pathOf(trackUuid) === '/measures/accuracy');
+    const accuracies = events.filter(
+      ({ type, trackUuid }) => type === 'TYPE_COUNTER' && pathOf(trackUuid) === '/measures/accuracy',
+    );
     expect(accuracies.at(-1)!.doubleCounterValue).toBe(recorded.result.verdict.accuracy);
   });
 });

@@ -2,8 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import protobuf from 'protobufjs';
-import descriptor from 'protobufjs/ext/descriptor.js';
-import type { IFileDescriptorSet } from 'protobufjs/ext/descriptor.js';
+import descriptor, { type IFileDescriptorSet } from 'protobufjs/ext/descriptor.js';
 import protojson from 'protobufjs/ext/protojson.js';
 
 protojson.install();

@@ -3,8 +3,7 @@
  * begin at 1, count up by 1, and know exactly what can have been known.
  */
 import { beforeAll, expect, it } from 'vitest';
-import { exported, recordStorm, stepsOf } from './exported.ts';
-import type { StepLine } from './exported.ts';
+import { exported, recordStorm, stepsOf, type StepLine } from './exported.ts';
 
 interface LogEvent {
   readonly host: string;
@@ -19,7 +18,9 @@ function eventsOf(text: string): LogEvent[] {
   const [expression, delimiter, ...rest] = text.split('\n');
   expect(delimiter).toBe('');
   return [...rest.join('\n').matchAll(new RegExp(expression!, 'gu'))].map(({ groups }) => ({
-    host: groups!['host']!, event: groups!['event']!, clock: JSON.parse(groups!['clock']!) as Record<string, number>,
+    host: groups!['host']!,
+    event: groups!['event']!,
+    clock: JSON.parse(groups!['clock']!) as Record<string, number>,
   }));
 }
 

@@ -25,21 +25,28 @@ print(json.dumps(tags))
 type Row = { readonly round: number; readonly node: string; readonly loss: number };
 
 async function rowsOf(run: string): Promise<Row[]> {
-  return Papa.parse<Row>(String(await exported(run, 'csv')), { header: true, dynamicTyping: true, skipEmptyLines: true }).data;
+  return Papa.parse<Row>(String(await exported(run, 'csv')), {
+    header: true,
+    dynamicTyping: true,
+    skipEmptyLines: true,
+  }).data;
 }
 
 it('has each observation as a line of CSV, and each client in the report', async () => {
   const place = temporaryFolder();
   const run = join(place, 'run');
   await passed(place, 'run', `${training}, clientMetrics: true`);
-  const recorded = (await stepsOf(run)).flatMap(({ node, atUs, observations }) => observations
-    .filter(({ observation }) => observation === 'client-trained')
-    .map((one) => ({ node, time_s: atUs / 1e6, byzantine: false, ...(one as { data?: object }).data })));
+  const recorded = (await stepsOf(run)).flatMap(({ node, atUs, observations }) =>
+    observations
+      .filter(({ observation }) => observation === 'client-trained')
+      .map((one) => ({ node, time_s: atUs / 1e6, byzantine: false, ...(one as { data?: object }).data })),
+  );
   expect(recorded).toHaveLength(12);
   expect(await rowsOf(run)).toEqual(recorded);
   expect((await orrery(['report', run, '--csv', place], engine)).results).toContain(join(place, 'clients.csv'));
   const page = readFileSync(join(run, 'report.html'), 'utf8');
-  for (const part of ['chart-client-loss-by-round', 'chart-client-loss-at-the-end', '<td>worker-03</td>']) expect(page).toContain(part);
+  for (const part of ['chart-client-loss-by-round', 'chart-client-loss-at-the-end', '<td>worker-03</td>'])
+    expect(page).toContain(part);
 });
 
 it('says how to get metrics that a run did not record', async () => {
@@ -49,18 +56,33 @@ it('says how to get metrics that a run did not record', async () => {
 });
 
 it('writes events that TensorBoard reads', async ({ skip }) => {
-  skip(spawnSync(python, ['-c', 'import tensorboard']).status !== 0, `${python} has no tensorboard: ORRERY_PYTHON names another Python`);
+  skip(
+    spawnSync(python, ['-c', 'import tensorboard']).status !== 0,
+    `${python} has no tensorboard: ORRERY_PYTHON names another Python`,
+  );
   const place = temporaryFolder();
   const [run, logs] = [join(place, 'run'), join(place, 'logs')];
   const { accuracy } = await passed(place, 'run', `${training}, clientMetrics: true`);
-  expect(await orrery(['export', run, '--format', 'tensorboard', '--out', logs], engine)).toMatchObject({ exitCode: 0 });
-  const tags = JSON.parse(execFileSync(python, ['-c', reader, logs], { encoding: 'utf8' })) as Record<string, number[][]>;
-  expect(tags['attendance']).toEqual([[1, 4], [2, 4], [3, 4]]);
+  expect(await orrery(['export', run, '--format', 'tensorboard', '--out', logs], engine)).toMatchObject({
+    exitCode: 0,
+  });
+  const tags = JSON.parse(execFileSync(python, ['-c', reader, logs], { encoding: 'utf8' })) as Record<
+    string,
+    number[][]
+  >;
+  expect(tags['attendance']).toEqual([
+    [1, 4],
+    [2, 4],
+    [3, 4],
+  ]);
   expect(tags['accuracy']!.at(-1)).toEqual([3, Math.fround(accuracy!)]);
   const rows = await rowsOf(run);
-  for (const { node, round, loss } of rows) expect(tags[`client-loss/${node}`]![round - 1]).toEqual([round, Math.fround(loss)]);
-  expect(tags['clients/loss']).toEqual([1, 2, 3].map((step) => {
-    const losses = rows.filter(({ round }) => round === step).map(({ loss }) => loss);
-    return [step, Math.min(...losses), Math.max(...losses), 4, 4];
-  }));
+  for (const { node, round, loss } of rows)
+    expect(tags[`client-loss/${node}`]![round - 1]).toEqual([round, Math.fround(loss)]);
+  expect(tags['clients/loss']).toEqual(
+    [1, 2, 3].map((step) => {
+      const losses = rows.filter(({ round }) => round === step).map(({ loss }) => loss);
+      return [step, Math.min(...losses), Math.max(...losses), 4, 4];
+    }),
+  );
 });

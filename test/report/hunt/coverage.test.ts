@@ -2,25 +2,46 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { RoleTally } from '../../../src/host/intent.ts';
-import { coverageLines, coverageShares, coverageTable, neverTaken } from '../../../src/report/hunt/coverage.ts';
-import { writeCoverage } from '../../../src/report/hunt/coverage-files.ts';
-import { enoughKilled, mutantLastLine, mutantLines } from '../../../src/report/hunt/mutants.ts';
-import type { MutantReport } from '../../../src/report/hunt/mutants.ts';
 import { mutantsOf } from '../../../src/analysis/mutation/mutants.ts';
+import type { RoleTally } from '../../../src/host/intent.ts';
+import { writeCoverage } from '../../../src/report/hunt/coverage-files.ts';
+import { coverageLines, coverageShares, coverageTable, neverTaken } from '../../../src/report/hunt/coverage.ts';
+import { enoughKilled, mutantLastLine, mutantLines, type MutantReport } from '../../../src/report/hunt/mutants.ts';
 import { lamp } from '../../actors/chart/charts.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const tally: RoleTally = {
-  role: 'lamp', runs: 3,
-  states: [{ name: 'off', runs: 3 }, { name: 'broken', runs: 0 }],
+  role: 'lamp',
+  runs: 3,
+  states: [
+    { name: 'off', runs: 3 },
+    { name: 'broken', runs: 0 },
+  ],
   transitions: [
     { name: 'off → on on press', runs: 3, timer: null, guard: null },
-    { name: 'off → broken on press if isWorn', runs: 0, timer: null, guard: { name: 'isWorn', seenTrue: 0, seenFalse: 3 } },
-    { name: 'on → off on saved if isSwitch', runs: 3, timer: null, guard: { name: 'isSwitch', seenTrue: 3, seenFalse: 0 } },
-    { name: 'on → off on glare if isBright', runs: 0, timer: null, guard: { name: 'isBright', seenTrue: 0, seenFalse: 0 } },
+    {
+      name: 'off → broken on press if isWorn',
+      runs: 0,
+      timer: null,
+      guard: { name: 'isWorn', seenTrue: 0, seenFalse: 3 },
+    },
+    {
+      name: 'on → off on saved if isSwitch',
+      runs: 3,
+      timer: null,
+      guard: { name: 'isSwitch', seenTrue: 3, seenFalse: 0 },
+    },
+    {
+      name: 'on → off on glare if isBright',
+      runs: 0,
+      timer: null,
+      guard: { name: 'isBright', seenTrue: 0, seenFalse: 0 },
+    },
   ],
-  points: [{ name: 'dim', runs: 0, fired: 0 }, { name: 'flicker', runs: 2, fired: 5 }],
+  points: [
+    { name: 'dim', runs: 0, fired: 0 },
+    { name: 'flicker', runs: 2, fired: 5 },
+  ],
   saves: ['switch'],
 };
 
@@ -60,10 +81,23 @@ describe('coverage', () => {
 
 describe('a hunt of mutants', () => {
   const [first, second, third] = mutantsOf(lamp, []);
-  const killing = { scenario: 'dusk', seed: 4, verdict: 'fail', by: 'fail "the lamp is lit" at lamp', property: 'the lamp is lit' };
+  const killing = {
+    scenario: 'dusk',
+    seed: 4,
+    verdict: 'fail',
+    by: 'fail "the lamp is lit" at lamp',
+    property: 'the lamp is lit',
+  };
   const report: MutantReport = {
-    all: mutantsOf(lamp, []), role: 'planted', scenarios: ['dusk'], coverage: [], runs: 12, interrupted: false,
-    declared: new Map([['planted: x', 'nobody sees it']]), killShareMin: 0.9, wallSeconds: 1.5,
+    all: mutantsOf(lamp, []),
+    role: 'planted',
+    scenarios: ['dusk'],
+    coverage: [],
+    runs: 12,
+    interrupted: false,
+    declared: new Map([['planted: x', 'nobody sees it']]),
+    killShareMin: 0.9,
+    wallSeconds: 1.5,
     hunted: [
       { mutant: first!, killing, reached: true },
       { mutant: second!, killing: null, reached: true },
@@ -74,12 +108,17 @@ describe('a hunt of mutants', () => {
   it('says what killed each, and who survived and why', () => {
     const lines = mutantLines(report);
     expect(lines[0]).toBe(`killed   ${first!.name} — fail "the lamp is lit" at lamp (dusk, seed 4)`);
-    expect(lines).toContain('planted: 9 mutants, 3 hunted, 1 killed, 2 survived, 1 of them in code that no run reaches');
+    expect(lines).toContain(
+      'planted: 9 mutants, 3 hunted, 1 killed, 2 survived, 1 of them in code that no run reaches',
+    );
     expect(lines).toContain('       1  fail: the lamp is lit');
     expect(lines.slice(-6)).toEqual([
-      '  survived:', `    ${second!.name}`,
-      '  survived, since no run reaches the code:', `    ${third!.name}`,
-      '  declared equivalent:', '    planted: x: nobody sees it',
+      '  survived:',
+      `    ${second!.name}`,
+      '  survived, since no run reaches the code:',
+      `    ${third!.name}`,
+      '  declared equivalent:',
+      '    planted: x: nobody sees it',
     ]);
   });
 

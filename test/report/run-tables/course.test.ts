@@ -1,11 +1,10 @@
 /** Lives, faults, rounds and the timeline, from what a run observed and recorded. */
 import { describe, expect, it } from 'vitest';
+import { learning } from '../../../src/actors/learning/system.ts';
 import type { Fault } from '../../../src/faults/faults.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { FaultTimes } from '../../../src/report/run-tables/fault-times.ts';
-import { NodeLives, lifeRowsMax, shownNodes } from '../../../src/report/run-tables/node-lives.ts';
-import type { LifeSpan } from '../../../src/report/run-tables/node-lives.ts';
-import { learning } from '../../../src/actors/learning/system.ts';
+import { NodeLives, lifeRowsMax, shownNodes, type LifeSpan } from '../../../src/report/run-tables/node-lives.ts';
 import type { StoredScenario } from '../../../src/report/run-tables/stored-scenario.ts';
 import { timelineTable } from '../../../src/report/run-tables/timeline.ts';
 import { recordsOf } from '../../../src/report/table.ts';
@@ -14,22 +13,38 @@ const endUs = 10_000_000;
 const nodes = ['aggregator-00', 'aggregator-01', 'worker-00', 'worker-01', 'worker-02'];
 
 const cut: Fault = {
-  id: 'cut', drawn: false, trigger: { kind: 'time', atUs: 2_000_000 },
+  id: 'cut',
+  drawn: false,
+  trigger: { kind: 'time', atUs: 2_000_000 },
   effect: {
-    kind: 'partition', forUs: 3_000_000,
-    sides: [{ kind: 'state', role: 'aggregator', state: 'leader' }, { kind: 'nodes', nodes: ['worker-00', 'worker-01', 'worker-02'] }],
+    kind: 'partition',
+    forUs: 3_000_000,
+    sides: [
+      { kind: 'state', role: 'aggregator', state: 'leader' },
+      { kind: 'nodes', nodes: ['worker-00', 'worker-01', 'worker-02'] },
+    ],
   },
 };
 const nap: Fault = {
-  id: 'nap', drawn: false, trigger: { kind: 'record', record: 'round-opened', where: { round: 2 }, offsetUs: 200 },
+  id: 'nap',
+  drawn: false,
+  trigger: { kind: 'record', record: 'round-opened', where: { round: 2 }, offsetUs: 200 },
   effect: { kind: 'pause', who: { kind: 'nodes', nodes: ['worker-02'] }, forUs: 1_000_000 },
 };
 const late: Fault = {
-  id: 'late', drawn: false, trigger: { kind: 'time', atUs: endUs + 1 },
+  id: 'late',
+  drawn: false,
+  trigger: { kind: 'time', atUs: endUs + 1 },
   effect: { kind: 'kill', who: { kind: 'nodes', nodes: ['worker-00'] } },
 };
 const scenario: StoredScenario = {
-  name: 'small', about: '', roles: [], nodes: { aggregator: [0, 1], worker: [0, 1, 2] }, sections: {}, faults: [late, nap, cut], expect: [],
+  name: 'small',
+  about: '',
+  roles: [],
+  nodes: { aggregator: [0, 1], worker: [0, 1, 2] },
+  sections: {},
+  faults: [late, nap, cut],
+  expect: [],
   wrap: [{ id: 'wrap.worker', as: 'sign-flip', nodes: ['worker-01'] }],
 };
 
@@ -83,7 +98,9 @@ describe('lives', () => {
 
   it('of a node that died and came back, and led before', () => {
     expect(spansOf(spans, 'aggregator-00')).toEqual([
-      ['up', 100, 6_000_000], ['down', 6_000_000, 7_000_000], ['up', 7_000_000, endUs],
+      ['up', 100, 6_000_000],
+      ['down', 6_000_000, 7_000_000],
+      ['up', 7_000_000, endUs],
       ['leader', 1_000_000, 6_000_000],
       ['cut off', 2_000_000, 5_000_000],
     ]);
@@ -92,7 +109,10 @@ describe('lives', () => {
   it('of nodes that left, lie, or were paused', () => {
     expect(spansOf(spans, 'worker-00')).toEqual([['up', 100, 9_000_000]]);
     expect(spansOf(spans, 'worker-01')).toEqual([['adversary', 100, endUs]]);
-    expect(spansOf(spans, 'worker-02')).toEqual([['up', 100, endUs], ['paused', 3_000_200, 4_000_200]]);
+    expect(spansOf(spans, 'worker-02')).toEqual([
+      ['up', 100, endUs],
+      ['paused', 3_000_200, 4_000_200],
+    ]);
   });
 
   it('show all nodes where they fit, and otherwise those to which something happened', () => {
@@ -105,7 +125,8 @@ describe('lives', () => {
 
 describe('rounds', () => {
   const rounds = learning.report!.read();
-  const observe = (at: number, kind: string, data: ValueMap): void => rounds.observation({ at, node: 'aggregator-00', kind, data });
+  const observe = (at: number, kind: string, data: ValueMap): void =>
+    rounds.observation({ at, node: 'aggregator-00', kind, data });
   observe(1_000, 'round-opened', { round: 1 });
   observe(2_000, 'round-opened', { round: 1 });
   observe(5_000, 'update-counted', { round: 1, worker: 'worker-00' });
@@ -119,25 +140,40 @@ describe('rounds', () => {
 
   it('have attendance when they were closed', () => {
     const { attendance } = rounds.tables();
-    expect(attendance!.rows).toEqual([[1, 0.0095, 'admitted', 2], [1, 0.0095, 'counted', 1], [1, 0.0095, 'suspected', 1]]);
+    expect(attendance!.rows).toEqual([
+      [1, 0.0095, 'admitted', 2],
+      [1, 0.0095, 'counted', 1],
+      [1, 0.0095, 'suspected', 1],
+    ]);
   });
 
   it('have their selected workers in the place of the admitted ones', () => {
     const reader = learning.report!.read();
     const data = { round: 1, attendance: 9, admitted: 1_000, selected: 10 };
     reader.observation({ at: 0, node: 'aggregator-00', kind: 'round-closed', data });
-    expect(reader.tables()['attendance']!.rows).toEqual([[1, 0, 'selected', 10], [1, 0, 'counted', 9], [1, 0, 'suspected', 0]]);
+    expect(reader.tables()['attendance']!.rows).toEqual([
+      [1, 0, 'selected', 10],
+      [1, 0, 'counted', 9],
+      [1, 0, 'suspected', 0],
+    ]);
   });
 
   it('have the delay from their last counted update to the first and the last member', () => {
-    expect(rounds.tables()['commit-delay']!.rows).toEqual([[1, 0.005, 'the first member', 4.5], [1, 0.005, 'the last member', 4.9]]);
+    expect(rounds.tables()['commit-delay']!.rows).toEqual([
+      [1, 0.005, 'the first member', 4.5],
+      [1, 0.005, 'the last member', 4.9],
+    ]);
   });
 
   it('stand on the timeline from the first opening to the first closing, or to the end', () => {
     const table = recordsOf(timelineTable([], [], [rounds.spans(endUs)], []));
     expect(table).toMatchObject([
       {
-        lane: 'rounds', what: 'overdue round', begin_s: 0.001, end_s: 0.0095, label: '1',
+        lane: 'rounds',
+        what: 'overdue round',
+        begin_s: 0.001,
+        end_s: 0.0095,
+        label: '1',
         detail: 'round 1, 1 of 2 workers counted, overdue',
       },
       { lane: 'rounds', what: 'next round', begin_s: 0.01, end_s: 10, detail: 'round 2, never closed' },
@@ -147,11 +183,20 @@ describe('rounds', () => {
 
 describe('the timeline', () => {
   const { times, spans } = courseOf();
-  const finding = { class: 'fail' as const, property: 'one model per round', at: 4_000_000, node: '', event: 7, message: 'two models' };
+  const finding = {
+    class: 'fail' as const,
+    property: 'one model per round',
+    at: 4_000_000,
+    node: '',
+    event: 7,
+    message: 'two models',
+  };
 
   it('has a lane for each fault, for leaders and for findings, in this order', () => {
     const table = recordsOf(timelineTable(times, spans, [], [finding, { ...finding, class: 'vacuous' }]));
-    expect(table.map(({ lane, what, begin_s: begin, end_s: end, moment_s: moment }) => [lane, what, begin, end, moment])).toEqual([
+    expect(
+      table.map(({ lane, what, begin_s: begin, end_s: end, moment_s: moment }) => [lane, what, begin, end, moment]),
+    ).toEqual([
       ['wrap.worker', 'fault', null, null, 0],
       ['cut', 'fault', 2, 5, null],
       ['nap', 'fault', 3.0002, 4.0002, null],

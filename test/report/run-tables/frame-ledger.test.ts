@@ -4,8 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { signatureBytes } from '../../../src/crypto/identity.ts';
 import { envelopeBytes } from '../../../src/host/frames.ts';
 import type { TraceRecord } from '../../../src/judge/trace-reader.ts';
-import { encode } from '../../../src/kernel/codec.ts';
-import type { Value } from '../../../src/kernel/codec.ts';
+import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { CountSchema, defineMessage } from '../../../src/protocols/define.ts';
 import { FrameLedger } from '../../../src/report/run-tables/frame-ledger.ts';
 
@@ -30,9 +29,11 @@ function ledger() {
   };
   return {
     said,
-    start: (node: string, incarnation: number, at: number) => record('input', node, at, [at, at, 0, { type: 'start', incarnation }]),
+    start: (node: string, incarnation: number, at: number) =>
+      record('input', node, at, [at, at, 0, { type: 'start', incarnation }]),
     send: (from: string, to: string, at: number, message: Value) => record('commands', from, at, ['send', to, message]),
-    arrive: (from: string, to: string, at: number, message: Value) => record('input', to, at, [at, at, 0, from, message]),
+    arrive: (from: string, to: string, at: number, message: Value) =>
+      record('input', to, at, [at, at, 0, from, message]),
     fate: (fate: string, to: string, identity: string) => record('frameFate', to, 0, [fate, identity]),
     record,
   };
@@ -58,7 +59,12 @@ describe('a record that names the sending of its frame', () => {
     fate('lost', 'b-00', 'a-00#0>b-00 Called attempt=1 /1');
     record('input', 'b-00', 51, [51, 51, 0, 'a-00', called(1)], 2);
     arrive('a-00', 'b-00', 52, called(1));
-    expect(said.slice(4)).toEqual(['Called arrived after 40', 'Called ended', 'Called arrived after 21', 'Called arrived after 12']);
+    expect(said.slice(4)).toEqual([
+      'Called arrived after 40',
+      'Called ended',
+      'Called arrived after 21',
+      'Called arrived after 12',
+    ]);
   });
 });
 
@@ -78,7 +84,10 @@ describe('a frame', () => {
     arrive('a-00', 'b-00', 36, called(1));
     send('a-00', 'b-00', 40, { kind: 'Pledged', round: 2 });
     record('input', 'b-00', 90, [90, 90, 0, 'a-00', 0, 'signature', { kind: 'Pledged', round: 2 }]);
-    expect(said.filter((line) => line.includes('arrived'))).toEqual(['Called arrived after 25', 'Pledged arrived after 50']);
+    expect(said.filter((line) => line.includes('arrived'))).toEqual([
+      'Called arrived after 25',
+      'Pledged arrived after 50',
+    ]);
   });
 
   it('that was lost is not taken for the one that was sent again', () => {
@@ -122,7 +131,12 @@ describe('a frame', () => {
     arrive('a-00', 'b-00', 20, called(2));
     arrive('a-00', 'b-00', 21, called(1));
     arrive('a-00', 'b-01', 22, called(1));
-    expect(said.slice(4)).toEqual(['Called ended', 'Called arrived after 8', 'Called arrived after 21', 'Called arrived after 11']);
+    expect(said.slice(4)).toEqual([
+      'Called ended',
+      'Called arrived after 8',
+      'Called arrived after 21',
+      'Called arrived after 11',
+    ]);
   });
 
   it('is followed without a definition, by its kind alone', () => {
@@ -134,7 +148,14 @@ describe('a frame', () => {
 
   it('is not seen in what is no frame', () => {
     const { said, record } = ledger();
-    const commands: Value[] = [null, 'send', ['send'], ['send', 'b-00', 'text'], ['arm', 'x', 1, 2, 'x'], { type: 'save' }];
+    const commands: Value[] = [
+      null,
+      'send',
+      ['send'],
+      ['send', 'b-00', 'text'],
+      ['arm', 'x', 1, 2, 'x'],
+      { type: 'save' },
+    ];
     for (const value of commands) record('commands', 'a-00', 0, value);
     for (const value of [null, [1, 2, 3], [1, 2, 3, 'a', 'b']]) record('input', 'a-00', 0, value);
     expect(said).toEqual([]);

@@ -13,7 +13,11 @@ describe('traffic', () => {
     traffic.sent('Large', 250_000, () => 1_000);
     expect(traffic.byTime()).toEqual({
       columns: ['start_s', 'end_s', 'kind', 'order', 'bytes', 'kilobytes_per_second'],
-      rows: [[0, 0.1, 'Large', 0, 1_000, 10], [0.2, 0.3, 'Large', 0, 1_000, 10], [0.1, 0.2, 'Small', 1, 100, 1]],
+      rows: [
+        [0, 0.1, 'Large', 0, 1_000, 10],
+        [0.2, 0.3, 'Large', 0, 1_000, 10],
+        [0.1, 0.2, 'Small', 1, 100, 1],
+      ],
     });
   });
 
@@ -21,7 +25,16 @@ describe('traffic', () => {
     const traffic = new Traffic(1_000_000);
     for (let kind = 0; kind < 12; kind += 1) traffic.sent(`Kind${kind}`, 0, () => 1_000 - kind);
     const byTime = recordsOf(traffic.byTime());
-    expect(byTime.map(({ kind }) => kind)).toEqual(['Kind0', 'Kind1', 'Kind2', 'Kind3', 'Kind4', 'Kind5', 'Kind6', otherKinds]);
+    expect(byTime.map(({ kind }) => kind)).toEqual([
+      'Kind0',
+      'Kind1',
+      'Kind2',
+      'Kind3',
+      'Kind4',
+      'Kind5',
+      'Kind6',
+      otherKinds,
+    ]);
     expect(byTime.at(-1)!['bytes']).toBe(993 + 992 + 991 + 990 + 989);
     expect(traffic.byKind().rows).toHaveLength(12);
   });
@@ -31,7 +44,9 @@ describe('traffic', () => {
     for (const at of [1, 2, 3]) traffic.sent('Called', at, () => 101);
     traffic.arrived('Called', 40_000);
     traffic.ended('Called');
-    expect(recordsOf(traffic.byKind())).toEqual([{ kind: 'Called', frames: 3, bytes: 303, bytes_per_frame: 101, arrived: 1, lost: 1 }]);
+    expect(recordsOf(traffic.byKind())).toEqual([
+      { kind: 'Called', frames: 3, bytes: 303, bytes_per_frame: 101, arrived: 1, lost: 1 },
+    ]);
   });
 
   it('has delays in milliseconds, the quickest kind first, and no row for a kind that never arrived', () => {
@@ -41,24 +56,36 @@ describe('traffic', () => {
     traffic.arrived('Quick', 2_000);
     const [quick, slow] = recordsOf(traffic.delays());
     expect(quick).toMatchObject({ kind: 'Quick', arrived: 1, p10_ms: 2, max_ms: 2 });
-    expect(slow).toEqual({ kind: 'Slow', arrived: 100, p10_ms: 10, median_ms: 50, p90_ms: 90, p99_ms: 99, max_ms: 100 });
+    expect(slow).toEqual({
+      kind: 'Slow',
+      arrived: 100,
+      p10_ms: 10,
+      median_ms: 50,
+      p90_ms: 90,
+      p99_ms: 99,
+      max_ms: 100,
+    });
   });
 });
 
 it('has at most 120 buckets, as narrow as that allows', () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: 864_000_000_000 }), (endUs) => {
-    const width = bucketWidthUs(endUs);
-    expect(Math.ceil(endUs / width)).toBeLessThanOrEqual(120);
-    expect(width === 1_000 || endUs / width > 40).toBe(true);
-  }));
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 864_000_000_000 }), (endUs) => {
+      const width = bucketWidthUs(endUs);
+      expect(Math.ceil(endUs / width)).toBeLessThanOrEqual(120);
+      expect(width === 1_000 || endUs / width > 40).toBe(true);
+    }),
+  );
 });
 
 it('has quantiles that enough values do not exceed', () => {
   const share = fc.double({ min: 0, max: 1, noNaN: true });
-  fc.assert(fc.property(fc.array(fc.integer(), { minLength: 1 }), share, (values, wanted) => {
-    const found = quantile(Float64Array.from(values).sort(), wanted);
-    expect(values).toContain(found);
-    expect(values.filter((value) => value <= found).length).toBeGreaterThanOrEqual(wanted * values.length);
-    expect(values.filter((value) => value < found).length).toBeLessThanOrEqual(wanted * values.length);
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.integer(), { minLength: 1 }), share, (values, wanted) => {
+      const found = quantile(Float64Array.from(values).sort(), wanted);
+      expect(values).toContain(found);
+      expect(values.filter((value) => value <= found).length).toBeGreaterThanOrEqual(wanted * values.length);
+      expect(values.filter((value) => value < found).length).toBeLessThanOrEqual(wanted * values.length);
+    }),
+  );
 });

@@ -2,17 +2,16 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { FolderRefused } from '../../../src/platform/refused.ts';
 import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
-import { summarize } from '../../../src/analysis/study/summary.ts';
-import type { StudySummary } from '../../../src/analysis/study/summary.ts';
-import { writeFolder } from '../../../src/report/study/files.ts';
+import { summarize, type StudySummary } from '../../../src/analysis/study/summary.ts';
+import { FolderRefused } from '../../../src/platform/refused.ts';
 import { studyCharts } from '../../../src/report/study/charts.ts';
-import { galleryFiles, studyFiles } from '../../../src/report/study/results.ts';
+import { writeFolder } from '../../../src/report/study/files.ts';
 import { estimateText, figureText } from '../../../src/report/study/numbers.ts';
+import { galleryFiles, studyFiles } from '../../../src/report/study/results.ts';
 import { cellLines } from '../../../src/report/study/text.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { planOf, smallStudy, writeStudy } from '../../analysis/study/studies.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const study = {
   ...smallStudy,
@@ -37,14 +36,22 @@ async function summary(): Promise<StudySummary> {
     const lastTick = index === 3 ? null : seed + Number(cell.labels['ticks']);
     const isLost = index === 7;
     return {
-      ...key, id,
+      ...key,
+      id,
       verdict: isLost ? 'lost' : 'pass',
       trace: isLost ? null : 'a'.repeat(64),
       traceWithoutHeader: isLost ? null : `${index}`.padStart(64, '0'),
-      events: 5, virtualUs: 1_500_000, wallSeconds: index * 1.7, attempts: 1,
+      events: 5,
+      virtualUs: 1_500_000,
+      wallSeconds: index * 1.7,
+      attempts: 1,
       findings: isLost ? [{ class: 'crash', property: '', message: 'its process was ended by SIGKILL' }] : [],
       shape: isLost ? 'lost its process was ended by SIGKILL' : null,
-      faultHits: {}, sometimes: {}, unexercised: [], faultKinds: {}, intent: {},
+      faultHits: {},
+      sometimes: {},
+      unexercised: [],
+      faultKinds: {},
+      intent: {},
       measures: isLost ? {} : { 'last-tick': lastTick, 'count(of=tick)': 2 / 3, passed: 1 },
     };
   });
@@ -57,8 +64,14 @@ describe('the files of a study', () => {
   it('are a table with a row for each cell and measure, and one for each run', async () => {
     const files = await studyFiles(await request());
     expect([...files.keys()].sort()).toEqual([
-      'charts/1-last-tick.svg', 'charts/2-counted.svg', 'charts/3-counted.svg', 'charts/4-last-tick.svg',
-      'runs.csv', 'study.html', 'study.resolved.yaml', 'table.csv',
+      'charts/1-last-tick.svg',
+      'charts/2-counted.svg',
+      'charts/3-counted.svg',
+      'charts/4-last-tick.svg',
+      'runs.csv',
+      'study.html',
+      'study.resolved.yaml',
+      'table.csv',
     ]);
     const table = files.get('table.csv')!.split('\r\n');
     expect(table).toHaveLength(1 + 4 * 3 + 1);
@@ -80,21 +93,31 @@ describe('the files of a study', () => {
     const charts = await studyCharts(await summary());
     const [lines, bars, , heat] = charts;
     expect(lines!.tables['table']!.rows).toEqual([
-      [1, 3, 0.515662, 5.48434, 3, 'low'], [2, null, null, null, 2, 'low'],
-      [1, null, null, null, 2, 'high'], [2, 4, 1.51566, 6.48434, 3, 'high'],
+      [1, 3, 0.515662, 5.48434, 3, 'low'],
+      [2, null, null, null, 2, 'low'],
+      [1, null, null, null, 2, 'high'],
+      [2, 4, 1.51566, 6.48434, 3, 'high'],
     ]);
-    expect(lines!.tables['missing']!.rows).toEqual([[2, 'low: 1 of 3 never', 'right'], [1, 'high: 1 of 3 failed', 'left']]);
+    expect(lines!.tables['missing']!.rows).toEqual([
+      [2, 'low: 1 of 3 never', 'right'],
+      [1, 'high: 1 of 3 failed', 'left'],
+    ]);
     expect(bars!.tables['missing']!.rows).toEqual([[1, 'high: 1 of 3 failed', 'left']]);
     expect(heat!.tables['table']!.rows.map((row) => row.at(-1))).toEqual(['3', '1 of 3 never', '1 of 3 failed', '4']);
     const files = await studyFiles(await request());
     expect(files.get('charts/1-last-tick.svg')).toContain('low: 1 of 3 never');
-    expect(files.get('study.html')).toContain('Where runs failed or never reached the figure, their count is shown instead');
+    expect(files.get('study.html')).toContain(
+      'Where runs failed or never reached the figure, their count is shown instead',
+    );
   });
 
   it('are the same bytes for the same study, whatever time its runs took', async () => {
     const first = await studyFiles(await request());
     const other = await request();
-    const slower = { ...other.summary, entries: other.summary.entries.map((entry) => ({ ...entry, wallSeconds: 99, attempts: 4 })) };
+    const slower = {
+      ...other.summary,
+      entries: other.summary.entries.map((entry) => ({ ...entry, wallSeconds: 99, attempts: 4 })),
+    };
     const second = await studyFiles({ ...other, summary: slower });
     for (const [name, content] of first) {
       // The folder of a test has a name of its own, and the scenario lies in it.
@@ -141,7 +164,13 @@ describe('a folder of results', () => {
   it('is replaced as a whole, and leaves nothing beside it', () => {
     const parent = temporaryFolder();
     const folder = join(parent, 'deep', 'study');
-    writeFolder(folder, new Map([['table.csv', 'measure,unit,n,mean'], ['charts/1-x.svg', '']]));
+    writeFolder(
+      folder,
+      new Map([
+        ['table.csv', 'measure,unit,n,mean'],
+        ['charts/1-x.svg', ''],
+      ]),
+    );
     writeFolder(`${folder}/`, new Map([['table.csv', 'c']]));
     expect(readdirSync(folder)).toEqual(['table.csv']);
     expect(readFileSync(join(folder, 'table.csv'), 'utf8')).toBe('c');

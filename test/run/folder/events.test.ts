@@ -1,19 +1,33 @@
-/** The file of events: it says of each input who caused it, as the trace and the causes of `why` do, and is refused when damaged. */
+/**
+ * The file of events: it says of each input who caused it, as the trace and the causes of `why` do, and is refused when
+ * damaged.
+ */
 import {
-  closeSync, copyFileSync, mkdtempSync, openSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync, writeSync,
+  closeSync,
+  copyFileSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  eventEndBytes, eventHeadBytes, eventMagic, eventRowBytes, eventsPerBlock,
-} from '../../../src/run/folder/event-format.ts';
-import { EventReader } from '../../../src/run/folder/event-reader.ts';
-import type { StoredEvent } from '../../../src/run/folder/event-reader.ts';
-import { openRunFolder } from '../../../src/run/folder/open.ts';
-import type { OpenRun } from '../../../src/run/folder/open.ts';
-import { FileSource } from '../../../src/run/folder/trace-files.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import {
+  eventEndBytes,
+  eventHeadBytes,
+  eventMagic,
+  eventRowBytes,
+  eventsPerBlock,
+} from '../../../src/run/folder/event-format.ts';
+import { EventReader, type StoredEvent } from '../../../src/run/folder/event-reader.ts';
+import { openRunFolder, type OpenRun } from '../../../src/run/folder/open.ts';
+import { FileSource } from '../../../src/run/folder/trace-files.ts';
 import { storeRun } from '../../support/stored-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -26,7 +40,9 @@ let all: readonly StoredEvent[];
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'orrery-events-'));
   folder = join(root, 'run');
-  await storeRun('examples/ring/lossy-ring.yaml', folder, { sets: ['ring.laps=200', 'ring.tokens=8', 'limits.virtualTime=400s'] });
+  await storeRun('examples/ring/lossy-ring.yaml', folder, {
+    sets: ['ring.laps=200', 'ring.tokens=8', 'limits.virtualTime=400s'],
+  });
   run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true });
   events = new EventReader(new FileSource(join(folder, 'events')));
   all = Array.from({ length: events.length }, (_, place) => events.at(place));
@@ -43,7 +59,8 @@ describe('the file of events', () => {
     const inputs = [...run.trace!.reader.records()].filter(({ kind }) => kind === 'input');
     const told = all.filter(({ origin }) => origin !== 'lost');
     expect(events.length).toBeGreaterThan(eventsPerBlock);
-    const words = ({ sequence, at, node }: Pick<StoredEvent, 'sequence' | 'at' | 'node'>): string => `${sequence} ${at} ${node}`;
+    const words = ({ sequence, at, node }: Pick<StoredEvent, 'sequence' | 'at' | 'node'>): string =>
+      `${sequence} ${at} ${node}`;
     expect(told.map(words)).toEqual(inputs.map(words));
     expect(events.tail.hits).toMatchObject([{ fault: 'crack' }]);
   });
@@ -63,7 +80,11 @@ describe('the file of events', () => {
   it('tells of messages that never came, by the record of their fate', () => {
     const lost = all.find(({ origin }) => origin === 'lost')!;
     const record = [...run.trace!.reader.records()].find(({ sequence }) => sequence === lost.sequence)!;
-    expect(record).toMatchObject({ kind: 'frameFate', node: lost.node, value: ['lost', expect.stringContaining(` ${lost.kind} `)] });
+    expect(record).toMatchObject({
+      kind: 'frameFate',
+      node: lost.node,
+      value: ['lost', expect.stringContaining(` ${lost.kind} `)],
+    });
   });
 
   it('is searched by number and by time', () => {
@@ -111,15 +132,23 @@ describe('a file of events that is damaged', () => {
     ['cut', 'it is truncated', (path: string) => truncateSync(path, 100_000)],
     ['empty', 'it holds no events', (path: string) => truncateSync(path, 0)],
     ['of another kind', 'it holds no events', (path: string) => writeFileSync(path, 'no events at all, just text')],
-    ['of another version', 'it has format 9 and this version reads 2; run it again', (path: string) => {
-      const bytes = readFileSync(path);
-      bytes.writeUInt32LE(9, 8);
-      writeFileSync(path, bytes);
-    }],
-    ['shorter than it says', 'it is damaged', (path: string) => {
-      const bytes = readFileSync(path);
-      writeFileSync(path, Buffer.concat([bytes.subarray(0, 1_000), bytes.subarray(2_000)]));
-    }],
+    [
+      'of another version',
+      'it has format 9 and this version reads 2; run it again',
+      (path: string) => {
+        const bytes = readFileSync(path);
+        bytes.writeUInt32LE(9, 8);
+        writeFileSync(path, bytes);
+      },
+    ],
+    [
+      'shorter than it says',
+      'it is damaged',
+      (path: string) => {
+        const bytes = readFileSync(path);
+        writeFileSync(path, Buffer.concat([bytes.subarray(0, 1_000), bytes.subarray(2_000)]));
+      },
+    ],
   ])('because it is %s is refused in words', (_, words, damage) => {
     const path = damaged(damage);
     const refusal = { name: 'FolderRefused', message: `cannot use ${path}: ${words}` };

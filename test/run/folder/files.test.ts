@@ -4,17 +4,18 @@ import { join } from 'node:path';
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { BatchFile } from '../../../src/platform/batch-file.ts';
-import { JournalWriter, firstJournalDifference, linesOf } from '../../../src/run/folder/journal.ts';
 import { jsonToValue, valueToJson } from '../../../src/platform/json-value.ts';
-import type { JournalEntry } from '../../../src/run/recorder.ts';
-import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { FolderRefused, orRefuse } from '../../../src/platform/refused.ts';
+import { JournalWriter, firstJournalDifference, linesOf } from '../../../src/run/folder/journal.ts';
+import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
+import type { JournalEntry } from '../../../src/run/recorder.ts';
 import { anyValue } from '../../support/json-values.ts';
 import { observed } from '../../support/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const refused = (words: string) => expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
+const refused = (words: string) =>
+  expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
 
 describe('what the system refuses', () => {
   const failing = (error: Error) => () => {
@@ -23,7 +24,9 @@ describe('what the system refuses', () => {
 
   it('becomes words, by the code of the error', () => {
     const full = Object.assign(new Error('x'), { code: 'ENOSPC' });
-    expect(() => orRefuse('write', 'a/b', failing(full))).toThrow(refused('cannot write a/b: no space is left on the disk'));
+    expect(() => orRefuse('write', 'a/b', failing(full))).toThrow(
+      refused('cannot write a/b: no space is left on the disk'),
+    );
     const rare = Object.assign(new Error('x'), { code: 'ESTALE' });
     expect(() => orRefuse('write', 'a/b', failing(rare))).toThrow(refused('cannot write a/b: the system says ESTALE'));
   });
@@ -70,7 +73,12 @@ describe('a file written in batches', () => {
 });
 
 const entry = (sequence: number, extra: JournalEntry['event'] = { type: 'start' }): JournalEntry => ({
-  sequence, at: sequence * 10, mono: sequence, node: 'worker-00', dice: 2 ** 53 - 1 - sequence, event: extra,
+  sequence,
+  at: sequence * 10,
+  mono: sequence,
+  node: 'worker-00',
+  dice: 2 ** 53 - 1 - sequence,
+  event: extra,
 });
 
 function journalOf(path: string, entries: readonly JournalEntry[]): string {
@@ -81,14 +89,19 @@ function journalOf(path: string, entries: readonly JournalEntry[]): string {
 }
 
 describe('a journal', () => {
-  const entries = [entry(1), entry(4, { type: 'Train', message: { model: Uint8Array.of(0, 171), rate: NaN, text: 'line\nbreak ü' } })];
+  const entries = [
+    entry(1),
+    entry(4, { type: 'Train', message: { model: Uint8Array.of(0, 171), rate: NaN, text: 'line\nbreak ü' } }),
+  ];
 
   it('has the bytes that the general writer gives, since a replay compares them with stored ones', () => {
-    fc.assert(fc.property(fc.array(anyValue), (values) => {
-      const written = values.map((value, sequence) => entry(sequence, { type: 'Told', value }));
-      const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), written);
-      expect(readFileSync(path, 'utf8')).toBe(written.map((one) => `${valueToJson({ ...one })}\n`).join(''));
-    }));
+    fc.assert(
+      fc.property(fc.array(anyValue), (values) => {
+        const written = values.map((value, sequence) => entry(sequence, { type: 'Told', value }));
+        const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), written);
+        expect(readFileSync(path, 'utf8')).toBe(written.map((one) => `${valueToJson({ ...one })}\n`).join(''));
+      }),
+    );
   });
 
   it('has one line an input, in the order of the plan, for its owner alone', () => {
@@ -103,7 +116,9 @@ describe('a journal', () => {
   });
 
   it('reads back as what was given, across the reader’s buffers', () => {
-    const many = Array.from({ length: 3_000 }, (_, index) => entry(index, { type: 'Train', text: 'ü'.repeat(index % 700) }));
+    const many = Array.from({ length: 3_000 }, (_, index) =>
+      entry(index, { type: 'Train', text: 'ü'.repeat(index % 700) }),
+    );
     const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), [...entries, ...many]);
     expect(statSync(path).size).toBeGreaterThan(2 * 1_048_576);
     expect([...linesOf(path)].map(jsonToValue)).toEqual([...entries, ...many]);
@@ -112,7 +127,9 @@ describe('a journal', () => {
   it('differs from an edited one at the sequence number of the edited line', () => {
     const folder = temporaryFolder();
     const left = journalOf(join(folder, 'left'), [entry(1), entry(5), entry(9)]);
-    expect(firstJournalDifference(left, journalOf(join(folder, 'same'), [entry(1), entry(5), entry(9)]))).toBeUndefined();
+    expect(
+      firstJournalDifference(left, journalOf(join(folder, 'same'), [entry(1), entry(5), entry(9)])),
+    ).toBeUndefined();
     const edited = join(folder, 'edited');
     writeFileSync(edited, readFileSync(left, 'utf8').replace('"at":50', '"at":51'));
     expect(firstJournalDifference(edited, left)).toMatchObject({ line: 2, sequence: 5 });

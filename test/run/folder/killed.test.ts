@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { lockFileName } from '../../../src/live/node/storage/lock.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
 import { EventReader } from '../../../src/run/folder/event-reader.ts';
 import { namedRun } from '../../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../../src/run/folder/open.ts';
 import { readProgress } from '../../../src/run/folder/progress-file.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
-import { sha256Node } from '../../../src/platform/sha256.ts';
-import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { storeRun } from '../../support/stored-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -18,7 +18,10 @@ const scenario = 'examples/ring/lossy-ring.yaml';
 /** Copies a run's folder as a process would leave it that is killed now. */
 function leave(folder: string, place: string, lock: object = {}): void {
   cpSync(folder, `${place}.tmp`, { recursive: true });
-  writeFileSync(join(`${place}.tmp`, lockFileName), JSON.stringify({ pid: spawnSync('true').pid, started: null, ...lock }));
+  writeFileSync(
+    join(`${place}.tmp`, lockFileName),
+    JSON.stringify({ pid: spawnSync('true').pid, started: null, ...lock }),
+  );
 }
 
 it('is cut where it said that it can be read, and stands beside a whole run', async () => {
@@ -42,14 +45,22 @@ it('is cut where it said that it can be read, and stands beside a whole run', as
   expect(() => openRunFolder(killed, { sha256: sha256Node })).toThrow('that run never ended');
   const run = openRunFolder(namedRun(killed), { sha256: sha256Node, acceptPartial: true });
   const { hash } = run.trace!.table;
-  expect(run.verdict).toMatchObject({ verdict: 'interrupted', partial: true, scenario: 'lossy-ring', seed: 1, trace: hash });
+  expect(run.verdict).toMatchObject({
+    verdict: 'interrupted',
+    partial: true,
+    scenario: 'lossy-ring',
+    seed: 1,
+    trace: hash,
+  });
   for (const chain of ['trace', 'observations'] as const) {
     expect(run[chain]!.verify()).toBeUndefined();
     const [short, long] = [run, first].map((one) => [...one[chain]!.reader.records()]);
     expect(long!.slice(0, short!.length)).toEqual(short);
   }
   // Tables and lines end with it.
-  const inputs = [...run.trace!.reader.records()].filter(({ kind }) => kind === 'input').map(({ sequence }) => sequence);
+  const inputs = [...run.trace!.reader.records()]
+    .filter(({ kind }) => kind === 'input')
+    .map(({ sequence }) => sequence);
   const linesIn = (name: string): readonly string[] => readFileSync(join(killed, name), 'utf8').trimEnd().split('\n');
   expect(linesIn('journal.jsonl').map((line) => (JSON.parse(line) as { sequence: number }).sequence)).toEqual(inputs);
   expect(linesIn('measures.csv')[0]).toMatch(/^round,at,node/u);

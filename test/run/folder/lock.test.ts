@@ -17,14 +17,17 @@ function lockedBy(pid: number, started: string | null): string {
   return root;
 }
 
-const refusal = (words: string) => expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
+const refusal = (words: string) =>
+  expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });
 
 describe('the lock of a run', () => {
   it('refuses a second run while the first lives, and the first loses nothing', () => {
     const root = temporaryFolder();
     const first = new RunPlace(join(root, 'run'));
     writeFileSync(first.pathOf('verdict.json'), 'of the first');
-    expect(() => new RunPlace(join(root, 'run'))).toThrow(refusal(`is being written by another run, process ${process.pid},`));
+    expect(() => new RunPlace(join(root, 'run'))).toThrow(
+      refusal(`is being written by another run, process ${process.pid},`),
+    );
     expect(readdirSync(root)).toEqual(['run.tmp']);
     first.settle();
     expect(readdirSync(root)).toEqual(['run']);
@@ -48,26 +51,34 @@ describe('the lock of a run', () => {
     expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
   });
 
-  it.skipIf(!existsSync('/proc/self/stat'))('is not held by a process that came to the number of a killed one (needs /proc)', () => {
-    const root = lockedBy(process.pid, '1');
-    new RunPlace(join(root, 'run')).leave();
-    expect(readdirSync(root)).toEqual([]);
-  });
+  it.skipIf(!existsSync('/proc/self/stat'))(
+    'is not held by a process that came to the number of a killed one (needs /proc)',
+    () => {
+      const root = lockedBy(process.pid, '1');
+      new RunPlace(join(root, 'run')).leave();
+      expect(readdirSync(root)).toEqual([]);
+    },
+  );
 
-  it.skipIf(!existsSync('/proc/self/stat'))('is not held by a killed process that its parent never asks after (needs /proc)', async () => {
-    // The shell becomes a process that knows nothing of its child, which stays behind as a zombie when it is killed.
-    const parent = spawn('/bin/sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'ignore'] });
-    onTestFinished(() => void parent.kill('SIGKILL'));
-    const [said] = (await once(parent.stdout, 'data')) as [Buffer];
-    const child = Number(said.toString());
-    // As long as it is a shell, it asks.
-    await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep', patiently);
-    const root = lockedBy(child, null);
-    expect(livingOwner(join(root, 'run.tmp'))).toMatchObject({ pid: child });
-    process.kill(child, 'SIGKILL');
-    await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')), patiently);
-    expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
-  });
+  it.skipIf(!existsSync('/proc/self/stat'))(
+    'is not held by a killed process that its parent never asks after (needs /proc)',
+    async () => {
+      // The shell becomes a process that knows nothing of its child, which stays behind as a zombie when it is killed.
+      const parent = spawn('/bin/sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], {
+        stdio: ['ignore', 'pipe', 'ignore'],
+      });
+      onTestFinished(() => void parent.kill('SIGKILL'));
+      const [said] = (await once(parent.stdout, 'data')) as [Buffer];
+      const child = Number(said.toString());
+      // As long as it is a shell, it asks.
+      await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep', patiently);
+      const root = lockedBy(child, null);
+      expect(livingOwner(join(root, 'run.tmp'))).toMatchObject({ pid: child });
+      process.kill(child, 'SIGKILL');
+      await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')), patiently);
+      expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
+    },
+  );
 
   it('is taken over with the folder when its process is gone', () => {
     const root = lockedBy(spawnSync(process.execPath, ['--version']).pid, null);

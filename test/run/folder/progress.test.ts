@@ -1,21 +1,27 @@
-/** Runs that are read while they are written: what stood there at one moment is a whole run, whatever is appended then. */
+/**
+ * Runs that are read while they are written: what stood there at one moment is a whole run, whatever is appended then.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { recordsPerSegment } from '../../../src/judge/trace-format.ts';
 import { TraceWriter } from '../../../src/judge/trace.ts';
 import { encode } from '../../../src/kernel/codec.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
 import { RunFolder } from '../../../src/run/folder.ts';
 import { openUnfinished } from '../../../src/run/folder/open-unfinished.ts';
 import type { RunRecorder } from '../../../src/run/recorder.ts';
 import { RunInMemory } from '../../../src/run/run-in-memory.ts';
-import { sha256Node } from '../../../src/platform/sha256.ts';
 import { manyInputs, smallHeader } from '../../support/memory-trace.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** Writes records through a recorder, each of them an event that the one before it has caused. */
 function writingTo(recorder: RunRecorder) {
-  const trace = new TraceWriter({ header: smallHeader, sha256: sha256Node, onSegment: (segment) => recorder.appendSegment(segment) });
+  const trace = new TraceWriter({
+    header: smallHeader,
+    sha256: sha256Node,
+    onSegment: (segment) => recorder.appendSegment(segment),
+  });
   recorder.openTrace(trace);
   const witness = recorder.witness!(() => trace.sequence - 1);
   return {

@@ -4,14 +4,15 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync
 import { join } from 'node:path';
 import { array, assert, constantFrom, property } from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { RunPlace, defaultPlace } from '../../../src/run/folder/place.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
-import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const hash = (letter: string): string => letter.repeat(64);
-const findingOf = (of: 'interrupted' | 'invalid' | 'crash', node = '') =>
-  ({ findings: [{ class: of, property: '', at: 1, node, event: 2, message: 'm' }] });
+const findingOf = (of: 'interrupted' | 'invalid' | 'crash', node = '') => ({
+  findings: [{ class: of, property: '', at: 1, node, event: 2, message: 'm' }],
+});
 
 /** A run as its verdict tells it; `words` names it in a test. */
 type Said = Partial<VerdictFile>;
@@ -36,9 +37,25 @@ let runs = 0;
 function writeVerdict(place: RunPlace, kind: Kind): void {
   runs += 1;
   const verdict: VerdictFile = {
-    verdict: 'pass', scenario: 'tiny', seed: 1, world: 'sim', trace: hash('a'), id: 'a'.repeat(12), events: runs, messages: 0,
-    virtualSeconds: 1, wallSeconds: 1, rounds: null, accuracy: null, modelHash: null, faultHits: {}, sometimes: {}, rejected: {},
-    findings: [], replay: 'npx orrery run tiny.yaml', ...kinds[kind],
+    verdict: 'pass',
+    scenario: 'tiny',
+    seed: 1,
+    world: 'sim',
+    trace: hash('a'),
+    id: 'a'.repeat(12),
+    events: runs,
+    messages: 0,
+    virtualSeconds: 1,
+    wallSeconds: 1,
+    rounds: null,
+    accuracy: null,
+    modelHash: null,
+    faultHits: {},
+    sometimes: {},
+    rejected: {},
+    findings: [],
+    replay: 'npx orrery run tiny.yaml',
+    ...kinds[kind],
   };
   writeFileSync(place.pathOf('verdict.json'), JSON.stringify(verdict));
 }
@@ -50,11 +67,16 @@ function stand(place: RunPlace, kind: Kind): number {
   return runs;
 }
 
-const numberIn = (folder: string): number => (JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')) as VerdictFile).events;
+const numberIn = (folder: string): number =>
+  (JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')) as VerdictFile).events;
 
 /** Folders under `root` with the numbers of their runs. */
 const shelf = (root: string): Record<string, number> =>
-  Object.fromEntries(readdirSync(root).sort().map((name) => [name, numberIn(join(root, name))]));
+  Object.fromEntries(
+    readdirSync(root)
+      .sort()
+      .map((name) => [name, numberIn(join(root, name))]),
+  );
 
 describe('a run whose place is taken', () => {
   it.each<[earlier: Kind, now: Kind, expected: Record<string, 'earlier' | 'now'>]>([
@@ -75,24 +97,39 @@ describe('a run whose place is taken', () => {
     ['live and cut short', 'whole', { run: 'now', 'run-kept': 'earlier' }],
   ])('%s, by one that is %s', (earlier, now, expected) => {
     const root = temporaryFolder();
-    const numbers = { earlier: stand(new RunPlace(join(root, 'run')), earlier), now: stand(new RunPlace(join(root, 'run')), now) };
-    expect(shelf(root)).toEqual(Object.fromEntries(Object.entries(expected).map(([name, who]) => [name, numbers[who]])));
+    const numbers = {
+      earlier: stand(new RunPlace(join(root, 'run')), earlier),
+      now: stand(new RunPlace(join(root, 'run')), now),
+    };
+    expect(shelf(root)).toEqual(
+      Object.fromEntries(Object.entries(expected).map(([name, who]) => [name, numbers[who]])),
+    );
   });
 
   it('is never lost where it cannot be made again, nor a whole one to one that was cut short, whatever came in which order', () => {
-    const lasting: readonly Kind[] = ['crashed with the machine', 'different the second time', 'live', 'live and cut short'];
-    assert(property(array(constantFrom(...(Object.keys(kinds) as Kind[])), { maxLength: 8 }), (order) => {
-      const root = temporaryFolder();
-      const made = order.map((kind) => ({ kind, number: stand(new RunPlace(join(root, 'run')), kind) }));
-      const there = Object.values(shelf(root)).map((number) => made.find((one) => one.number === number)!.kind);
-      for (const kind of lasting) {
-        const count = order.filter((one) => one === kind).length;
-        // No two live runs are the same; of simulated ones that are, one is enough.
-        expect(there.filter((one) => one === kind).length).toBeGreaterThanOrEqual(kind.startsWith('live') ? count : Math.min(1, count));
-      }
-      const lastWhole = made.findLast(({ kind }) => !/cut short|refused/u.test(kind));
-      expect(lastWhole?.number).toBe(lastWhole === undefined ? undefined : numberIn(join(root, 'run')));
-    }), { numRuns: 60 });
+    const lasting: readonly Kind[] = [
+      'crashed with the machine',
+      'different the second time',
+      'live',
+      'live and cut short',
+    ];
+    assert(
+      property(array(constantFrom(...(Object.keys(kinds) as Kind[])), { maxLength: 8 }), (order) => {
+        const root = temporaryFolder();
+        const made = order.map((kind) => ({ kind, number: stand(new RunPlace(join(root, 'run')), kind) }));
+        const there = Object.values(shelf(root)).map((number) => made.find((one) => one.number === number)!.kind);
+        for (const kind of lasting) {
+          const count = order.filter((one) => one === kind).length;
+          // No two live runs are the same; of simulated ones that are, one is enough.
+          expect(there.filter((one) => one === kind).length).toBeGreaterThanOrEqual(
+            kind.startsWith('live') ? count : Math.min(1, count),
+          );
+        }
+        const lastWhole = made.findLast(({ kind }) => !/cut short|refused/u.test(kind));
+        expect(lastWhole?.number).toBe(lastWhole === undefined ? undefined : numberIn(join(root, 'run')));
+      }),
+      { numRuns: 60 },
+    );
   });
 
   it('costs no copy that the user made beside it, and no run with notes in it', () => {
@@ -104,7 +141,7 @@ describe('a run whose place is taken', () => {
     writeFileSync(join(root, 'run-before-2', 'notes.txt'), 'the user wrote this');
     run('whole');
     const [earlier, last] = [run('whole, of other settings'), run('whole')];
-    expect(shelf(root)).toEqual({ 'run': last, 'run-before': first, 'run-before-2': first, 'run-before-3': earlier });
+    expect(shelf(root)).toEqual({ run: last, 'run-before': first, 'run-before-2': first, 'run-before-3': earlier });
   });
 
   it('stays with what is no run of this version', () => {
@@ -129,8 +166,13 @@ describe('live runs', () => {
     const at = (name: string): number => numberIn(join(root, 'runs', name));
     const simulated = stand(placeUnder(root, 'sim'), 'whole');
     const [first, second] = [stand(placeUnder(root, 'tcp'), 'live'), stand(placeUnder(root, 'tcp'), 'live')];
-    expect([at('tiny/1-before'), at('tiny/1-live-1'), at('tiny/1-live-2'), at('tiny/1'), at('latest')])
-      .toEqual([simulated, first, second, second, second]);
+    expect([at('tiny/1-before'), at('tiny/1-live-1'), at('tiny/1-live-2'), at('tiny/1'), at('latest')]).toEqual([
+      simulated,
+      first,
+      second,
+      second,
+      second,
+    ]);
     const partial = stand(placeUnder(root, 'tcp'), 'live and cut short');
     expect([at('tiny/1-live-3'), at('tiny/1'), at('latest')]).toEqual([partial, second, partial]);
     const again = stand(placeUnder(root, 'sim'), 'whole');
@@ -166,7 +208,9 @@ describe('live runs', () => {
   it('can be made side by side', () => {
     const root = temporaryFolder();
     const places = [placeUnder(root, 'tcp'), placeUnder(root, 'tcp')];
-    expect(places.map(({ path }) => path)).toEqual([1, 2].map((number) => join(root, 'runs', 'tiny', `1-live-${number}`)));
+    expect(places.map(({ path }) => path)).toEqual(
+      [1, 2].map((number) => join(root, 'runs', 'tiny', `1-live-${number}`)),
+    );
     for (const place of places) place.leave();
   });
 });

@@ -15,10 +15,19 @@ test('a run that is interrupted while its nodes start ends them all', async () =
   const loaded = await loadScenario({ file: scenarioFile, overrides: [], systems: engine.systems, world: 'memory' });
   if (loaded.kind === 'refused') throw new Error('the scenario of a test is refused');
   const { verdict } = await engine.executeScenario(loaded.scenario, loaded.registry, {
-    scenarioFile, folder, files: new Map(), signal: AbortSignal.abort(), onProgress: () => {}, twice: false, threads: 1, replayLine: '',
+    scenarioFile,
+    folder,
+    files: new Map(),
+    signal: AbortSignal.abort(),
+    onProgress: () => {},
+    twice: false,
+    threads: 1,
+    replayLine: '',
   });
   expect(verdict.verdict).toBe('interrupted');
   const nodes = join(folder, 'nodes');
-  const lastEntries = journaledNodes(nodes).map((node) => [...entriesOf(join(nodes, node), node, 0)].at(-1)?.entry.entry);
+  const lastEntries = journaledNodes(nodes).map(
+    (node) => [...entriesOf(join(nodes, node), node, 0)].at(-1)?.entry.entry,
+  );
   expect(lastEntries).toEqual(['end', 'end', 'end', 'end', 'end']);
 });

@@ -2,18 +2,22 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { TaskRunner } from '../../../src/host/task-runner.ts';
+import { unconducted } from '../../../src/live/node/host/orders.ts';
+import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
 import { beginLife } from '../../../src/live/service/life.ts';
 import { castOf } from '../../../src/live/service/live-network.ts';
-import { LocalLauncher } from '../../../src/run/live/local-launcher.ts';
-import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
 import type { HearReport } from '../../../src/run/live/fault-injection/launcher.ts';
-import { unconducted } from '../../../src/live/node/host/orders.ts';
+import { LocalLauncher } from '../../../src/run/live/local-launcher.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { memoryNetwork } from '../../support/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const node = 'bootstrap-00';
-const runnerFor = (): TaskRunner => ({ begin: () => { throw new Error('a bootstrap computes nothing'); } });
+const runnerFor = (): TaskRunner => ({
+  begin: () => {
+    throw new Error('a bootstrap computes nothing');
+  },
+});
 
 interface Launched {
   readonly launcher: LocalLauncher;
@@ -23,12 +27,16 @@ interface Launched {
 
 /** Hosts the bootstrap of a small network. */
 async function launch(
-  hear: (here: Launched, ...heard: Parameters<HearReport>) => void, awaited: readonly string[] = [],
+  hear: (here: Launched, ...heard: Parameters<HearReport>) => void,
+  awaited: readonly string[] = [],
 ): Promise<Launched> {
   const folder = temporaryFolder();
   const launcher: LocalLauncher = new LocalLauncher({
-    network: await memoryNetwork(folder), folder, secrets: new Map([[node, secretOf(node)]]),
-    runnerFor, hear: (id, report) => hear({ launcher, folder: join(folder, id) }, id, report),
+    network: await memoryNetwork(folder),
+    folder,
+    secrets: new Map([[node, secretOf(node)]]),
+    runnerFor,
+    hear: (id, report) => hear({ launcher, folder: join(folder, id) }, id, report),
   });
   await launcher.start(node, { ...unconducted, awaited });
   return { launcher, folder: join(folder, node) };
@@ -42,7 +50,9 @@ test('an order that answers the news of a start finds the node', async () => {
   await new Promise((done) => setImmediate(done));
   await launcher.close();
   const first = [...entriesOf(folder, node, 0)].map(({ entry }) => entry).find(({ entry }) => entry === 'input');
-  expect(first).toMatchObject({ input: { event: { type: 'start' }, at: expect.toSatisfy((at: number) => at >= jumpUs) as unknown } });
+  expect(first).toMatchObject({
+    input: { event: { type: 'start' }, at: expect.toSatisfy((at: number) => at >= jumpUs) as unknown },
+  });
 });
 
 test('a node that is killed in its first moment is known to have begun', async () => {
@@ -74,12 +84,17 @@ test('whoever closes a launcher waits for nodes that are leaving by themselves',
 
 test('what a fault waits for is in the journal before the node can die for it', async () => {
   const { promise: observed, resolve } = Promise.withResolvers<void>();
-  const { launcher, folder } = await launch((_here, _id, { kind }) => {
-    if (kind === 'observed') resolve();
-  }, ['bootstrap-started']);
+  const { launcher, folder } = await launch(
+    (_here, _id, { kind }) => {
+      if (kind === 'observed') resolve();
+    },
+    ['bootstrap-started'],
+  );
   await observed;
   // The node stands still, and would be killed now.
-  const kinds = [...entriesOf(folder, node, 0)].map(({ entry }) => (entry.entry === 'observed' ? entry.kind : entry.entry));
+  const kinds = [...entriesOf(folder, node, 0)].map(({ entry }) =>
+    entry.entry === 'observed' ? entry.kind : entry.entry,
+  );
   expect(kinds).toContain('bootstrap-started');
   await launcher.close();
 });
@@ -89,11 +104,21 @@ test('a life that cannot begin leaves nobody at its address', async () => {
   const network = await memoryNetwork(folder);
   const specification = castOf(network).get(node)!;
   const listen = network.peers.find(({ id }) => id === node)!.addresses;
-  const begin = (report: () => void) => beginLife(network, {
-    specification, runnerFor, report, standing: unconducted, transportOptions: { listen },
-    folder: join(folder, node), keeping: { secret: secretOf(node) },
-  });
-  await expect(begin(() => { throw new Error('something is wrong behind the open door'); })).rejects.toThrow('behind the open door');
+  const begin = (report: () => void) =>
+    beginLife(network, {
+      specification,
+      runnerFor,
+      report,
+      standing: unconducted,
+      transportOptions: { listen },
+      folder: join(folder, node),
+      keeping: { secret: secretOf(node) },
+    });
+  await expect(
+    begin(() => {
+      throw new Error('something is wrong behind the open door');
+    }),
+  ).rejects.toThrow('behind the open door');
   const life = await begin(() => {});
   await life.node.stop();
   life.folder.close();

@@ -1,5 +1,4 @@
-import { createServer, Server } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, Server, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 

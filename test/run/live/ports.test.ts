@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { isPortFree, reservePorts } from '../../../src/run/live/ports.ts';
-import type { PortReservation } from '../../../src/run/live/ports.ts';
+import { isPortFree, reservePorts, type PortReservation } from '../../../src/run/live/ports.ts';
 
 async function reserved(count: number, firstPort?: number): Promise<PortReservation> {
   const reservation = await reservePorts(count, firstPort);

@@ -1,6 +1,7 @@
 /**
  * A node that lost its power stays dead to the end of its run: its process is stopped, and must not wake up to leave.
- * Nobody closes its connections, so its peers hear nothing of its end. The others share a process here, which such a node cannot do.
+ * Nobody closes its connections, so its peers hear nothing of its end. The others share a process here, which such a
+ * node cannot do.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,6 +34,8 @@ test('a node without power is silent to the end of its run', async () => {
   const heard = journalOf('aggregator-00').flatMap((entry) => (entry.entry === 'input' ? [entry.input.event] : []));
   expect(heard).toContainEqual(expect.objectContaining({ type: 'linkUp', peer: 'worker-01' }));
   // It may have given the worker up because of its silence, where the run lasted that long.
-  const ends = heard.filter(({ type, peer }) => type === 'linkDown' && peer === 'worker-01').map(({ reason }) => reason);
+  const ends = heard
+    .filter(({ type, peer }) => type === 'linkDown' && peer === 'worker-01')
+    .map(({ reason }) => reason);
   expect(ends.filter((reason) => reason !== 'keepAlive')).toEqual([]);
 });

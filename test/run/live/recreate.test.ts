@@ -1,4 +1,6 @@
-/** `--from-journal`: a live run happens again in the simulator, input by input, and goes on sensibly where it is edited. */
+/**
+ * `--from-journal`: a live run happens again in the simulator, input by input, and goes on sensibly where it is edited.
+ */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,13 +8,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Input } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { openRunFolder } from '../../../src/run/folder/open.ts';
+import { countLives } from '../../../src/live/node/storage/journals.ts';
 import { mergedJournals } from '../../../src/live/node/storage/merged-journals.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { openRunFolder } from '../../../src/run/folder/open.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
-import { countLives } from '../../../src/live/node/storage/journals.ts';
-import { command, liveRun } from '../../support/live-run.ts';
-import type { Ended, SmallLiveRun } from '../../support/live-run.ts';
+import { command, liveRun, type Ended, type SmallLiveRun } from '../../support/live-run.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'orrery-live-'));
 const again = join(home, 'again');
@@ -27,7 +28,10 @@ afterAll(() => rmSync(home, { recursive: true, force: true }));
 /** Keys are the simulator's own, and so are signatures; everything else has to be the same. */
 function comparable({ event, ...stamp }: Input): Value {
   const signed = event['signed'] as { readonly signature: string } | undefined;
-  return { ...stamp, event: signed === undefined ? event : { ...event, signed: { ...signed, signature: '' } } } as unknown as Value;
+  return {
+    ...stamp,
+    event: signed === undefined ? event : { ...event, signed: { ...signed, signature: '' } },
+  } as unknown as Value;
 }
 
 type Inputs = Record<NodeId, Value[]>;
@@ -54,7 +58,10 @@ function inputsOfTrace(folder: string): Inputs {
 
 test('every node is given the same inputs in the same order, with the same clock and dice, and the model is the same', () => {
   expect(live.ended, live.ended.words).toMatchObject({ exitCode: 0 });
-  expect(recreated, recreated.words).toMatchObject({ exitCode: 0, verdict: { world: 'sim', faultHits: { 'lost-worker': 1 } } });
+  expect(recreated, recreated.words).toMatchObject({
+    exitCode: 0,
+    verdict: { world: 'sim', faultHits: { 'lost-worker': 1 } },
+  });
   expect(recreated.verdict.modelHash).toBe(live.ended.verdict.modelHash);
   const inputs = inputsOfLiveRun();
   expect(inputsOfTrace(again)).toEqual(inputs);
@@ -87,7 +94,10 @@ test('one more death and one frame less: the others learn of it, and the trainin
   const { recorded, recreated: followed, unmatched } = verdict.recreation!;
   expect(followed).toBeLessThan(recorded);
   expect(followed + unmatched).toBe(verdict.events);
-  const [before, after] = [inputsOfTrace(again)['aggregator-00']!, inputsOfTrace(join(home, 'edited'))['aggregator-00']!];
+  const [before, after] = [
+    inputsOfTrace(again)['aggregator-00']!,
+    inputsOfTrace(join(home, 'edited'))['aggregator-00']!,
+  ];
   expect(after.slice(0, 10)).toEqual(before.slice(0, 10));
   const heard = { event: expect.objectContaining({ type: 'linkDown', peer: node }) as unknown };
   expect(after).toContainEqual(expect.objectContaining(heard));
@@ -96,22 +106,41 @@ test('one more death and one frame less: the others learn of it, and the trainin
 test('a fault that the scenario no longer has kills nobody', async () => {
   const calm = join(home, 'calm.yaml');
   const text = readFileSync(live.scenario, 'utf8');
-  writeFileSync(calm, text.replace(/^faults:\n.*\n/mu, '').replace('a worker resumed from disk', 'a worker was suspected'));
-  const { verdict } = await command('run', calm, '--from-journal', live.run, '--out', join(home, 'calm'), '--no-report');
+  writeFileSync(
+    calm,
+    text.replace(/^faults:\n.*\n/mu, '').replace('a worker resumed from disk', 'a worker was suspected'),
+  );
+  const { verdict } = await command(
+    'run',
+    calm,
+    '--from-journal',
+    live.run,
+    '--out',
+    join(home, 'calm'),
+    '--no-report',
+  );
   expect(verdict).toMatchObject({ faultHits: {}, rounds: 3 });
 });
 
 test('what cannot be re-created is refused in one sentence', async () => {
-  const from = (run: string, ...flags: readonly string[]) => command('run', live.scenario, '--from-journal', run, ...flags);
-  expect((await from(again)).words).toContain('is not a live run: a simulated run is edited in its scenario.resolved.yaml');
+  const from = (run: string, ...flags: readonly string[]) =>
+    command('run', live.scenario, '--from-journal', run, ...flags);
+  expect((await from(again)).words).toContain(
+    'is not a live run: a simulated run is edited in its scenario.resolved.yaml',
+  );
   expect((await from(live.run, '--world', 'tcp')).words).toContain('re-creates a run in the simulator');
   expect((await from(live.run, '--out', live.run)).words).toContain('names the live run itself');
   const damaged = join(home, 'damaged');
   cpSync(live.run, damaged, { recursive: true });
   rmSync(join(damaged, 'nodes', 'client-00'), { recursive: true });
-  expect((await from(damaged)).words).toContain('cannot be re-created, because it does not replay: client-00 has no journal');
+  expect((await from(damaged)).words).toContain(
+    'cannot be re-created, because it does not replay: client-00 has no journal',
+  );
   const twice = await command('run', join(again, 'scenario.resolved.yaml'), '--from-journal', live.run);
-  expect(twice).toMatchObject({ exitCode: 2, words: expect.stringContaining('re-creates a live run already') as unknown });
+  expect(twice).toMatchObject({
+    exitCode: 2,
+    words: expect.stringContaining('re-creates a live run already') as unknown,
+  });
 });
 
 test('a scenario with warm starts is re-created from the cold, as it ran live', async () => {

@@ -1,12 +1,14 @@
-/** `orrery replay` on live runs: every node did what its inputs ask for, and whatever was changed in a journal is named. */
+/**
+ * `orrery replay` on live runs: every node did what its inputs ask for, and whatever was changed in a journal is named.
+ */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
+import type { JournalEntry } from '../../../src/live/node/host/journal-entry.ts';
 import { readJournal } from '../../../src/live/node/storage/journal-reader.ts';
 import { beginJournal, countLives, journalPath } from '../../../src/live/node/storage/journals.ts';
-import type { JournalEntry } from '../../../src/live/node/host/journal-entry.ts';
 import { stepsOf } from '../../report/export/exported.ts';
 import { command, liveRun } from '../../support/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -45,10 +47,14 @@ test('a run in one process replays, a killed life included', async () => {
 
 test('an export names who sent each message, though the steps of live nodes overlap', async () => {
   const steps = await stepsOf(stored);
-  const sent = new Map(steps.flatMap(({ node, sent: frames }) => frames.map(({ frame, to }) => [frame, `${node} to ${to}`] as const)));
+  const sent = new Map(
+    steps.flatMap(({ node, sent: frames }) => frames.map(({ frame, to }) => [frame, `${node} to ${to}`] as const)),
+  );
   const arrivals = steps.filter(({ event }) => event.from !== undefined);
   expect(arrivals.length).toBeGreaterThan(20);
-  expect(arrivals.map(({ cause }) => sent.get(cause?.frame ?? 0))).toEqual(arrivals.map(({ node, event }) => `${event.from} to ${node}`));
+  expect(arrivals.map(({ cause }) => sent.get(cause?.frame ?? 0))).toEqual(
+    arrivals.map(({ node, event }) => `${event.from} to ${node}`),
+  );
 });
 
 test('a run of processes replays, one of which was killed by SIGKILL, and is re-created', async () => {
@@ -90,7 +96,12 @@ test('a changed command is named by node, life, event and field, with both value
 
 test.each(['input', 'command'] as const)('a missing %s is named', async (kind) => {
   const run = copied();
-  rewrite(run, 'client-00', 0, (entries) => entries.toSpliced(entries.findLastIndex(({ entry }) => entry === kind), 1));
+  rewrite(run, 'client-00', 0, (entries) =>
+    entries.toSpliced(
+      entries.findLastIndex(({ entry }) => entry === kind),
+      1,
+    ),
+  );
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
   expect(words).toContain('client-00, life 0, input');
@@ -98,7 +109,12 @@ test.each(['input', 'command'] as const)('a missing %s is named', async (kind) =
 
 test('a journal that lacks its end is told from one that a kill cut short', async () => {
   const run = copied();
-  rewrite(run, 'client-00', 0, (entries) => entries.slice(0, entries.findLastIndex(({ entry }) => entry === 'input')));
+  rewrite(run, 'client-00', 0, (entries) =>
+    entries.slice(
+      0,
+      entries.findLastIndex(({ entry }) => entry === 'input'),
+    ),
+  );
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
   expect(words).toContain("client-00: the run's trace has an input at this place that no journal has");
@@ -127,5 +143,8 @@ test('another configuration than the one of the run is said in words', async () 
   expect(exitCode, words).toBe(24);
   expect(words).toContain('its configuration does not match the scenario, data and roster');
   rmSync(roster);
-  expect(await command('replay', run)).toMatchObject({ exitCode: 2, words: expect.stringContaining('roster.json') as unknown });
+  expect(await command('replay', run)).toMatchObject({
+    exitCode: 2,
+    words: expect.stringContaining('roster.json') as unknown,
+  });
 });

@@ -1,31 +1,37 @@
-/** A user's names come first: a scenario runs everywhere as if no built-in system had roles, words or promises of the same names. */
+/**
+ * A user's names come first: a scenario runs everywhere as if no built-in system had roles, words or promises of the
+ * same names.
+ */
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { counterProtocol } from '../../../examples/counter/counter.ts';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
+import { builtinRoles } from '../../../src/actors/registry.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import { nodesOf } from '../../../src/checker/actors/system.ts';
 import { engine } from '../../../src/cli/built-in-engine.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
-import { nodesOf } from '../../../src/checker/actors/system.ts';
-import { orrery } from '../../cli/console.ts';
 import { exploreSystem } from '../../checker/actors/explored.ts';
+import { orrery } from '../../cli/console.ts';
+import { systemsOf } from '../../support/systems-of.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { names, talkersOf } from './own-roles.ts';
-import { builtinRoles } from '../../../src/actors/registry.ts';
-import { systemsOf } from '../../support/systems-of.ts';
 
 const rolesFile = fileURLToPath(new URL('./own-roles.ts', import.meta.url));
 const counting = fileURLToPath(new URL('../../../examples/counter/counting.yaml', import.meta.url));
 
 /** A built-in role as a later version may have it: it speaks a copy of a protocol, and could not take a step. */
 const itsProtocol = { ...counterProtocol };
-const later = ['chat', 'counter', 'ledger'].map(
-  (name): RoleDefinition => ({ ...builtinRoles[0]!, name, tasks: [], protocols: [itsProtocol] }),
-);
+const later = ['chat', 'counter', 'ledger'].map((name): RoleDefinition => ({
+  ...builtinRoles[0]!,
+  name,
+  tasks: [],
+  protocols: [itsProtocol],
+}));
 const laterEngine = { ...engine, systems: [...systems, ...systemsOf(later)] };
 
 async function command(...argv: readonly string[]): Promise<{ exitCode: number; verdict: VerdictFile; words: string }> {
@@ -38,7 +44,9 @@ function talking(): { readonly file: string; readonly run: string } {
   const folder = temporaryFolder();
   const file = join(folder, 'talking.yaml');
   const path = relative(folder, rolesFile);
-  writeFileSync(file, `name: talking
+  writeFileSync(
+    file,
+    `name: talking
 roles: { ${names.map((name) => `${name}: ${path}`).join(', ')} }
 nodes: { ${names.map((name) => `${name}: 1`).join(', ')} }
 training: { words: howdy }
@@ -46,7 +54,8 @@ expect:
   - always: one model per round
   - sometimes: training finished
   - eventually: { accuracy: "== 5" }
-`);
+`,
+  );
   return { file, run: join(folder, 'run') };
 }
 
@@ -54,7 +63,11 @@ describe('roles, words and promises named like built-in ones', () => {
   it('are those of today, and some more', () => {
     const { roles, sections, tasks, measures, properties, records } = createRegistry(laterEngine.systems);
     for (const name of names) expect(roles.has(name)).toBe(true);
-    expect([sections.has('training'), tasks.has('learning/merge'), measures.has('accuracy')]).toEqual([true, true, true]);
+    expect([sections.has('training'), tasks.has('learning/merge'), measures.has('accuracy')]).toEqual([
+      true,
+      true,
+      true,
+    ]);
     expect([records.has('round-opened'), properties.has('one model per round')]).toEqual([true, true]);
   });
 
@@ -82,7 +95,13 @@ describe('roles, words and promises named like built-in ones', () => {
     const weights = ({ words }: { words: string }) => [{ result: { weight: words.length } }];
     const found = (length: number) => {
       const { worker, client } = talkersOf(length);
-      const nodes = nodesOf([{ role: worker!, count: 1 }, { role: client!, count: 1 }], { training: { words: 'hello' } });
+      const nodes = nodesOf(
+        [
+          { role: worker!, count: 1 },
+          { role: client!, count: 1 },
+        ],
+        { training: { words: 'hello' } },
+      );
       const computes = { 'learning/merge': (input: Value) => weights(input as { words: string }) };
       return [...exploreSystem({ nodes, network: 'unordered', budgets: { firings: 0 }, computes }).found.keys()];
     };
@@ -92,7 +111,10 @@ describe('roles, words and promises named like built-in ones', () => {
 
   it('are hunted through in processes of their own', async () => {
     const { file } = talking();
-    const hunted = await orrery(['hunt', file, '--seeds', '1..4', '--jobs', '1', '--ledger', join(file, '..', 'runs.sqlite')], laterEngine);
+    const hunted = await orrery(
+      ['hunt', file, '--seeds', '1..4', '--jobs', '1', '--ledger', join(file, '..', 'runs.sqlite')],
+      laterEngine,
+    );
     expect(hunted.exitCode, [...hunted.results, ...hunted.words].join('\n')).toBe(0);
   });
 });
@@ -102,7 +124,9 @@ it('beside built-in roles in use they keep their names, and those of the built-i
   const file = join(folder, 'both.yaml');
   const importing = `import { talkersOf } from '${relative(folder, rolesFile)}';`;
   writeFileSync(join(folder, 'chat.ts'), `${importing}\nexport default talkersOf(5, ['chat']).chat;\n`);
-  writeFileSync(file, `name: both
+  writeFileSync(
+    file,
+    `name: both
 roles: { chat: ./chat.ts }
 nodes: { chat: 2, bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { words: hello }
@@ -115,17 +139,26 @@ expect:
   - sometimes: training finished
   - eventually: training finished (built in)
   - eventually: { accuracy: "== 5" }
-`);
+`,
+  );
   const run = join(folder, 'run');
   const { exitCode, verdict, words } = await command('run', file, '--out', run);
-  expect(words).toContain('"training" refers to what your own role defines; the built-in one is called "built-in-training" here.');
+  expect(words).toContain(
+    '"training" refers to what your own role defines; the built-in one is called "built-in-training" here.',
+  );
   expect({ exitCode, findings: verdict.findings }).toEqual({ exitCode: 0, findings: [] });
   expect(verdict.rounds).toBe(3);
   expect(await command('replay', run)).toMatchObject({ exitCode: 0, verdict: { trace: verdict.trace } });
 });
 
 it('an example runs beside a built-in role of the same name', async () => {
-  const { exitCode, verdict, words } = await command('run', counting, '--out', join(temporaryFolder(), 'run'), '--no-report');
+  const { exitCode, verdict, words } = await command(
+    'run',
+    counting,
+    '--out',
+    join(temporaryFolder(), 'run'),
+    '--no-report',
+  );
   expect({ exitCode, words }).toEqual({ exitCode: 0, words: '' });
   expect(verdict.faultHits).toEqual({ crash: 1 });
 });

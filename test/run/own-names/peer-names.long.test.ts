@@ -17,18 +17,28 @@ export const own = role('${name}', {
 });
 `;
 
-test.each(['peer', 'proxy', 'chat', 'work', 'sessions', 'cryptography'])('an own role and section named %s', async (name) => {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'package.json'), '{}');
-  writeFileSync(join(folder, 'own.ts'), sourceOf(name));
-  writeFileSync(join(folder, 'own.yaml'), `name: own
+test.each(['peer', 'proxy', 'chat', 'work', 'sessions', 'cryptography'])(
+  'an own role and section named %s',
+  async (name) => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'package.json'), '{}');
+    writeFileSync(join(folder, 'own.ts'), sourceOf(name));
+    writeFileSync(
+      join(folder, 'own.yaml'),
+      `name: own
 roles: { ${name}: ./own.ts }
 nodes: { ${name}: 2 }
 ${name}: { size: 3 }
 expect: [sometimes: chat-read, sometimes: secret, sometimes: agreement]
-`);
-  for (const line of ['run own.yaml --out run --no-report', 'replay run', 'deploy own.yaml --target compose --out out']) {
-    const { exitCode, stderr } = await orreryHere(line.split(' '), { folder });
-    expect(exitCode, `${line}\n${stderr}`).toBe(0);
-  }
-});
+`,
+    );
+    for (const line of [
+      'run own.yaml --out run --no-report',
+      'replay run',
+      'deploy own.yaml --target compose --out out',
+    ]) {
+      const { exitCode, stderr } = await orreryHere(line.split(' '), { folder });
+      expect(exitCode, `${line}\n${stderr}`).toBe(0);
+    }
+  },
+);

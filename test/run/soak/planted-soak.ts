@@ -27,7 +27,11 @@ function ticker<Name extends string>(name: Name, act: (count: number, part: numb
         node.set({ count: node.state.count + 1, since: node.state.since || node.mono() });
         const count = act(node.state.count, Math.min(1, (node.mono() - node.state.since) / node.options.soak));
         if (count !== null) node.observe('ticked', { count });
-        node.send(node.known[name].filter((peer) => peer !== node.self), 'Tick', {});
+        node.send(
+          node.known[name].filter((peer) => peer !== node.self),
+          'Tick',
+          {},
+        );
       },
     },
   });

@@ -24,9 +24,19 @@ test('a soak finds planted leaks of memory and descriptors, a slowdown, a stall 
   const folder = temporaryFolder();
   const files = ['leaking', 'slowing', 'stalling'].map((role) => scenario(folder, role, 1));
   const soak = async (duration: string) => {
-    const flags = ['--for', duration, '--set', `ticking.soak=${duration}`, '--fault-every', 'off', '--out', duration, '--json'];
+    const flags = [
+      '--for',
+      duration,
+      '--set',
+      `ticking.soak=${duration}`,
+      '--fault-every',
+      'off',
+      '--out',
+      duration,
+      '--json',
+    ];
     const { exitCode, stdout } = await orreryHere(['soak', ...files, '--seed', '1', ...flags], { folder });
-    return { exitCode, ...JSON.parse(stdout) as SoakVerdict };
+    return { exitCode, ...(JSON.parse(stdout) as SoakVerdict) };
   };
   const planted = [
     /^grows leaking: the resident memory of leaking-00 rose/u,
@@ -35,8 +45,10 @@ test('a soak finds planted leaks of memory and descriptors, a slowdown, a stall 
     /^stalled stalling: no node recorded ticked for/u,
     /^fail stalling: "ticks are counted from 1"/u,
   ];
-  const linesOf = ({ findings }: SoakVerdict): string[] => findings.map((one) => `${one.class} ${one.network}: ${one.message}`);
-  const missed = (verdict: SoakVerdict): RegExp[] => planted.filter((pattern) => !linesOf(verdict).some((line) => pattern.test(line)));
+  const linesOf = ({ findings }: SoakVerdict): string[] =>
+    findings.map((one) => `${one.class} ${one.network}: ${one.message}`);
+  const missed = (verdict: SoakVerdict): RegExp[] =>
+    planted.filter((pattern) => !linesOf(verdict).some((line) => pattern.test(line)));
   // On a busy machine, the windows of a short soak have too few samples, or too much noise.
   let judged = await soak('25s');
   for (const duration of ['90s', '480s']) if (missed(judged).length > 0) judged = await soak(duration);
@@ -66,7 +78,8 @@ test('faults restart a node but never the first, and an interrupted soak is judg
     interruption.abort();
   }
   const { exitCode, stdout, stderr } = await soaking;
-  // A change of the machine's load, or the judging in the supervisor's process, may look like growth in so short a soak.
+  // A change of the machine's load, or the judging in the supervisor's process, may look like growth in so short a
+  // soak.
   expect(`${exitCode} ${stdout}`, stderr).toMatch(/^(?:25 verdict=inconclusive|20 verdict=grows) seed=1 networks=1 /u);
   expect(stderr).toContain('the soak was interrupted');
   expect(new Set((await lives()).filter((life) => life.startsWith('steady-00')))).toEqual(new Set(['steady-00#0']));
@@ -83,7 +96,15 @@ test('faults restart a node but never the first, and an interrupted soak is judg
 test('a network that runs out of work has stalled, and ends the soak', async () => {
   const folder = temporaryFolder();
   const sets = ['nodes.async-worker=1', 'asynchronous.buffer=1', 'asynchronous.rounds=2', 'faults.pace.link.delay=1ms'];
-  const words = ['soak', 'soak-asynchronous', '--seed', '1', '--fault-every', 'off', ...sets.flatMap((set) => ['--set', set])];
+  const words = [
+    'soak',
+    'soak-asynchronous',
+    '--seed',
+    '1',
+    '--fault-every',
+    'off',
+    ...sets.flatMap((set) => ['--set', set]),
+  ];
   const { exitCode, stderr } = await orreryHere(words, { folder });
   expect([exitCode, stderr]).toEqual([22, expect.stringContaining('give the scenario work for the whole soak')]);
   expect(existsSync(join(folder, 'runs', 'soak', '1', 'report.html'))).toBe(true);

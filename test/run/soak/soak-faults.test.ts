@@ -4,46 +4,60 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { victimsOf } from '../../../src/faults/effects.ts';
+import { liveRefusals } from '../../../src/live/service/honoured.ts';
 import { drawSoakFaults } from '../../../src/run/soak/soak-faults.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
-import { liveRefusals } from '../../../src/live/service/honoured.ts';
 
 const hourUs = 3_600_000_000;
-const shipped = await Promise.all(globSync(fileURLToPath(new URL('../../../soaks/*.yaml', import.meta.url))).map(async (file) => {
-  const loaded = await loadScenario({ file, systems, overrides: [], world: 'tcp' });
-  if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
-  return { file, ...loaded };
-}));
+const shipped = await Promise.all(
+  globSync(fileURLToPath(new URL('../../../soaks/*.yaml', import.meta.url))).map(async (file) => {
+    const loaded = await loadScenario({ file, systems, overrides: [], world: 'tcp' });
+    if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
+    return { file, ...loaded };
+  }),
+);
 
 it('ships a network for every built-in role but the two that cannot run live', () => {
   const soaked = new Set(shipped.flatMap(({ scenario }) => Object.keys(scenario.nodes)));
-  expect(systems.flatMap(({ roles }) => roles.map(({ name }) => name)).filter((name) => !soaked.has(name))).toEqual(['proxy', 'phone']);
+  expect(systems.flatMap(({ roles }) => roles.map(({ name }) => name)).filter((name) => !soaked.has(name))).toEqual([
+    'proxy',
+    'phone',
+  ]);
 });
 
 it('draws faults that live nodes can read and suffer', async () => {
   for (const { file, scenario, registry } of shipped) {
-    const struck = { ...scenario, faults: [...scenario.faults, ...drawSoakFaults(scenario, registry, hourUs, 90_000_000)] };
+    const struck = {
+      ...scenario,
+      faults: [...scenario.faults, ...drawSoakFaults(scenario, registry, hourUs, 90_000_000)],
+    };
     expect(liveRefusals(struck, registry.adversaries, registry.roles)).toEqual([]);
-    expect(await loadScenario({ file, text: toYaml(struck, registry), systems, overrides: [] })).toMatchObject({ kind: 'loaded' });
+    expect(await loadScenario({ file, text: toYaml(struck, registry), systems, overrides: [] })).toMatchObject({
+      kind: 'loaded',
+    });
   }
 });
 
 it('draws one fault at a time all through the soak, from the seed, and never kills the first node of a role', () => {
   const durations = fc.integer({ min: 1, max: 100 }).map((hours) => hours * hourUs);
-  fc.assert(fc.property(fc.constantFrom(...shipped), fc.nat(), durations, ({ scenario, registry }, seed, durationUs) => {
-    const draw = (from: number) => drawSoakFaults({ ...scenario, seed: from }, registry, durationUs, 90_000_000);
-    const faults = draw(seed);
-    expect(faults).toEqual(draw(seed));
-    expect(faults).not.toEqual(draw(seed + 1));
-    expect(faults.length).toBeLessThan(1_000);
-    let freeAt = 0;
-    for (const { trigger, effect } of faults) {
-      const atUs = trigger.kind === 'time' ? trigger.atUs : Number.NaN;
-      expect(atUs > freeAt && atUs - freeAt < durationUs / 20).toBe(true);
-      freeAt = atUs + ('restartAfterUs' in effect ? effect.restartAfterUs! : 'forUs' in effect ? effect.forUs! : Infinity);
-      expect(JSON.stringify('restartAfterUs' in effect ? victimsOf(effect) : [])).not.toContain('-00');
-    }
-    expect(freeAt / durationUs).toSatisfy((part: number) => part > 0.9 && part < 1);
-  }), { numRuns: 6 });
+  fc.assert(
+    fc.property(fc.constantFrom(...shipped), fc.nat(), durations, ({ scenario, registry }, seed, durationUs) => {
+      const draw = (from: number) => drawSoakFaults({ ...scenario, seed: from }, registry, durationUs, 90_000_000);
+      const faults = draw(seed);
+      expect(faults).toEqual(draw(seed));
+      expect(faults).not.toEqual(draw(seed + 1));
+      expect(faults.length).toBeLessThan(1_000);
+      let freeAt = 0;
+      for (const { trigger, effect } of faults) {
+        const atUs = trigger.kind === 'time' ? trigger.atUs : Number.NaN;
+        expect(atUs > freeAt && atUs - freeAt < durationUs / 20).toBe(true);
+        freeAt =
+          atUs + ('restartAfterUs' in effect ? effect.restartAfterUs! : 'forUs' in effect ? effect.forUs! : Infinity);
+        expect(JSON.stringify('restartAfterUs' in effect ? victimsOf(effect) : [])).not.toContain('-00');
+      }
+      expect(freeAt / durationUs).toSatisfy((part: number) => part > 0.9 && part < 1);
+    }),
+    { numRuns: 6 },
+  );
 });

@@ -9,7 +9,9 @@ it('the fetched folder is in the user’s cache', () => {
   const inHome = join(home, '.cache', 'orrery', 'data');
   expect(fetchedDataFolder({ HOME: home })).toBe(inHome);
   expect(fetchedDataFolder({ USERPROFILE: home })).toBe(inHome);
-  expect(fetchedDataFolder({ HOME: home, XDG_CACHE_HOME: join(home, 'cache') })).toBe(join(home, 'cache', 'orrery', 'data'));
+  expect(fetchedDataFolder({ HOME: home, XDG_CACHE_HOME: join(home, 'cache') })).toBe(
+    join(home, 'cache', 'orrery', 'data'),
+  );
   expect(fetchedDataFolder({ HOME: home, XDG_CACHE_HOME: 'relative' })).toBe(inHome);
   expect(fetchedDataFolder({ HOME: '' })).toBeUndefined();
   expect(fetchedDataFolder({})).toBeUndefined();
@@ -22,6 +24,10 @@ it('folders are searched in the order in which they were named, the fetched one 
   expect(dataFoldersOf({ HOME: home, ORRERY_DATA: 'own' })).toBe('own');
   const fetched = fetchedDataFolder({ HOME: home })!;
   mkdirSync(fetched, { recursive: true });
-  expect(splitFolders(dataFoldersOf({ HOME: home, ORRERY_DATA: ['b', 'a'].join(delimiter) }))).toEqual(['b', 'a', fetched]);
+  expect(splitFolders(dataFoldersOf({ HOME: home, ORRERY_DATA: ['b', 'a'].join(delimiter) }))).toEqual([
+    'b',
+    'a',
+    fetched,
+  ]);
   expect(splitFolders(undefined)).toEqual([]);
 });

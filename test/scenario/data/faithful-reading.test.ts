@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { imageSamples } from '../../../src/ml/data/images/image-samples.ts';
 import { decodeImage } from '../../../src/scenario/data/image-decoding.ts';
 import { orientationOf } from '../../../src/scenario/data/image-orientation.ts';
-import { fixture, folderWith, range, read, valuesOf } from './own-data.ts';
-import type { Read } from './own-data.ts';
+import { fixture, folderWith, range, read, valuesOf, type Read } from './own-data.ts';
 
 type Form = [name: string, base64: string, width: number, rgba: number[]];
 const forms: Form[] = JSON.parse(fixture('image-forms.json').toString());
@@ -18,7 +17,9 @@ describe('an image', () => {
   it('has an orientation whichever byte is damaged', () => {
     const found = forms.slice(14, 23).flatMap(([name, file]) => {
       const bytes = Buffer.from(file, 'base64');
-      return range(bytes.length).map((at) => orientationOf(bytes.with(at, 0xff), name.startsWith('PNG') ? 'png' : 'jpeg'));
+      return range(bytes.length).map((at) =>
+        orientationOf(bytes.with(at, 0xff), name.startsWith('PNG') ? 'png' : 'jpeg'),
+      );
     });
     expect(new Set(found)).toEqual(new Set([1, 6, 8]));
   });
@@ -32,7 +33,11 @@ describe('images of 16 bits', () => {
 
   it('keep every bit beside images of 8, in their stored copy too', async () => {
     const [deep, flat] = [greyOf(16), greyOf(8)];
-    const folder = folderWith({ 'p/train/a/1.png': deep.file, 'p/train/b/1.png': flat.file, 'p/test/a/1.png': deep.file });
+    const folder = folderWith({
+      'p/train/a/1.png': deep.file,
+      'p/train/b/1.png': flat.file,
+      'p/test/a/1.png': deep.file,
+    });
     const words = { dataset: 'images:p', features: 'raw' } as const;
     const { train, notes, files } = await read(words, folder);
     const expected = [...deep.values.map((value) => value / 65_535), ...flat.values.map((value) => value / 255)];
@@ -46,10 +51,16 @@ describe('images of 16 bits', () => {
   });
 
   it('are reduced, with a note, if they are too many for floats', () => {
-    const image = { bytes: new Uint8Array(2 * 1_024 * 1_024), size: { height: 1_024, width: 1_024 }, bits: 16 } as const;
+    const image = {
+      bytes: new Uint8Array(2 * 1_024 * 1_024),
+      size: { height: 1_024, width: 1_024 },
+      bits: 16,
+    } as const;
     const entries = range(64).map((index) => ({ ...image, name: `${index % 2}/${index}.png` }));
-    expect(imageSamples([{ path: 'p', entries }], {}))
-      .toMatchObject({ kind: 'pixels', notes: [expect.stringContaining('reduced to 8 bits')] });
+    expect(imageSamples([{ path: 'p', entries }], {})).toMatchObject({
+      kind: 'pixels',
+      notes: [expect.stringContaining('reduced to 8 bits')],
+    });
   });
 });
 
@@ -60,11 +71,21 @@ describe('folders of images', () => {
   };
 
   it.each([
-    ['train', 'eval'], ['train', 'dev'], ['Training', 'Hold-out'], ['seg_train', 'seg_test', 'seg_pred'],
-    ['seg_train/seg_train', 'seg_test/seg_test', 'seg_pred/seg_pred'], ['training_set', 'test_set'],
-    ['trainset', 'testset'], ['TrainImages', 'ValImages'], ['train2017', 'val2017', 'test2017'],
-    ['xray/train', 'xray/test', 'xray/val/cat'], ['train', 'valid', 'test/test'], ['train', 'val', 'test/unknown'],
-    ['train/images', 'test/images'], ['train_augmented', 'test'], ['train', 'test', 'train_extra/cat'],
+    ['train', 'eval'],
+    ['train', 'dev'],
+    ['Training', 'Hold-out'],
+    ['seg_train', 'seg_test', 'seg_pred'],
+    ['seg_train/seg_train', 'seg_test/seg_test', 'seg_pred/seg_pred'],
+    ['training_set', 'test_set'],
+    ['trainset', 'testset'],
+    ['TrainImages', 'ValImages'],
+    ['train2017', 'val2017', 'test2017'],
+    ['xray/train', 'xray/test', 'xray/val/cat'],
+    ['train', 'valid', 'test/test'],
+    ['train', 'val', 'test/unknown'],
+    ['train/images', 'test/images'],
+    ['train_augmented', 'test'],
+    ['train', 'test', 'train_extra/cat'],
   ])('%s and %s are splits', (train, test, ...others) => {
     const samples = samplesIn([`${train}/cat`, `${train}/dog`, `${test}/dog`, ...others]);
     expect(samples).toMatchObject({ outputs: ['cat', 'dog'], labels: Uint8Array.of(0, 1, 1), firstTested: 2 });
@@ -73,7 +94,9 @@ describe('folders of images', () => {
   });
 
   it.each([
-    ['bus/day', 'train/day'], ['bus', 'test_tube', 'train'], ['beach/a', 'test_tube/b', 'train_station/c'],
+    ['bus/day', 'train/day'],
+    ['bus', 'test_tube', 'train'],
+    ['beach/a', 'test_tube/b', 'train_station/c'],
   ])('%s and %s are classes', (...folders) => {
     expect(samplesIn(folders).outputs).toEqual(folders.map((folder) => folder.split('/')[0]));
   });
@@ -93,8 +116,14 @@ describe.each(['classes', 'numbers'] as const)('a table whose labels are %s', (p
     read({ dataset: 'csv:a.csv', predict }, folderWith({ 'a.csv': ['region,size,unit,label', ...lines].join('\n') }));
 
   it.each([
-    ['Total,23.5,,', 6], ['Total,23.5,m,9', 6], ['Grand Total,23.5,all,9', 6], ['Subtotal,8,m,4', 3],
-    ['Average,3.9,all,', 6], ['north,23.5,m,TOTAL', 6], ['Summe,23.5,,', 6], ['east,,m,7', 2],
+    ['Total,23.5,,', 6],
+    ['Total,23.5,m,9', 6],
+    ['Grand Total,23.5,all,9', 6],
+    ['Subtotal,8,m,4', 3],
+    ['Average,3.9,all,', 6],
+    ['north,23.5,m,TOTAL', 6],
+    ['Summe,23.5,,', 6],
+    ['east,,m,7', 2],
   ])('has the same samples and scales with the row %s', async (row, at) => {
     const [clean, { train, test, scales, notes }] = [await table(rows), await table(rows.toSpliced(at, 0, row))];
     expect([train, test, scales]).toEqual([clean.train, clean.test, clean.scales]);

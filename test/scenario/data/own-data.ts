@@ -1,11 +1,10 @@
 /** Folders of a user's data for tests, read as a scenario reads them. The fixtures are written by make-fixtures.py. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
-import type { Dataset, DatasetSplit } from '../../../src/ml/data/dataset.ts';
+import { decodeDataset, encodeDataset, type Dataset, type DatasetSplit } from '../../../src/ml/data/dataset.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
-import { dataFiles, loadParts, notesOnData } from '../../../src/protocols/learning/training/data.ts';
 import type { ReadingWords } from '../../../src/protocols/data-words.ts';
+import { dataFiles, loadParts, notesOnData } from '../../../src/protocols/learning/training/data.ts';
 import { readNamedFiles } from '../../../src/scenario/data/data-files.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -34,7 +33,13 @@ export async function read(said: ReadingWords, beside = fixtures): Promise<Read>
   const input = { files, gunzip: gunzipData };
   const parts = loadParts(words, input);
   const stored = (part: Dataset): Dataset => decodeDataset(encodeDataset(part), 'blob');
-  return { ...parts, train: stored(parts.train), test: stored(parts.test), files, notes: [...notes, ...notesOnData(words, input)].join() };
+  return {
+    ...parts,
+    train: stored(parts.train),
+    test: stored(parts.test),
+    files,
+    notes: [...notes, ...notesOnData(words, input)].join(),
+  };
 }
 
 export const valuesOf = (data: Dataset): number[] => [...('values' in data ? data.values : data.pixels)];

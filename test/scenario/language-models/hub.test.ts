@@ -1,22 +1,31 @@
 import { spawn } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, globSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DownloadInterrupted } from '../../../src/scenario/data/fetch/download.ts';
-import { openModel } from '../../../src/scenario/language-models/open-model.ts';
-import type { OpenOptions } from '../../../src/scenario/language-models/open-model.ts';
+import { openModel, type OpenOptions } from '../../../src/scenario/language-models/open-model.ts';
 import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { beginning, file, serve, status } from '../data/fetch/file-server.ts';
-import type { Answer } from '../data/fetch/file-server.ts';
+import { beginning, file, serve, status, type Answer } from '../data/fetch/file-server.ts';
 import { tinyFolder } from './model-folders.ts';
 
 const commit = 'c'.repeat(40);
 const weights = readFileSync(join(tinyFolder, 'model.safetensors'));
 const storedTag = '"a tag of the store"';
-const expected = Buffer.concat((await (await openModel('tiny', { environment: {} })).weights('int8'))(1)).toString('base64');
+const expected = Buffer.concat((await (await openModel('tiny', { environment: {} })).weights('int8'))(1)).toString(
+  'base64',
+);
 
 /** As the real hub does, it redirects small files within itself, and large ones to a store on another origin. */
 function hubAnswer(storeUrl: string): Answer {
@@ -30,16 +39,25 @@ function hubAnswer(storeUrl: string): Answer {
       return status(302, { location: storeUrl, 'x-linked-etag': `"${digest}"` })(request, response);
     }
     if (!url.startsWith('/api/')) return status(307, { location: `/api/resolve-cache/${name}` })(request, response);
-    file(bytes, `"${createHash('sha1').update(`blob ${bytes.length}\0`).update(bytes).digest('hex')}"`)(request, response);
+    file(bytes, `"${createHash('sha1').update(`blob ${bytes.length}\0`).update(bytes).digest('hex')}"`)(
+      request,
+      response,
+    );
   };
 }
 
 async function mockHub(...storeAnswers: readonly Answer[]) {
-  const seen = { paths: [] as string[], tokens: new Set<string | undefined>(), storeTokens: new Set<string | undefined>() };
-  const store = await serve(...storeAnswers.map((answer): Answer => (request, response) => {
-    seen.storeTokens.add(request.headers.authorization);
-    answer(request, response);
-  }));
+  const seen = {
+    paths: [] as string[],
+    tokens: new Set<string | undefined>(),
+    storeTokens: new Set<string | undefined>(),
+  };
+  const store = await serve(
+    ...storeAnswers.map((answer): Answer => (request, response) => {
+      seen.storeTokens.add(request.headers.authorization);
+      answer(request, response);
+    }),
+  );
   const behaviour = { answer: hubAnswer(store.url) };
   const { url } = await serve((request, response) => {
     seen.paths.push(`${request.method} ${request.url}`);
@@ -69,7 +87,11 @@ it('fetches all files from one commit, the weights only when they are wanted, an
   expect(await firstBlock(secret, `some/model@${commit}`)).toBe(expected);
   const unpinned = seen.paths.filter((path) => path.includes('/resolve/') && !path.includes(commit));
   expect(unpinned).toEqual(['HEAD /some/model/resolve/refs%2Fpr%2F1/config.json']);
-  expect([[...seen.tokens], [...seen.storeTokens], weightFiles()]).toEqual([['Bearer hf_secret'], [undefined], ['model.safetensors']]);
+  expect([[...seen.tokens], [...seen.storeTokens], weightFiles()]).toEqual([
+    ['Bearer hf_secret'],
+    [undefined],
+    ['model.safetensors'],
+  ]);
 });
 
 it('uses its cache: with the hub, offline, and when the hub fails', async () => {
@@ -97,7 +119,9 @@ it('does not remember that files are missing on a hub that lacks the commit', as
 });
 
 it('deletes a file whose digest is not the one that the hub names', async () => {
-  const { options, weightFiles } = await mockHub(file(Uint8Array.from(weights).with(9_000, weights[9_000]! ^ 1), storedTag));
+  const { options, weightFiles } = await mockHub(
+    file(Uint8Array.from(weights).with(9_000, weights[9_000]! ^ 1), storedTag),
+  );
   await expect(firstBlock(options())).rejects.toThrow('model.safetensors arrived damaged and was deleted');
   expect(weightFiles()).toEqual([]);
 });
@@ -133,7 +157,10 @@ it.each<[string, Answer]>([
   ['names no commit', status(200, { 'x-repo-commit': '../../elsewhere' })],
   ['names no digest for config.json', status(200, { 'x-repo-commit': commit })],
   ['redirects more than 5 times', status(307, { location: '/again' })],
-  ['at most 50331648 were expected', status(200, { 'x-repo-commit': commit, etag: `"${commit}"`, 'content-length': '60000000' })],
+  [
+    'at most 50331648 were expected',
+    status(200, { 'x-repo-commit': commit, etag: `"${commit}"`, 'content-length': '60000000' }),
+  ],
 ])('refuses: %s', async (words, answer) => {
   const { behaviour, options } = await mockHub(status(500));
   behaviour.answer = answer;
@@ -149,7 +176,10 @@ it('does not repeat a malformed token or a password in its message', async () =>
 });
 
 it.each<[string, Answer]>([
-  ['429', status(429, { 'retry-after': '0' })], ['500', status(500)], ['503', status(503)], ['522', status(522)],
+  ['429', status(429, { 'retry-after': '0' })],
+  ['500', status(500)],
+  ['503', status(503)],
+  ['522', status(522)],
   ['a broken connection', (request) => request.socket.destroy()],
 ])('loads a model although the first request for each file gets %s', async (_name, failure) => {
   const { behaviour, options } = await mockHub(file(weights, storedTag));
@@ -186,7 +216,8 @@ it('takes over the part of a killed process, also from a store without validator
 });
 
 it.each([
-  ['sound', weights.subarray(0, 500), ['bytes=500-']], ['damaged', Buffer.alloc(500), ['bytes=500-', 'whole']],
+  ['sound', weights.subarray(0, 500), ['bytes=500-']],
+  ['damaged', Buffer.alloc(500), ['bytes=500-', 'whole']],
 ])('gets the right file from the %s part of another machine', async (_name, part, asked) => {
   const { store, options, folder, weightFiles } = await mockHub(rest);
   mkdirSync(folder, { recursive: true });
@@ -241,7 +272,8 @@ function fillSharedCache(cache: string, snapshot = commit): void {
 }
 
 it.each([
-  ['.cache/huggingface/hub', { XDG_CACHE_HOME: '' }], ['hf/hub', { HF_HOME: '~/hf' }],
+  ['.cache/huggingface/hub', { XDG_CACHE_HOME: '' }],
+  ['hf/hub', { HF_HOME: '~/hf' }],
   ['big', { HF_HOME: '~/hf', HF_HUB_CACHE: '${HOME}/big' }],
 ])('uses the cache of Hugging Face in %s: offline, without access, and with the hub', async (place, variables) => {
   const { cache, store, behaviour, options } = await mockHub(status(404));
@@ -250,7 +282,8 @@ it.each([
   const sharedFiles = (): string[] => globSync('models--*/**', { cwd: join(cache, place) });
   const before = sharedFiles();
   expect(await firstBlock(options({ ...environment, TRANSFORMERS_OFFLINE: '1' }))).toBe(expected);
-  for (behaviour.answer of [status(503), status(401), answer]) expect(await firstBlock(options(environment))).toBe(expected);
+  for (behaviour.answer of [status(503), status(401), answer])
+    expect(await firstBlock(options(environment))).toBe(expected);
   expect([store.asked, sharedFiles()]).toEqual([[], before]);
 });
 

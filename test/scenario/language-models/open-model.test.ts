@@ -3,13 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { LanguageModelRefused } from '../../../src/ml/language/refused.ts';
 import { headerOf, readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
-import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import type { NamedTensor } from '../../../src/ml/models/safetensors.ts';
+import { writeSafetensors, type NamedTensor } from '../../../src/ml/models/safetensors.ts';
 import { layerCount } from '../../../src/ml/transformer/shape.ts';
 import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 import { agreementOf, fixtures, logitsOf, referenceOf } from '../../support/reference-logits.ts';
-import { modelFolder, tinyFolder } from './model-folders.ts';
-import type { Changes } from './model-folders.ts';
+import { modelFolder, tinyFolder, type Changes } from './model-folders.ts';
 
 const offline = { environment: { HF_HUB_OFFLINE: '1' } };
 const tensorsIn = (path: string): readonly NamedTensor[] => readSafetensors(readFileSync(join(fixtures, path))).tensors;
@@ -48,13 +46,19 @@ it('ends the context where a sliding window would begin to slide', async () => {
 });
 
 it('takes end tokens from both configurations and from the tokenizer, and needs no weights for that', async () => {
-  const changes = { 'config.json': { eos_token_id: 7 }, 'generation_config.json': '{"eos_token_id":[7,9,512]}', 'model.safetensors': null };
+  const changes = {
+    'config.json': { eos_token_id: 7 },
+    'generation_config.json': '{"eos_token_id":[7,9,512]}',
+    'model.safetensors': null,
+  };
   expect((await openModel(modelFolder('tiny', changes), offline)).endTokens).toEqual([7, 9, 2]);
 });
 
 const gpt2 = tensorsIn('gpt2/model.safetensors');
 const table = gpt2.find(({ name }) => name === 'transformer.wte.weight')!;
-const withTensors = (...tensors: readonly NamedTensor[]): Changes => ({ 'model.safetensors': writeSafetensors(tensors) });
+const withTensors = (...tensors: readonly NamedTensor[]): Changes => ({
+  'model.safetensors': writeSafetensors(tensors),
+});
 const withoutTable = gpt2.filter((tensor) => tensor !== table);
 
 it.each([
@@ -62,14 +66,18 @@ it.each([
   ['with a copy of the tied table', [...gpt2, { ...table, name: 'lm_head.weight' }]],
   ['with the tied table under the name of the head', [...withoutTable, { ...table, name: 'lm_head.weight' }]],
 ])('reads the same layers from a checkpoint %s', async (_, tensors) => {
-  expect(await packedLayers(modelFolder('gpt2', withTensors(...tensors)))).toEqual(await packedLayers(modelFolder('gpt2')));
+  expect(await packedLayers(modelFolder('gpt2', withTensors(...tensors)))).toEqual(
+    await packedLayers(modelFolder('gpt2')),
+  );
 });
 
 it('reads tensors that lie beyond 4 GiB, behind a causal mask that it skips', async () => {
   const [file, maskBytes] = [writeSafetensors(gpt2), 2 ** 32 + 1];
   const header = headerOf(file);
-  const moved = Object.entries(header.entries as Record<string, { data_offsets: number[] }>)
-    .map(([name, entry]) => [name, { ...entry, data_offsets: entry.data_offsets.map((offset) => offset + maskBytes) }]);
+  const moved = Object.entries(header.entries as Record<string, { data_offsets: number[] }>).map(([name, entry]) => [
+    name,
+    { ...entry, data_offsets: entry.data_offsets.map((offset) => offset + maskBytes) },
+  ]);
   const mask = { dtype: 'BOOL', shape: [maskBytes], data_offsets: [0, maskBytes] };
   const text = Buffer.from(JSON.stringify({ 'h.0.attn.bias': mask, ...Object.fromEntries(moved) }));
   const length = Buffer.from(BigUint64Array.of(BigInt(text.length)).buffer);
@@ -88,8 +96,16 @@ const index = 'model.safetensors.index.json';
 const zeros = new Float32Array(table.values.length);
 
 it.each<[string, string, Changes]>([
-  ['the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2', 'tiny', config({ model_type: 'mamba' })],
-  ['"LlamaForSequenceClassification" is not supported', 'tiny', config({ architectures: ['LlamaForSequenceClassification'] })],
+  [
+    'the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2',
+    'tiny',
+    config({ model_type: 'mamba' }),
+  ],
+  [
+    '"LlamaForSequenceClassification" is not supported',
+    'tiny',
+    config({ architectures: ['LlamaForSequenceClassification'] }),
+  ],
   ['has a quantization_config', 'tiny', config({ quantization_config: { bits: 4 } })],
   ['has an auto_map', 'tiny', config({ auto_map: { AutoModel: 'own.Model' } })],
   ['hidden_act is "gelu"', 'tiny', config({ hidden_act: 'gelu' })],
@@ -109,8 +125,16 @@ it.each<[string, string, Changes]>([
   ['it has no tokenizer.json', 'tiny', { 'tokenizer.json': null }],
   ['tokenizer.json cannot be used', 'tiny', { 'tokenizer.json': { model: { type: 'BPE' } } }],
   ['neither model.safetensors nor', 'tiny', { 'model.safetensors': null }],
-  ['model.safetensors: the file is cut short: its tensors have', 'tiny', { 'model.safetensors': weights.subarray(0, -1) }],
-  ['model.safetensors: the file is cut short: its header has', 'tiny', { 'model.safetensors': weights.subarray(0, 100) }],
+  [
+    'model.safetensors: the file is cut short: its tensors have',
+    'tiny',
+    { 'model.safetensors': weights.subarray(0, -1) },
+  ],
+  [
+    'model.safetensors: the file is cut short: its header has',
+    'tiny',
+    { 'model.safetensors': weights.subarray(0, 100) },
+  ],
   ['0 bytes are fewer than', 'tiny', { 'model.safetensors': '' }],
   ['this is a zip archive', 'tiny', { 'model.safetensors': 'PK\u0003\u0004 of torch.save' }],
   ['run "git lfs pull"', 'tiny', { 'model.safetensors': 'version https://git-lfs.github.com/spec/v1\n' }],
@@ -120,7 +144,11 @@ it.each<[string, string, Changes]>([
   ['for which config.json has no place', 'llama-biases', config({ mlp_bias: false })],
   ['has the shape [128, 64], and config.json implies [256, 64]', 'tiny', config({ intermediate_size: 256 })],
   ['the tensor "wte.weight" twice', 'gpt2', withTensors(...gpt2, { ...table, name: 'wte.weight' })],
-  ['set tie_word_embeddings to false', 'gpt2', withTensors(...gpt2, { ...table, name: 'lm_head.weight', values: zeros })],
+  [
+    'set tie_word_embeddings to false',
+    'gpt2',
+    withTensors(...gpt2, { ...table, name: 'lm_head.weight', values: zeros }),
+  ],
   ['holds NaN', 'gpt2', withTensors(...withoutTable, { ...table, values: zeros.with(3, NaN) })],
   ['other.safetensors is missing', 'llama-shards', { [index]: { weight_map: { a: 'other.safetensors' } } }],
   ['not a safetensors file beside it', 'llama-shards', { [index]: { weight_map: { a: '../model.safetensors' } } }],
@@ -133,8 +161,12 @@ it.each<[string, string, Changes]>([
 });
 
 it('says what a model is when the name is a file or nothing', async () => {
-  await expect(openModel('config.json', { ...offline, base: tinyFolder })).rejects.toThrow('it is a file: name the folder');
-  await expect(openModel('../no/where', offline)).rejects.toThrow('there is no such folder; a model is "tiny", a folder, or');
+  await expect(openModel('config.json', { ...offline, base: tinyFolder })).rejects.toThrow(
+    'it is a file: name the folder',
+  );
+  await expect(openModel('../no/where', offline)).rejects.toThrow(
+    'there is no such folder; a model is "tiny", a folder, or',
+  );
 });
 
 it('ends a tokenizer whose regular expression backtracks without end', async () => {
@@ -142,5 +174,7 @@ it('ends a tokenizer whose regular expression backtracks without end', async () 
   const pretokenizers = [split, { type: 'ByteLevel', add_prefix_space: false }];
   const folder = modelFolder('tiny', { 'tokenizer.json': { pre_tokenizer: { type: 'Sequence', pretokenizers } } });
   const opening = openModel(folder, { ...offline, tokenizerMsMax: 100 });
-  await expect(opening.then(({ tokenizer }) => tokenizer.encode('a'.repeat(60)))).rejects.toThrow('took more than 0.1 s');
+  await expect(opening.then(({ tokenizer }) => tokenizer.encode('a'.repeat(60)))).rejects.toThrow(
+    'took more than 0.1 s',
+  );
 });

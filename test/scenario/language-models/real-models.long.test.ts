@@ -4,8 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { generate } from '../../../src/ml/language/generation.ts';
 import { greedy } from '../../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../../src/ml/transformer/transformer.ts';
-import { openModel } from '../../../src/scenario/language-models/open-model.ts';
-import type { LanguageModel } from '../../../src/scenario/language-models/open-model.ts';
+import { openModel, type LanguageModel } from '../../../src/scenario/language-models/open-model.ts';
 import { agreementOf, realModels, referenceOf } from '../../support/reference-logits.ts';
 
 const folder = process.env['ORRERY_TEST_MODELS'];
@@ -17,7 +16,9 @@ describe.skipIf(folder === undefined).each(realModels)('%s (needs ORRERY_TEST_MO
   it('tokenizes texts and chats, and continues them, as transformers does', async () => {
     const { shape, tokenizer, endTokens, weights } = await open();
     expect(reference.texts.map(([text]) => [text, tokenizer.encode(text)])).toEqual(reference.texts);
-    expect(tokenizer.hasChatTemplate ? tokenizer.encodeChat(reference.chat![0]) : undefined).toEqual(reference.chat?.[1]);
+    expect(tokenizer.hasChatTemplate ? tokenizer.encodeChat(reference.chat![0]) : undefined).toEqual(
+      reference.chat?.[1],
+    );
     const [prompt, generated] = reference.greedy;
     const model = new Transformer(shape, 'float32', await weights('float32'));
     const steps = [...generate(model, { prompt, tokensMax: generated.length, sampling: greedy, endTokens })];

@@ -1,4 +1,7 @@
-/** The stored recordings: which sessions they hold, and which are compared. `node tools/bench/record-traffic.ts` writes them. */
+/**
+ * The stored recordings: which sessions they hold, and which are compared. `node tools/bench/record-traffic.ts` writes
+ * them.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -8,7 +11,14 @@ import { shaperOf, shapings } from '../../../src/apps/tunnels/disguise/shaping.t
 import type { ShapedCarrier } from './tunnel-use.ts';
 
 /** The kinds of ordinary traffic. The client is Chromium, except in `editor-node` and in the `look-ups` of c-ares. */
-export type OrdinaryKind = 'pages-http1' | 'pages-h2' | 'pages-h3' | 'editor-browser' | 'editor-node' | 'feed' | 'look-ups';
+export type OrdinaryKind =
+  | 'pages-http1'
+  | 'pages-h2'
+  | 'pages-h3'
+  | 'editor-browser'
+  | 'editor-node'
+  | 'feed'
+  | 'look-ups';
 
 /** Each carrier's sessions are recorded interleaved with the ordinary traffic among which it would hide. */
 export const ordinaryFor: Readonly<Record<CarrierName, readonly OrdinaryKind[]>> = {
@@ -22,14 +32,22 @@ export const ordinaryFor: Readonly<Record<CarrierName, readonly OrdinaryKind[]>>
 
 /** A carrier looks like Chrome where it can. */
 export const variantsOf = (carrier: CarrierName): ShapedCarrier[] =>
-  shapings.map((shaping) => ({ carrier, shaping, looksLike: ['http1', 'h2', 'sse'].includes(carrier) ? 'chrome' : 'node' }));
+  shapings.map((shaping) => ({
+    carrier,
+    shaping,
+    looksLike: ['http1', 'h2', 'sse'].includes(carrier) ? 'chrome' : 'node',
+  }));
 
-/** Sessions by kind of ordinary traffic, or by the carrier's shaping. `NAME without path` holds those of bare loopback. */
+/**
+ * Sessions by kind of ordinary traffic, or by the carrier's shaping. `NAME without path` holds those of bare loopback.
+ */
 export type Recording = Record<string, SeenSession[]>;
 
-export const recordingFile = (carrier: CarrierName): URL => new URL(`../../apps/tunnels/disguise/recorded/${carrier}.json.gz`, import.meta.url);
+export const recordingFile = (carrier: CarrierName): URL =>
+  new URL(`../../apps/tunnels/disguise/recorded/${carrier}.json.gz`, import.meta.url);
 
-export const readRecording = (carrier: CarrierName): Recording => JSON.parse(gunzipSync(readFileSync(recordingFile(carrier))).toString());
+export const readRecording = (carrier: CarrierName): Recording =>
+  JSON.parse(gunzipSync(readFileSync(recordingFile(carrier))).toString());
 
 export const mimicDigestFile = new URL('../../apps/tunnels/disguise/recorded/mimic.sha256', import.meta.url);
 
@@ -41,5 +59,7 @@ export function mimicDigest(): string {
     if (emission !== undefined) ends[1 - (round % 2)]!.received!(emission.bytes, round * 100);
     return emission;
   });
-  return `${createHash('sha256').update(JSON.stringify([ends[0]!.openingBytes, plans])).digest('hex')}\n`;
+  return `${createHash('sha256')
+    .update(JSON.stringify([ends[0]!.openingBytes, plans]))
+    .digest('hex')}\n`;
 }

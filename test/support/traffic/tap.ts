@@ -1,15 +1,17 @@
 /**
- * A relay on loopback that notes what an observer near the client sees: the direction, size and time of each read or datagram.
- * It also plays the network between that observer and the server.
+ * A relay on loopback that notes what an observer near the client sees: the direction, size and time of each read or
+ * datagram. It also plays the network between that observer and the server.
  */
-import { createSocket } from 'node:dgram';
-import type { Socket as UdpSocket } from 'node:dgram';
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beginningOf, observed } from '../../../src/apps/tunnels/disguise/features.ts';
-import type { SeenPacket, SeenSession } from '../../../src/apps/tunnels/disguise/features.ts';
+import {
+  beginningOf,
+  observed,
+  type SeenPacket,
+  type SeenSession,
+} from '../../../src/apps/tunnels/disguise/features.ts';
 import { randomInt } from './random.ts';
 
 export const host = '127.0.0.1';
@@ -32,7 +34,10 @@ export async function serve(server: Server): Promise<Served> {
   return { port: (server.address() as AddressInfo).port, close };
 }
 
-/** With `network`, a session has a delay of 5 to 30 ms each way, and each packet a jitter of up to 2 ms. With `none` it has neither. */
+/**
+ * With `network`, a session has a delay of 5 to 30 ms each way, and each packet a jitter of up to 2 ms. With `none` it
+ * has neither.
+ */
 export type Path = 'network' | 'none';
 
 /** Calls `deliver` when a packet has crossed one direction of the path. Packets keep their order. */
@@ -50,13 +55,18 @@ function crossingOf(delayMs: number): Crossing {
 type Ways = Readonly<Record<'up' | 'down', (bytes: number, deliver: () => void) => void>>;
 
 function relayTcp(port: number, { up, down }: Ways): Promise<Served> {
-  return serve(createServer({ noDelay: true }, (client) => {
-    const server = connect({ port, host, noDelay: true });
-    for (const [from, to, way] of [[client, server, up], [server, client, down]] as const) {
-      from.on('data', (bytes: Buffer) => way(bytes.length, () => to.write(bytes)));
-      from.on('error', () => undefined).on('close', () => way(0, () => to.destroySoon()));
-    }
-  }));
+  return serve(
+    createServer({ noDelay: true }, (client) => {
+      const server = connect({ port, host, noDelay: true });
+      for (const [from, to, way] of [
+        [client, server, up],
+        [server, client, down],
+      ] as const) {
+        from.on('data', (bytes: Buffer) => way(bytes.length, () => to.write(bytes)));
+        from.on('error', () => undefined).on('close', () => way(0, () => to.destroySoon()));
+      }
+    }),
+  );
 }
 
 async function relayUdp(port: number, { up, down }: Ways): Promise<Served> {
@@ -64,8 +74,12 @@ async function relayUdp(port: number, { up, down }: Ways): Promise<Served> {
   const backs = new Map<number, UdpSocket>();
   let isOpen = true;
   front.on('message', (datagram, client) => {
-    const back = backs.get(client.port)
-      ?? createSocket('udp4', (answer) => down(answer.length, () => isOpen && front.send(answer, client.port, host))).bind(0, host);
+    const back =
+      backs.get(client.port) ??
+      createSocket('udp4', (answer) => down(answer.length, () => isOpen && front.send(answer, client.port, host))).bind(
+        0,
+        host,
+      );
     backs.set(client.port, back);
     up(datagram.length, () => isOpen && back.send(datagram, port, host));
   });
@@ -78,7 +92,11 @@ async function relayUdp(port: number, { up, down }: Ways): Promise<Served> {
 }
 
 /** `seen` resolves when the observer has all that it judges. Gaps are rounded to a tenth of a millisecond. */
-export async function tap(protocol: 'tcp' | 'udp', port: number, path: Path): Promise<Served & { readonly seen: Promise<SeenSession> }> {
+export async function tap(
+  protocol: 'tcp' | 'udp',
+  port: number,
+  path: Path,
+): Promise<Served & { readonly seen: Promise<SeenSession> }> {
   const packets: SeenPacket[] = [];
   const { promise: seen, resolve } = Promise.withResolvers<SeenSession>();
   let lastMs: number | undefined;
@@ -97,10 +115,11 @@ export async function tap(protocol: 'tcp' | 'udp', port: number, path: Path): Pr
       note(bytes);
       toServer(deliver);
     },
-    down: (bytes, deliver) => toClient(() => {
-      note(-bytes);
-      deliver();
-    }),
+    down: (bytes, deliver) =>
+      toClient(() => {
+        note(-bytes);
+        deliver();
+      }),
   };
-  return { ...await (protocol === 'tcp' ? relayTcp : relayUdp)(port, ways), seen };
+  return { ...(await (protocol === 'tcp' ? relayTcp : relayUdp)(port, ways)), seen };
 }

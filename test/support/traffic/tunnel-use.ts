@@ -1,18 +1,22 @@
-/** A carrier as an application: it carries an HTX connection's sizes, first the Noise handshake and then downloads of the manual. */
+/**
+ * A carrier as an application: it carries an HTX connection's sizes, first the Noise handshake and then downloads of
+ * the manual.
+ */
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseAddress } from '../../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName, Certificate, Look } from '../../../src/apps/tunnels/carriers/carrier.ts';
+import {
+  parseAddress,
+  type CarrierName,
+  type Certificate,
+  type Look,
+} from '../../../src/apps/tunnels/carriers/carrier.ts';
 import { dial } from '../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../src/apps/tunnels/carriers/listen.ts';
-import { shaperOf } from '../../../src/apps/tunnels/disguise/shaping.ts';
-import type { Shaping } from '../../../src/apps/tunnels/disguise/shaping.ts';
-import { compressedTexts, pick, waitMs } from './applications.ts';
-import type { Application } from './applications.ts';
+import { shaperOf, type Shaping } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import { compressedTexts, pick, waitMs, type Application } from './applications.ts';
 import { randomBytes, randomInt } from './random.ts';
-import { host } from './tap.ts';
-import type { Served } from './tap.ts';
+import { host, type Served } from './tap.ts';
 
 export interface ShapedCarrier {
   readonly carrier: CarrierName;
@@ -30,13 +34,19 @@ function answerRequests(pipe: Duplex): void {
   pipe.on('data', (bytes: Buffer) => {
     held = Buffer.concat([held, bytes]);
     if (held.length < 8 || held.length < held.readUInt32BE(0)) return;
-    for (let left = held.readUInt32BE(4); left > 0; left -= frame.bytesMax) pipe.write(randomBytes(Math.min(left, frame.bytesMax)));
+    for (let left = held.readUInt32BE(4); left > 0; left -= frame.bytesMax)
+      pipe.write(randomBytes(Math.min(left, frame.bytesMax)));
     held = Buffer.alloc(0);
   });
 }
 
 /** Sends a request of at least 8 bytes, and yields the size of each part of its answer. */
-export async function* request(pipe: Duplex, bytes: number, answerBytes: number, signal: AbortSignal): AsyncGenerator<number> {
+export async function* request(
+  pipe: Duplex,
+  bytes: number,
+  answerBytes: number,
+  signal: AbortSignal,
+): AsyncGenerator<number> {
   const sent = randomBytes(bytes);
   sent.writeUInt32BE(bytes, 0);
   sent.writeUInt32BE(answerBytes, 4);
@@ -58,15 +68,26 @@ export async function exchange(...asked: Parameters<typeof request>): Promise<nu
 
 export async function serveCarrier({ carrier, shaping }: ShapedCarrier, certificate: Certificate): Promise<Served> {
   const listener = await listen(addressOf(carrier, 0), {
-    certificate, admit: () => Promise.resolve(answerRequests), shaper: (ticket) => shaperOf(shaping, carrier, 'server', ticket),
+    certificate,
+    admit: () => Promise.resolve(answerRequests),
+    shaper: (ticket) => shaperOf(shaping, carrier, 'server', ticket),
   });
   return { port: parseAddress(listener.address).port, close: () => void listener.close() };
 }
 
 /** The ticket has the size of Betanet 1.1's: 105 bytes and 24 to 64 of padding. */
-export function dialCarrier({ carrier, shaping, looksLike }: ShapedCarrier, { cert }: Certificate, port: number): Promise<Duplex> {
+export function dialCarrier(
+  { carrier, shaping, looksLike }: ShapedCarrier,
+  { cert }: Certificate,
+  port: number,
+): Promise<Duplex> {
   const ticket = randomBytes(105 + randomInt(24, 65));
-  return dial(addressOf(carrier, port), { ticket, trust: cert, looksLike, shaper: shaperOf(shaping, carrier, 'client', ticket) });
+  return dial(addressOf(carrier, port), {
+    ticket,
+    trust: cert,
+    looksLike,
+    shaper: shaperOf(shaping, carrier, 'client', ticket),
+  });
 }
 
 export const tunnelOver = (shaped: ShapedCarrier): Application => ({
@@ -80,7 +101,12 @@ export const tunnelOver = (shaped: ShapedCarrier): Application => ({
       for (let bytes = 64; ; bytes = 0) {
         const { length } = pick(compressedTexts);
         const frames = Math.ceil(length / frame.bytesMax);
-        await exchange(pipe, bytes + frame.overheadBytes + randomInt(100, 700), length + frames * frame.overheadBytes, signal);
+        await exchange(
+          pipe,
+          bytes + frame.overheadBytes + randomInt(100, 700),
+          length + frames * frame.overheadBytes,
+          signal,
+        );
         await sleep(waitMs(400), undefined, { signal });
       }
     } finally {

@@ -7,7 +7,10 @@ import { coldRow, compareRuns } from '../../../tools/bench/cold-comparison.ts';
 import { measureTree } from '../../../tools/bench/process-tree.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-test.each([['a', 'equal'], ['b', 'DIFFERENT']])('a row has the ratios of pairs; results a and %s are %s', async (last, word) => {
+test.each([
+  ['a', 'equal'],
+  ['b', 'DIFFERENT'],
+])('a row has the ratios of pairs; results a and %s are %s', async (last, word) => {
   const order: string[] = [];
   const side = (name: string, seconds: number[], mebibytes: number, result: string) => async () => {
     order.push(name);
@@ -15,8 +18,9 @@ test.each([['a', 'equal'], ['b', 'DIFFERENT']])('a row has the ratios of pairs; 
   };
   const row = await compareRuns('ring', 3, side('own', [99, 1, 2, 3], 10, 'a'), side('other', [99, 2, 8, 4], 20, last));
   expect(order.slice(2)).toEqual(['own', 'other', 'other', 'own', 'own', 'other']);
-  expect(coldRow(row).replaceAll(/ +/gu, ' '))
-    .toBe(`| ring | 2.00–4.00–8.00 | 1.00–2.00–3.00 | 0.25–0.50–0.75 | 20 → 10 | ${word} |`);
+  expect(coldRow(row).replaceAll(/ +/gu, ' ')).toBe(
+    `| ring | 2.00–4.00–8.00 | 1.00–2.00–3.00 | 0.25–0.50–0.75 | 20 → 10 | ${word} |`,
+  );
 });
 
 test('the processor time of a command includes what its child process says that it used', async () => {
@@ -38,6 +42,9 @@ test('results of hunts differ by their traces, not by order or wall time', () =>
   expect(resultOf('1,pass,aa,1', '2,pass,cc,1')).not.toBe(first);
 });
 
-test.each([['false', 'ended with code 1'], ['true', 'wrote no result']])('"%s" gives no figure: it %s', async (name, reason) => {
+test.each([
+  ['false', 'ended with code 1'],
+  ['true', 'wrote no result'],
+])('"%s" gives no figure: it %s', async (name, reason) => {
   await expect(runCold({ name, words: () => [name] }, '.')).rejects.toThrow(reason);
 });

@@ -6,7 +6,8 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 const lock = readLock(repositoryRoot);
 const shipped = new Set(installedIn(lock).keys());
 const planted = 'node_modules/vitest/node_modules/planted';
-const problemsWith = (license: string): string[] => licenceProblems({ ...lock, [planted]: { version: '1.0.0', license } }, shipped);
+const problemsWith = (license: string): string[] =>
+  licenceProblems({ ...lock, [planted]: { version: '1.0.0', license } }, shipped);
 
 test('every locked package has an allowed licence or an exception: transitive, optional and development ones too', () => {
   expect(Object.keys(lock).length).toBeGreaterThan(500);
@@ -14,18 +15,31 @@ test('every locked package has an allowed licence or an exception: transitive, o
 });
 
 test.each([
-  'GPL-3.0-only', 'MIT AND AGPL-3.0-or-later', '(MIT OR ISC) AND SSPL-1.0', 'MPL-2.0', 'Apache-2.0 WITH LLVM-exception', 'LicenseRef-own',
-  'UNLICENSED', 'SEE LICENSE IN LICENSE', 'MIT OR', '',
+  'GPL-3.0-only',
+  'MIT AND AGPL-3.0-or-later',
+  '(MIT OR ISC) AND SSPL-1.0',
+  'MPL-2.0',
+  'Apache-2.0 WITH LLVM-exception',
+  'LicenseRef-own',
+  'UNLICENSED',
+  'SEE LICENSE IN LICENSE',
+  'MIT OR',
+  '',
 ])('a planted package with the licence "%s" is refused by name', (licence) => {
   expect(problemsWith(licence)).toEqual([expect.stringMatching(/^planted@1\.0\.0 /u)]);
 });
 
-test.each(['GPL-3.0-only OR MIT', 'MIT AND (ISC OR GPL-2.0-only)', 'MIT OR ISC AND GPL-2.0-only'])('"%s" is allowed', (licence) => {
-  expect(problemsWith(licence)).toEqual([]);
-});
+test.each(['GPL-3.0-only OR MIT', 'MIT AND (ISC OR GPL-2.0-only)', 'MIT OR ISC AND GPL-2.0-only'])(
+  '"%s" is allowed',
+  (licence) => {
+    expect(problemsWith(licence)).toEqual([]);
+  },
+);
 
 test('a package without a licence is refused', () => {
-  expect(licenceProblems({ [planted]: { version: '1.0.0' } }, shipped, [])).toEqual([expect.stringContaining('declares no licence')]);
+  expect(licenceProblems({ [planted]: { version: '1.0.0' } }, shipped, [])).toEqual([
+    expect.stringContaining('declares no licence'),
+  ]);
 });
 
 test('an exception ends when users get its package, when the licence changes, and when no package needs it', () => {

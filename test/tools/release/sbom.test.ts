@@ -1,4 +1,7 @@
-/** The SBOM and the notices, from the real lock file. test/install.long.test.ts compares them with a build and an installation. */
+/**
+ * The SBOM and the notices, from the real lock file. test/install.long.test.ts compares them with a build and an
+ * installation.
+ */
 import { Version } from '@cyclonedx/cyclonedx-library/Spec';
 import { JsonStrictValidator } from '@cyclonedx/cyclonedx-library/Validation';
 import { expect, test } from 'vitest';
@@ -10,7 +13,10 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 const lock = readLock(repositoryRoot);
-const bundled = new Map([['node_modules/@preact/signals', ['dist/page']], ['node_modules/seedrandom', ['dist/page']]]);
+const bundled = new Map([
+  ['node_modules/@preact/signals', ['dist/page']],
+  ['node_modules/seedrandom', ['dist/page']],
+]);
 const text = sbomOf(lock, bundled);
 const { components, dependencies } = JSON.parse(text) as {
   readonly components: readonly { readonly name: string; readonly purl: string }[];
@@ -26,8 +32,13 @@ test('the SBOM is valid against the official schema of CycloneDX 1.6', async () 
 
 test('its bytes depend on no order and on no development tool, and its serial number on its contents', () => {
   const reversed = Object.fromEntries(Object.entries(lock).toReversed());
-  expect(sbomOf({ ...reversed, 'node_modules/vitest': { version: '0.0.0' } }, new Map([...bundled].toReversed()))).toBe(text);
-  const upgraded = sbomOf({ ...lock, 'node_modules/yaml': { ...lock['node_modules/yaml']!, version: '9.9.9' } }, bundled);
+  expect(sbomOf({ ...reversed, 'node_modules/vitest': { version: '0.0.0' } }, new Map([...bundled].toReversed()))).toBe(
+    text,
+  );
+  const upgraded = sbomOf(
+    { ...lock, 'node_modules/yaml': { ...lock['node_modules/yaml']!, version: '9.9.9' } },
+    bundled,
+  );
   expect(upgraded).not.toContain(/urn:uuid:[^"]+/u.exec(text)![0]);
 });
 
@@ -52,15 +63,22 @@ test('a lock that lacks the package of another platform is refused', () => {
 });
 
 test('a module is traced to its package, wherever the checkout is', () => {
-  const nested = { 'node_modules/a/node_modules/@b/c': { version: '1.0.0' }, 'node_modules/rolldown': { version: '1.0.0' } };
-  expect(packageOfModule(nested, 'C:\\x\\node_modules\\a\\node_modules\\@b\\c\\lib\\d.js')).toBe('node_modules/a/node_modules/@b/c');
+  const nested = {
+    'node_modules/a/node_modules/@b/c': { version: '1.0.0' },
+    'node_modules/rolldown': { version: '1.0.0' },
+  };
+  expect(packageOfModule(nested, 'C:\\x\\node_modules\\a\\node_modules\\@b\\c\\lib\\d.js')).toBe(
+    'node_modules/a/node_modules/@b/c',
+  );
   expect(packageOfModule(nested, '\0rolldown/runtime.js')).toBe('node_modules/rolldown');
   expect(packageOfModule(nested, '/x/page/main.tsx')).toBeUndefined();
   expect(() => packageOfModule(nested, '/x/node_modules/stray/index.js')).toThrow('not in the lock');
 });
 
 test('notices have the copyright lines of what is bundled, and a package without a licence text stops the build', () => {
-  expect(noticesOf(repositoryRoot, lock, bundled)).toMatch(/Preact Team.*Copyright 2019 David Bau.*2010 by Johannes Baagøe/su);
+  expect(noticesOf(repositoryRoot, lock, bundled)).toMatch(
+    /Preact Team.*Copyright 2019 David Bau.*2010 by Johannes Baagøe/su,
+  );
   const root = temporaryFolder();
   writeFiles(root, { 'node_modules/yaml/README.md': '# Licence\nMIT\n' });
   expect(() => noticesOf(root, lock, new Map([['node_modules/yaml', ['dist/page']]]))).toThrow('no licence text');

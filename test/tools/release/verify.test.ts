@@ -4,20 +4,31 @@ import { cpSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } 
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { signRelease } from '../../../tools/release/sign.ts';
-import { exitCodes } from '../../../src/terminal/exit-codes.ts';
 import { isSignedBy, publicKeyIn } from '../../../src/platform/release/ssh-signature.ts';
 import { verifyRelease } from '../../../src/platform/release/verify.ts';
+import { exitCodes } from '../../../src/terminal/exit-codes.ts';
+import { signRelease } from '../../../tools/release/sign.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { hasSshKeygen, makeSshKey, signedRelease, writeFiles } from '../../support/signed-release.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
-const verify = (folder: string, ...flags: string[]) => orreryHere(['verify', 'release', '--key', 'key.pub', ...flags], { folder });
+const verify = (folder: string, ...flags: string[]) =>
+  orreryHere(['verify', 'release', '--key', 'key.pub', ...flags], { folder });
 const installedFlags = ['--installed', 'node_modules/orrery'];
 
 function signAgain(release: string, secretFile: string, namespace: string, ...options: string[]): void {
   rmSync(join(release, 'manifest.json.sig'));
-  execFileSync('ssh-keygen', ['-q', '-Y', 'sign', '-n', namespace, '-f', secretFile, ...options, join(release, 'manifest.json')]);
+  execFileSync('ssh-keygen', [
+    '-q',
+    '-Y',
+    'sign',
+    '-n',
+    namespace,
+    '-f',
+    secretFile,
+    ...options,
+    join(release, 'manifest.json'),
+  ]);
 }
 
 test('a release of format 1 verifies', () => {
@@ -28,7 +39,9 @@ test('a release of format 1 verifies', () => {
 
 test('a signature or a key as large as a file may be is refused', () => {
   const long = `${'A'.repeat(16_000_000)}\u2003\n-`;
-  expect(isSignedBy(new Uint8Array(32), 'orrery-release', new Uint8Array(), `-----BEGIN SSH SIGNATURE-----${long}`)).toBe(false);
+  expect(
+    isSignedBy(new Uint8Array(32), 'orrery-release', new Uint8Array(), `-----BEGIN SSH SIGNATURE-----${long}`),
+  ).toBe(false);
   expect(publicKeyIn(`ssh-ed25519 ${'A'.repeat(68)} ${long}`)).toBeUndefined();
 });
 
@@ -48,8 +61,11 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
     rmSync(join(installed, 'bin'), { recursive: true });
     const { exitCode, stdout } = await verify(folder, ...installedFlags);
     expect(stdout.trimEnd().split('\n')).toEqual([
-      'missing bin/orrery.mjs', 'changed dist/index.js', 'added dist/node_modules/direct/index.js',
-      expect.stringMatching(/^added x/u), expect.stringMatching(/^verify=altered .* differences=4 /u),
+      'missing bin/orrery.mjs',
+      'changed dist/index.js',
+      'added dist/node_modules/direct/index.js',
+      expect.stringMatching(/^added x/u),
+      expect.stringMatching(/^verify=altered .* differences=4 /u),
     ]);
     expect(exitCode).toBe(exitCodes.fail);
   });
@@ -60,7 +76,9 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
     renameSync(join(release, 'sbom.cdx.json'), join(folder, 'elsewhere'));
     symlinkSync(join(folder, 'elsewhere'), join(release, 'sbom.cdx.json'));
     const differences = [
-      { kind: 'changed', path: 'orrery-1.0.0.tgz' }, { kind: 'changed', path: 'sbom.cdx.json' }, { kind: 'added', path: '.npmrc' },
+      { kind: 'changed', path: 'orrery-1.0.0.tgz' },
+      { kind: 'changed', path: 'sbom.cdx.json' },
+      { kind: 'added', path: '.npmrc' },
     ];
     expect(verifyRelease({ release, keyFile })).toMatchObject({ verdict: 'altered', differences });
   });
@@ -74,22 +92,43 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
   ])('the commands of the manual, without Orrery, notice %s', (_, planted, isIntact) => {
     const { folder, installed, keyFile, secretFile } = signedRelease();
     const release = join(folder, 'orrery-0.1.0');
-    writeFiles(release, { 'orrery-0.1.0.tgz': 'packed', 'sbom.cdx.json': '{}', 'package.json': '{}', 'package-lock.json': '{}' });
-    signRelease(release, installed, { version: '0.1.0', commit: '', tar: { sha256: '' }, dependencies: [] }, secretFile);
+    writeFiles(release, {
+      'orrery-0.1.0.tgz': 'packed',
+      'sbom.cdx.json': '{}',
+      'package.json': '{}',
+      'package-lock.json': '{}',
+    });
+    signRelease(
+      release,
+      installed,
+      { version: '0.1.0', commit: '', tar: { sha256: '' }, dependencies: [] },
+      secretFile,
+    );
     cpSync(keyFile, join(folder, 'publisher.pub'));
     writeFiles(release, planted);
-    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs/project/releases.md'), 'utf8'))!;
+    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(
+      readFileSync(join(repositoryRoot, 'docs/project/releases.md'), 'utf8'),
+    )!;
     const { status, stdout } = spawnSync('sh', ['-c', script!], { cwd: folder, encoding: 'utf8' });
     expect([status === 0, stdout.endsWith('\nintact\n')]).toEqual([isIntact, isIntact]);
   });
 
   test('a dependency of another version is named, and fails with --locked', async () => {
     const { folder } = signedRelease();
-    const drifted = { name: 'deep', version: '2.0.1', dependencies: { gone: '1' }, optionalDependencies: { native: '1' } };
+    const drifted = {
+      name: 'deep',
+      version: '2.0.1',
+      dependencies: { gone: '1' },
+      optionalDependencies: { native: '1' },
+    };
     writeFiles(folder, { 'node_modules/direct/node_modules/deep/package.json': JSON.stringify(drifted) });
-    const stdout = (verdict: string) => expect.stringContaining(`unlisted deep@2.0.1\nunlisted gone (absent)\nverify=${verdict} `);
+    const stdout = (verdict: string) =>
+      expect.stringContaining(`unlisted deep@2.0.1\nunlisted gone (absent)\nverify=${verdict} `);
     expect(await verify(folder, ...installedFlags)).toMatchObject({ exitCode: 0, stdout: stdout('intact') });
-    expect(await verify(folder, ...installedFlags, '--locked')).toMatchObject({ exitCode: exitCodes.fail, stdout: stdout('unlocked') });
+    expect(await verify(folder, ...installedFlags, '--locked')).toMatchObject({
+      exitCode: exitCodes.fail,
+      stdout: stdout('unlocked'),
+    });
   });
 });
 
@@ -106,7 +145,10 @@ describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen (needs ssh-keygen)', ()
     expect(verdict()).toBe('intact');
     const manifest = join(release, 'manifest.json');
     writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('cccc', 'cccd'));
-    expect(await verify(folder)).toMatchObject({ exitCode: exitCodes.fail, stdout: expect.stringMatching(/^verify=not-signed /u) });
+    expect(await verify(folder)).toMatchObject({
+      exitCode: exitCodes.fail,
+      stdout: expect.stringMatching(/^verify=not-signed /u),
+    });
   });
 
   test('no signature with a changed, missing or added byte is accepted', () => {
@@ -117,15 +159,27 @@ describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen (needs ssh-keygen)', ()
     const accepts = (bytes: number[]): boolean =>
       isSignedBy(key, 'orrery-release', message, `${begin}\n${Buffer.from(bytes).toString('base64')}\n${end}`);
     expect(accepts(blob)).toBe(true);
-    fc.assert(fc.property(fc.nat(blob.length - 1), fc.integer({ min: 1, max: 255 }), (at, bits) =>
-      ![blob.with(at, blob[at]! ^ bits), blob.toSpliced(at, 1), blob.toSpliced(at + 1, 0, bits)].some(accepts)));
+    fc.assert(
+      fc.property(
+        fc.nat(blob.length - 1),
+        fc.integer({ min: 1, max: 255 }),
+        (at, bits) =>
+          ![blob.with(at, blob[at]! ^ bits), blob.toSpliced(at, 1), blob.toSpliced(at + 1, 0, bits)].some(accepts),
+      ),
+    );
   });
 
   test('what cannot be verified ends with code 2 and says why', async () => {
     const { folder, release, secretFile } = signedRelease();
-    const refused = (words: string) => ({ exitCode: exitCodes.invalid, stdout: '', stderr: expect.stringContaining(words) });
+    const refused = (words: string) => ({
+      exitCode: exitCodes.invalid,
+      stdout: '',
+      stderr: expect.stringContaining(words),
+    });
     expect(await verify(folder, '--key', 'key')).toEqual(refused('key is not a public key'));
-    expect(await verify(folder, '--key', makeSshKey(join(folder, 'curve'), 'ecdsa'))).toEqual(refused('is not a public key'));
+    expect(await verify(folder, '--key', makeSshKey(join(folder, 'curve'), 'ecdsa'))).toEqual(
+      refused('is not a public key'),
+    );
     expect(await verify(folder, '--installed', 'nowhere')).toEqual(refused('cannot read nowhere: it does not exist'));
     expect(await verify(folder, '--locked')).toEqual(refused('add --installed'));
     const manifest = join(release, 'manifest.json');

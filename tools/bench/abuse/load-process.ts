@@ -1,6 +1,5 @@
 /** Puts one load on a server until its parent disconnects. Arguments: the load's name, and the target as JSON. */
-import { startLoad } from './loads.ts';
-import type { Target } from './loads.ts';
+import { startLoad, type Target } from './loads.ts';
 
 const [name, target] = process.argv.slice(2);
 process.once('disconnect', () => process.exit());

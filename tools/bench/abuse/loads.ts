@@ -1,13 +1,13 @@
 /** Kinds of abusive load on an HTTP server of Orrery on 127.0.0.1, and the honest request beside them. */
-import { request } from 'node:http';
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { request, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
+import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 export interface Target {
   readonly port: number;
-  /** A path for GET that needs no token, if the server has one, and a path for POST that needs one, if it has a token. */
+  /**
+   * A path for GET that needs no token, if the server has one, and a path for POST that needs one, if it has a token.
+   */
   readonly open: string;
   readonly guarded: string;
 }
@@ -29,7 +29,10 @@ export const loads: Readonly<Record<string, Load>> = {
   'request flood': { bytes: get, next: 'repeat' },
   'flood from many addresses': { bytes: get, next: 'repeat', isFromManyAddresses: true },
   'probe flood': { bytes: () => `${head('GET /healthz')}\r\n`, next: 'repeat' },
-  'wrong tokens': { bytes: ({ guarded }) => `${head(`POST ${guarded}`, 'Authorization: Bearer wrong\r\n')}\r\n`, next: 'repeat' },
+  'wrong tokens': {
+    bytes: ({ guarded }) => `${head(`POST ${guarded}`, 'Authorization: Bearer wrong\r\n')}\r\n`,
+    next: 'repeat',
+  },
   'slow headers': { bytes: ({ open }) => head(`GET ${open}`, 'Slow: '), next: 'drip' },
   'slow bodies': { bytes: ({ guarded }) => post(guarded, 1_000), next: 'drip' },
   'connection storm': { bytes: () => '', next: 'close' },
@@ -63,10 +66,13 @@ export function startLoad(name: string, target: Target, againMs: number): Runnin
       else socket.write(bytes);
     });
     sockets.add(socket);
-    socket.on('error', () => {}).on('data', () => next === 'repeat' && socket.write(bytes)).on('close', () => {
-      sockets.delete(socket);
-      setTimeout(open, againMs);
-    });
+    socket
+      .on('error', () => {})
+      .on('data', () => next === 'repeat' && socket.write(bytes))
+      .on('close', () => {
+        sockets.delete(socket);
+        setTimeout(open, againMs);
+      });
   };
   for (let count = 0; count < loadConnections; count += 1) open();
   const dripping = setInterval(() => next === 'drip' && sockets.forEach((socket) => socket.write('x')), 1_000);
@@ -101,6 +107,8 @@ export function askOnce(port: number, { body: sent, ...asked }: Asked): Promise<
     const fail = (): void => done({ status: 0, headers: {}, body: '' });
     request({ host: '127.0.0.1', port, agent: false, ...asked }, (response) => {
       text(response).then((body) => done({ status: response.statusCode!, headers: response.headers, body }), fail);
-    }).on('error', fail).end(sent);
+    })
+      .on('error', fail)
+      .end(sent);
   });
 }

@@ -17,7 +17,10 @@ export function failOver(observations: readonly Observation[]): FailOver {
   if (leader?.node !== killed.node) throw new Error(`${killed.node} was killed while ${leader?.node ?? 'no node'} led`);
   const after = observations.filter(({ at }) => at > killed.at);
   const known = new Set(observations.filter(({ kind, at }) => kind === 'round-closed' && at <= killed.at).map(roundOf));
-  const closed = first(after.filter((observation) => !known.has(roundOf(observation))), 'round-closed');
+  const closed = first(
+    after.filter((observation) => !known.has(roundOf(observation))),
+    'round-closed',
+  );
   return { electedUs: first(after, 'leader-elected').at - killed.at, closedUs: closed.at - killed.at };
 }
 

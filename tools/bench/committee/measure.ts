@@ -11,8 +11,7 @@ import { observedRun } from '../scenario-runs.ts';
 import { spreadOf } from '../spread.ts';
 import { commitDelays } from './commit-delays.ts';
 import { failOver } from './fail-over.ts';
-import { trafficOf } from './traffic.ts';
-import type { Traffic } from './traffic.ts';
+import { trafficOf, type Traffic } from './traffic.ts';
 
 export const committeeName = 'committee';
 
@@ -34,7 +33,12 @@ const failOverScenario = new URL('../scenarios/fail-over.yaml', import.meta.url)
 
 const calmCases: readonly CalmCase[] = [
   { model: 'bowl', overrides: ['training.model=bowl'], parameters: 1_000, seeds: 5 },
-  { model: 'bowl of 10,000', overrides: ['training.model=bowl', 'training.dimensions=10000'], parameters: 10_000, seeds: 3 },
+  {
+    model: 'bowl of 10,000',
+    overrides: ['training.model=bowl', 'training.dimensions=10000'],
+    parameters: 10_000,
+    seeds: 3,
+  },
   // 784 · 100 weights and 100 · 10, with 100 and 10 biases. Real training, hence few rounds.
   { model: 'digits mlp', overrides: ['training.model=mlp', 'training.rounds=6'], parameters: 79_510, seeds: 3 },
 ];
@@ -56,7 +60,12 @@ export async function measureCommittee(): Promise<CommitteeFigures> {
 }
 
 /** Runs in which nothing goes wrong. */
-async function measureCalm({ model, overrides, parameters, seeds }: CalmCase): Promise<{ figures: Figure[]; traffic: Traffic }> {
+async function measureCalm({
+  model,
+  overrides,
+  parameters,
+  seeds,
+}: CalmCase): Promise<{ figures: Figure[]; traffic: Traffic }> {
   const delays: number[] = [];
   const traffics: Traffic[] = [];
   for (const seed of firstSeeds(seeds)) {
@@ -66,13 +75,26 @@ async function measureCalm({ model, overrides, parameters, seeds }: CalmCase): P
     const counts = { ...proposedIn(observations), updateBytes: bytesPerParameter * parameters };
     traffics.push(trafficOf(bytesByKind, counts));
   }
-  const of = (what: string, unit: string, values: readonly number[]): Figure =>
-    ({ name: committeeName, what: `${model}, ${what}`, unit, digits: 2, spread: spreadOf(values) });
+  const of = (what: string, unit: string, values: readonly number[]): Figure => ({
+    name: committeeName,
+    what: `${model}, ${what}`,
+    unit,
+    digits: 2,
+    spread: spreadOf(values),
+  });
   return {
     figures: [
       of('last update to commit everywhere', 'message delays', delays),
-      of('bytes a round', '× its updates', traffics.map(({ share }) => share)),
-      of('models to workers', '× its updates', traffics.map(({ modelShare }) => modelShare)),
+      of(
+        'bytes a round',
+        '× its updates',
+        traffics.map(({ share }) => share),
+      ),
+      of(
+        'models to workers',
+        '× its updates',
+        traffics.map(({ modelShare }) => modelShare),
+      ),
     ],
     traffic: traffics[0]!,
   };
@@ -88,8 +110,13 @@ async function measureFailOver(): Promise<Figure[]> {
     elected.push(electedUs / electionTimeout);
     closed.push(closedUs / electionTimeout);
   }
-  const of = (what: string, values: readonly number[]): Figure =>
-    ({ name: committeeName, what: `leader killed, ${what}`, unit: 'election time-outs', digits: 2, spread: spreadOf(values) });
+  const of = (what: string, values: readonly number[]): Figure => ({
+    name: committeeName,
+    what: `leader killed, ${what}`,
+    unit: 'election time-outs',
+    digits: 2,
+    spread: spreadOf(values),
+  });
   return [of('next leader', elected), of('next closed round', closed)];
 }
 
@@ -98,7 +125,8 @@ const membersOf = ({ nodes }: ResolvedScenario): number => nodes['aggregator']!.
 /** The median latency of one frame. */
 function messageDelayUs({ weather: environment }: ResolvedScenario): number {
   const { latency } = environment.network;
-  if (latency.kind !== 'logNormal') throw new Error(`a message delay is the median of a log-normal latency, not ${latency.kind}`);
+  if (latency.kind !== 'logNormal')
+    throw new Error(`a message delay is the median of a log-normal latency, not ${latency.kind}`);
   return latency.medianUs;
 }
 

@@ -15,14 +15,18 @@ type Update = { readonly model: Model; readonly samples: number };
 export const averaging = protocol('averaging', {
   messages: { Train: { round: Count, model: Model }, Update: { round: Count, model: Model, samples: Count } },
   keys: { Train: ['round'], Update: ['round'] }, // `orrery why` follows these fields.
-  observations: { counted: { learner: NodeId, round: Count, into: Count }, averaged: { round: Count, ...Model.fields } },
+  observations: {
+    counted: { learner: NodeId, round: Count, into: Count },
+    averaged: { round: Count, ...Model.fields },
+  },
 });
 
 const fresh = always('a round averages only its own updates', {
   protocol: averaging,
   on: {
     counted: ({ learner, round, into }, { fact }) =>
-      round === into || violated(`round ${into} counts what ${learner} trained for round ${round}`, fact('counted a stale update')),
+      round === into ||
+      violated(`round ${into} counts what ${learner} trained for round ${round}`, fact('counted a stale update')),
   },
 });
 
@@ -40,7 +44,8 @@ function train({ slope, bias }: Model, points: readonly Point[]): Model {
 /** The mean of the models, weighted by their samples. */
 export function average(updates: readonly Update[]): Model {
   const total = updates.reduce((sum, { samples }) => sum + samples, 0);
-  const mean = (key: keyof Model): number => updates.reduce((sum, { model, samples }) => sum + model[key] * samples, 0) / total;
+  const mean = (key: keyof Model): number =>
+    updates.reduce((sum, { model, samples }) => sum + model[key] * samples, 0) / total;
   return { slope: mean('slope'), bias: mean('bias') };
 }
 

@@ -1,6 +1,5 @@
 /** A server hands out unique ids. Clients ask for one id at a time, and ask again when no answer comes. */
-import { Count, always, protocol, role, violated } from 'orrery';
-import type { Fact } from 'orrery';
+import { Count, always, protocol, role, violated, type Fact } from 'orrery';
 
 // Messages travel between nodes. Observations tell properties what has happened.
 export const ids = protocol('ids', {

@@ -1,4 +1,6 @@
-/** A whole run, and a property that fast-check tries with many inputs. More: node_modules/orrery/docs/guides/testing.md. */
+/**
+ * A whole run, and a property that fast-check tries with many inputs. More: node_modules/orrery/docs/guides/testing.md.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -11,12 +13,14 @@ test('the scenario passes with seed 1', async () => {
 });
 
 test('the server counts on when it restarts between requests', () => {
-  fc.assert(fc.property(fc.array(fc.boolean()), (restarts) => {
-    const actor = actorHarness(server);
-    for (const [index, restart] of restarts.entries()) {
-      if (restart) actor.restart();
-      const sent = [...actor.hear('client-00', { kind: 'Request' }).sent, ...actor.saved().sent];
-      assert.deepEqual(sent, [{ to: 'client-00', message: { kind: 'Grant', id: index + 1 } }]);
-    }
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.boolean()), (restarts) => {
+      const actor = actorHarness(server);
+      for (const [index, restart] of restarts.entries()) {
+        if (restart) actor.restart();
+        const sent = [...actor.hear('client-00', { kind: 'Request' }).sent, ...actor.saved().sent];
+        assert.deepEqual(sent, [{ to: 'client-00', message: { kind: 'Grant', id: index + 1 } }]);
+      }
+    }),
+  );
 });

@@ -1,14 +1,17 @@
 /**
- * Accounts that several nodes replicate with Raft. Customers make one deposit at a time, and repeat it until they get a receipt.
+ * Accounts that several nodes replicate with Raft. Customers make one deposit at a time, and repeat it until they get a
+ * receipt.
  *
  * `replica` brings elections, the log, snapshots and Raft's own invariants. This file adds the state machine.
  */
-import { Count, NodeId, Schema, always, protocol, replica, role, violated } from 'orrery';
-import type { Fact } from 'orrery';
+import { Count, NodeId, Schema, always, protocol, replica, role, violated, type Fact } from 'orrery';
 
 // Messages travel between nodes. Observations tell properties what has happened.
 export const deposits = protocol('deposits', {
-  messages: { Deposit: { customer: NodeId, request: Count, amount: Count }, Receipt: { request: Count, balance: Count } },
+  messages: {
+    Deposit: { customer: NodeId, request: Count, amount: Count },
+    Receipt: { request: Count, balance: Count },
+  },
   keys: { Deposit: ['request'], Receipt: ['request'] }, // `orrery why` follows these fields.
   observations: { credited: { request: Count, balance: Count, customer: NodeId }, confirmed: { request: Count } },
 });
@@ -20,7 +23,10 @@ const once = always('a deposit is credited once', {
     credited({ customer, request, balance }, { memory, fact }) {
       const [deposit, now] = [`request ${request} of ${customer}`, fact(`the balance is ${balance}`)];
       const first = (memory[deposit] ??= { balance, fact: now });
-      return balance === first.balance || violated(`${deposit} led to a balance of ${first.balance}, then of ${balance}`, first.fact, now);
+      return (
+        balance === first.balance ||
+        violated(`${deposit} led to a balance of ${first.balance}, then of ${balance}`, first.fact, now)
+      );
     },
   },
 });
@@ -44,8 +50,9 @@ export const bank = replica('bank', {
   state: { accounts: {} },
   // Every replica applies the committed requests in the same order, and the leader answers.
   apply: {
-    Deposit: ({ customer, request, amount }, { accounts }) =>
-      ({ accounts: { ...accounts, [customer]: credit(accounts[customer] ?? emptyAccount, request, amount) } }),
+    Deposit: ({ customer, request, amount }, { accounts }) => ({
+      accounts: { ...accounts, [customer]: credit(accounts[customer] ?? emptyAccount, request, amount) },
+    }),
   },
   answer: {
     Deposit({ customer }, leader) {
@@ -64,7 +71,11 @@ export const customerRole = role('customer', {
   start: (node) => node.after('1s', 'deposit'),
   timers: {
     deposit(node) {
-      node.send(node.pick(node.known.bank), 'Deposit', { customer: node.self, request: node.state.request, amount: 10 });
+      node.send(node.pick(node.known.bank), 'Deposit', {
+        customer: node.self,
+        request: node.state.request,
+        amount: 10,
+      });
       node.after('500ms', 'deposit');
     },
   },

@@ -1,4 +1,6 @@
-/** A whole run, and a property that fast-check tries with many inputs. More: node_modules/orrery/docs/guides/testing.md. */
+/**
+ * A whole run, and a property that fast-check tries with many inputs. More: node_modules/orrery/docs/guides/testing.md.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -11,9 +13,14 @@ test('the scenario passes with seed 1', async () => {
 });
 
 test('deposits add up, and a late copy of the first one changes nothing', () => {
-  fc.assert(fc.property(fc.array(fc.nat(1_000), { minLength: 2 }), (amounts) => {
-    const account = amounts.reduce((before, amount, index) => credit(before, index + 1, amount), emptyAccount);
-    assert.equal(account.balance, amounts.reduce((sum, amount) => sum + amount));
-    assert.deepEqual(credit(account, 1, amounts[0]!), account);
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.nat(1_000), { minLength: 2 }), (amounts) => {
+      const account = amounts.reduce((before, amount, index) => credit(before, index + 1, amount), emptyAccount);
+      assert.equal(
+        account.balance,
+        amounts.reduce((sum, amount) => sum + amount),
+      );
+      assert.deepEqual(credit(account, 1, amounts[0]!), account);
+    }),
+  );
 });

@@ -1,28 +1,54 @@
-/** Validators that lie by their votes, after the mocks of the same purpose in Commonware's consensus/src/simplex/mocks. */
+/**
+ * Validators that lie by their votes, after the mocks of the same purpose in Commonware's consensus/src/simplex/mocks.
+ */
 import type { Message } from '../../../kernel/contract.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
-import { nullifyBallot } from '../../../protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../../protocols/chain/simplex/votes.ts';
+import { nullifyBallot, type Ballot } from '../../../protocols/chain/simplex/votes.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { send } from '../../define.ts';
-import { firstPlace, isVote, lied, observedIn, ofValidators, post, reseated, seatOf, signAnything, signing, unsigned } from './lying.ts';
-import type { Place } from './lying.ts';
+import {
+  firstPlace,
+  isVote,
+  lied,
+  observedIn,
+  ofValidators,
+  post,
+  reseated,
+  seatOf,
+  signAnything,
+  signing,
+  unsigned,
+  type Place,
+} from './lying.ts';
 
-const signer = { ...ofValidators, copies: 1, reads: {}, acts: [signAnything], start: firstPlace, notice: post } as const;
+const signer = {
+  ...ofValidators,
+  copies: 1,
+  reads: {},
+  acts: [signAnything],
+  start: firstPlace,
+  notice: post,
+} as const;
 
 const forAnotherBlock = (ballot: Ballot): Ballot => ({ ...ballot, digest: digestOf('another block', ballot.digest) });
 
 export const conflicter = defineAdversary<Place>({
   ...signer,
   name: 'conflicter',
-  about: 'Votes to notarize and to finalize each block, and a made-up one too. Half of its peers get the false vote first.',
+  about:
+    'Votes to notarize and to finalize each block, and a made-up one too. Half of its peers get the false vote first.',
   speak(place, command) {
-    if (command.type === 'send' && command.message.kind === 'VoteCast' && command.message['vote'] !== 'nullify') return { say: [] };
+    if (command.type === 'send' && command.message.kind === 'VoteCast' && command.message['vote'] !== 'nullify')
+      return { say: [] };
     const ballot = observedIn<Ballot>(command, 'vote-cast');
     if (ballot === undefined || ballot.vote === 'nullify') return reseated(place, command);
     const [real, madeUp] = [unsigned(ballot, seatOf(place)), unsigned(forAnotherBlock(ballot), seatOf(place))];
     const half = (side: number) => place.peers.filter((_, index) => (index + ballot.view) % 2 === side);
-    const letters = [{ to: half(0), message: madeUp }, { to: place.peers, message: real }, { to: half(1), message: madeUp }];
+    const letters = [
+      { to: half(0), message: madeUp },
+      { to: place.peers, message: real },
+      { to: half(1), message: madeUp },
+    ];
     return { say: [command, signing(place, 'voted for two blocks', letters)] };
   },
 });
@@ -78,7 +104,8 @@ export const outdated = defineAdversary<Past>({
 export const forker = defineAdversary<null>({
   ...ofValidators,
   name: 'forker',
-  about: 'Ignores notarizations. As a leader it extends the last final block, and so abandons the blocks of all nullified views.',
+  about:
+    'Ignores notarizations. As a leader it extends the last final block, and so abandons the blocks of all nullified views.',
   copies: 1,
   reads: {},
   start: () => null,
@@ -86,5 +113,6 @@ export const forker = defineAdversary<null>({
     const message = event['message'] as Message | undefined;
     return message?.['vote'] === 'notarize' && message.kind !== 'BlockProposed' ? { give: [] } : undefined;
   },
-  speak: (_, command) => observedIn<object>(command, 'block-proposed') && { say: [command, lied('extended the last final block')] },
+  speak: (_, command) =>
+    observedIn<object>(command, 'block-proposed') && { say: [command, lied('extended the last final block')] },
 });

@@ -1,4 +1,7 @@
-/** A validator that sends bad input of every kind. Peers mute it for a wrong signature, so it forges only some of its messages. */
+/**
+ * A validator that sends bad input of every kind. Peers mute it for a wrong signature, so it forges only some of its
+ * messages.
+ */
 import type { Message } from '../../../kernel/contract.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -13,13 +16,15 @@ const oneIn: Readonly<Record<string, number>> = { VoteCast: 12, Certified: 24, B
 export const forger = defineAdversary<{ readonly self: NodeId }>({
   ...ofValidators,
   name: 'forger',
-  about: 'Sends wrong signatures, invalid blocks, false certificates, heights, snapshots, heads and proofs, and floods of requests.',
+  about:
+    'Sends wrong signatures, invalid blocks, false certificates, heights, snapshots, heads and proofs, and floods of requests.',
   copies: 1,
   reads: {},
   acts: [forge],
   start: ({ self }) => ({ self }),
   notice: post,
-  // A peer that believes a false height asks for blocks that do not exist. The copy gives old ones or a snapshot to spoil.
+  // A peer that believes a false height asks for blocks that do not exist. The copy gives old ones or a snapshot to
+  // spoil.
   hear(_, { copy, event }, { dice }) {
     if (event.type !== 'HistoryWanted') return undefined;
     const message = event['message'] as Message;

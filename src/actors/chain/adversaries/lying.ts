@@ -1,17 +1,15 @@
-/** What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would refuse. */
-import { defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+/**
+ * What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would
+ * refuse.
+ */
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { secretOf, trustIn } from '../../../protocols/chain/acts.ts';
-import { ballotIn } from '../../../protocols/chain/simplex/messages.ts';
-import type { BlockProposed, VoteCast } from '../../../protocols/chain/simplex/messages.ts';
-import { ballotBytes } from '../../../protocols/chain/simplex/votes.ts';
-import type { Ballot } from '../../../protocols/chain/simplex/votes.ts';
-import { ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryStart, Turn } from '../../adversaries/define.ts';
-import { send, vault } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { ballotIn, type BlockProposed, type VoteCast } from '../../../protocols/chain/simplex/messages.ts';
+import { ballotBytes, type Ballot } from '../../../protocols/chain/simplex/votes.ts';
+import { ownPrefix, type AdversaryCommand, type AdversaryStart, type Turn } from '../../adversaries/define.ts';
+import { send, vault, type IssuedCommand } from '../../define.ts';
 
 export const ofValidators = { roles: ['validator'], tap: 'own', overhears: [] } as const;
 
@@ -38,10 +36,18 @@ export function reseated<Memory extends Place>(memory: Memory, command: IssuedCo
 export const isVote = (message: Message): message is VoteCast | BlockProposed =>
   message.kind === 'VoteCast' || message.kind === 'BlockProposed';
 
-export const unsigned = (ballot: Ballot, signer: number): VoteCast =>
-  ({ kind: 'VoteCast', ...ballotIn(ballot), signer, signature: new Uint8Array(0) });
+export const unsigned = (ballot: Ballot, signer: number): VoteCast => ({
+  kind: 'VoteCast',
+  ...ballotIn(ballot),
+  signer,
+  signature: new Uint8Array(0),
+});
 
-export function signedBy<Voting extends VoteCast | BlockProposed>(secrets: ActContext, self: NodeId, message: Voting): Voting {
+export function signedBy<Voting extends VoteCast | BlockProposed>(
+  secrets: ActContext,
+  self: NodeId,
+  message: Voting,
+): Voting {
   const { scheme, chain } = trustIn(secrets, {});
   return { ...message, signature: scheme.sign(secretOf(secrets, self, 'vote'), ballotBytes(chain, message)) };
 }
@@ -50,13 +56,18 @@ export type Letter<Sent extends Message = Message> = { readonly to: readonly Nod
 
 export const signAnything = defineAct(
   'chain/sign-anything',
-  ({ self, letters }: { readonly self: NodeId; readonly letters: readonly Letter<VoteCast | BlockProposed>[] }, secrets) =>
-    letters.map(({ to, message }) => ({ to, message: signedBy(secrets, self, message) })),
+  (
+    { self, letters }: { readonly self: NodeId; readonly letters: readonly Letter<VoteCast | BlockProposed>[] },
+    secrets,
+  ) => letters.map(({ to, message }) => ({ to, message: signedBy(secrets, self, message) })),
 );
 
 /** Has votes signed; `post` then sends them. `what` names the lie. */
-export const signing = ({ self }: Place, what: string, letters: readonly Letter<VoteCast | BlockProposed>[]): IssuedCommand =>
-  vault(ownPrefix + what, signAnything.call({ self, letters }));
+export const signing = (
+  { self }: Place,
+  what: string,
+  letters: readonly Letter<VoteCast | BlockProposed>[],
+): IssuedCommand => vault(ownPrefix + what, signAnything.call({ self, letters }));
 
 /** Sends the letters that an act has made. */
 export function post<Memory>(_memory: Memory, event: InputEvent): Turn<Memory> {

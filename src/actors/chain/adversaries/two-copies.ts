@@ -1,24 +1,33 @@
 /**
- * Validators that run twice under one key. Each copy follows the protocol, with a log of votes of its own and a transaction that only
- * it knows, so that the two propose different valid blocks.
+ * Validators that run twice under one key. Each copy follows the protocol, with a log of votes of its own and a
+ * transaction that only it knows, so that the two propose different valid blocks.
  */
 import { defineAct } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { publicKeyOf, secretOf, trustIn } from '../../../protocols/chain/acts.ts';
-import type { Opened } from '../../../protocols/chain/acts.ts';
-import { bytesToSign } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Transaction, UnsignedTransaction } from '../../../protocols/chain/ledger/transactions.ts';
-import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryDefinition, Given, Turn } from '../../adversaries/define.ts';
-import { vault } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { publicKeyOf, secretOf, trustIn, type Opened } from '../../../protocols/chain/acts.ts';
+import {
+  bytesToSign,
+  type Transaction,
+  type UnsignedTransaction,
+} from '../../../protocols/chain/ledger/transactions.ts';
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Given,
+  type Turn,
+} from '../../adversaries/define.ts';
+import { vault, type IssuedCommand } from '../../define.ts';
 import { firstPlace, lied, observedIn, ofValidators } from './lying.ts';
 
 type Sides = readonly (readonly NodeId[])[];
 
 type Memory = {
-  readonly self: NodeId; readonly peer: NodeId | null; readonly account: string; readonly sides: Sides;
+  readonly self: NodeId;
+  readonly peer: NodeId | null;
+  readonly account: string;
+  readonly sides: Sides;
   readonly sidesByView: readonly Sides[];
 };
 
@@ -30,7 +39,10 @@ const signRivalTransfers = defineAct(
     const from = publicKeyOf(secrets, signatures, self, 'account');
     return [1, 2].map((amount) => {
       const transfer: UnsignedTransaction = { from, nonce, fee: 10, action: { type: 'transfer', to: from, amount } };
-      return { ...transfer, signature: secrets.primitives.sign(secretOf(secrets, self, 'account'), bytesToSign(chain, transfer)) };
+      return {
+        ...transfer,
+        signature: secrets.primitives.sign(secretOf(secrets, self, 'account'), bytesToSign(chain, transfer)),
+      };
     });
   },
 );
@@ -46,12 +58,19 @@ function handOutTransfers({ peer }: Memory, event: InputEvent): Turn<Memory> {
   if (event.type !== 'vaultDone' || peer === null) return {};
   const [transfers] = event['results'] as readonly [readonly Transaction[]];
   const kind = 'TransactionPassed';
-  return { give: transfers.map((transaction, copy) => ({ copy, event: { type: kind, from: peer, message: { kind, transaction } } })) };
+  return {
+    give: transfers.map((transaction, copy) => ({
+      copy,
+      event: { type: kind, from: peer, message: { kind, transaction } },
+    })),
+  };
 }
 
 function speaksWith({ sides, sidesByView }: Memory, copy: number, peer: NodeId, message: Message): boolean {
   const ofView = 'vote' in message && message['epoch'] === 0 ? sidesByView[(message['view'] as number) - 1] : undefined;
-  return ofView === undefined ? sides[copy]!.includes(peer) || !sides[1 - copy]!.includes(peer) : ofView[copy]!.includes(peer);
+  return ofView === undefined
+    ? sides[copy]!.includes(peer) || !sides[1 - copy]!.includes(peer)
+    : ofView[copy]!.includes(peer);
 }
 
 function speak(memory: Memory, command: IssuedCommand, copy: number): Turn<Memory> | undefined {
@@ -104,7 +123,8 @@ export const equivocator = defineAdversary<Memory>({
 export const validatorTwins = defineAdversary<Memory>({
   ...twoCopies,
   name: 'validator-twins',
-  about: 'Runs a validator twice under one key, with two logs of votes. Each copy hears only its side, which may change with the view.',
+  about:
+    'Runs a validator twice under one key, with two logs of votes. Each copy hears only its side, which may change with the view.',
   reads: { sides: null, sidesByView: [] },
   hear(memory, given) {
     const { message, from } = given.event as { readonly message?: Message; readonly from?: NodeId };

@@ -5,31 +5,33 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { checkHead, openChain } from '../../../protocols/chain/acts.ts';
-import type { Opened } from '../../../protocols/chain/acts.ts';
-import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import { chainOptionsOf } from '../../../protocols/chain/options.ts';
-import { chainProtocol } from '../../../protocols/chain/protocol.ts';
-import type { ProtocolDefinition } from '../../../protocols/define.ts';
-import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
-import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import { checkHead, openChain, type Opened } from '../../../protocols/chain/acts.ts';
+import { genesisPlanOf, type GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import { ledgerProtocol } from '../../../protocols/chain/ledger/protocol.ts';
 import { lightClientOptionsOf } from '../../../protocols/chain/light-client/options.ts';
 import { lightClientProtocol } from '../../../protocols/chain/light-client/protocol.ts';
 import { adoptSet, restoreSet } from '../../../protocols/chain/light-client/trust-acts.ts';
-import { accountsOf, openPurse, walletActs } from '../../../protocols/chain/light-client/wallet-acts.ts';
-import type { Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import { accountsOf, openPurse, walletActs, type Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
+import { chainOptionsOf } from '../../../protocols/chain/options.ts';
+import { chainProtocol } from '../../../protocols/chain/protocol.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { act, defineRole, roleSetup } from '../../define.ts';
-import type { IssuedCommand, RoleDefinition } from '../../define.ts';
+import type { ProtocolDefinition } from '../../../protocols/define.ts';
+import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../define.ts';
 import {
-  beginSurvey, checkpointRecords, checkpointSaved, headChecked, headRefused, setAdopted, takeCheckpoint, takeHead, tickFollower,
+  beginSurvey,
+  checkpointRecords,
+  checkpointSaved,
+  headChecked,
+  headRefused,
+  setAdopted,
+  takeCheckpoint,
+  takeHead,
+  tickFollower,
 } from './follower.ts';
-import { ownOf } from './part.ts';
-import type { Happened, Part } from './part.ts';
+import { ownOf, type Happened, type Part } from './part.ts';
 import { askForProofs, restartReads, takeProof, tickReader } from './reader.ts';
-import { Step } from './step.ts';
-import type { ClientContext, Trusted } from './step.ts';
+import { Step, type ClientContext, type Trusted } from './step.ts';
 import { addAccount, pollWallet, purseChanged, takeRefusal, tickWallet, walletProved } from './wallet.ts';
 
 /** `opening` is what the start needs, and null after it. */
@@ -46,13 +48,39 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
   const validators = (config['known'] as { readonly validator: readonly NodeId[] }).validator;
   return {
     opening: { plan, records: {} },
-    profile: { self, validators, witnesses, statusEvery, checkpointFrom, chain: '', unbondingBlocks: 0, keys: plan.keys },
-    follower: {
-      trusted: { height: 0, digest: '' }, set: { epoch: 0, members: [], leaders: [] }, stored: null, expired: false, source: null,
-      former: null, witness: null, survey: null, checking: null, saving: null, turn: 0, advancedAt: 0, renewAt: 0,
+    profile: {
+      self,
+      validators,
+      witnesses,
+      statusEvery,
+      checkpointFrom,
+      chain: '',
+      unbondingBlocks: 0,
+      keys: plan.keys,
     },
-    ticks: 0, reads: [], held: null, accounts: [], fee: plan.parameters.minimumFee,
-    parts: Object.fromEntries(parts.map((part) => [part.name, part.initial(start)]).filter(([, state]) => state !== null)),
+    follower: {
+      trusted: { height: 0, digest: '' },
+      set: { epoch: 0, members: [], leaders: [] },
+      stored: null,
+      expired: false,
+      source: null,
+      former: null,
+      witness: null,
+      survey: null,
+      checking: null,
+      saving: null,
+      turn: 0,
+      advancedAt: 0,
+      renewAt: 0,
+    },
+    ticks: 0,
+    reads: [],
+    held: null,
+    accounts: [],
+    fee: plan.parameters.minimumFee,
+    parts: Object.fromEntries(
+      parts.map((part) => [part.name, part.initial(start)]).filter(([, state]) => state !== null),
+    ),
   };
 }
 
@@ -65,21 +93,27 @@ function open(step: Step, parts: readonly Part[], { records }: Happened<'restore
   Object.assign(step.context, { opening: { plan, records } });
   const named = activeOf(step, parts).map((part) => accountsIn(step, part));
   step.vault(
-    'open', openChain.call({ self: step.profile.self, plan, withState: false }),
+    'open',
+    openChain.call({ self: step.profile.self, plan, withState: false }),
     ...named.map(({ others }) => accountsOf.call({ names: others, keys: plan.keys })),
     ...named.flatMap(({ own }) => own.map((name) => openPurse.call({ name }))),
   );
 }
 
 function opened(step: Step, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
-  const [{ chain, set, unbondingBlocks }, active, { records }] = [results[0] as Opened, activeOf(step, parts), openingOf(step)];
+  const [{ chain, set, unbondingBlocks }, active, { records }] = [
+    results[0] as Opened,
+    activeOf(step, parts),
+    openingOf(step),
+  ];
   Object.assign(step.context, { opening: null, profile: { ...step.profile, chain, unbondingBlocks } });
   step.follow({ trusted: { height: 0, digest: chain }, set });
   for (const [index, name] of active.flatMap((part) => accountsIn(step, part).own).entries()) {
     const { key, purse } = results[1 + active.length + index] as { key: string; purse: Purse };
     addAccount(step, name, key, purse);
   }
-  for (const [index, part] of active.entries()) part.start(step, ownOf(step, part), results[1 + index] as string[], records);
+  for (const [index, part] of active.entries())
+    part.start(step, ownOf(step, part), results[1 + index] as string[], records);
   for (const [turn, key] of checkpointRecords.entries()) {
     const saved = records[key] as SavedCheckpoint | undefined;
     if (saved?.chain !== chain || saved.height <= step.height) continue;
@@ -126,11 +160,15 @@ function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: 
 }
 
 function handlersOf(parts: readonly Part[]): Record<string, Handler> {
-  const toParts = (hook: 'computed' | 'saved') => (step: Step, event: never): void => {
-    for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
-  };
+  const toParts =
+    (hook: 'computed' | 'saved') =>
+    (step: Step, event: never): void => {
+      for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
+    };
   const saved = (step: Step, event: Happened<'saved' | 'saveFailed'>): void =>
-    (checkpointRecords.includes(event.key) ? checkpointSaved(step, event.type === 'saved') : toParts('saved')(step, event as never));
+    checkpointRecords.includes(event.key)
+      ? checkpointSaved(step, event.type === 'saved')
+      : toParts('saved')(step, event as never);
   const handlers: Record<string, Handler> = {
     HeadGiven: (step, { from, message }: Arrived) => takeHead(step, from, message),
     CheckpointGiven: (step, { from, message }: Arrived) => takeCheckpoint(step, from, message),
@@ -145,7 +183,10 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
       if (answerParts(step, parts, event.ticket, null)) step.reject(event.reason);
       else vaultRefused(step, event);
     },
-    saved, saveFailed: saved, computed: toParts('computed'), computeFailed: toParts('computed'),
+    saved,
+    saveFailed: saved,
+    computed: toParts('computed'),
+    computeFailed: toParts('computed'),
   };
   for (const part of parts) {
     for (const [kind, handle] of Object.entries(part.on ?? {})) {
@@ -198,8 +239,8 @@ function tick(step: Step): void {
 export type EmbeddedContext = Context;
 
 /**
- * A client inside a role that has a chart of its own. That role passes on the events of `types`, but for vault answers to its own
- * tickets, and an event of the type `tick` in each status period.
+ * A client inside a role that has a chart of its own. That role passes on the events of `types`, but for vault answers
+ * to its own tickets, and an event of the type `tick` in each status period.
  */
 export function embeddedClient(parts: readonly Part[]) {
   const running: Record<string, Handler> = { ...handlersOf(parts), tick };
@@ -219,10 +260,11 @@ export function embeddedClient(parts: readonly Part[]) {
 }
 
 function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
-  const action = (handle: Handler) => act<Context, ClientEvent>(({ context, event }) => {
-    const step = stepOf(parts, context, event, handle);
-    return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
-  });
+  const action = (handle: Handler) =>
+    act<Context, ClientEvent>(({ context, event }) => {
+      const step = stepOf(parts, context, event, handle);
+      return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
+    });
   const id = `xstate.after.tick.${name}.running`;
   const arm = (step: Step, delayUs: number): void => void step.commands.push({ type: 'arm', id, delayUs, event: id });
   const running = Object.entries<Handler>({
@@ -246,7 +288,10 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
         on: {
           restored: { actions: action((step, event) => open(step, parts, event)) },
           vaultDone: { target: 'running', actions: start },
-          vaultRefused: { target: 'withoutGenesis', actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)) },
+          vaultRefused: {
+            target: 'withoutGenesis',
+            actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)),
+          },
         },
       },
       withoutGenesis: {},
@@ -256,7 +301,8 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
 }
 
 type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
-  readonly protocols: readonly ProtocolDefinition[]; readonly parts: readonly Part[];
+  readonly protocols: readonly ProtocolDefinition[];
+  readonly parts: readonly Part[];
   /** Further roles to which it sends. */
   readonly knows?: readonly string[];
 };
@@ -270,7 +316,11 @@ export const clientNeeds = {
 
 export function clientRole({ name, about, protocols, tasks, parts, knows = [] }: ClientParts): RoleDefinition {
   return defineRole({
-    name, about, tasks, machine: chartOf(name, parts), ticks: true,
+    name,
+    about,
+    tasks,
+    machine: chartOf(name, parts),
+    ticks: true,
     protocols: [...clientNeeds.protocols, ...protocols],
     knows: [...clientNeeds.knows, ...knows],
     acts: [...clientNeeds.acts, ...parts.flatMap(({ acts = [] }) => acts)],

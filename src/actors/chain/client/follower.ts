@@ -1,19 +1,19 @@
 /**
  * Follows the final headers of the chain.
  *
- * One validator, the *source*, sends each new head. Without a source the client makes a *survey*: it asks several validators, and takes
- * the highest head that one of them proves. Former validators can sign a fork that begins right after an old checkpoint. The honest
- * head is then an unbonding period higher, so one honest answer shows that the checkpoint has expired.
+ * One validator, the *source*, sends each new head. Without a source the client makes a *survey*: it asks several
+ * validators, and takes the highest head that one of them proves. Former validators can sign a fork that begins right
+ * after an old checkpoint. The honest head is then an unbonding period higher, so one honest answer shows that the
+ * checkpoint has expired.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { checkHead } from '../../../protocols/chain/acts.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
-import { followTicks } from '../../../protocols/chain/messages.ts';
-import type { CheckpointGiven, HeadGiven } from '../../../protocols/chain/messages.ts';
 import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
 import { adoptSet } from '../../../protocols/chain/light-client/trust-acts.ts';
+import { followTicks, type CheckpointGiven, type HeadGiven } from '../../../protocols/chain/messages.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import { save } from '../../define.ts';
 import type { Claim, Step, Survey, Trusted } from './step.ts';
@@ -34,7 +34,8 @@ const wantHead = (step: Step, to: NodeId, follows: boolean): void =>
 function drawValidators(step: Step, count: number, except: readonly (NodeId | null)[]): NodeId[] {
   const left = step.profile.validators.filter((node) => !except.includes(node));
   const drawn: NodeId[] = [];
-  while (drawn.length < count && left.length > 0) drawn.push(...left.splice(choose(step.dice, step.purpose(), left.length), 1));
+  while (drawn.length < count && left.length > 0)
+    drawn.push(...left.splice(choose(step.dice, step.purpose(), left.length), 1));
   return drawn;
 }
 
@@ -43,7 +44,11 @@ export function beginSurvey(step: Step): void {
   const others = drawValidators(step, step.profile.witnesses, [former]);
   // The former source may be only slow, and so the one honest validator in reach.
   const asked = former !== null && others.length < step.profile.witnesses ? [...others, former] : others;
-  step.follow({ source: null, witness: null, survey: { asked, answered: [], best: null, endsAt: step.context.ticks + 2 } });
+  step.follow({
+    source: null,
+    witness: null,
+    survey: { asked, answered: [], best: null, endsAt: step.context.ticks + 2 },
+  });
   // Validators keep a limited number of handovers, so they may be unable to prove that the checkpoint has expired.
   wantCheckpoint(step);
   // Validators give no head before the first block. One that is followed sends it when it comes.
@@ -78,7 +83,9 @@ function countAnswer(step: Step, from: NodeId, claim: Claim | null): void {
   const { asked, best } = survey!;
   const answered = [...survey!.answered, from];
   const endsAt = survey!.answered.length === 0 ? step.context.ticks + 2 : survey!.endsAt;
-  step.follow({ survey: { asked, answered, endsAt, best: claim !== null && claim.height > (best?.height ?? 0) ? claim : best } });
+  step.follow({
+    survey: { asked, answered, endsAt, best: claim !== null && claim.height > (best?.height ?? 0) ? claim : best },
+  });
   if (answered.length === asked.length) return endSurvey(step);
   // Validators that were asked before the first block have not answered.
   if (trusted.height === 0 && best === null && claim !== null && claim.height <= lagBlocksMax) {
@@ -111,13 +118,17 @@ export function tickFollower(step: Step): void {
 /** Heads that the client did not ask for cost no verification. */
 export function takeHead(step: Step, from: NodeId, { handovers, head }: Omit<HeadGiven, 'kind'>): void {
   const { expired, survey, source, witness, trusted } = step.follower;
-  const isAsked = survey === null ? from === source || from === witness : survey.asked.includes(from) && !survey.answered.includes(from);
+  const isAsked =
+    survey === null
+      ? from === source || from === witness
+      : survey.asked.includes(from) && !survey.answered.includes(from);
   if (expired || !isAsked) return;
   if (from === witness) step.follow({ witness: null });
   const { height } = head.header;
   if (height <= trusted.height) return survey === null ? undefined : countAnswer(step, from, null);
   // A source sends each handover once, and a survey may have passed over it.
-  if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch) return wantHead(step, from, true);
+  if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch)
+    return wantHead(step, from, true);
   const digest = sharedHeaderDigest(head.header);
   if (survey !== null && survey.best?.digest === digest) return countAnswer(step, from, null);
   step.follow({ checking: { from, height, digest, set: null } });
@@ -193,7 +204,11 @@ function wantCheckpoint(step: Step): void {
 
 export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: CheckpointGiven): void {
   if (from !== step.profile.checkpointFrom) return step.reject('untrustedCheckpoint', { from });
-  if (!step.follower.expired && !isExpired(step.follower.trusted.height, checkpoint.height, step.profile.unbondingBlocks)) return;
+  if (
+    !step.follower.expired &&
+    !isExpired(step.follower.trusted.height, checkpoint.height, step.profile.unbondingBlocks)
+  )
+    return;
   const { chain, height, digest, set } = checkpoint;
   if (chain !== step.profile.chain) return step.reject('otherChain', { from });
   if (height <= step.follower.trusted.height) return step.reject('notAhead', { from });

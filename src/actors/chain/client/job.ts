@@ -1,10 +1,9 @@
 /** Follows the job of a sponsor by proofs. The sponsor only says where to look. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { JobNamed } from '../../../protocols/chain/training/messages.ts';
-import { jobKey } from '../../../protocols/chain/ledger/entries.ts';
-import type { JobEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { jobKey, type JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { JobNamed } from '../../../protocols/chain/training/messages.ts';
 import type { Own } from './part.ts';
 import { read } from './reader.ts';
 import type { Step } from './step.ts';

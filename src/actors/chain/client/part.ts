@@ -23,7 +23,10 @@ export interface Part<State extends ValueMap = ValueMap> {
   /** Null if the part has no work on this node, which then never calls it. */
   readonly initial: (start: StartInput) => State | null;
   /** The names of the accounts for which it signs, and of those whose keys it needs. */
-  readonly accounts: (state: State, self: NodeId) => { readonly own: readonly string[]; readonly others: readonly string[] };
+  readonly accounts: (
+    state: State,
+    self: NodeId,
+  ) => { readonly own: readonly string[]; readonly others: readonly string[] };
   /** `keys` are those of `others`, in their order. */
   readonly start: Hook<State, [keys: readonly string[], records: ValueMap]>;
   /** After a new head, and in each status period: asks for what it lacks. */

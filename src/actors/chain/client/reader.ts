@@ -1,14 +1,14 @@
 /**
  * Reads entries of the state by proof.
  *
- * A proof counts only under the newest header that the client trusts. That header never goes back, so no answer is older than an
- * earlier one, and the client needs no memory for each key.
+ * A proof counts only under the newest header that the client trusts. That header never goes back, so no answer is
+ * older than an earlier one, and the client needs no memory for each key.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
 import { hashOfValue, sizeOfValue } from '../../../protocols/chain/ledger/state-hashes.ts';
 import { verifyProof } from '../../../protocols/chain/ledger/state-tree.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import { leaveSource, patienceTicks, takeHead } from './follower.ts';
 import type { Read, Step } from './step.ts';
 
@@ -22,18 +22,23 @@ export function read(step: Step, key: string): void {
 }
 
 export function askForProofs(step: Step): void {
-  const { reads, follower: { source } } = step.context;
+  const {
+    reads,
+    follower: { source },
+  } = step.context;
   if (source === null || reads.every(({ isAsked }) => isAsked)) return;
   for (const { key, isAsked } of reads) if (!isAsked) step.send(source, { kind: 'ProofWanted', key });
   step.context.reads = reads.map((one) => ({ ...one, isAsked: true }));
 }
 
 function renewReads(step: Step, changes: (one: Read) => Partial<Read>): void {
-  if (step.context.reads.length > 0) step.context.reads = step.context.reads.map((one) => ({ ...one, ...changes(one) }));
+  if (step.context.reads.length > 0)
+    step.context.reads = step.context.reads.map((one) => ({ ...one, ...changes(one) }));
 }
 
 /** A new source is asked for every key, and has its own time for them. */
-export const restartReads = (step: Step): void => renewReads(step, () => ({ since: step.context.ticks, isAsked: false }));
+export const restartReads = (step: Step): void =>
+  renewReads(step, () => ({ since: step.context.ticks, isAsked: false }));
 
 export function tickReader(step: Step): void {
   const { reads, ticks } = step.context;
@@ -46,7 +51,10 @@ function refuse(step: Step, from: NodeId, { key, header }: ProofGiven, reason: s
   step.observe('proof-refused', { key, height: header.height, root: header.state, reason, from });
 }
 
-/** Returns true if the answer has a new header. The vault then verifies that first, and the caller passes the answer in again. */
+/**
+ * Returns true if the answer has a new header. The vault then verifies that first, and the caller passes the answer in
+ * again.
+ */
 export function takeProof(step: Step, from: NodeId, answer: ProofGiven): boolean {
   const { header, certificate, key, value, proof } = answer;
   const { source, trusted } = step.follower;
@@ -62,8 +70,10 @@ export function takeProof(step: Step, from: NodeId, answer: ProofGiven): boolean
     refuse(step, from, answer, 'staleProof');
     return false;
   }
-  const reason = sharedHeaderDigest(header) !== trusted.digest ? 'wrongHeader'
-    : !verifyProof(header.state, key, value, proof, hashOfValue) && 'badProof';
+  const reason =
+    sharedHeaderDigest(header) !== trusted.digest
+      ? 'wrongHeader'
+      : !verifyProof(header.state, key, value, proof, hashOfValue) && 'badProof';
   if (reason !== false) {
     refuse(step, from, answer, reason);
     leaveSource(step, reason);

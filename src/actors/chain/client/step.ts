@@ -7,13 +7,12 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { Digest, ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { observe, reject, send, vault } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { observe, reject, send, vault, type IssuedCommand } from '../../define.ts';
 
 /** What stays the same during an incarnation, once the chain is open. */
 export type Profile = {
@@ -35,7 +34,10 @@ export type Trusted = { readonly height: number; readonly digest: Digest };
 export type Claim = Trusted & { readonly from: NodeId; readonly set: ValidatorSet | null };
 
 export type Survey = {
-  readonly asked: readonly NodeId[]; readonly answered: readonly NodeId[]; readonly best: Claim | null; readonly endsAt: number;
+  readonly asked: readonly NodeId[];
+  readonly answered: readonly NodeId[];
+  readonly best: Claim | null;
+  readonly endsAt: number;
 };
 
 /** Times count status periods. */
@@ -138,7 +140,7 @@ export class Step {
 
   /** A name for the next draw from `dice`. */
   purpose(): string {
-    return `draw ${this.#draws += 1}`;
+    return `draw ${(this.#draws += 1)}`;
   }
 
   send(to: NodeId, message: Message): void {

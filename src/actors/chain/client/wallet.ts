@@ -1,22 +1,29 @@
 /**
  * Gets each order of an account executed once.
  *
- * The wallet sends a transaction to one validator after another, until a proof shows that its nonce is used. It believes a refusal
- * only if a quorum of the validators gives the same reason.
+ * The wallet sends a transaction to one validator after another, until a proof shows that its nonce is used. It
+ * believes a refusal only if a quorum of the validators gives the same reason.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import type { TransactionRefused } from '../../../protocols/chain/messages.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
-import { accountKey, parametersKey } from '../../../protocols/chain/ledger/entries.ts';
-import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { accountKey, parametersKey, type AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Parameters } from '../../../protocols/chain/ledger/parameters.ts';
-import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../protocols/chain/ledger/transactions.ts';
-import { raiseFees, settleOrders, signOrder, winnerOf, withdrawOrder } from '../../../protocols/chain/light-client/wallet-acts.ts';
-import type { Order, Ordered, Purse, Slot } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import { transactionId, type Action } from '../../../protocols/chain/ledger/transactions.ts';
+import {
+  raiseFees,
+  settleOrders,
+  signOrder,
+  winnerOf,
+  withdrawOrder,
+  type Order,
+  type Ordered,
+  type Purse,
+  type Slot,
+} from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { TransactionRefused } from '../../../protocols/chain/messages.ts';
 import { quorumOf } from '../../../protocols/chain/simplex/votes.ts';
 import { read } from './reader.ts';
 import type { Account, Step } from './step.ts';
@@ -26,7 +33,14 @@ const resendTicks = 2;
 
 /** These reasons say nothing against the action. */
 const passingReasons: ReadonlySet<string> = new Set([
-  'duplicate', 'staleNonce', 'nonceAhead', 'nonceTooFar', 'underpriced', 'tooManyPending', 'mempoolFull', 'blockFull',
+  'duplicate',
+  'staleNonce',
+  'nonceAhead',
+  'nonceTooFar',
+  'underpriced',
+  'tooManyPending',
+  'mempoolFull',
+  'blockFull',
 ]);
 
 const noEntry: AccountEntry = { balance: 0, nonce: 0, last: null };
@@ -50,7 +64,17 @@ function observeSigned(step: Step, { order, transaction }: Slot): void {
 }
 
 export function addAccount(step: Step, name: string, key: string, purse: Purse): void {
-  const account = { name, key, purse, entry: null, provedAt: 0, isBusy: false, sentAt: -resendTicks, tried: [], refusals: {} };
+  const account = {
+    name,
+    key,
+    purse,
+    entry: null,
+    provedAt: 0,
+    isBusy: false,
+    sentAt: -resendTicks,
+    tried: [],
+    refusals: {},
+  };
   step.context.accounts = [...step.context.accounts, account];
   for (const slot of purse.slots) observeSigned(step, slot);
 }
@@ -73,7 +97,12 @@ export function placeAction(step: Step, name: string, order: Order, action: Acti
 
 /** Gives up the only pending order of an account. */
 function withdraw(step: Step, account: Account, reason: string): void {
-  const { name, key, purse: { slots }, isBusy } = account;
+  const {
+    name,
+    key,
+    purse: { slots },
+    isBusy,
+  } = account;
   if (isBusy || slots.length !== 1 || slots[0]!.isWithdrawn) return;
   const { order } = slots[0]!;
   step.observe('order-refused', { account: key, order: order.number, reason });
@@ -81,7 +110,10 @@ function withdraw(step: Step, account: Account, reason: string): void {
   changePurse(step, name, withdrawOrder.call({ name }));
 }
 
-/** Gives up the pending order, which the state of `height` has made pointless, once a proof shows that it was not executed by then. */
+/**
+ * Gives up the pending order, which the state of `height` has made pointless, once a proof shows that it was not
+ * executed by then.
+ */
 export function withdrawLate(step: Step, account: Account, height: number, reason: string): void {
   const nonce = account.purse.slots[0]?.transaction.nonce;
   if (account.provedAt >= height && account.entry?.nonce === nonce) withdraw(step, account, reason);
@@ -90,7 +122,9 @@ export function withdrawLate(step: Step, account: Account, height: number, reaso
 /** A member of the trusted set that has not been tried. */
 function nextMember(step: Step, tried: readonly NodeId[]): NodeId | undefined {
   const { validators } = step.profile;
-  const left = step.follower.set.members.map(({ node }) => node).filter((node) => !tried.includes(node) && validators.includes(node));
+  const left = step.follower.set.members
+    .map(({ node }) => node)
+    .filter((node) => !tried.includes(node) && validators.includes(node));
   return left.length === 0 ? undefined : left[choose(step.dice, step.purpose(), left.length)];
 }
 
@@ -141,7 +175,12 @@ export function walletProved(step: Step, key: string, value: Value): void {
   for (const slot of used) {
     const order = winnerOf(slot, entry)?.order;
     if (order === undefined) continue;
-    step.observe('order-confirmed', { account: account.key, order: order.number, nonce: slot.transaction.nonce, height: step.height });
+    step.observe('order-confirmed', {
+      account: account.key,
+      order: order.number,
+      nonce: slot.transaction.nonce,
+      height: step.height,
+    });
     step.notices.push({ type: 'ended', name, order, reason: null });
   }
   changePurse(step, name, settleOrders.call({ name, nonce: entry.nonce, last: entry.last, fee: step.context.fee }));
@@ -156,11 +195,16 @@ function takeFee(step: Step, { minimumFee: fee }: Parameters): void {
 }
 
 export function takeRefusal(step: Step, from: NodeId, { id, reason }: TransactionRefused): void {
-  const account = step.context.accounts.find((one) => pendingOf(one).slice(0, 1).some((slot) => transactionId(slot.transaction) === id));
+  const account = step.context.accounts.find((one) =>
+    pendingOf(one)
+      .slice(0, 1)
+      .some((slot) => transactionId(slot.transaction) === id),
+  );
   if (account === undefined || !account.tried.includes(from) || passingReasons.has(reason)) return;
   // A proof says what the fee is.
   if (reason === 'feeTooLow') return read(step, parametersKey);
-  if (account.refusals[from] === reason) return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
+  if (account.refusals[from] === reason)
+    return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
   const [{ name }, first] = [account, account.purse.slots.slice(0, 1)];
   change(step, name, { refusals: { ...account.refusals, [from]: reason } });
   // Two more for each refusal reach a quorum in few hops, and one false refusal costs two messages.
@@ -170,6 +214,9 @@ export function takeRefusal(step: Step, from: NodeId, { id, reason }: Transactio
 
 function judgeRefusals(step: Step, account: Account, reason: string): void {
   const { set } = step.follower;
-  const power = set.members.reduce((sum, member) => sum + (account.refusals[member.node] === reason ? member.power : 0), 0);
+  const power = set.members.reduce(
+    (sum, member) => sum + (account.refusals[member.node] === reason ? member.power : 0),
+    0,
+  );
   if (power >= quorumOf(set)) withdraw(step, account, reason);
 }

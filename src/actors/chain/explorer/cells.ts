@@ -4,8 +4,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/integers.ts';
 import { grouped, truncated } from '../../../kernel/plain-words.ts';
 import type { ViewCell, ViewObservation } from '../../system-view.ts';
-import { BlockTree, viewName, viewPage } from './block-tree.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
+import { BlockTree, viewName, viewPage } from './block-tree.ts';
 import type { History, Moment } from './history.ts';
 
 export interface Chain {
@@ -18,10 +18,14 @@ export interface Chain {
 }
 
 export function chainOf(history: History): Chain {
-  const events = [...history.events.values()]
-    .toSorted(({ data: a }, { data: b }) => numberIn(a, 'height') - numberIn(b, 'height') || numberIn(a, 'index') - numberIn(b, 'index'));
+  const events = [...history.events.values()].toSorted(
+    ({ data: a }, { data: b }) =>
+      numberIn(a, 'height') - numberIn(b, 'height') || numberIn(a, 'index') - numberIn(b, 'index'),
+  );
   const named = (kind: string, field: string) =>
-    events.filter((event) => event.kind === kind).map(({ data }) => [textIn(data, 'account'), textIn(data, field)] as const);
+    events
+      .filter((event) => event.kind === kind)
+      .map(({ data }) => [textIn(data, 'account'), textIn(data, field)] as const);
   const names = new Map([...named('validator-registered', 'node'), ...named('genesis-account', 'name')]);
   return { history, tree: new BlockTree(history), events, names };
 }
@@ -31,19 +35,27 @@ const wordsLengthMax = 400;
 
 export const digestCell = (digest: string): ViewCell => ({ text: digest.slice(0, shortLength), full: digest });
 export const momentCell = (moment: Moment | undefined): ViewCell =>
-  (moment === undefined ? '' : { at: moment.at, sequence: moment.sequence });
-export const viewCell = (view: { readonly epoch: number; readonly view: number }): ViewCell =>
-  ({ text: viewName(view), page: viewPage(view) });
+  moment === undefined ? '' : { at: moment.at, sequence: moment.sequence };
+export const viewCell = (view: { readonly epoch: number; readonly view: number }): ViewCell => ({
+  text: viewName(view),
+  page: viewPage(view),
+});
 
 export const nodeCell = ({ history }: Chain, node: NodeId): ViewCell =>
-  (history.byzantine.has(node) ? { text: `${node} (Byzantine)`, tone: 'bad' } : node);
+  history.byzantine.has(node) ? { text: `${node} (Byzantine)`, tone: 'bad' } : node;
 
 export const accountCell = ({ names }: Chain, account: string): ViewCell =>
-  (account === '' ? '' : { text: names.get(account) ?? account.slice(0, shortLength), full: account, page: `account/${account}` });
+  account === ''
+    ? ''
+    : { text: names.get(account) ?? account.slice(0, shortLength), full: account, page: `account/${account}` };
 
 export function heightCell({ tree }: Chain, height: number): ViewCell {
   const final = tree.finalsByHeight.get(height)?.[0];
-  return final === undefined ? (height === 0 ? 'genesis' : `block ${height}`) : { text: `block ${height}`, page: viewPage(final) };
+  return final === undefined
+    ? height === 0
+      ? 'genesis'
+      : `block ${height}`
+    : { text: `block ${height}`, page: viewPage(final) };
 }
 
 export function amountCell(amount: Value | undefined): ViewCell {
@@ -52,11 +64,14 @@ export function amountCell(amount: Value | undefined): ViewCell {
 }
 
 function wordsOf(chain: Chain, value: Value): string {
-  if (typeof value === 'string') return chain.names.get(value) ?? value.replaceAll(/([0-9a-f]{8})[0-9a-f]{56,}/gu, '$1');
+  if (typeof value === 'string')
+    return chain.names.get(value) ?? value.replaceAll(/([0-9a-f]{8})[0-9a-f]{56,}/gu, '$1');
   if (value instanceof Uint8Array) return String(amountCell(value)) || `${value.length} bytes`;
   if (typeof value !== 'object' || value === null) return String(value);
   if (Array.isArray(value)) return `[${value.map((item: Value) => wordsOf(chain, item)).join(', ')}]`;
-  return `{${Object.entries(value).map(([field, item]) => `${field} ${wordsOf(chain, item)}`).join(', ')}}`;
+  return `{${Object.entries(value)
+    .map(([field, item]) => `${field} ${wordsOf(chain, item)}`)
+    .join(', ')}}`;
 }
 
 /** Any value in one line, with the names of accounts and short digests. */

@@ -1,12 +1,11 @@
 /**
- * What the observations of a run say about its chain. Of a Byzantine node only proposals and votes are kept. A field of the wrong
- * type reads as 0 or as empty text.
+ * What the observations of a run say about its chain. Of a Byzantine node only proposals and votes are kept. A field of
+ * the wrong type reads as 0 or as empty text.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';
-import { signersOf, validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { signersOf, validatorsMax, type Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { ViewObservation } from '../../system-view.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
 
@@ -31,8 +30,12 @@ export type SeenView = {
 };
 
 export type FinalBlock = {
-  readonly digest: Digest; readonly height: number; readonly epoch: number; readonly view: number;
-  readonly first: ViewObservation; readonly holders: Set<NodeId>;
+  readonly digest: Digest;
+  readonly height: number;
+  readonly epoch: number;
+  readonly view: number;
+  readonly first: ViewObservation;
+  readonly holders: Set<NodeId>;
 };
 
 export const viewKey = (epoch: number, view: number): string => `${epoch}/${view}`;
@@ -44,7 +47,9 @@ function entryOf<Key, Entry>(map: Map<Key, Entry>, key: Key, make: () => Entry):
 
 function membersIn(members: Value | undefined): SeenMember[] {
   const list = Array.isArray(members) ? (members as readonly (ValueMap | null)[]) : [];
-  return list.slice(0, validatorsMax).map((member) => ({ node: textIn(member ?? {}, 'node'), power: numberIn(member ?? {}, 'power') }));
+  return list
+    .slice(0, validatorsMax)
+    .map((member) => ({ node: textIn(member ?? {}, 'node'), power: numberIn(member ?? {}, 'power') }));
 }
 
 export class History {
@@ -77,14 +82,22 @@ export class History {
     if (kind === 'certificate-accepted') this.#certificate(observation);
     else if (kind === 'view-entered') this.#viewOf(data).entered ??= { at, sequence, leader: textIn(data, 'leader') };
     else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
-    else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused') this.proofs.push(observation);
+    else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused')
+      this.proofs.push(observation);
     else if (kind === 'double-vote-found') {
       entryOf(this.doubleVotes, `${viewKey(epoch, view)}/${textIn(data, 'accused')}`, () => observation);
     } else if (kind === 'epoch-entered') {
       entryOf(this.epochs, epoch, () => ({ epoch, members: membersIn(data['members']), entered: { at, sequence } }));
     } else if (kind === 'block-finalized') {
       const digest = textIn(data, 'digest');
-      entryOf(this.finals, digest, () => ({ digest, height, epoch, view, first: observation, holders: new Set() })).holders.add(node);
+      entryOf(this.finals, digest, () => ({
+        digest,
+        height,
+        epoch,
+        view,
+        first: observation,
+        holders: new Set(),
+      })).holders.add(node);
       this.heights.set(node, Math.max(height, this.heights.get(node) ?? 0));
       // The votes of this view may be missing, as in a live run whose journals were cut.
       const { blocks } = this.#viewOf(data);
@@ -96,8 +109,14 @@ export class History {
 
   #viewOf(data: ValueMap): SeenView {
     const [epoch, view] = [numberIn(data, 'epoch'), numberIn(data, 'view')];
-    return entryOf(this.views, viewKey(epoch, view), () =>
-      ({ epoch, view, blocks: new Map(), votes: new Map(), certificates: [], refusals: [] }));
+    return entryOf(this.views, viewKey(epoch, view), () => ({
+      epoch,
+      view,
+      blocks: new Map(),
+      votes: new Map(),
+      certificates: [],
+      refusals: [],
+    }));
   }
 
   #blockOf(data: ValueMap): SeenBlock {

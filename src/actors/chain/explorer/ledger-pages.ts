@@ -2,39 +2,74 @@
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../system-view.ts';
-import { accountCell, amountCell, digestCell, heightCell, momentCell, nodeCell, valueText } from './cells.ts';
-import type { Chain } from './cells.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
+import {
+  accountCell,
+  amountCell,
+  digestCell,
+  heightCell,
+  momentCell,
+  nodeCell,
+  valueText,
+  type Chain,
+} from './cells.ts';
 
 type Events = readonly ViewObservation[];
 
 export function transactionsTable(chain: Chain, events: Events): ViewTable {
-  const rows = events.filter(({ kind }) => kind === 'transaction-finalized').map(({ data, ...moment }) => [
-    heightCell(chain, numberIn(data, 'height')), digestCell(textIn(data, 'id')), textIn(data, 'type'),
-    accountCell(chain, textIn(data, 'from')), numberIn(data, 'nonce'), accountCell(chain, textIn(data, 'to')),
-    amountCell(data['amount']), amountCell(data['fee']), momentCell(moment),
-  ]);
-  return { title: 'Transactions', columns: ['block', 'id', 'type', 'from', 'nonce', 'to', 'amount', 'fee', 'final'], rows };
+  const rows = events
+    .filter(({ kind }) => kind === 'transaction-finalized')
+    .map(({ data, ...moment }) => [
+      heightCell(chain, numberIn(data, 'height')),
+      digestCell(textIn(data, 'id')),
+      textIn(data, 'type'),
+      accountCell(chain, textIn(data, 'from')),
+      numberIn(data, 'nonce'),
+      accountCell(chain, textIn(data, 'to')),
+      amountCell(data['amount']),
+      amountCell(data['fee']),
+      momentCell(moment),
+    ]);
+  return {
+    title: 'Transactions',
+    columns: ['block', 'id', 'type', 'from', 'nonce', 'to', 'amount', 'fee', 'final'],
+    rows,
+  };
 }
 
 export function eventsTable(chain: Chain, events: Events): ViewTable {
-  const rows = events.filter(({ kind }) => kind !== 'transaction-finalized').map(({ kind, data, ...moment }) => {
-    const { height: _, index: __, ...details } = data;
-    return [heightCell(chain, numberIn(data, 'height')), { text: kind }, valueText(chain, details), momentCell(moment)];
-  });
+  const rows = events
+    .filter(({ kind }) => kind !== 'transaction-finalized')
+    .map(({ kind, data, ...moment }) => {
+      const { height: _, index: __, ...details } = data;
+      return [
+        heightCell(chain, numberIn(data, 'height')),
+        { text: kind },
+        valueText(chain, details),
+        momentCell(moment),
+      ];
+    });
   return { title: 'Events', columns: ['block', 'event', 'details', 'final'], rows };
 }
 
 export function transactionsPage(chain: Chain): ViewPage {
   const table = transactionsTable(chain, chain.events);
-  return { title: 'Transactions', lead: 'Those of final blocks.', facts: [['transactions', table.rows.length]], tables: [table] };
+  return {
+    title: 'Transactions',
+    lead: 'Those of final blocks.',
+    facts: [['transactions', table.rows.length]],
+    tables: [table],
+  };
 }
 
 /** Nearly every block has these. They are shown with their block and their account. */
 const routineKinds = new Set(['genesis-account', 'balance-changed', 'block-settled']);
 
 export function eventsPage(chain: Chain): ViewPage {
-  const table = eventsTable(chain, chain.events.filter(({ kind }) => !routineKinds.has(kind)));
+  const table = eventsTable(
+    chain,
+    chain.events.filter(({ kind }) => !routineKinds.has(kind)),
+  );
   const lead = 'What final blocks did to stake, locks, proposals and training jobs.';
   return { title: 'Ledger events', lead, facts: [['events', table.rows.length]], tables: [table] };
 }
@@ -49,7 +84,9 @@ function holdingsIn(events: Events): Map<string, Holdings> {
     const account = textIn(data, isSent ? 'from' : 'account');
     const { balance, bonded, sent } = accounts.get(account) ?? { balance: 0, bonded: 0, sent: 0 };
     accounts.set(account, {
-      balance: data['balance'] ?? balance, bonded: data['bonded'] ?? bonded, sent: isSent ? numberIn(data, 'nonce') + 1 : sent,
+      balance: data['balance'] ?? balance,
+      bonded: data['bonded'] ?? bonded,
+      sent: isSent ? numberIn(data, 'nonce') + 1 : sent,
       changed: numberIn(data, 'height'),
     });
   }
@@ -58,24 +95,34 @@ function holdingsIn(events: Events): Map<string, Holdings> {
 
 const holdingColumns = ['balance', 'bonded stake', 'transactions sent', 'last change'];
 
-const holdingCells = (chain: Chain, { balance, bonded, sent, changed }: Holdings): ViewCell[] =>
-  [amountCell(balance), amountCell(bonded), sent, heightCell(chain, changed)];
+const holdingCells = (chain: Chain, { balance, bonded, sent, changed }: Holdings): ViewCell[] => [
+  amountCell(balance),
+  amountCell(bonded),
+  sent,
+  heightCell(chain, changed),
+];
 
 export function accountsPage(chain: Chain): ViewPage {
   // Accounts without a name come last.
   const nameOf = (account: string): string => chain.names.get(account) ?? `~${account}`;
-  const rows = [...holdingsIn(chain.events)].toSorted(([a], [b]) => compareText(nameOf(a), nameOf(b)))
+  const rows = [...holdingsIn(chain.events)]
+    .toSorted(([a], [b]) => compareText(nameOf(a), nameOf(b)))
     .map(([account, holdings]) => [accountCell(chain, account), digestCell(account), ...holdingCells(chain, holdings)]);
   return {
     title: 'Accounts',
     lead: 'Free balances and bonded stake after the last final block. Unbonding stake, escrows and deposits are in neither.',
-    facts: [['accounts', rows.length], ['as of', heightCell(chain, chain.tree.newest?.height ?? 0)]],
+    facts: [
+      ['accounts', rows.length],
+      ['as of', heightCell(chain, chain.tree.newest?.height ?? 0)],
+    ],
     tables: [{ title: 'Accounts', columns: ['account', 'key', ...holdingColumns], rows }],
   };
 }
 
 export function accountPage(chain: Chain, account: string): ViewPage | undefined {
-  const events = chain.events.filter(({ data }) => ['account', 'from', 'to', 'sponsor'].some((field) => data[field] === account));
+  const events = chain.events.filter(({ data }) =>
+    ['account', 'from', 'to', 'sponsor'].some((field) => data[field] === account),
+  );
   if (events.length === 0) return undefined;
   const cells = holdingCells(chain, holdingsIn(events).get(account) ?? { balance: 0, bonded: 0, sent: 0, changed: 0 });
   return {
@@ -93,20 +140,30 @@ export function proofsPage(chain: Chain): ViewPage {
     const key = kind === 'head-refused' ? 'the head of the chain' : textIn(data, 'key');
     const names = key.split('/').map((part) => valueText(chain, part));
     return [
-      momentCell(proof), node, nodeCell(chain, textIn(data, 'from')), { text: names.join('/'), full: key },
-      heightCell(chain, numberIn(data, 'height')), digestCell(textIn(data, 'root')), outcome,
+      momentCell(proof),
+      node,
+      nodeCell(chain, textIn(data, 'from')),
+      { text: names.join('/'), full: key },
+      heightCell(chain, numberIn(data, 'height')),
+      digestCell(textIn(data, 'root')),
+      outcome,
     ];
   };
   const valueOf = ({ data: { value } }: ViewObservation): string =>
-    (value === undefined ? '' : value === null ? 'absent' : valueText(chain, value));
+    value === undefined ? '' : value === null ? 'absent' : valueText(chain, value);
   const verified = proofs.filter(({ kind }) => kind === 'proof-verified').map((proof) => rowOf(proof, valueOf(proof)));
-  const refused = proofs.filter(({ kind }) => kind !== 'proof-verified')
+  const refused = proofs
+    .filter(({ kind }) => kind !== 'proof-verified')
     .map((proof) => rowOf(proof, { text: textIn(proof.data, 'reason'), tone: 'bad' }));
   const columns = ['checked', 'client', 'answered by', 'key', 'block', 'state root'];
   return {
     title: 'Proofs',
     lead: 'A client checks the certificate of a final block, and then the Merkle proof of a key against the state root of that block.',
-    facts: [['verified', verified.length], ['refused', refused.length], ['clients', new Set(proofs.map(({ node }) => node)).size]],
+    facts: [
+      ['verified', verified.length],
+      ['refused', refused.length],
+      ['clients', new Set(proofs.map(({ node }) => node)).size],
+    ],
     tables: [
       { title: 'Refused', columns: [...columns, 'reason'], rows: refused },
       { title: 'Verified', columns: [...columns, 'value'], rows: verified },

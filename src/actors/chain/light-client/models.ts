@@ -1,10 +1,8 @@
+import { roundKey, type RoundEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { roundEvidence } from '../../../protocols/chain/ledger/jobs.ts';
 /** Verifies which model of the sponsor's job is current, and who earned it. */
 import { chainTrainingOptionsOf } from '../../../protocols/chain/training/options.ts';
-import { roundKey } from '../../../protocols/chain/ledger/entries.ts';
-import type { RoundEntry } from '../../../protocols/chain/ledger/entries.ts';
-import { roundEvidence } from '../../../protocols/chain/ledger/jobs.ts';
-import { firstView, jobProved, nodesOf, pollJob, takeJobName } from '../client/job.ts';
-import type { JobView } from '../client/job.ts';
+import { firstView, jobProved, nodesOf, pollJob, takeJobName, type JobView } from '../client/job.ts';
 import { definePart } from '../client/part.ts';
 import { read } from '../client/reader.ts';
 
@@ -12,7 +10,8 @@ export const models = definePart<JobView & { readonly verified: number }>({
   name: 'models',
   initial({ self, config }) {
     const [sponsor] = nodesOf(config, 'sponsor');
-    const isWatcher = sponsor !== undefined && nodesOf(config, 'light-client').indexOf(self) < chainTrainingOptionsOf(config).watchers;
+    const isWatcher =
+      sponsor !== undefined && nodesOf(config, 'light-client').indexOf(self) < chainTrainingOptionsOf(config).watchers;
     return isWatcher ? { ...firstView(sponsor), verified: 0 } : null;
   },
   accounts: ({ sponsor }) => ({ own: [], others: [sponsor] }),
@@ -27,8 +26,18 @@ export const models = definePart<JobView & { readonly verified: number }>({
     if (isJob) read(step, roundKey(id, round));
     if (key !== roundKey(id, round) || value === null) return;
     const { model, base, evidence, contributors } = value as RoundEntry;
-    if (model !== job.model || evidence !== roundEvidence(id, round, base, contributors)) return step.reject('badEvidence', { round });
+    if (model !== job.model || evidence !== roundEvidence(id, round, base, contributors))
+      return step.reject('badEvidence', { round });
     own.set({ verified: round });
-    step.observe('model-verified', { job: id, round, model, base, evidence, contributors, height: step.height, isLast: round === rounds });
+    step.observe('model-verified', {
+      job: id,
+      round,
+      model,
+      base,
+      evidence,
+      contributors,
+      height: step.height,
+      isLast: round === rounds,
+    });
   },
 });

@@ -1,14 +1,19 @@
-/** Sends the steps of a scenario's script. Each account takes its steps in order, and its purse says how far it has come. */
+/**
+ * Sends the steps of a scenario's script. Each account takes its steps in order, and its purse says how far it has
+ * come.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { councilKey, proposalKey } from '../../../protocols/chain/ledger/entries.ts';
-import type { CouncilEntry, ProposalEntry } from '../../../protocols/chain/ledger/entries.ts';
+import {
+  councilKey,
+  proposalKey,
+  type CouncilEntry,
+  type ProposalEntry,
+} from '../../../protocols/chain/ledger/entries.ts';
 import { lightClientOptionsOf } from '../../../protocols/chain/light-client/options.ts';
 import { signStep } from '../../../protocols/chain/light-client/script-act.ts';
-import { labelsIn } from '../../../protocols/chain/light-client/script-words.ts';
-import type { ScriptStep } from '../../../protocols/chain/light-client/script-words.ts';
+import { labelsIn, type ScriptStep } from '../../../protocols/chain/light-client/script-words.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { definePart } from '../client/part.ts';
-import type { Own } from '../client/part.ts';
+import { definePart, type Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';
 import type { Account, Step } from '../client/step.ts';
 import { isIdle, mayOrder, orderBy } from '../client/wallet.ts';
@@ -18,7 +23,9 @@ type State = {
   /** By account, the indices of its steps. */
   readonly turns: { readonly [account: string]: readonly number[] };
   /** What proofs have shown, and at which height. Only that of the newest head counts. */
-  readonly proposals: { readonly [key: string]: Pick<ProposalEntry, 'status'> & { readonly deadline: number; readonly height: number } };
+  readonly proposals: {
+    readonly [key: string]: Pick<ProposalEntry, 'status'> & { readonly deadline: number; readonly height: number };
+  };
   readonly council: { readonly nonce: number; readonly height: number } | null;
   readonly isFinished: boolean;
 };
@@ -29,7 +36,9 @@ type Due = { readonly account: Account; readonly next: ScriptStep; readonly ids:
 function dueSteps(step: Step, { steps, turns }: State): Due[] {
   const { accounts } = step.context;
   return accounts.flatMap((account) => {
-    const next = Object.hasOwn(turns, account.name) ? steps[turns[account.name]![account.purse.taken] ?? -1] : undefined;
+    const next = Object.hasOwn(turns, account.name)
+      ? steps[turns[account.name]![account.purse.taken] ?? -1]
+      : undefined;
     if (next === undefined || step.height < next.at || !mayOrder(account)) return [];
     const ids: Record<string, Digest> = {};
     for (const [label, wanted] of labelsIn(next)) {
@@ -55,9 +64,14 @@ function advance(step: Step, own: Own<State>): void {
   const { steps, turns, council, isFinished } = own.state;
   if (isFinished) return;
   for (const due of dueSteps(step, own.state).filter((one) => isReady(step, own.state, one))) {
-    const { account: { name, purse }, next, ids } = due;
+    const {
+      account: { name, purse },
+      next,
+      ids,
+    } = due;
     orderBy(step, name, { number: purse.taken, label: next.label ?? null }, (ordered) =>
-      signStep.call({ ...ordered, words: next.do, ids, councilNonce: council?.nonce ?? 0 }));
+      signStep.call({ ...ordered, words: next.do, ids, councilNonce: council?.nonce ?? 0 }),
+    );
   }
   const scripted = step.context.accounts.filter(({ name }) => Object.hasOwn(turns, name));
   if (!scripted.every((account) => isIdle(account) && account.purse.taken === turns[account.name]!.length)) return;
@@ -70,7 +84,11 @@ export const script = definePart<State>({
   acts: [signStep],
   initial({ self, config }) {
     const steps = lightClientOptionsOf(config).script;
-    if (steps.length === 0 || (config['known'] as Readonly<Record<string, readonly NodeId[]>>)['light-client']![0] !== self) return null;
+    if (
+      steps.length === 0 ||
+      (config['known'] as Readonly<Record<string, readonly NodeId[]>>)['light-client']![0] !== self
+    )
+      return null;
     const indicesOf = (name: string): number[] => [...steps.keys()].filter((index) => steps[index]!.account === name);
     const turns = Object.fromEntries(steps.map(({ account }) => [account, indicesOf(account)]));
     return { steps, turns, proposals: {}, council: null, isFinished: false };
@@ -87,13 +105,22 @@ export const script = definePart<State>({
     if (key === councilKey) own.set({ council: { nonce: (value as CouncilEntry).nonce, height: step.height } });
     if (!key.startsWith(proposalKey('')) || value === null) return;
     const { status, poll } = value as ProposalEntry;
-    own.set({ proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0, height: step.height } } });
+    own.set({
+      proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0, height: step.height } },
+    });
   },
   ended(step, { state: { steps, turns } }, account, { number }, reason) {
     if (!Object.hasOwn(turns, account)) return;
     const index = turns[account]![number]!;
     const { do: words, refused: expected = null } = steps[index]!;
-    step.observe('step-ended', { step: index + 1, account, action: Object.keys(words)[0]!, reason, expected, height: step.height });
+    step.observe('step-ended', {
+      step: index + 1,
+      account,
+      action: Object.keys(words)[0]!,
+      reason,
+      expected,
+      height: step.height,
+    });
   },
   advance,
 });

@@ -3,10 +3,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isLess, plus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
-import { lightClientOptionsOf } from '../../../protocols/chain/light-client/options.ts';
-import type { LightClientOptions } from '../../../protocols/chain/light-client/options.ts';
-import { definePart } from '../client/part.ts';
-import type { Own } from '../client/part.ts';
+import { lightClientOptionsOf, type LightClientOptions } from '../../../protocols/chain/light-client/options.ts';
+import { definePart, type Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';
 import type { Account, Step } from '../client/step.ts';
 import { accountOf, isIdle, mayOrder, pendingOf, placeAction } from '../client/wallet.ts';
@@ -23,7 +21,10 @@ type State = LightClientOptions['transfers'] & {
 const nextNumber = ({ purse, entry }: Account): number => Math.max(purse.taken, entry?.nonce ?? 0);
 
 function canAfford(step: Step, { amount }: State, account: Account): boolean {
-  return !isLess(account.entry?.balance ?? 0, shareOf(plus(amount, step.context.fee), pendingOf(account).length + 1, 1));
+  return !isLess(
+    account.entry?.balance ?? 0,
+    shareOf(plus(amount, step.context.fee), pendingOf(account).length + 1, 1),
+  );
 }
 
 function advance(step: Step, own: Own<State>): void {
@@ -34,7 +35,8 @@ function advance(step: Step, own: Own<State>): void {
     own.set({ isFinished: true });
     step.observe('transfers-finished', { count, refused: account.purse.refused, payers });
   }
-  if (number >= count || step.now < dueAt || !mayOrder(account, inFlight) || !canAfford(step, own.state, account)) return;
+  if (number >= count || step.now < dueAt || !mayOrder(account, inFlight) || !canAfford(step, own.state, account))
+    return;
   // The part has no timer of its own, so it makes up for the time between two heads.
   own.set({ dueAt: Math.max(dueAt + every, step.now - (inFlight - 1) * every) });
   placeAction(step, self, { number, label: null }, { type: 'transfer', to: payees[number % payees.length]!, amount });
@@ -43,7 +45,10 @@ function advance(step: Step, own: Own<State>): void {
 export const transfers = definePart<State>({
   name: 'transfers',
   initial({ self, config }) {
-    const [options, known] = [lightClientOptionsOf(config).transfers, config['known'] as Readonly<Record<string, readonly NodeId[]>>];
+    const [options, known] = [
+      lightClientOptionsOf(config).transfers,
+      config['known'] as Readonly<Record<string, readonly NodeId[]>>,
+    ];
     const payers = known['light-client']!.slice(0, options.payers);
     if (!payers.includes(self)) return null;
     const payees = payers.length > 1 ? payers.filter((node) => node !== self) : known['validator']!.slice(0, 1);

@@ -1,4 +1,6 @@
-/** Makes a model: inspects the updates, merges and evaluates them, and saves the result before any transaction names it. */
+/**
+ * Makes a model: inspects the updates, merges and evaluates them, and saves the result before any transaction names it.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -9,10 +11,10 @@ import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks
 import { compute, save } from '../../define.ts';
 import type { Happened, Own } from '../client/part.ts';
 import type { Step } from '../client/step.ts';
-import { currentOf, jobIdOf, modelRecords, optionsOf } from './state.ts';
-import type { Making, State, Update } from './state.ts';
+import { currentOf, jobIdOf, modelRecords, optionsOf, type Making, type State, type Update } from './state.ts';
 
-const run = (step: Step, { name }: TaskDefinition, input: object): void => void step.commands.push(compute(name, 'making', input as Value));
+const run = (step: Step, { name }: TaskDefinition, input: object): void =>
+  void step.commands.push(compute(name, 'making', input as Value));
 
 function begin(own: Own<State>, round: number, updates: readonly Update[]): void {
   own.set({ making: { round, base: own.state.job?.model ?? '', updates, weights: null, isSaved: false } });
@@ -52,20 +54,34 @@ function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap
   if (updates.length === 0) return giveUp(step, own);
   own.set({ making: { ...making, updates } });
   const { model } = optionsOf(own.state);
-  run(step, mergeTask, { model, weights: currentOf(own.state)!.weights, before: null, updates, rule: { name: 'mean' } });
+  run(step, mergeTask, {
+    model,
+    weights: currentOf(own.state)!.weights,
+    before: null,
+    updates,
+    rule: { name: 'mean' },
+  });
 }
 
 function evaluated(step: Step, own: Own<State>, { round, base, updates, weights }: Making, accuracy: number): void {
   const { models, contributors } = own.state;
   const current = currentOf(own.state);
-  const kept = [...(current ? [current] : []), ...models.filter((one) => one.round === round).slice(2 - modelRecords.length)];
+  const kept = [
+    ...(current ? [current] : []),
+    ...models.filter((one) => one.round === round).slice(2 - modelRecords.length),
+  ];
   const record = modelRecords.find((free) => kept.every((one) => one.record !== free))!;
   const made = { record, round, weights: weights!, accuracy };
   own.set({ models: [...kept, made] });
   step.commands.push(save(record, made));
   if (round === 0) return;
   step.observe('model-merged', {
-    job: jobIdOf(step), round, base, model: weights!.blob, accuracy, updates: updates.map(({ update }) => update.blob),
+    job: jobIdOf(step),
+    round,
+    base,
+    model: weights!.blob,
+    accuracy,
+    updates: updates.map(({ update }) => update.blob),
     missing: contributors.length - updates.length,
   });
 }
@@ -79,7 +95,10 @@ export function computed(step: Step, own: Own<State>, event: Happened<'computed'
   const [result, { model, test, seed, samplesEach }] = [event.result as ValueMap, optionsOf(own.state)];
   if (event.task === cutShardsTask.name) {
     const shares = result['shares'] as { worker: NodeId; samples: number }[];
-    return own.set({ shares: Object.fromEntries(shares.map(({ worker, samples }) => [worker, samplesEach ?? samples])), making: null });
+    return own.set({
+      shares: Object.fromEntries(shares.map(({ worker, samples }) => [worker, samplesEach ?? samples])),
+      making: null,
+    });
   }
   // An earlier transaction has closed the round meanwhile.
   if (job !== null && job.round >= making.round && making.round > 0) return own.set({ making: null });

@@ -3,17 +3,24 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { ChainTrainingOptions } from '../../../protocols/chain/training/options.ts';
 import type { JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { ChainTrainingOptions } from '../../../protocols/chain/training/options.ts';
 import type { Step } from '../client/step.ts';
 import { accountOf } from '../client/wallet.ts';
 
 /** `record` holds it on disk. */
-export type HeldModel = { readonly record: string; readonly round: number; readonly weights: BlobRef; readonly accuracy: number };
+export type HeldModel = {
+  readonly record: string;
+  readonly round: number;
+  readonly weights: BlobRef;
+  readonly accuracy: number;
+};
 export type Update = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
 
-/** The making of the model of `round`, from the first task to the order that names it. Round 0 has the first weights. */
+/**
+ * The making of the model of `round`, from the first task to the order that names it. Round 0 has the first weights.
+ */
 export type Making = {
   readonly round: number;
   readonly base: Digest;
@@ -55,4 +62,5 @@ export const jobLabel = 'job';
 
 export const optionsOf = ({ options }: State): ChainTrainingOptions => options as unknown as ChainTrainingOptions;
 export const jobIdOf = (step: Step): Digest | null => accountOf(step, step.profile.self).purse.ended[jobLabel] ?? null;
-export const currentOf = ({ models, job }: State): HeldModel | undefined => models.find(({ weights }) => weights.blob === job?.model);
+export const currentOf = ({ models, job }: State): HeldModel | undefined =>
+  models.find(({ weights }) => weights.blob === job?.model);

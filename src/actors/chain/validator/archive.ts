@@ -1,15 +1,16 @@
 /**
- * A validator's records: final blocks, snapshots and handovers, each a blob. It announces a block only when the disk has it.
+ * A validator's records: final blocks, snapshots and handovers, each a blob. It announces a block only when the disk
+ * has it.
  *
- * A restart replays blocks from the newest snapshot that it can read. Blocks are kept back to the older of two snapshots, so that one
- * damaged snapshot loses nothing.
+ * A restart replays blocks from the newest snapshot that it can read. Blocks are kept back to the older of two
+ * snapshots, so that one damaged snapshot loses nothing.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { handoversMax } from '../../../protocols/chain/heads.ts';
+import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { writeBlobs } from '../../../protocols/chain/validator-acts.ts';
-import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { save } from '../../define.ts';
 import type { BlockRecord, Stored, Write } from './context.ts';
 import type { Continuation, Step } from './step.ts';
@@ -18,8 +19,8 @@ import type { Continuation, Step } from './step.ts';
 const batchBlocks = 64;
 
 /**
- * A finalization and the next proposal arrive together. The vote has to reach the disk first, because peers wait for it: on links of
- * 20 ms that takes 2 ms off each block.
+ * A finalization and the next proposal arrive together. The vote has to reach the disk first, because peers wait for
+ * it: on links of 20 ms that takes 2 ms off each block.
  */
 const saveAfterUs = 1_000;
 
@@ -34,13 +35,23 @@ function keyOf(stored: Stored): string {
   return stored.what === 'handover' ? handoverKey(stored.record.epoch) : `snapshot/${stored.record.place}`;
 }
 
-export type ToStore = Stored & { readonly value: Value; readonly announces?: readonly LedgerEvent[]; readonly finalSlot?: number };
+export type ToStore = Stored & {
+  readonly value: Value;
+  readonly announces?: readonly LedgerEvent[];
+  readonly finalSlot?: number;
+};
 
 export function store(step: Step, items: readonly ToStore[]): void {
   const { context } = step;
   const first = context.nextWrite;
-  const writes = items.map(({ what, record, announces = [], finalSlot = 0 }, index): Write =>
-    ({ ...({ what, record } as Stored), id: first + index, ref: null, stage: 'waiting', announces, finalSlot }));
+  const writes = items.map(({ what, record, announces = [], finalSlot = 0 }, index): Write => ({
+    ...({ what, record } as Stored),
+    id: first + index,
+    ref: null,
+    stage: 'waiting',
+    announces,
+    finalSlot,
+  }));
   context.nextWrite += items.length;
   context.writes = [...context.writes, ...writes];
   step.ask(writingBlobs, first, writeBlobs.call({ values: items.map(({ value }) => value) }));
@@ -54,7 +65,8 @@ function beginSave(step: Step, write: Write): Write {
 const writingBlobs: Continuation<number> = {
   name: 'writingBlobs',
   done(step, first, [refs]) {
-    if (!step.context.writes.some(({ stage, ref }) => stage === 'waiting' && ref !== null)) step.arm('save', saveAfterUs);
+    if (!step.context.writes.some(({ stage, ref }) => stage === 'waiting' && ref !== null))
+      step.arm('save', saveAfterUs);
     step.context.writes = step.context.writes.map((write) => {
       const ref = (refs as readonly BlobRef[])[write.id - first];
       return ref === undefined ? write : { ...write, ref };
@@ -63,7 +75,9 @@ const writingBlobs: Continuation<number> = {
 };
 
 export function beginSaves(step: Step, stage: 'waiting' | 'failed'): void {
-  step.context.writes = step.context.writes.map((write) => (write.stage === stage && write.ref !== null ? beginSave(step, write) : write));
+  step.context.writes = step.context.writes.map((write) =>
+    write.stage === stage && write.ref !== null ? beginSave(step, write) : write,
+  );
 }
 
 export function saveEnded(step: Step, ticket: string, stage: 'saved' | 'failed'): void {
@@ -90,7 +104,10 @@ function file(step: Step, write: Write, ref: BlobRef): void {
   const { context } = step;
   const archive = { ...context.archive, finalSlot: Math.max(context.archive.finalSlot, write.finalSlot) };
   if (write.what === 'handover') {
-    const handovers = [...archive.handovers.filter(({ epoch }) => epoch < write.record.epoch), { ...write.record, ref }];
+    const handovers = [
+      ...archive.handovers.filter(({ epoch }) => epoch < write.record.epoch),
+      { ...write.record, ref },
+    ];
     for (const { epoch } of handovers.slice(0, -handoversMax)) step.commands.push(save(handoverKey(epoch), null));
     context.archive = { ...archive, handovers: handovers.slice(-handoversMax) };
   } else if (write.what === 'block') {
@@ -100,8 +117,17 @@ function file(step: Step, write: Write, ref: BlobRef): void {
   } else {
     const { height, place } = write.record;
     const older = archive.snapshots.filter((snapshot) => snapshot.place !== place);
-    context.archive = { ...archive, height: Math.max(height, archive.height), snapshots: [{ ...write.record, ref }, ...older] };
-    prune(step, write.what === 'synced' ? height + 1 : Math.min(height - context.profile.options.keepBlocks, older[0]?.height ?? 0) + 1);
+    context.archive = {
+      ...archive,
+      height: Math.max(height, archive.height),
+      snapshots: [{ ...write.record, ref }, ...older],
+    };
+    prune(
+      step,
+      write.what === 'synced'
+        ? height + 1
+        : Math.min(height - context.profile.options.keepBlocks, older[0]?.height ?? 0) + 1,
+    );
   }
 }
 
@@ -119,12 +145,20 @@ export const snapshotPeriod = ({ context: { profile } }: Step): number =>
   Math.min(profile.options.snapshotEvery, Math.ceil(profile.unbondingBlocks / 4));
 
 /** The newest snapshot, on the disk or on its way. */
-export function newestSnapshot({ context }: Step): { readonly height: number; readonly epoch: number; readonly place: number } {
-  for (const write of context.writes.toReversed()) if (write.what === 'snapshot' || write.what === 'synced') return write.record;
+export function newestSnapshot({ context }: Step): {
+  readonly height: number;
+  readonly epoch: number;
+  readonly place: number;
+} {
+  for (const write of context.writes.toReversed())
+    if (write.what === 'snapshot' || write.what === 'synced') return write.record;
   return context.archive.snapshots[0] ?? { height: 0, epoch: 0, place: 1 };
 }
 
-/** Of consecutive blocks, those after a height up to one with a finalization, within one epoch; none if there is no such batch. */
+/**
+ * Of consecutive blocks, those after a height up to one with a finalization, within one epoch; none if there is no such
+ * batch.
+ */
 export function batchAfter(blocks: readonly BlockRecord[], height: number): readonly BlockRecord[] {
   const start = height + 1 - (blocks[0]?.height ?? Infinity);
   const following = start < 0 ? [] : blocks.slice(start, start + batchBlocksMax);

@@ -2,33 +2,51 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint, Head } from '../../../protocols/chain/heads.ts';
+import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Mempool } from '../../../protocols/chain/mempool.ts';
 import type { ChainOptions } from '../../../protocols/chain/options.ts';
-import type { LogEntry, Signer } from '../../../protocols/chain/vote-log.ts';
-import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import type { SimplexOptions } from '../../../protocols/chain/simplex/options.ts';
 import type { Voter } from '../../../protocols/chain/simplex/rules.ts';
 import type { SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import type { Tally } from '../../../protocols/chain/simplex/tally.ts';
 import type { Ballot, Certificate, Digest, Evidence, Vote } from '../../../protocols/chain/simplex/votes.ts';
+import type { LogEntry, Signer } from '../../../protocols/chain/vote-log.ts';
 
 export type ByNode<Item> = { readonly [node: NodeId]: Item };
 
 /** What does not change in an incarnation. `peers` are the other validator nodes, members or not. */
 export type Profile = {
-  readonly self: NodeId; readonly peers: readonly NodeId[]; readonly simplex: SimplexOptions; readonly options: ChainOptions;
-  readonly chain: Digest; readonly signatures: SchemeName; readonly key: string; readonly unbondingBlocks: number;
+  readonly self: NodeId;
+  readonly peers: readonly NodeId[];
+  readonly simplex: SimplexOptions;
+  readonly options: ChainOptions;
+  readonly chain: Digest;
+  readonly signatures: SchemeName;
+  readonly key: string;
+  readonly unbondingBlocks: number;
 };
 
 /** A block that is not final yet, or only just. `slot` is the number of the last slot that had a use for it. */
 export type HeldBlock = { readonly block: Block; readonly slot: number; readonly executed: Executed | null };
 
-/** The first proposal of a view, with its leader's verified signature. `body` is about the signatures inside its block. */
+/**
+ * The first proposal of a view, with its leader's verified signature. `body` is about the signatures inside its block.
+ */
 export type Proposal = { readonly ballot: Ballot; readonly body: 'unchecked' | 'checking' | 'valid' | 'invalid' };
 
 /** The values of a validator's records; each names a blob. */
-export type BlockRecord = { readonly height: number; readonly ref: BlobRef; readonly isCertified: boolean; readonly endsEpoch: boolean };
-export type SnapshotRecord = { readonly height: number; readonly epoch: number; readonly place: number; readonly ref: BlobRef };
+export type BlockRecord = {
+  readonly height: number;
+  readonly ref: BlobRef;
+  readonly isCertified: boolean;
+  readonly endsEpoch: boolean;
+};
+export type SnapshotRecord = {
+  readonly height: number;
+  readonly epoch: number;
+  readonly place: number;
+  readonly ref: BlobRef;
+};
 export type HandoverRecord = { readonly epoch: number; readonly ref: BlobRef };
 
 export type Stored =
@@ -36,16 +54,28 @@ export type Stored =
   | { readonly what: 'snapshot' | 'synced'; readonly record: Omit<SnapshotRecord, 'ref'> }
   | { readonly what: 'handover'; readonly record: Omit<HandoverRecord, 'ref'> };
 
-/** A record on its way to the disk. `announces` is observed, and `finalSlot` counts, once it and all before it are there. */
+/**
+ * A record on its way to the disk. `announces` is observed, and `finalSlot` counts, once it and all before it are
+ * there.
+ */
 export type Write = Stored & {
-  readonly id: number; readonly ref: BlobRef | null; readonly stage: 'waiting' | 'saving' | 'failed' | 'saved';
-  readonly announces: readonly LedgerEvent[]; readonly finalSlot: number;
+  readonly id: number;
+  readonly ref: BlobRef | null;
+  readonly stage: 'waiting' | 'saving' | 'failed' | 'saved';
+  readonly announces: readonly LedgerEvent[];
+  readonly finalSlot: number;
 };
 
-/** What is on the disk: consecutive final blocks, two snapshots at most (the newest first), and handovers by ascending epoch. */
+/**
+ * What is on the disk: consecutive final blocks, two snapshots at most (the newest first), and handovers by ascending
+ * epoch.
+ */
 export type Archive = {
-  readonly height: number; readonly finalSlot: number; readonly blocks: readonly BlockRecord[];
-  readonly snapshots: readonly SnapshotRecord[]; readonly handovers: readonly HandoverRecord[];
+  readonly height: number;
+  readonly finalSlot: number;
+  readonly blocks: readonly BlockRecord[];
+  readonly snapshots: readonly SnapshotRecord[];
+  readonly handovers: readonly HandoverRecord[];
 };
 
 /** What another validator says of itself. */
@@ -64,7 +94,10 @@ export type Sync = {
   readonly claims: ByNode<Claim>;
   /** The request under way, and the tick at which it has failed. */
   readonly request: { readonly peer: NodeId; readonly untilTick: number } | null;
-  /** The greatest height that was claimed at the last tick. Less than a few blocks behind, a validator first waits for consensus. */
+  /**
+   * The greatest height that was claimed at the last tick. Less than a few blocks behind, a validator first waits for
+   * consensus.
+   */
   readonly overdueHeight: number;
   /** Whether every validator has answered, or has had a period to do so. */
   readonly hasListened: boolean;

@@ -1,22 +1,18 @@
+import { trustSet } from '../../../protocols/chain/acts.ts';
 /** What follows from a finalization: the tip moves, blocks are stored, and an epoch may end. */
 import type { Head } from '../../../protocols/chain/heads.ts';
-import { trustSet } from '../../../protocols/chain/acts.ts';
-import { withoutStale } from '../../../protocols/chain/mempool.ts';
-import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
-import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
+import { blockDigest, type Ledger, type LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { auditOf, evidenceRefusal, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
 import { entriesOf } from '../../../protocols/chain/ledger/state-tree.ts';
+import { withoutStale } from '../../../protocols/chain/mempool.ts';
+import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { certified } from '../../../protocols/chain/simplex/messages.ts';
 import { firstVoter, withOwnVote } from '../../../protocols/chain/simplex/rules.ts';
-import { quorumOf } from '../../../protocols/chain/simplex/votes.ts';
-import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
-import { newestSnapshot, snapshotPeriod, store } from './archive.ts';
-import type { ToStore } from './archive.ts';
+import { quorumOf, type Certificate } from '../../../protocols/chain/simplex/votes.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { newestSnapshot, snapshotPeriod, store, type ToStore } from './archive.ts';
 import { suspendSigning } from './greeting.ts';
-import { branchTo, holdBlock } from './pending-blocks.ts';
-import type { Branch } from './pending-blocks.ts';
+import { branchTo, holdBlock, type Branch } from './pending-blocks.ts';
 import { tellFollowers } from './serving.ts';
 import type { Step } from './step.ts';
 import { acceptCertificate, keepCertificate, newestFinalization, publishVote } from './voting.ts';
@@ -58,7 +54,8 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
     items.unshift({ what: 'handover', record: { epoch: header.epoch }, value: head });
     step.broadcast(certified(certificate));
   }
-  // Each epoch has a snapshot, because a newcomer can verify only what the set of its checkpoint, or a later one, has signed.
+  // Each epoch has a snapshot, because a newcomer can verify only what the set of its checkpoint, or a later one, has
+  // signed.
   const before = newestSnapshot(step);
   if (header.height - before.height >= snapshotPeriod(step) || header.epoch > before.epoch) {
     const audit = auditOf(tip);
@@ -69,14 +66,27 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
   }
   store(step, items);
   const senders = branch.flatMap(({ block }) => block.transactions.map(({ from }) => from));
-  if (senders.length > 0) context.mempool = withoutStale(context.mempool, new Set(senders), (account) => nonceOf(tip, account));
+  if (senders.length > 0)
+    context.mempool = withoutStale(context.mempool, new Set(senders), (account) => nonceOf(tip, account));
   moveTip(step, tip, head);
 }
 
 function announcementsOf(step: Step, { block, executed: { digest, events } }: Branch[number]): LedgerEvent[] {
   const { height, epoch, view, parent, state } = block.header;
-  const data = { height, epoch, view, digest, parent, state, transactions: block.transactions.length, proposer: step.leaderOf(view) };
-  return [{ kind: 'block-finalized', data }, ...events.map((event) => ({ kind: event.kind, data: { ...event.data, height } }))];
+  const data = {
+    height,
+    epoch,
+    view,
+    digest,
+    parent,
+    state,
+    transactions: block.transactions.length,
+    proposer: step.leaderOf(view),
+  };
+  return [
+    { kind: 'block-finalized', data },
+    ...events.map((event) => ({ kind: event.kind, data: { ...event.data, height } })),
+  ];
 }
 
 export function moveTip(step: Step, { header, digest, state, set }: Ledger, head: Head): void {
@@ -97,20 +107,32 @@ export function moveTip(step: Step, { header, digest, state, set }: Ledger, head
 /** Begins to vote, or to follow, after the tip. Votes and certificates of the log count again. */
 export function enterEpoch(step: Step): void {
   const { context, set } = step;
-  const { head, tip, signer: { abstainedUntil } } = context;
+  const {
+    head,
+    tip,
+    signer: { abstainedUntil },
+  } = context;
   const finalization = head === null || head.next !== null ? undefined : head.certificate;
   Object.assign(context, {
     voter: firstVoter(set.epoch, { view: finalization?.ballot.view ?? 0, digest: tip.digest }),
-    seat: set.members.findIndex(({ key }) => key === context.profile.key), quorum: quorumOf(set), timedView: 0,
-    tallies: [], proposals: [], certificates: finalization === undefined ? [] : [finalization], ownVotes: [], toSign: [],
+    seat: set.members.findIndex(({ key }) => key === context.profile.key),
+    quorum: quorumOf(set),
+    timedView: 0,
+    tallies: [],
+    proposals: [],
+    certificates: finalization === undefined ? [] : [finalization],
+    ownVotes: [],
+    toSign: [],
   } satisfies Partial<typeof context>);
   step.observe('epoch-entered', { epoch: set.epoch, members: set.members.map(({ node, power }) => ({ node, power })) });
   // Before it lost its log, it may have seen this epoch begin, and have voted in it.
-  if (head?.next && abstainedUntil?.epoch === tip.header.epoch && tip.header.view <= abstainedUntil.view) suspendSigning(step);
+  if (head?.next && abstainedUntil?.epoch === tip.header.epoch && tip.header.view <= abstainedUntil.view)
+    suspendSigning(step);
   const entries = context.log.filter(({ epoch, view }) => epoch === set.epoch && view > context.voter.final.view);
   context.log = context.log.filter(({ epoch }) => epoch > set.epoch);
   const votes = entries.flatMap((entry) => entry.votes);
-  for (const entry of entries) if (entry.block !== null) holdBlock(step, blockDigest(entry.block)!, entry.block, slotNumber(entry));
+  for (const entry of entries)
+    if (entry.block !== null) holdBlock(step, blockDigest(entry.block)!, entry.block, slotNumber(entry));
   for (const { ballot } of votes) context.voter = withOwnVote(context.voter, ballot);
   for (const certificate of entries.flatMap((entry) => entry.certificates)) acceptCertificate(step, certificate);
   for (const vote of context.seat < 0 ? [] : votes) publishVote(step, vote);

@@ -1,27 +1,42 @@
 /**
- * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare the votes that peers hold
- * of it with its log. A validator whose log is lost or old counts as faulty until it is past every view that it may have voted in.
+ * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare the votes
+ * that peers hold of it with its log. A validator whose log is lost or old counts as faulty until it is past every view
+ * that it may have voted in.
  *
- * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators therefore includes
- * an honest one that reports v or more. The validator catches up with all those reports, and signs again two views later.
+ * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators
+ * therefore includes an honest one that reports v or more. The validator catches up with all those reports, and signs
+ * again two views later.
  *
- * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all* the others, because
- * any one may hold the newest final block, and signs from the view after that block.
+ * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all* the
+ * others, because any one may hold the newest final block, and signs from the view after that block.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
-import { compareVote, resumeAfter, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import type { Signer } from '../../../protocols/chain/vote-log.ts';
 import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
 import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
+import { compareVote, resumeAfter, slotNumber, type Signer } from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, Step } from './step.ts';
 
 export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus {
-  const { voter: { epoch, view }, tallies, archive: { height } } = step.context;
+  const {
+    voter: { epoch, view },
+    tallies,
+    archive: { height },
+  } = step.context;
   // Any account can register a key under the peer's name, but only the peer's own seat has votes.
   const seats = step.set.members.flatMap(({ node }, seat) => (node === peer ? [seat] : []));
-  const newest = tallies.toSorted((a, b) => a.view - b.view).flatMap((tally) => seats.flatMap((seat) => votesOf(tally, seat))).at(-1);
-  return { kind: 'ChainStatus', height, epoch, view, asks, yours: newest ? { ballot: newest.ballot, signature: newest.signature } : null };
+  const newest = tallies
+    .toSorted((a, b) => a.view - b.view)
+    .flatMap((tally) => seats.flatMap((seat) => votesOf(tally, seat)))
+    .at(-1);
+  return {
+    kind: 'ChainStatus',
+    height,
+    epoch,
+    view,
+    asks,
+    yours: newest ? { ballot: newest.ballot, signature: newest.signature } : null,
+  };
 }
 
 export function compareWithLog(step: Step, { ballot, signature }: SignedBallot): void {
@@ -64,8 +79,14 @@ const changingSigner: Continuation<null> = {
 /** Only claims that the validator has reached by certificates count, so a false one cannot make it wait for ever. */
 export function finishGreeting(step: Step): void {
   const { context } = step;
-  const { sync, signer, voter: { epoch, view }, profile } = context;
-  if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) return;
+  const {
+    sync,
+    signer,
+    voter: { epoch, view },
+    profile,
+  } = context;
+  if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null)
+    return;
   const isReached = (node: NodeId): boolean => {
     const slot = sync.claims[node]?.slot ?? Infinity;
     return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
@@ -75,7 +96,8 @@ export function finishGreeting(step: Step): void {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view - 1 } }));
   }
-  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) return;
+  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum)
+    return;
   if (signer.isSuspended) {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));

@@ -1,13 +1,12 @@
 /** The operations of a live validator's owner; protocols/chain/operations describes them. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../../protocols/acceptance.ts';
-import { sizeOf } from '../../../protocols/chain/mempool.ts';
-import { chainOperations } from '../../../protocols/chain/operations.ts';
-import type { OperationResults, Standing } from '../../../protocols/chain/operations.ts';
-import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
-import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { sizeOf } from '../../../protocols/chain/mempool.ts';
+import { chainOperations, type OperationResults, type Standing } from '../../../protocols/chain/operations.ts';
+import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
+import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { answer, decline } from '../../define.ts';
 import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';
@@ -17,16 +16,32 @@ function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter,
   const ahead = Object.values(sync.claims).filter(({ height }) => height > tip.header.height + nearBlocks);
   if (isHalted) return 'halted';
   if (sync.isExpired) return 'expired';
-  if (signer.isSuspended || (signer.abstainedUntil !== null && slotNumber(voter) <= slotNumber(signer.abstainedUntil))) return 'suspended';
+  if (signer.isSuspended || (signer.abstainedUntil !== null && slotNumber(voter) <= slotNumber(signer.abstainedUntil)))
+    return 'suspended';
   if (sync.checkpoint !== null || 2 * ahead.length > Object.keys(sync.claims).length) return 'syncing';
   return !isGreeted ? 'greeting' : seat < 0 ? 'following' : 'voting';
 }
 
 function statusOf(step: Step): OperationResults['chain.status'] {
-  const { profile: { self: node, chain, signatures }, tip, voter: { epoch, view }, archive, mempool } = step.context;
+  const {
+    profile: { self: node, chain, signatures },
+    tip,
+    voter: { epoch, view },
+    archive,
+    mempool,
+  } = step.context;
   return {
-    node, chain, signatures, standing: standingOf(step), height: tip.header.height, digest: tip.digest, epoch, view,
-    leader: step.leaderOf(view), validators: step.set.members.length, oldestBlock: archive.blocks[0]?.height ?? null,
+    node,
+    chain,
+    signatures,
+    standing: standingOf(step),
+    height: tip.header.height,
+    digest: tip.digest,
+    epoch,
+    view,
+    leader: step.leaderOf(view),
+    validators: step.set.members.length,
+    oldestBlock: archive.blocks[0]?.height ?? null,
     mempool: sizeOf(mempool),
   };
 }
@@ -34,7 +49,9 @@ function statusOf(step: Step): OperationResults['chain.status'] {
 const declining = (step: Step, id: string, reason: string): void => void step.commands.push(decline(id, reason));
 
 const reading: Continuation<string> = {
-  name: 'reading', done: (step, id, [stored]) => void step.commands.push(answer(id, stored!)), refused: declining,
+  name: 'reading',
+  done: (step, id, [stored]) => void step.commands.push(answer(id, stored!)),
+  refused: declining,
 };
 
 const provingPossession: Continuation<string> = {
@@ -46,7 +63,9 @@ const provingPossession: Continuation<string> = {
 };
 
 /** Each gives its result, the reason for which it is declined, or nothing if it ends later. */
-const operations: { readonly [Name in keyof OperationResults]: (step: Step, id: string, input: never) => Value | void } = {
+const operations: {
+  readonly [Name in keyof OperationResults]: (step: Step, id: string, input: never) => Value | void;
+} = {
   'chain.status': statusOf,
   'chain.block'(step, id, { height }: { height: number }) {
     const { archive } = step.context;
@@ -55,7 +74,11 @@ const operations: { readonly [Name in keyof OperationResults]: (step: Step, id: 
     return ref === undefined ? 'pruned' : step.ask(reading, id, readStored.call({ ref }));
   },
   'chain.handover'(step, id, { epoch }: { epoch: number }) {
-    const { archive: { handovers }, writes, head } = step.context;
+    const {
+      archive: { handovers },
+      writes,
+      head,
+    } = step.context;
     if (head?.next && head.header.epoch === epoch) return head;
     const ref = handovers.find((handover) => handover.epoch === epoch)?.ref;
     if (ref !== undefined) return step.ask(reading, id, readHandover.call({ ref }));
@@ -63,15 +86,20 @@ const operations: { readonly [Name in keyof OperationResults]: (step: Step, id: 
   },
   'chain.prove': (step, _, { key }: { key: string }) => proofOf(step, key) ?? 'noFinalBlock',
   'chain.checkpoint': checkpointOf,
-  'chain.submit': (step, id, { transaction }: { transaction: Transaction }) => takeTransaction(step, { by: 'owner', id }, transaction),
-  'chain.trust': (step, _, { checkpoint }: { checkpoint: Checkpoint }) => trust(step, checkpoint) ?? { height: checkpoint.height },
-  'chain.possession': (step, id, { account }: { account: string }) => step.ask(provingPossession, id, provePossession.call({ account })),
+  'chain.submit': (step, id, { transaction }: { transaction: Transaction }) =>
+    takeTransaction(step, { by: 'owner', id }, transaction),
+  'chain.trust': (step, _, { checkpoint }: { checkpoint: Checkpoint }) =>
+    trust(step, checkpoint) ?? { height: checkpoint.height },
+  'chain.possession': (step, id, { account }: { account: string }) =>
+    step.ask(provingPossession, id, provePossession.call({ account })),
 };
 
 export function operate(step: Step, id: string, name: string, input: ValueMap): void {
   if (!Object.hasOwn(operations, name)) return declining(step, id, 'unknownOperation');
   const known = name as keyof OperationResults;
-  const result = acceptanceOf(chainOperations[known].input, 'refused')(input) ? operations[known](step, id, input as never) : 'badInput';
+  const result = acceptanceOf(chainOperations[known].input, 'refused')(input)
+    ? operations[known](step, id, input as never)
+    : 'badInput';
   if (typeof result === 'string') declining(step, id, result);
   else if (result !== undefined) step.commands.push(answer(id, result));
 }

@@ -1,13 +1,14 @@
-/** Blocks that are not final yet: a validator holds them, executes them when it needs to, and asks peers for what it lacks. */
+/**
+ * Blocks that are not final yet: a validator holds them, executes them when it needs to, and asks peers for what it
+ * lacks.
+ */
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Block, Executed, Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { blockDigest, type Block, type Executed, type Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import { executeBlock } from '../../../protocols/chain/ledger/execution.ts';
 import type { BlockFound, BlockWanted } from '../../../protocols/chain/simplex/messages.ts';
-import { quorumIn } from '../../../protocols/chain/simplex/votes.ts';
-import type { Digest, Member } from '../../../protocols/chain/simplex/votes.ts';
+import { quorumIn, type Digest, type Member } from '../../../protocols/chain/simplex/votes.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { statusFor } from './greeting.ts';
 import type { Step } from './step.ts';
 
@@ -15,14 +16,28 @@ const wantedBlocksMax = 8;
 /** Further behind, a validator also asks for a status, which may start a sync by batches. */
 const singleBlocksMax = 4;
 
-export function holdBlock({ context }: Step, digest: Digest, block: Block, slot: number, executed: Executed | null = null): void {
+export function holdBlock(
+  { context }: Step,
+  digest: Digest,
+  block: Block,
+  slot: number,
+  executed: Executed | null = null,
+): void {
   const before = context.blocks[digest];
   const held = { block, slot: Math.max(slot, before?.slot ?? 0), executed: executed ?? before?.executed ?? null };
   context.blocks = { ...context.blocks, [digest]: held };
 }
 
-/** Asks three nodes: the leader, and some of `holders`. It asks again after Δ / 2, so a leader has several tries within its turn. */
-export function want(step: Step, what: string, message: (peer: NodeId) => Message, holders: readonly Member[] = step.set.members): void {
+/**
+ * Asks three nodes: the leader, and some of `holders`. It asks again after Δ / 2, so a leader has several tries within
+ * its turn.
+ */
+export function want(
+  step: Step,
+  what: string,
+  message: (peer: NodeId) => Message,
+  holders: readonly Member[] = step.set.members,
+): void {
   const { context } = step;
   if (context.asked.includes(what)) return;
   const { simplex, options } = context.profile;
@@ -45,22 +60,29 @@ function wantBlock(step: Step, digest: Digest, distance: number): void {
     want(step, 'status', (peer) => statusFor(step, peer, true));
     if (context.sync.request !== null) return;
   }
-  if (!context.wantedBlocks.includes(digest)) context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
+  if (!context.wantedBlocks.includes(digest))
+    context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
   // The validators that notarized a block have it on their disks.
-  const notarization = context.certificates.find(({ ballot }) => ballot.vote === 'notarize' && ballot.digest === digest);
+  const notarization = context.certificates.find(
+    ({ ballot }) => ballot.vote === 'notarize' && ballot.digest === digest,
+  );
   want(step, digest, () => ({ kind: 'BlockWanted', digest }), notarization && quorumIn(step.set, notarization));
 }
 
 export type Branch = readonly { readonly block: Block; readonly executed: Executed }[];
 
-/** The executed blocks from after the tip up to `digest`; undefined while one is missing; or why they do not extend the tip. */
+/**
+ * The executed blocks from after the tip up to `digest`; undefined while one is missing; or why they do not extend the
+ * tip.
+ */
 export function branchTo(step: Step, digest: Digest): Branch | string | undefined {
   const { context } = step;
   const digests: Digest[] = [];
   for (let next = digest, height = Infinity; next !== context.tip.digest;) {
     if (height <= context.tip.header.height) return 'conflictsWithFinalBlock';
     const header = context.blocks[next]?.block.header;
-    if (header === undefined) return void wantBlock(step, next, height === Infinity ? 0 : height - context.tip.header.height);
+    if (header === undefined)
+      return void wantBlock(step, next, height === Infinity ? 0 : height - context.tip.header.height);
     digests.push(next);
     [next, height] = [header.parent, header.height - 1];
   }

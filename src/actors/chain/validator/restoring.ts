@@ -3,21 +3,23 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { acceptanceOf } from '../../../protocols/acceptance.ts';
-import { trustSet } from '../../../protocols/chain/acts.ts';
-import type { Opened } from '../../../protocols/chain/acts.ts';
+import { trustSet, type Opened } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
-import { emptyMempool } from '../../../protocols/chain/mempool.ts';
-import type { ChainOptions } from '../../../protocols/chain/options.ts';
-import { openSnapshot, readBlocks } from '../../../protocols/chain/validator-acts.ts';
-import type { FinalBlocks, OpenedSnapshot } from '../../../protocols/chain/validator-acts.ts';
-import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import type { OpenedLog } from '../../../protocols/chain/vote-log.ts';
-import { BlobRefSchema, CountSchema } from '../../../protocols/define.ts';
 import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
+import { emptyMempool } from '../../../protocols/chain/mempool.ts';
+import type { ChainOptions } from '../../../protocols/chain/options.ts';
 import type { SimplexOptions } from '../../../protocols/chain/simplex/options.ts';
 import { firstVoter } from '../../../protocols/chain/simplex/rules.ts';
+import {
+  openSnapshot,
+  readBlocks,
+  type FinalBlocks,
+  type OpenedSnapshot,
+} from '../../../protocols/chain/validator-acts.ts';
+import { slotNumber, type OpenedLog } from '../../../protocols/chain/vote-log.ts';
+import { BlobRefSchema, CountSchema } from '../../../protocols/define.ts';
 import { save } from '../../define.ts';
 import { batchAfter, blockKey } from './archive.ts';
 import type { BlockRecord, HandoverRecord, SnapshotRecord, ValidatorContext } from './context.ts';
@@ -28,8 +30,13 @@ import { executeAll, ledgerIn } from './syncing.ts';
 
 /** The context until the vault has opened the chain. */
 export type Opening = {
-  readonly self: NodeId; readonly peers: readonly NodeId[]; readonly plan: GenesisPlan; readonly simplex: SimplexOptions;
-  readonly options: ChainOptions; readonly records: ValueMap; readonly hasRun: boolean;
+  readonly self: NodeId;
+  readonly peers: readonly NodeId[];
+  readonly plan: GenesisPlan;
+  readonly simplex: SimplexOptions;
+  readonly options: ChainOptions;
+  readonly records: ValueMap;
+  readonly hasRun: boolean;
 };
 
 /** The record that names the chain of a validator's folder, with the version of its records. */
@@ -38,30 +45,75 @@ const recordsVersion = 1;
 
 function recordsOf<Found>(records: ValueMap, prefix: string, fields: Schema.Struct.Fields): Found[] {
   const accepts = acceptanceOf(Schema.Struct({ ...fields, ref: BlobRefSchema }));
-  return Object.keys(records).filter((key) => key.startsWith(prefix) && accepts(records[key])).map((key) => records[key] as Found);
+  return Object.keys(records)
+    .filter((key) => key.startsWith(prefix) && accepts(records[key]))
+    .map((key) => records[key] as Found);
 }
 
-export function firstContext({ self, peers, plan, simplex, options, records }: Opening, opened: Opened, log: OpenedLog): ValidatorContext {
+export function firstContext(
+  { self, peers, plan, simplex, options, records }: Opening,
+  opened: Opened,
+  log: OpenedLog,
+): ValidatorContext {
   const { chain, header, set, unbondingBlocks } = opened;
   const [height, epoch, place] = [CountSchema, CountSchema, CountSchema];
-  const blocks = recordsOf<BlockRecord>(records, 'block/', { height, isCertified: Schema.Boolean, endsEpoch: Schema.Boolean });
+  const blocks = recordsOf<BlockRecord>(records, 'block/', {
+    height,
+    isCertified: Schema.Boolean,
+    endsEpoch: Schema.Boolean,
+  });
   return {
     profile: { self, peers, simplex, options, chain, signatures: plan.signatures, key: log.key, unbondingBlocks },
-    tip: { header, digest: chain, state: treeOf(opened.entries), set }, head: null, isHalted: false,
-    voter: firstVoter(0, { view: 0, digest: chain }), seat: -1, quorum: 0, timedView: 0, hasWaited: false,
-    tallies: [], proposals: [], certificates: [], ownVotes: [], toForward: [],
-    signer: log.signer, isGreeted: false, toSign: [], unlogged: [], isSigningPaused: false, log: log.entries,
-    blocks: {}, asked: [], wantedBlocks: [], mempool: emptyMempool, evidence: [],
+    tip: { header, digest: chain, state: treeOf(opened.entries), set },
+    head: null,
+    isHalted: false,
+    voter: firstVoter(0, { view: 0, digest: chain }),
+    seat: -1,
+    quorum: 0,
+    timedView: 0,
+    hasWaited: false,
+    tallies: [],
+    proposals: [],
+    certificates: [],
+    ownVotes: [],
+    toForward: [],
+    signer: log.signer,
+    isGreeted: false,
+    toSign: [],
+    unlogged: [],
+    isSigningPaused: false,
+    log: log.entries,
+    blocks: {},
+    asked: [],
+    wantedBlocks: [],
+    mempool: emptyMempool,
+    evidence: [],
     archive: {
-      height: 0, finalSlot: 0, blocks: blocks.sort((a, b) => a.height - b.height),
-      snapshots: recordsOf<SnapshotRecord>(records, 'snapshot/', { height, epoch, place }).sort((a, b) => b.height - a.height),
+      height: 0,
+      finalSlot: 0,
+      blocks: blocks.sort((a, b) => a.height - b.height),
+      snapshots: recordsOf<SnapshotRecord>(records, 'snapshot/', { height, epoch, place }).sort(
+        (a, b) => b.height - a.height,
+      ),
       handovers: recordsOf<HandoverRecord>(records, 'handover/', { epoch }).sort((a, b) => a.epoch - b.epoch),
     },
-    writes: [], nextWrite: 0,
+    writes: [],
+    nextWrite: 0,
     sync: {
-      claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, movedTick: 0, isExpired: false, checkpoint: null,
+      claims: {},
+      request: null,
+      overdueHeight: 0,
+      hasListened: peers.length === 0,
+      movedTick: 0,
+      isExpired: false,
+      checkpoint: null,
     },
-    announcements: [], tick: 0, heard: {}, spent: {}, muted: {}, followers: {},
+    announcements: [],
+    tick: 0,
+    heard: {},
+    spent: {},
+    muted: {},
+    followers: {},
   };
 }
 
@@ -101,8 +153,15 @@ const restoringSnapshot: Continuation<null> = {
 };
 
 function replay(step: Step): void {
-  const { tip: { header: { height } }, archive } = step.context;
-  const following = archive.blocks.filter((block) => block.height > height).filter((block, index) => block.height === height + 1 + index);
+  const {
+    tip: {
+      header: { height },
+    },
+    archive,
+  } = step.context;
+  const following = archive.blocks
+    .filter((block) => block.height > height)
+    .filter((block, index) => block.height === height + 1 + index);
   const batch = batchAfter(following, height);
   if (batch.length === 0) begin(step);
   else step.ask(replayingBlocks, null, readBlocks.call({ refs: batch.map(({ ref }) => ref) }));
@@ -115,7 +174,11 @@ const replayingBlocks: Continuation<null> = {
     const branch = executeAll(step.context.tip, blocks);
     if (typeof branch === 'string') return begin(step);
     const { executed } = branch.at(-1)!;
-    restoreTip(step, executed, { header: executed.header, certificate, next: executed.header.next === null ? null : executed.set });
+    restoreTip(step, executed, {
+      header: executed.header,
+      certificate,
+      next: executed.header.next === null ? null : executed.set,
+    });
   },
   refused: (step) => begin(step),
 };
@@ -123,10 +186,20 @@ const replayingBlocks: Continuation<null> = {
 /** Keeps the blocks that lead to the tip without a gap. Peers have those beyond a damaged record. */
 function begin(step: Step): void {
   const { context } = step;
-  const { tip: { header: { height }, digest }, head, archive, profile } = context;
-  const blocks = archive.blocks.filter((block) => block.height <= height)
+  const {
+    tip: {
+      header: { height },
+      digest,
+    },
+    head,
+    archive,
+    profile,
+  } = context;
+  const blocks = archive.blocks
+    .filter((block) => block.height <= height)
     .filter((block, index, all) => block.height === height - (all.length - 1 - index));
-  for (const block of archive.blocks) if (!blocks.includes(block)) step.commands.push(save(blockKey(block.height), null));
+  for (const block of archive.blocks)
+    if (!blocks.includes(block)) step.commands.push(save(blockKey(block.height), null));
   context.archive = { ...archive, height, blocks, finalSlot: head === null ? 0 : slotNumber(head.certificate.ballot) };
   step.commands.push(save(chainRecord, { chain: profile.chain, version: recordsVersion }));
   step.observe('chain-restored', { height, digest });

@@ -1,14 +1,18 @@
 /** What a validator does for other nodes: it takes transactions, and gives heads, proofs, checkpoints and history. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
-import { holds, refusalOf, withTransaction } from '../../../protocols/chain/mempool.ts';
-import { followTicks } from '../../../protocols/chain/messages.ts';
-import type { HeadWanted, HistoryWanted, ProofGiven, ProofWanted } from '../../../protocols/chain/messages.ts';
-import { checkBody } from '../../../protocols/chain/validator-acts.ts';
 import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/chain/ledger/execution.ts';
 import { prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
-import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { holds, refusalOf, withTransaction } from '../../../protocols/chain/mempool.ts';
+import {
+  followTicks,
+  type HeadWanted,
+  type HistoryWanted,
+  type ProofGiven,
+  type ProofWanted,
+} from '../../../protocols/chain/messages.ts';
+import { checkBody } from '../../../protocols/chain/validator-acts.ts';
 import { answer, decline } from '../../define.ts';
 import { batchAfter, handoversBetween } from './archive.ts';
 import type { Continuation, Step } from './step.ts';
@@ -16,26 +20,36 @@ import type { Continuation, Step } from './step.ts';
 const followersMax = 4_096;
 
 /** Who brought a transaction: a client, the validator that passes it on, or an operation of the owner. */
-export type Source = { readonly by: 'client' | 'validator'; readonly from: NodeId } | { readonly by: 'owner'; readonly id: string };
+export type Source =
+  | { readonly by: 'client' | 'validator'; readonly from: NodeId }
+  | { readonly by: 'owner'; readonly id: string };
 
 function refuse(step: Step, source: Source, transaction: Transaction, reason: string): void {
   if (source.by === 'owner') return void step.commands.push(decline(source.id, reason));
   if (reason === 'badSignature') step.blame(source.from, reason);
   else step.reject(reason, source.from);
-  if (source.by === 'client') step.send(source.from, { kind: 'TransactionRefused', id: transactionId(transaction), reason });
+  if (source.by === 'client')
+    step.send(source.from, { kind: 'TransactionRefused', id: transactionId(transaction), reason });
 }
 
-/** The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status period. */
+/**
+ * The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status
+ * period.
+ */
 export function takeTransaction(step: Step, source: Source, transaction: Transaction): void {
   const { context } = step;
   const isRepeated = source.by !== 'validator' && holds(context.mempool, transaction);
   const cost = isRepeated ? 'repetition' : transaction.action.type === 'register' ? 'registration' : 'transaction';
   if (source.by !== 'owner' && !step.affords(source.from, cost)) return;
-  const refusal = sharedAdmissionRefusal(context.tip, transaction)
-    ?? (isRepeated ? undefined : poolRefusal(step, transaction));
+  const refusal =
+    sharedAdmissionRefusal(context.tip, transaction) ?? (isRepeated ? undefined : poolRefusal(step, transaction));
   if (refusal !== undefined) return refuse(step, source, transaction, refusal);
   if (!isRepeated) {
-    return step.ask(checkingTransaction, { source, transaction }, checkBody.call({ transactions: [transaction], evidence: [] }));
+    return step.ask(
+      checkingTransaction,
+      { source, transaction },
+      checkBody.call({ transactions: [transaction], evidence: [] }),
+    );
   }
   const id = transactionId(transaction);
   if (!(id in context.spent)) step.broadcast({ kind: 'TransactionPassed', transaction });
@@ -61,7 +75,8 @@ const checkingTransaction: Continuation<{ source: Source; transaction: Transacti
 /** Gives the epoch that the receiver trusts afterwards. It sends nothing if it cannot lead the receiver to its head. */
 function sendHead(step: Step, to: NodeId, epoch: number): number {
   const { head } = step.context;
-  const handovers = head === null || epoch > head.header.epoch ? undefined : handoversBetween(step, epoch, head.header.epoch);
+  const handovers =
+    head === null || epoch > head.header.epoch ? undefined : handoversBetween(step, epoch, head.header.epoch);
   if (handovers === undefined) return epoch;
   step.send(to, { kind: 'HeadGiven', handovers, head: head! });
   return step.set.epoch;
@@ -72,20 +87,30 @@ export function giveHead(step: Step, from: NodeId, { epoch, follows }: HeadWante
   if (!step.affords(from, 'head')) return;
   const after = sendHead(step, from, epoch);
   if (!follows) return;
-  if (!(from in context.followers) && Object.keys(context.followers).length >= followersMax) return step.reject('tooManyFollowers', from);
+  if (!(from in context.followers) && Object.keys(context.followers).length >= followersMax)
+    return step.reject('tooManyFollowers', from);
   context.followers = { ...context.followers, [from]: { epoch: after, untilTick: context.tick + followTicks } };
 }
 
 export function tellFollowers(step: Step): void {
   const { context } = step;
   const nodes = Object.keys(context.followers).sort();
-  const told = nodes.map((node) => [node, { ...context.followers[node]!, epoch: sendHead(step, node, context.followers[node]!.epoch) }]);
+  const told = nodes.map((node) => [
+    node,
+    { ...context.followers[node]!, epoch: sendHead(step, node, context.followers[node]!.epoch) },
+  ]);
   context.followers = Object.fromEntries(told);
 }
 
 export function proofOf({ context: { head, tip } }: Step, key: string): Omit<ProofGiven, 'kind'> | undefined {
   if (head === null) return undefined;
-  return { header: head.header, certificate: head.certificate, key, value: valueAt(tip.state, key) ?? null, proof: prove(tip.state, key) };
+  return {
+    header: head.header,
+    certificate: head.certificate,
+    key,
+    value: valueAt(tip.state, key) ?? null,
+    proof: prove(tip.state, key),
+  };
 }
 
 export function giveProof(step: Step, from: NodeId, { key }: ProofWanted): void {
@@ -93,8 +118,12 @@ export function giveProof(step: Step, from: NodeId, { key }: ProofWanted): void 
   if (proof !== undefined) step.send(from, { kind: 'ProofGiven', ...proof });
 }
 
-export const checkpointOf = ({ context: { profile, tip } }: Step): Checkpoint =>
-  ({ chain: profile.chain, height: tip.header.height, digest: tip.digest, set: tip.set });
+export const checkpointOf = ({ context: { profile, tip } }: Step): Checkpoint => ({
+  chain: profile.chain,
+  height: tip.header.height,
+  digest: tip.digest,
+  set: tip.set,
+});
 
 export function giveCheckpoint(step: Step, from: NodeId): void {
   if (step.affords(from, 'head')) step.send(from, { kind: 'CheckpointGiven', checkpoint: checkpointOf(step) });
@@ -102,7 +131,10 @@ export function giveCheckpoint(step: Step, from: NodeId): void {
 
 /** Blocks where it still has them, and else its newest snapshot. */
 export function giveHistory(step: Step, from: NodeId, { height, epoch }: HistoryWanted): void {
-  const { blocks, snapshots: [snapshot] } = step.context.archive;
+  const {
+    blocks,
+    snapshots: [snapshot],
+  } = step.context.archive;
   const batch = height === null ? [] : batchAfter(blocks, height);
   if (batch.length > 0) {
     if (step.affords(from, 'blocks')) step.send(from, { kind: 'BlocksGiven', blocks: batch.map(({ ref }) => ref) });

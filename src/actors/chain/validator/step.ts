@@ -1,15 +1,12 @@
 /** One step of a validator: a copy of its context, the commands so far, and what all its parts need. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, CancelCommand, Message } from '../../../kernel/contract.ts';
-import { choose } from '../../../kernel/draws.ts';
-import type { Dice } from '../../../kernel/draws.ts';
+import { choose, type Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import { leaderOf } from '../../../protocols/chain/simplex/votes.ts';
-import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { observe, reject, send, vault } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { leaderOf, type ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
+import { observe, reject, send, vault, type IssuedCommand } from '../../define.ts';
 import type { ValidatorContext } from './context.ts';
 
 export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'ask' | 'save' | 'announce' | 'tick';
@@ -19,7 +16,17 @@ export const timerEvent = (timer: TimerName): string => `xstate.after.${timer}.v
 /** What a peer may cause in one status period, for transactions and for requests each, and what these cost. */
 const allowance = 2_048;
 const transactionCosts = { transaction: 1, repetition: 16, registration: 256 };
-const costs = { ...transactionCosts, evidence: 64, status: 4, head: 8, proof: 4, certificates: 16, block: 8, blocks: 64, snapshot: 1_024 };
+const costs = {
+  ...transactionCosts,
+  evidence: 64,
+  status: 4,
+  head: 8,
+  proof: 4,
+  certificates: 16,
+  block: 8,
+  blocks: 64,
+  snapshot: 1_024,
+};
 
 /** An honest peer never sends a wrong signature or proof. One that does is ignored for so many status periods. */
 const mutedTicks = 10;
@@ -51,7 +58,7 @@ export class Step {
   }
 
   pick<Item>(items: readonly Item[]): Item | undefined {
-    return items.length === 0 ? undefined : items[choose(this.#dice, `pick ${this.#draws += 1}`, items.length)];
+    return items.length === 0 ? undefined : items[choose(this.#dice, `pick ${(this.#draws += 1)}`, items.length)];
   }
 
   send(to: NodeId, message: Message): void {

@@ -1,25 +1,36 @@
 /**
- * How a validator catches up. Peers claim heights, and it asks one at a time to prove its claim by blocks or by a snapshot.
+ * How a validator catches up. Peers claim heights, and it asks one at a time to prove its claim by blocks or by a
+ * snapshot.
  *
- * Validators whose stake has unbonded can forge a fork at no cost. So a validator that has just started, or has stood still, makes
- * nothing final while a peer may yet prove a height an unbonding period ahead. If one does, it needs a newer checkpoint from outside.
+ * Validators whose stake has unbonded can forge a fork at no cost. So a validator that has just started, or has stood
+ * still, makes nothing final while a peer may yet prove a height an unbonding period ahead. If one does, it needs a
+ * newer checkpoint from outside.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { isExpired } from '../../../protocols/chain/heads.ts';
-import type { Checkpoint } from '../../../protocols/chain/heads.ts';
-import { emptyMempool } from '../../../protocols/chain/mempool.ts';
-import type { BlocksGiven, ChainStatus, CheckpointGiven, HeadGiven, SnapshotGiven } from '../../../protocols/chain/messages.ts';
-import { checkHeadFrom, openSnapshot, readBlocks } from '../../../protocols/chain/validator-acts.ts';
-import type { FinalBlocks, OpenedSnapshot, Snapshot } from '../../../protocols/chain/validator-acts.ts';
-import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { isExpired, type Checkpoint } from '../../../protocols/chain/heads.ts';
 import type { Block, Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import { executeBlock, ledgerOf } from '../../../protocols/chain/ledger/execution.ts';
 import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
+import { emptyMempool } from '../../../protocols/chain/mempool.ts';
+import type {
+  BlocksGiven,
+  ChainStatus,
+  CheckpointGiven,
+  HeadGiven,
+  SnapshotGiven,
+} from '../../../protocols/chain/messages.ts';
 import { certified } from '../../../protocols/chain/simplex/messages.ts';
-import { totalPower } from '../../../protocols/chain/simplex/votes.ts';
-import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { newestSnapshot, snapshotPeriod, store } from './archive.ts';
-import type { ToStore } from './archive.ts';
+import { totalPower, type ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
+import {
+  checkHeadFrom,
+  openSnapshot,
+  readBlocks,
+  type FinalBlocks,
+  type OpenedSnapshot,
+  type Snapshot,
+} from '../../../protocols/chain/validator-acts.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { newestSnapshot, snapshotPeriod, store, type ToStore } from './archive.ts';
 import type { Claim, Sync } from './context.ts';
 import { commit, halt, moveTip } from './finality.ts';
 import { compareWithLog, statusFor } from './greeting.ts';
@@ -28,7 +39,10 @@ import type { Continuation, Step } from './step.ts';
 import { certificatesOfView } from './voting.ts';
 
 const requestTicks = 3;
-/** Failures halve in this time, or a peer that answers slowly would be the only one asked after each honest one has failed once. */
+/**
+ * Failures halve in this time, or a peer that answers slowly would be the only one asked after each honest one has
+ * failed once.
+ */
 const forgivingTicks = 4;
 /** A peer has this time to prove a far height, once. So a false claim cannot hold a validator up for longer. */
 const provingTicks = 6;
@@ -51,7 +65,8 @@ function trusted({ context: { sync, tip } }: Step): { readonly height: number; r
   return sync.checkpoint ?? { height: tip.header.height, set: tip.set };
 }
 
-const isFar = (step: Step, height: number): boolean => isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
+const isFar = (step: Step, height: number): boolean =>
+  isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
 
 function isInDoubt(step: Step): boolean {
   const { sync, isHalted, writes, isGreeted, tick } = step.context;
@@ -60,10 +75,16 @@ function isInDoubt(step: Step): boolean {
   return Object.values(sync.claims).some(({ height, provesUntil }) => tick < (provesUntil ?? 0) && isFar(step, height));
 }
 
-/** Then an honest validator is among them, or the set is not to be trusted anyway. This works where the handovers are pruned. */
+/**
+ * Then an honest validator is among them, or the set is not to be trusted anyway. This works where the handovers are
+ * pruned.
+ */
 function doesAThirdClaimFar(step: Step): boolean {
   const [{ set }, { claims }] = [trusted(step), step.context.sync];
-  return 3 * totalPower({ ...set, members: set.members.filter(({ node }) => isFar(step, claims[node]?.height ?? 0)) }) > totalPower(set);
+  return (
+    3 * totalPower({ ...set, members: set.members.filter(({ node }) => isFar(step, claims[node]?.height ?? 0)) }) >
+    totalPower(set)
+  );
 }
 
 export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
@@ -76,12 +97,14 @@ export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks
   if (first === null && yours !== null) compareWithLog(step, yours);
   // A peer that restarts may fall back to the last view in which it voted.
   changeClaim(step, from, { height, slot: Math.min(first ?? slot, slot) });
-  if (isFar(step, height) && (from === context.profile.options.checkpointFrom || doesAThirdClaimFar(step))) expire(step, height);
+  if (isFar(step, height) && (from === context.profile.options.checkpointFrom || doesAThirdClaimFar(step)))
+    expire(step, height);
   if (isFar(step, height) && !context.sync.isExpired) {
     changeClaim(step, from, { provesUntil: before?.provesUntil ?? context.tick + provingTicks });
     step.send(from, { kind: 'HeadWanted', epoch: trusted(step).set.epoch, follows: false });
   }
-  if (!context.sync.hasListened) change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
+  if (!context.sync.hasListened)
+    change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
   if (asks) step.send(from, statusFor(step, from, false));
   if (epoch !== context.voter.epoch || view >= context.voter.view) return;
   for (const one of certificatesOfView(step)) step.send(from, certified(one));
@@ -89,13 +112,23 @@ export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks
 
 export function syncTicked(step: Step): void {
   const { context } = step;
-  const { sync, profile: { peers, options: { checkpointFrom } } } = context;
+  const {
+    sync,
+    profile: {
+      peers,
+      options: { checkpointFrom },
+    },
+  } = context;
   if (sync.request !== null && sync.request.untilTick <= context.tick) failed(step, sync.request.peer);
   for (const [peer, { failures }] of context.tick % forgivingTicks === 0 ? Object.entries(context.sync.claims) : []) {
     changeClaim(step, peer, { failures: failures >> 1 });
   }
-  change(step, { hasListened: true, overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)) });
-  for (const peer of context.isGreeted ? [step.pick(peers)] : peers) if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
+  change(step, {
+    hasListened: true,
+    overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)),
+  });
+  for (const peer of context.isGreeted ? [step.pick(peers)] : peers)
+    if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
 }
 
@@ -107,7 +140,12 @@ function failed(step: Step, peer: NodeId): void {
 /** Asks a peer that is ahead, at random among those that have failed least. */
 export function advanceSync(step: Step): void {
   const { context } = step;
-  const { sync, tip: { header: { height } } } = context;
+  const {
+    sync,
+    tip: {
+      header: { height },
+    },
+  } = context;
   if (sync.request !== null) return;
   const near = context.isGreeted && height >= sync.overdueHeight ? nearBlocks : 0;
   const ahead: NodeId[] = [];
@@ -179,7 +217,8 @@ const readingBlocks: Continuation<NodeId> = {
 };
 
 export function takeSnapshot(step: Step, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
-  if (isAnswer(step, from)) step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
+  if (isAnswer(step, from))
+    step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
 }
 
 export const ledgerIn = ({ head, entries }: Snapshot): Ledger => ledgerOf(head.header, treeOf(entries));
@@ -188,7 +227,12 @@ const openingSnapshot: Continuation<NodeId> = {
   name: 'openingSnapshot',
   done(step, from, [result]) {
     const [{ snapshot, handovers }, { context }] = [result as OpenedSnapshot, step];
-    const { head, head: { header: { height, epoch } } } = snapshot;
+    const {
+      head,
+      head: {
+        header: { height, epoch },
+      },
+    } = snapshot;
     if (isFar(step, height)) return expire(step, height);
     if (height <= context.tip.header.height || isInDoubt(step)) return failed(step, from);
     const ledger = ledgerIn(snapshot);
@@ -209,7 +253,11 @@ const openingSnapshot: Continuation<NodeId> = {
 
 export function takeHead(step: Step, from: NodeId, { handovers, head }: HeadGiven): void {
   if (!isFar(step, head.header.height) || step.context.sync.isExpired || !step.affords(from, 'snapshot')) return;
-  step.ask(checkingHead, { from, height: head.header.height }, checkHeadFrom.call({ trusted: trusted(step).set, handovers, head }));
+  step.ask(
+    checkingHead,
+    { from, height: head.header.height },
+    checkHeadFrom.call({ trusted: trusted(step).set, handovers, head }),
+  );
 }
 
 const checkingHead: Continuation<{ from: NodeId; height: number }> = {

@@ -1,40 +1,71 @@
-/** A validator's view: its timers, the proposal that it makes or judges, and the time-out. S1 to S5 are in simplex/rules. */
+/**
+ * A validator's view: its timers, the proposal that it makes or judges, and the time-out. S1 to S5 are in
+ * simplex/rules.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { blockDigest, type Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { buildBlock, evidenceRefusal, executeBlock, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
 import { candidatesOf, withoutIds } from '../../../protocols/chain/mempool.ts';
+import {
+  ballotIn,
+  certified,
+  viewsWantedMax,
+  voteCast,
+  type BlockProposed,
+} from '../../../protocols/chain/simplex/messages.ts';
+import {
+  mayNotarize,
+  missingFor,
+  onProposal,
+  onTimeout,
+  parentToExtend,
+  safeParent,
+  type Link,
+} from '../../../protocols/chain/simplex/rules.ts';
+import { conflictOf } from '../../../protocols/chain/simplex/tally.ts';
+import { isSameBallot, leaderOf, type Ballot, type Digest, type Vote } from '../../../protocols/chain/simplex/votes.ts';
 import { checkBody, checkVote } from '../../../protocols/chain/validator-acts.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
-import { buildBlock, evidenceRefusal, executeBlock, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
-import { ballotIn, certified, viewsWantedMax, voteCast } from '../../../protocols/chain/simplex/messages.ts';
-import type { BlockProposed } from '../../../protocols/chain/simplex/messages.ts';
-import { mayNotarize, missingFor, onProposal, onTimeout, parentToExtend, safeParent } from '../../../protocols/chain/simplex/rules.ts';
-import type { Link } from '../../../protocols/chain/simplex/rules.ts';
-import { conflictOf } from '../../../protocols/chain/simplex/tally.ts';
-import { isSameBallot, leaderOf } from '../../../protocols/chain/simplex/votes.ts';
-import type { Ballot, Digest, Vote } from '../../../protocols/chain/simplex/votes.ts';
 import type { Proposal } from './context.ts';
 import { statusFor } from './greeting.ts';
 import { branchTo, holdBlock, want } from './pending-blocks.ts';
 import type { Continuation, Step } from './step.ts';
 import { accuse, certificatesOfView, countVote, refusalOfVote, takeTurn, tallyOf, viewsBehind } from './voting.ts';
 
-/** A leader is not waited for if it has no vote in so many views, and has sent none for two time-outs: a distant one votes late. */
+/**
+ * A leader is not waited for if it has no vote in so many views, and has sent none for two time-outs: a distant one
+ * votes late.
+ */
 const silentViews = 4;
 /** Time-outs double for every eight views without a final block, up to this factor: Δ may be set too low. */
 const backOffMax = 16;
 
 /** A multiple of Δ, and the time that a leader may wait for transactions. */
-function timeOutUs({ context: { profile: { simplex }, voter } }: Step, deltas: number): Micros {
+function timeOutUs(
+  {
+    context: {
+      profile: { simplex },
+      voter,
+    },
+  }: Step,
+  deltas: number,
+): Micros {
   const doublings = Math.min(Math.floor((voter.view - voter.final.view - 1) / 8), 30);
   return deltas * simplex.delta * Math.min(1 << doublings, backOffMax) + simplex.emptyBlockAfter;
 }
 
 function isLeaderSilent(step: Step): boolean {
-  const { voter: { view }, seat, tick, heard, profile } = step.context;
+  const {
+    voter: { view },
+    seat,
+    tick,
+    heard,
+    profile,
+  } = step.context;
   const leader = leaderOf(step.set, view);
-  if ((tick - 1 - (heard[step.leaderOf(view)] ?? 0)) * profile.options.statusEvery < 2 * timeOutUs(step, 3)) return false;
+  if ((tick - 1 - (heard[step.leaderOf(view)] ?? 0)) * profile.options.statusEvery < 2 * timeOutUs(step, 3))
+    return false;
   const recent = Array.from({ length: silentViews }, (_, back) => tallyOf(step, view - 1 - back).piles);
   const wasFollowed = recent.every((piles) => piles.some(({ power }) => power >= step.context.quorum));
   return leader !== seat && wasFollowed && recent.flat().every(({ votes }) => votes[leader] === null);
@@ -91,8 +122,8 @@ function ledgerAfter(step: Step, digest: Digest): Ledger | string | undefined {
 }
 
 /**
- * S2. A block that ends its epoch gets no child in it. It is proposed again until it has a finalization of its own, which is the
- * handover that light clients follow.
+ * S2. A block that ends its epoch gets no child in it. It is proposed again until it has a finalization of its own,
+ * which is the handover that light clients follow.
  */
 function propose(step: Step, { view: parent, digest }: Link): void {
   const { context } = step;
@@ -105,7 +136,10 @@ function propose(step: Step, { view: parent, digest }: Link): void {
   const candidates = candidatesOf(context.mempool, (account) => nonceOf(ledger, account));
   const evidence = context.evidence.filter((one) => evidenceRefusal(ledger, one) === undefined);
   const { block, executed, refused } = buildBlock(ledger, view, candidates, evidence);
-  context.mempool = withoutIds(context.mempool, refused.map(({ id }) => id));
+  context.mempool = withoutIds(
+    context.mempool,
+    refused.map(({ id }) => id),
+  );
   if (block.transactions.length + block.evidence.length === 0 && !context.hasWaited) return;
   holdBlock(step, executed.digest, block, slotNumber(ballot), executed);
   const own = { ...ballot, digest: executed.digest };
@@ -113,7 +147,10 @@ function propose(step: Step, { view: parent, digest }: Link): void {
   takeTurn(step, onProposal(context.voter, own));
 }
 
-/** S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. Signatures cost most, so they come last. */
+/**
+ * S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. Signatures cost most, so they
+ * come last.
+ */
 function judge(step: Step, { ballot, body }: Proposal): string | undefined {
   const { context } = step;
   if (body === 'checking' || body === 'invalid') return body === 'invalid' ? 'badSignature' : undefined;
@@ -180,7 +217,8 @@ const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
 /** S5, at t_l. */
 export function proposalTimedOut(step: Step): void {
   const { voter, timedView, proposals, isGreeted } = step.context;
-  const isAwaited = isGreeted && timedView === voter.view && proposals.every(({ ballot }) => ballot.view !== voter.view);
+  const isAwaited =
+    isGreeted && timedView === voter.view && proposals.every(({ ballot }) => ballot.view !== voter.view);
   if (isAwaited && mayNotarize(voter)) takeTurn(step, onTimeout(voter));
 }
 

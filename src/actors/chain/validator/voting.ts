@@ -1,20 +1,40 @@
-/** Votes and certificates: a validator collects them, applies the rules of Simplex (S1 to S7 in simplex/rules), and signs. */
+/**
+ * Votes and certificates: a validator collects them, applies the rules of Simplex (S1 to S7 in simplex/rules), and
+ * signs.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { certify, checkBody, checkCertificate } from '../../../protocols/chain/validator-acts.ts';
-import type { Certifying } from '../../../protocols/chain/validator-acts.ts';
-import { signVotes, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { evidenceRefusal } from '../../../protocols/chain/ledger/execution.ts';
-import { ballotIn, blockProposed, certified, voteCast } from '../../../protocols/chain/simplex/messages.ts';
-import type { Accused, CertificatesWanted, Certified, VoteCast } from '../../../protocols/chain/simplex/messages.ts';
-import { isNews, onCertificate } from '../../../protocols/chain/simplex/rules.ts';
-import type { Turn } from '../../../protocols/chain/simplex/rules.ts';
-import { conflictOf, pileOf, withVote } from '../../../protocols/chain/simplex/tally.ts';
-import type { HeldVote, Tally } from '../../../protocols/chain/simplex/tally.ts';
-import { isSameBallot, isWellFormed, leaderOf, quorumIn } from '../../../protocols/chain/simplex/votes.ts';
-import type { Ballot, Certificate, Evidence, SignedBallot, Vote } from '../../../protocols/chain/simplex/votes.ts';
+import {
+  ballotIn,
+  blockProposed,
+  certified,
+  voteCast,
+  type Accused,
+  type CertificatesWanted,
+  type Certified,
+  type VoteCast,
+} from '../../../protocols/chain/simplex/messages.ts';
+import { isNews, onCertificate, type Turn } from '../../../protocols/chain/simplex/rules.ts';
+import { conflictOf, pileOf, withVote, type HeldVote, type Tally } from '../../../protocols/chain/simplex/tally.ts';
+import {
+  isSameBallot,
+  isWellFormed,
+  leaderOf,
+  quorumIn,
+  type Ballot,
+  type Certificate,
+  type Evidence,
+  type SignedBallot,
+  type Vote,
+} from '../../../protocols/chain/simplex/votes.ts';
+import { certify, checkBody, checkCertificate, type Certifying } from '../../../protocols/chain/validator-acts.ts';
+import { signVotes, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, Step } from './step.ts';
 
-/** Votes are kept for so many views behind and ahead. Validators pass on certificates, so an honest vote is one view ahead at most. */
+/**
+ * Votes are kept for so many views behind and ahead. Validators pass on certificates, so an honest vote is one view
+ * ahead at most.
+ */
 export const viewsBehind = 8;
 const viewsAhead = 4;
 
@@ -31,7 +51,11 @@ function hold(step: Step, ballot: Ballot, signer: number, vote: HeldVote | null)
 export function refusalOfVote({ context: { voter }, set }: Step, { ballot, signer }: Vote): string | undefined {
   if (ballot.epoch !== voter.epoch) return ballot.epoch < voter.epoch ? 'outdated' : 'tooFarAhead';
   if (!isWellFormed(ballot) || signer >= set.members.length) return 'malformedVote';
-  return ballot.view < voter.view - viewsBehind ? 'outdated' : ballot.view > voter.view + viewsAhead ? 'tooFarAhead' : undefined;
+  return ballot.view < voter.view - viewsBehind
+    ? 'outdated'
+    : ballot.view > voter.view + viewsAhead
+      ? 'tooFarAhead'
+      : undefined;
 }
 
 export function countVote(step: Step, { ballot, signer, signature }: Vote, isVerified: boolean): void {
@@ -87,10 +111,14 @@ export function takeCertificate(step: Step, from: NodeId, message: Certified): v
 
 const checkingCertificate: Continuation<{ from: NodeId; certificate: Certificate }> = {
   name: 'checkingCertificate',
-  done: (step, { from, certificate }, [isValid]) => (isValid ? acceptCertificate(step, certificate) : step.blame(from, 'badCertificate')),
+  done: (step, { from, certificate }, [isValid]) =>
+    isValid ? acceptCertificate(step, certificate) : step.blame(from, 'badCertificate'),
 };
 
-/** S4, S6, S7. A finalization is not passed on, because the next one covers it; finality.ts passes on that which ends an epoch. */
+/**
+ * S4, S6, S7. A finalization is not passed on, because the next one covers it; finality.ts passes on that which ends an
+ * epoch.
+ */
 export function acceptCertificate(step: Step, certificate: Certificate): void {
   const [{ context }, { ballot, signers }] = [step, certificate];
   if (!isNews(context.voter, ballot)) return;
@@ -128,13 +156,15 @@ export function giveCertificates(step: Step, from: NodeId, { epoch, views }: Cer
   if (epoch !== step.set.epoch || !step.affords(from, 'certificates')) return;
   for (const certificate of step.context.certificates) {
     const { vote, view } = certificate.ballot;
-    if (views.some((wanted) => wanted === view || (vote === 'finalize' && wanted < view))) step.send(from, certified(certificate));
+    if (views.some((wanted) => wanted === view || (vote === 'finalize' && wanted < view)))
+      step.send(from, certified(certificate));
   }
 }
 
 /**
- * Signs all that the step has cast by one write to the disk. Certificates are passed on after the votes that they cause, and a proposal
- * goes before both: peers wait for the small messages, and most have made the certificate themselves.
+ * Signs all that the step has cast by one write to the disk. Certificates are passed on after the votes that they
+ * cause, and a proposal goes before both: peers wait for the small messages, and most have made the certificate
+ * themselves.
  */
 export function signAndForward(step: Step): void {
   const { context } = step;
@@ -147,7 +177,9 @@ function signCastVotes(step: Step): void {
   const { context } = step;
   const [ballots, prunedTo] = [context.toSign.toReversed(), context.archive.finalSlot];
   const certificates = context.unlogged.filter(({ ballot }) => slotNumber(ballot) > prunedTo);
-  const blocks = ballots.map(({ vote, digest }) => (vote === 'notarize' ? (context.blocks[digest]?.block ?? null) : null));
+  const blocks = ballots.map(({ vote, digest }) =>
+    vote === 'notarize' ? (context.blocks[digest]?.block ?? null) : null,
+  );
   context.toSign = [];
   const logged = certificates.map(({ ballot }) => ballot);
   step.ask(signing, { ballots, logged }, signVotes.call({ ballots, certificates, blocks, prunedTo }));
@@ -179,7 +211,14 @@ export function publishVote(step: Step, { ballot, signature }: SignedBallot): vo
   const block = leads ? context.blocks[ballot.digest]?.block : undefined;
   if (block !== undefined) {
     const { epoch, view, parent, digest } = ballot;
-    step.observe('block-proposed', { epoch, view, parent, digest, height: block.header.height, transactions: block.transactions.length });
+    step.observe('block-proposed', {
+      epoch,
+      view,
+      parent,
+      digest,
+      height: block.header.height,
+      transactions: block.transactions.length,
+    });
   }
   step.observe('vote-cast', ballot);
   step.broadcast(block === undefined ? voteCast(vote) : blockProposed(vote, block));
@@ -214,9 +253,18 @@ const checkingEvidence: Continuation<{ from: NodeId; evidence: Evidence; isOwn: 
     step.context.evidence = [...step.context.evidence, evidence];
     const accused = step.set.members.find(({ key }) => key === evidence.key)?.node;
     if (!isOwn || accused === undefined) return;
-    step.observe('double-vote-found', { accused, epoch: evidence.first.ballot.epoch, view: evidence.first.ballot.view });
+    step.observe('double-vote-found', {
+      accused,
+      epoch: evidence.first.ballot.epoch,
+      view: evidence.first.ballot.view,
+    });
     step.broadcast({ kind: 'Accused', evidence });
   },
 };
 
-export const votingContinuations: readonly Continuation[] = [certifying, checkingCertificate, signing, checkingEvidence];
+export const votingContinuations: readonly Continuation[] = [
+  certifying,
+  checkingCertificate,
+  signing,
+  checkingEvidence,
+];

@@ -1,7 +1,6 @@
 /** A server that bills for more than it did, and a client that does not pay. */
 import { choose } from '../../../kernel/draws.ts';
-import type { Signable } from '../../../protocols/inference/receipts/acts.ts';
-import { signReceipt } from '../../../protocols/inference/receipts/acts.ts';
+import { signReceipt, type Signable } from '../../../protocols/inference/receipts/acts.ts';
 import type { ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
 import type { Receipt } from '../../../protocols/inference/receipts/receipt.ts';
 import { receiptsTicket } from '../../../protocols/inference/receipts/turn.ts';
@@ -20,14 +19,18 @@ const inflations: readonly ((receipt: Receipt) => Partial<Receipt>)[] = [
 export const overcharger = defineAdversary<null>({
   ...alone,
   name: 'overcharger',
-  about: 'Computes correctly, and signs receipts with more positions, more units or a higher amount than it has earned.',
+  about:
+    'Computes correctly, and signs receipts with more positions, more units or a higher amount than it has earned.',
   roles: ['layer-server'],
   speak(_, command, __, { dice }) {
     if (command.type !== 'vault' || command.calls[0]?.act !== signReceipt.name) return undefined;
     const { client, message } = questionIn(command.ticket) as ServerQuestion;
     const { receipt: honest, keys } = command.calls[0].input as Signable;
     const receipt = { ...honest, ...inflations[choose(dice, 'inflation', inflations.length)]!(honest) };
-    const signing = vault([receiptsTicket, { client, message: { ...message, receipt } }], signReceipt.call({ receipt, keys }));
+    const signing = vault(
+      [receiptsTicket, { client, message: { ...message, receipt } }],
+      signReceipt.call({ receipt, keys }),
+    );
     return { say: [signing, { type: 'act', what: 'inflated a receipt' }] };
   },
 });
@@ -37,6 +40,8 @@ export const nonPayer = defineAdversary<null>({
   name: 'non-payer',
   about: 'Uses the servers, and withholds every countersignature.',
   roles: ['inference-client'],
-  speak: (_, command) => (command.type === 'send' && command.message.kind === 'ReceiptCountersigned'
-    ? { say: [{ type: 'act', what: 'withheld a countersignature' }] } : undefined),
+  speak: (_, command) =>
+    command.type === 'send' && command.message.kind === 'ReceiptCountersigned'
+      ? { say: [{ type: 'act', what: 'withheld a countersignature' }] }
+      : undefined,
 });

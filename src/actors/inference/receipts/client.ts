@@ -3,23 +3,33 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { openChain } from '../../../protocols/chain/acts.ts';
+import { genesisPlanOf, type GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Payload } from '../../../protocols/inference/messages.ts';
 import { payloadOf } from '../../../protocols/inference/payloads.ts';
-import { inputsOf } from '../../../protocols/inference/transcript.ts';
-import type { Seat, Stage, Transcript } from '../../../protocols/inference/transcript.ts';
-import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
-import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import { countersignReceipt, drawSalt } from '../../../protocols/inference/receipts/acts.ts';
 import {
-  accept, clientAnswered, convict, discard, duesDueAt, endRequest, firstDues, refuseReceipt, restoreDues, see, takeKept, takeSigned,
-  takeWorkUnknown, tickDues,
+  accept,
+  clientAnswered,
+  convict,
+  discard,
+  duesDueAt,
+  endRequest,
+  firstDues,
+  refuseReceipt,
+  restoreDues,
+  see,
+  takeKept,
+  takeSigned,
+  takeWorkUnknown,
+  tickDues,
+  type ClientQuestion,
+  type Dues,
 } from '../../../protocols/inference/receipts/dues.ts';
-import type { ClientQuestion, Dues } from '../../../protocols/inference/receipts/dues.ts';
 import type { ReceiptMessage } from '../../../protocols/inference/receipts/messages.ts';
 import { clientStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { forgetServer } from '../../../protocols/inference/receipts/reputation.ts';
-import { answer, decline, reject, vault } from '../../define.ts';
-import type { RoleEvent } from '../../define.ts';
+import { inputsOf, type Seat, type Stage, type Transcript } from '../../../protocols/inference/transcript.ts';
+import { answer, decline, reject, vault, type RoleEvent } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
@@ -29,7 +39,10 @@ export interface ClientReceipts {
   receipts: Dues;
   /** Null once the vault has it, and without a ledger. */
   genesis: GenesisPlan | null;
-  /** A run ends with its clients. So beside a ledger they stay for `giveUpAfter` after their last receipt, while servers settle. */
+  /**
+   * A run ends with its clients. So beside a ledger they stay for `giveUpAfter` after their last receipt, while servers
+   * settle.
+   */
   staysUntil: Micros | null;
 }
 
@@ -38,10 +51,14 @@ type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }
 
 export const clientReceiptActs = [drawSalt, countersignReceipt, openChain];
 
-export const startClientReceipts = (input: StartInput): ClientReceipts =>
-  ({ receipts: firstDues(termsOf(input)), genesis: 'ledger' in input.config ? genesisPlanOf(input.config) : null, staysUntil: null });
+export const startClientReceipts = (input: StartInput): ClientReceipts => ({
+  receipts: firstDues(termsOf(input)),
+  genesis: 'ledger' in input.config ? genesisPlanOf(input.config) : null,
+  staysUntil: null,
+});
 
-export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boolean => receipts.shares.length === 0 && staysUntil === null;
+export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boolean =>
+  receipts.shares.length === 0 && staysUntil === null;
 
 /** Call it before the transcript takes the answer to the seat's pending step. */
 export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
@@ -54,13 +71,19 @@ export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, sea
   withReceipts(turn, (own) => see(own, server, request.id, work));
 }
 
-export const noteConviction = (turn: Turn<Node>, server: NodeId): void => withReceipts(turn, (own) => convict(own, server));
+export const noteConviction = (turn: Turn<Node>, server: NodeId): void =>
+  withReceipts(turn, (own) => convict(own, server));
 
 /** An answer is void once its rows are rolled back, and accepted once its positions are verified in every stage. */
 function review(turn: Turn<Node>, { id, stages }: Request): void {
   const verified = Math.min(...stages.map((stage) => stage.verified));
   withReceipts(turn, (own) => {
-    discard(own, id, ({ from, to, end }) => !stages.some((stage) => stage.from === from && stage.to === to && end <= stage.rows.length));
+    discard(
+      own,
+      id,
+      ({ from, to, end }) =>
+        !stages.some((stage) => stage.from === from && stage.to === to && end <= stage.rows.length),
+    );
     accept(own, id, ({ end }) => end <= verified);
   });
 }
@@ -71,7 +94,12 @@ export function noteEnd(turn: Turn<Node>, request: Request): void {
 }
 
 function restore(turn: Turn<Node>, { records, at }: Happened<'restored'>): void {
-  const { genesis: plan, receipts: { terms: { self } } } = turn.node;
+  const {
+    genesis: plan,
+    receipts: {
+      terms: { self },
+    },
+  } = turn.node;
   if (plan !== null) turn.commands.push(vault('genesis', openChain.call({ self, plan, withState: false })));
   turn.node.genesis = null;
   withReceipts(turn, (own) => restoreDues(own, records, at));
@@ -80,7 +108,8 @@ function restore(turn: Turn<Node>, { records, at }: Happened<'restored'>): void 
 function operate(turn: Turn<Node>, { id, name, input }: Happened<'operation'>): void {
   if (name === 'receipts.pardon') {
     const server = input['server'] as NodeId;
-    if (!Object.hasOwn(turn.node.receipts.reputations, server)) return void turn.commands.push(decline(id, 'unknownServer'));
+    if (!Object.hasOwn(turn.node.receipts.reputations, server))
+      return void turn.commands.push(decline(id, 'unknownServer'));
     withReceipts(turn, (own) => forgetServer(own, server));
   }
   if (name.startsWith('receipts.')) turn.commands.push(answer(id, clientStatus(turn.node.receipts)));
@@ -89,9 +118,12 @@ function operate(turn: Turn<Node>, { id, name, input }: Happened<'operation'>): 
 export const clientReceipts: Part<Node> = {
   on: {
     restored: restore,
-    ReceiptSigned: (turn, { from, message }: Happened<'ReceiptSigned'>) => withReceipts(turn, (own) => takeSigned(own, from, message)),
-    WorkUnknown: (turn, { from, message }: Happened<'WorkUnknown'>) => withReceipts(turn, (own) => takeWorkUnknown(own, from, message)),
-    ReceiptKept: (turn, { from, message }: Happened<'ReceiptKept'>) => withReceipts(turn, (own) => takeKept(own, from, message)),
+    ReceiptSigned: (turn, { from, message }: Happened<'ReceiptSigned'>) =>
+      withReceipts(turn, (own) => takeSigned(own, from, message)),
+    WorkUnknown: (turn, { from, message }: Happened<'WorkUnknown'>) =>
+      withReceipts(turn, (own) => takeWorkUnknown(own, from, message)),
+    ReceiptKept: (turn, { from, message }: Happened<'ReceiptKept'>) =>
+      withReceipts(turn, (own) => takeKept(own, from, message)),
     vaultDone(turn, { ticket, results: [result] }: Happened<'vaultDone'>) {
       const question = questionIn(ticket) as ClientQuestion | null | undefined;
       if (question !== undefined) withReceipts(turn, (own) => clientAnswered(own, question, result!));

@@ -4,14 +4,23 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { LayerStep, Payload } from '../../../protocols/inference/messages.ts';
 import { checkReceipt, signReceipt } from '../../../protocols/inference/receipts/acts.ts';
 import {
-  admit, charge, earningsDueAt, firstEarnings, offerReceipt, receiptSaved, restoreEarnings, serverAnswered, takeCountersigned, tickEarnings,
+  admit,
+  charge,
+  earningsDueAt,
+  firstEarnings,
+  offerReceipt,
+  receiptSaved,
+  restoreEarnings,
+  serverAnswered,
+  takeCountersigned,
+  tickEarnings,
+  type Earnings,
+  type ServerQuestion,
 } from '../../../protocols/inference/receipts/earnings.ts';
-import type { Earnings, ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
 import type { ReceiptMessage } from '../../../protocols/inference/receipts/messages.ts';
 import { serverStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { clientNeeds } from '../../chain/client/chart.ts';
-import { answer, reject } from '../../define.ts';
-import type { RoleEvent } from '../../define.ts';
+import { answer, reject, type RoleEvent } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
@@ -22,7 +31,8 @@ export const serverReceiptActs = [signReceipt, checkReceipt, ...clientNeeds.acts
 
 export const startServerReceipts = (input: StartInput): Earnings => firstEarnings(termsOf(input));
 
-export const admitsClient = (turn: Turn<Node>, client: NodeId): boolean => withReceipts(turn, (own) => admit(own, client));
+export const admitsClient = (turn: Turn<Node>, client: NodeId): boolean =>
+  withReceipts(turn, (own) => admit(own, client));
 
 export function chargeStep(turn: Turn<Node>, client: NodeId, step: LayerStep, count: number, output: Payload): void {
   withReceipts(turn, (own) => charge(own, client, workOf(step, count, step, output)));

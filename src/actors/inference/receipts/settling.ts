@@ -1,14 +1,17 @@
 /**
- * Where there are validators, a server is also a light client of the chain, and cashes its receipts one at a time. The ledger pays none
- * twice, so a server that has restarted may send one again.
+ * Where there are validators, a server is also a light client of the chain, and cashes its receipts one at a time. The
+ * ledger pays none twice, so a server that has restarted may send one again.
  */
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
-import { nextToSettle, settlementEnded, writeOffSmall } from '../../../protocols/inference/receipts/earnings.ts';
-import type { Earnings } from '../../../protocols/inference/receipts/earnings.ts';
-import { embeddedClient } from '../../chain/client/chart.ts';
-import type { EmbeddedContext } from '../../chain/client/chart.ts';
+import {
+  nextToSettle,
+  settlementEnded,
+  writeOffSmall,
+  type Earnings,
+} from '../../../protocols/inference/receipts/earnings.ts';
+import { embeddedClient, type EmbeddedContext } from '../../chain/client/chart.ts';
 import { definePart } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { mayOrder, placeAction } from '../../chain/client/wallet.ts';
@@ -21,7 +24,12 @@ type Node = { receipts: Earnings; settling: Settling };
 type Happened = Stamp & { readonly type: string; readonly ticket?: string };
 
 const client = embeddedClient([
-  definePart({ name: 'settling', initial: () => ({}), accounts: (_, self) => ({ own: [self], others: [] }), start: () => undefined }),
+  definePart({
+    name: 'settling',
+    initial: () => ({}),
+    accounts: (_, self) => ({ own: [self], others: [] }),
+    start: () => undefined,
+  }),
 ]);
 
 export function startSettling(input: StartInput): Settling {
@@ -31,25 +39,45 @@ export function startSettling(input: StartInput): Settling {
 }
 
 /** The purse still holds the transaction of an order that has just ended. */
-function takeEndedOrders(turn: Turn<Node>, { notices, context: { accounts: [account] } }: Step): void {
+function takeEndedOrders(
+  turn: Turn<Node>,
+  {
+    notices,
+    context: {
+      accounts: [account],
+    },
+  }: Step,
+): void {
   for (const notice of notices) {
     if (notice.type !== 'ended') continue;
     const action = account!.purse.slots.find(({ order }) => order.number === notice.order.number)?.transaction.action;
-    if (action?.type === 'settle-receipt') withReceipts(turn, (own) => settlementEnded(own, action.receipt, notice.reason));
+    if (action?.type === 'settle-receipt')
+      withReceipts(turn, (own) => settlementEnded(own, action.receipt, notice.reason));
   }
 }
 
 function orderNext(turn: Turn<Node>, step: Step): void {
-  const { accounts: [account], fee } = step.context;
+  const {
+    accounts: [account],
+    fee,
+  } = step.context;
   if (account === undefined || !mayOrder(account)) return;
   const isWorthFee = (amount: number): boolean => !isLess(amount, fee);
   withReceipts(turn, (own) => writeOffSmall(own, isWorthFee));
   const held = nextToSettle(turn.node.receipts, turn.now, isWorthFee);
   if (held === undefined) return;
   const { receipt, countersignature, payer } = held;
-  placeAction(step, account.name, { number: account.purse.taken, label: null }, {
-    type: 'settle-receipt', payer: payer!, receipt, countersignature,
-  });
+  placeAction(
+    step,
+    account.name,
+    { number: account.purse.taken, label: null },
+    {
+      type: 'settle-receipt',
+      payer: payer!,
+      receipt,
+      countersignature,
+    },
+  );
 }
 
 function pass(turn: Turn<Node>, event: Happened): void {

@@ -1,15 +1,13 @@
 /** What the receipts of servers and of clients share: their terms, their place in a role, and the digests of a step. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
+import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import type { LayerStep, Payload } from '../../../protocols/inference/messages.ts';
 import type { PreparedModel } from '../../../protocols/inference/model-options.ts';
-import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { creditContexts, receiptsOptionsOf } from '../../../protocols/inference/receipts/options.ts';
 import { receiptsProtocol, settlementProtocol } from '../../../protocols/inference/receipts/protocol.ts';
-import { digestOf } from '../../../protocols/inference/receipts/receipt.ts';
-import type { Work } from '../../../protocols/inference/receipts/receipt.ts';
-import { receiptsTicket, Turn as ReceiptsTurn } from '../../../protocols/inference/receipts/turn.ts';
-import type { Terms } from '../../../protocols/inference/receipts/turn.ts';
+import { digestOf, type Work } from '../../../protocols/inference/receipts/receipt.ts';
+import { receiptsTicket, Turn as ReceiptsTurn, type Terms } from '../../../protocols/inference/receipts/turn.ts';
 import { clientNeeds } from '../../chain/client/chart.ts';
 import type { Turn } from '../turn.ts';
 
@@ -25,12 +23,19 @@ export const receiptNeeds = {
 export function termsOf({ self, config }: StartInput): Terms {
   const [options, { manifest }] = [receiptsOptionsOf(config), config['inference'] as PreparedModel];
   const credit = options.credit ?? creditContexts * manifest.shape.contextTokens;
-  return { ...options, credit, self, model: manifest.digest, keys: 'ledger' in config ? ledgerOptionsOf(config).keys : null };
+  return {
+    ...options,
+    credit,
+    self,
+    model: manifest.digest,
+    keys: 'ledger' in config ? ledgerOptionsOf(config).keys : null,
+  };
 }
 
 /** Gives an input to the receipts of a node. */
 export function withReceipts<State extends { readonly terms: Terms }, Result>(
-  { node, now, commands }: Turn<{ receipts: State }>, take: (turn: ReceiptsTurn<State>) => Result,
+  { node, now, commands }: Turn<{ receipts: State }>,
+  take: (turn: ReceiptsTurn<State>) => Result,
 ): Result {
   const turn = new ReceiptsTurn(node.receipts, now);
   const result = take(turn);
@@ -41,12 +46,25 @@ export function withReceipts<State extends { readonly terms: Terms }, Result>(
 
 /** What the receipts asked the vault about; undefined for a ticket of the chain's client. */
 export const questionIn = (ticket: Value): Value | undefined =>
-  (Array.isArray(ticket) && ticket[0] === receiptsTicket ? ticket[1] : undefined);
+  Array.isArray(ticket) && ticket[0] === receiptsTicket ? ticket[1] : undefined;
 
 const digestOfPayload = ({ tokens, activations }: Payload): string => digestOf([tokens, activations]);
 
 type Place = Pick<LayerStep, 'session' | 'from' | 'to' | 'position'>;
 
-export function workOf({ session, from, to, position: first }: Place, count: number, input: Payload, output: Payload): Work {
-  return { session, from, to, first, end: first + count, input: digestOfPayload(input), output: digestOfPayload(output) };
+export function workOf(
+  { session, from, to, position: first }: Place,
+  count: number,
+  input: Payload,
+  output: Payload,
+): Work {
+  return {
+    session,
+    from,
+    to,
+    first,
+    end: first + count,
+    input: digestOfPayload(input),
+    output: digestOfPayload(output),
+  };
 }

@@ -1,7 +1,9 @@
-/** What the observations of a run say about its requests and servers. A field of the wrong type reads as 0 or as empty text. */
+/**
+ * What the observations of a run say about its requests and servers. A field of the wrong type reads as 0 or as empty
+ * text.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Span } from '../../../protocols/inference/placement/spans.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
@@ -11,7 +13,11 @@ import { numberIn, textIn } from '../../view-fields.ts';
 export type Moment = Pick<ViewObservation, 'at' | 'sequence'>;
 
 /** A time in which a server held, computed or checked a span. */
-export type Stint = Span & { readonly what: 'holds' | 'computes' | 'checks'; readonly at: Micros; untilUs: Micros | null };
+export type Stint = Span & {
+  readonly what: 'holds' | 'computes' | 'checks';
+  readonly at: Micros;
+  untilUs: Micros | null;
+};
 
 export interface SeenRequest {
   readonly name: string;
@@ -20,7 +26,10 @@ export interface SeenRequest {
   /** Null for a request of a node's owner, whose words are in no observation. */
   readonly prompt: string | null;
   readonly promptTokens: number;
-  /** The text of a token is observed a little later than its release. A `note` says what happened since the token before. */
+  /**
+   * The text of a token is observed a little later than its release. A `note` says what happened since the token
+   * before.
+   */
   readonly tokens: (Moment & { text?: string; readonly note?: string })[];
   readonly states: ViewChange[];
   end: string | null;
@@ -42,25 +51,48 @@ export interface SeenServer {
   fetchedBytes: number;
 }
 
-export type Incident = Moment & { readonly what: string; readonly tone: ViewTone; readonly server: string; readonly words: string };
-export type Reading = { readonly at: Micros; readonly batteryPercent?: number; readonly celsius?: number; readonly isThrottled: boolean };
+export type Incident = Moment & {
+  readonly what: string;
+  readonly tone: ViewTone;
+  readonly server: string;
+  readonly words: string;
+};
+export type Reading = {
+  readonly at: Micros;
+  readonly batteryPercent?: number;
+  readonly celsius?: number;
+  readonly isThrottled: boolean;
+};
 
 const layersMax = 1_024;
 const notesMax = 6;
 
-const dismissals: ReadonlyMap<string, string> = new Map(Object.entries({
-  linkDown: 'its link went down', slow: 'it was too slow', unsigned: 'it did not sign for its work',
-  convicted: 'it was convicted', dissent: 'it disagreed with the others',
-  leaving: 'its device asked to leave', notHeld: 'it did not hold them', full: 'it was full',
-}));
+const dismissals: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    linkDown: 'its link went down',
+    slow: 'it was too slow',
+    unsigned: 'it did not sign for its work',
+    convicted: 'it was convicted',
+    dissent: 'it disagreed with the others',
+    leaving: 'its device asked to leave',
+    notHeld: 'it did not hold them',
+    full: 'it was full',
+  }),
+);
 
-const endings: ReadonlyMap<string, string> = new Map(Object.entries({ end: 'complete', length: 'complete', cancelled: 'cancelled' }));
+const endings: ReadonlyMap<string, string> = new Map(
+  Object.entries({ end: 'complete', length: 'complete', cancelled: 'cancelled' }),
+);
 
 /** The observations of placement whose `words` tell a person what is wrong. */
-const troubles: ReadonlyMap<string, string> = new Map(Object.entries({
-  'layers-doubted': 'doubted', 'layers-lack-memory': 'too little memory', 'layers-misconfigured': 'misconfigured',
-  'layers-not-loaded': 'not loaded',
-}));
+const troubles: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'layers-doubted': 'doubted',
+    'layers-lack-memory': 'too little memory',
+    'layers-misconfigured': 'misconfigured',
+    'layers-not-loaded': 'not loaded',
+  }),
+);
 
 function spanIn(data: ValueMap): Span {
   const within = (field: string): number => Math.max(0, Math.min(layersMax, numberIn(data, field)));
@@ -93,7 +125,14 @@ export class InferenceHistory {
   }
 
   #server(name: NodeId): SeenServer {
-    const known = this.#servers.get(name) ?? { name, stints: [], open: new Map(), states: [], isConvicted: false, fetchedBytes: 0 };
+    const known = this.#servers.get(name) ?? {
+      name,
+      stints: [],
+      open: new Map(),
+      states: [],
+      isConvicted: false,
+      fetchedBytes: 0,
+    };
     this.#servers.set(name, known);
     return known;
   }
@@ -104,9 +143,17 @@ export class InferenceHistory {
 
   #begin({ at, sequence, node, data }: ViewObservation): void {
     const request: SeenRequest = {
-      name: `request ${this.requests.length + 1}`, client: node, begun: { at, sequence },
-      prompt: typeof data['prompt'] === 'string' ? data['prompt'] : null, promptTokens: numberIn(data, 'promptTokens'),
-      tokens: [], states: [{ at, text: 'waiting', tone: 'quiet' }], end: null, replacements: 0, notes: [], duties: [],
+      name: `request ${this.requests.length + 1}`,
+      client: node,
+      begun: { at, sequence },
+      prompt: typeof data['prompt'] === 'string' ? data['prompt'] : null,
+      promptTokens: numberIn(data, 'promptTokens'),
+      tokens: [],
+      states: [{ at, text: 'waiting', tone: 'quiet' }],
+      end: null,
+      replacements: 0,
+      notes: [],
+      duties: [],
     };
     this.requests.push(request);
     this.#named.set(`${node} ${textIn(data, 'request')}`, request);
@@ -122,7 +169,11 @@ export class InferenceHistory {
       setState(request.states, { at, text: `${who} ${what}`.trim(), tone });
     };
     if (kind === 'inference-token') {
-      request.tokens.push({ at, sequence, ...(request.notes.length === 0 ? {} : { note: request.notes.splice(0).join('; ') }) });
+      request.tokens.push({
+        at,
+        sequence,
+        ...(request.notes.length === 0 ? {} : { note: request.notes.splice(0).join('; ') }),
+      });
       setState(request.states, { at, text: 'streaming' });
     } else if (kind === 'inference-text') {
       const texts = Array.isArray(data['texts']) ? data['texts'] : [];
@@ -133,28 +184,55 @@ export class InferenceHistory {
     } else if (kind === 'inference-assigned') {
       const what = data['duty'] === 'checker' ? 'checks' : 'computes';
       // A checker that becomes the worker checks no more.
-      this.#relieve(request, at, (duty) => (duty.stint.what === what || duty.server === server) && overlaps(duty.stint));
+      this.#relieve(
+        request,
+        at,
+        (duty) => (duty.stint.what === what || duty.server === server) && overlaps(duty.stint),
+      );
       request.duties.push({ server, stint: this.#open(this.#server(server), what, span, at) });
     } else if (kind === 'inference-replaced') {
       request.replacements += 1;
       if (!dismissals.has(reason)) request.refusal = reason;
       this.#relieve(request, at, (duty) => duty.server === server && overlaps(duty.stint));
-      interrupt('replaced', 'alert', server, `it lost ${spanWords(span)}, because ${dismissals.get(reason) ?? `it refused: ${reason}`}`);
+      interrupt(
+        'replaced',
+        'alert',
+        server,
+        `it lost ${spanWords(span)}, because ${dismissals.get(reason) ?? `it refused: ${reason}`}`,
+      );
     } else if (kind === 'inference-split') {
       this.#relieve(request, at, ({ stint }) => overlaps(stint));
     } else if (kind === 'inference-deferred') {
       this.#relieve(request, at, () => true);
-      this.#note(seen, 'deferred', 'alert', '', `${request.name}: it went back into the queue, because the servers lack room`);
+      this.#note(
+        seen,
+        'deferred',
+        'alert',
+        '',
+        `${request.name}: it went back into the queue, because the servers lack room`,
+      );
       setState(request.states, { at, text: 'waiting', tone: 'quiet' });
     } else if (kind === 'inference-disputed') {
       const position = numberIn(data, 'position');
-      this.#note(seen, 'disputed', 'alert', '', `${request.name}: results of ${spanWords(span)} differ at position ${position}`);
+      this.#note(
+        seen,
+        'disputed',
+        'alert',
+        '',
+        `${request.name}: results of ${spanWords(span)} differ at position ${position}`,
+      );
     } else if (kind === 'inference-convicted') {
       this.#server(server).isConvicted = true;
       setState(this.#server(server).states, { at, text: 'convicted', tone: 'bad' });
       interrupt('convicted', 'bad', server, `its result for ${spanWords(span)} was ${reason}`);
     } else if (kind === 'inference-rolled-back') {
-      this.#note(seen, 'rolled back', 'alert', '', `${request.name}: tokens dropped before their release: ${numberIn(data, 'tokens')}`);
+      this.#note(
+        seen,
+        'rolled back',
+        'alert',
+        '',
+        `${request.name}: tokens dropped before their release: ${numberIn(data, 'tokens')}`,
+      );
     } else if (kind === 'inference-ended') {
       const end = endings.get(textIn(data, 'end')) ?? 'failed';
       if (end === 'failed') {
@@ -167,7 +245,11 @@ export class InferenceHistory {
 
   #end(request: SeenRequest, end: string, at: Micros): void {
     request.end = end;
-    setState(request.states, { at, text: end, tone: end === 'complete' ? 'good' : end === 'cancelled' ? 'quiet' : 'bad' });
+    setState(request.states, {
+      at,
+      text: end,
+      tone: end === 'complete' ? 'good' : end === 'cancelled' ? 'quiet' : 'bad',
+    });
     this.#relieve(request, at, () => true);
   }
 
@@ -196,11 +278,13 @@ export class InferenceHistory {
       this.layers = Math.max(this.layers, Math.min(layersMax, numberIn(data, 'layers')));
       close(server.open, at, ({ what }) => what === 'holds');
       if (span.from < span.to) this.#open(server, 'holds', span, at);
-      if (!server.isConvicted) setState(server.states, span.from < span.to ? { at, text: 'serving' } : { at, text: 'idle', tone: 'quiet' });
+      if (!server.isConvicted)
+        setState(server.states, span.from < span.to ? { at, text: 'serving' } : { at, text: 'idle', tone: 'quiet' });
     } else if (kind === 'weights-fetched') {
       const server = this.#server(node);
       server.fetchedBytes += numberIn(data, 'bytes');
-      if (server.open.size === 0 && !server.isConvicted) setState(server.states, { at, text: 'fetching', tone: 'quiet' });
+      if (server.open.size === 0 && !server.isConvicted)
+        setState(server.states, { at, text: 'fetching', tone: 'quiet' });
     } else if (troubles.has(kind)) {
       // Every server says the same of one trouble.
       const words = textIn(data, 'words');
@@ -214,17 +298,26 @@ export class InferenceHistory {
     if (kind === 'world-device-read') {
       const known = (field: string): object => (Number.isFinite(data[field]) ? { [field]: data[field] } : {});
       if (!this.readings.has(node)) this.readings.set(node, []);
-      this.readings.get(node)!.push({ at, ...known('batteryPercent'), ...known('celsius'), isThrottled: data['isThrottled'] === true });
+      this.readings
+        .get(node)!
+        .push({ at, ...known('batteryPercent'), ...known('celsius'), isThrottled: data['isThrottled'] === true });
     } else if (kind === 'world-killed' && node.startsWith('inference-client-')) {
-      for (const request of this.requests) if (request.client === node && request.end === null) this.#end(request, 'client stopped', at);
+      for (const request of this.requests)
+        if (request.client === node && request.end === null) this.#end(request, 'client stopped', at);
     } else if (node.startsWith('layer-server-')) this.#ofLife(this.#server(node), seen);
   }
 
   #ofLife(server: SeenServer, seen: ViewObservation): void {
     const { at, kind } = seen;
     if (kind === 'world-restored') {
-      setState(server.states, server.isConvicted ? { at, text: 'convicted', tone: 'bad' } : { at, text: 'idle', tone: 'quiet' });
-    } else if (kind === 'world-battery-emptied' || (kind === 'world-killed' && server.states.at(-1)?.text !== 'battery empty')) {
+      setState(
+        server.states,
+        server.isConvicted ? { at, text: 'convicted', tone: 'bad' } : { at, text: 'idle', tone: 'quiet' },
+      );
+    } else if (
+      kind === 'world-battery-emptied' ||
+      (kind === 'world-killed' && server.states.at(-1)?.text !== 'battery empty')
+    ) {
       const text = kind === 'world-killed' ? 'down' : 'battery empty';
       close(server.open, at, () => true);
       setState(server.states, { at, text, tone: 'bad' });
@@ -247,9 +340,13 @@ function setState(states: ViewChange[], state: ViewChange): void {
 export const secondsOf = (us: Micros): number => Math.round(us / 1_000) / 1_000;
 
 /** The figures of a request, as its client measures them; null without the tokens for one. */
-export function paceOf({ begun, tokens }: SeenRequest): Record<'firstSeconds' | 'pauseSeconds' | 'tokensPerSecond', number | null> {
+export function paceOf({
+  begun,
+  tokens,
+}: SeenRequest): Record<'firstSeconds' | 'pauseSeconds' | 'tokensPerSecond', number | null> {
   const [first, last] = [tokens[0], tokens.at(-1)];
-  if (first === undefined || last === undefined) return { firstSeconds: null, pauseSeconds: null, tokensPerSecond: null };
+  if (first === undefined || last === undefined)
+    return { firstSeconds: null, pauseSeconds: null, tokensPerSecond: null };
   const pauseUs = tokens.reduce((most, { at }, index) => Math.max(most, at - (tokens[index - 1] ?? first).at), 0);
   const tokensPerSecond = Math.round((tokens.length * 10_000_000) / Math.max(1, last.at - begun.at)) / 10;
   return { firstSeconds: secondsOf(first.at - begun.at), pauseSeconds: secondsOf(pauseUs), tokensPerSecond };

@@ -1,13 +1,11 @@
 /** What the report and the summary of a run show of inference. */
 import { counted, printable } from '../../../kernel/plain-words.ts';
-import { tableOf } from '../../../kernel/table.ts';
-import type { Cell, Table } from '../../../kernel/table.ts';
+import { tableOf, type Cell, type Table } from '../../../kernel/table.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
 import type { ReportDefinition, ReportReader } from '../../system.ts';
 import { ReceiptsByServer, receiptsListing } from '../receipts/report.ts';
-import { InferenceHistory, paceOf, secondsOf } from './history.ts';
-import type { SeenRequest, Stint } from './history.ts';
+import { InferenceHistory, paceOf, secondsOf, type SeenRequest, type Stint } from './history.ts';
 
 const requestsMax = 12;
 const serversMax = 40;
@@ -25,48 +23,76 @@ function lineOf(text: string): string {
 
 function textRow({ name, prompt, tokens }: SeenRequest): Record<string, Cell> {
   const answer = tokens.map(({ text = '' }) => text).join('');
-  return { request: name, text: prompt === null ? `private: ${counted(tokens.length, 'token')}` : `[${lineOf(prompt)}]${lineOf(answer)}` };
+  return {
+    request: name,
+    text: prompt === null ? `private: ${counted(tokens.length, 'token')}` : `[${lineOf(prompt)}]${lineOf(answer)}`,
+  };
 }
 
 function paceRow(request: SeenRequest): Record<string, Cell> {
   const { name, end, tokens, replacements } = request;
   const { firstSeconds, pauseSeconds, tokensPerSecond } = paceOf(request);
   return {
-    request: name, end: end ?? 'unfinished', tokens: tokens.length, first_token_s: firstSeconds, longest_pause_s: pauseSeconds,
-    tokens_per_s: tokensPerSecond, replaced: replacements,
+    request: name,
+    end: end ?? 'unfinished',
+    tokens: tokens.length,
+    first_token_s: firstSeconds,
+    longest_pause_s: pauseSeconds,
+    tokens_per_s: tokensPerSecond,
+    replaced: replacements,
   };
 }
 
 function problemsTable({ requests, incidents }: InferenceHistory): Table {
-  const settings = incidents.filter(({ what }) => what === 'misconfigured').slice(0, misconfiguredMax)
+  const settings = incidents
+    .filter(({ what }) => what === 'misconfigured')
+    .slice(0, misconfiguredMax)
     .map(({ server, words }) => ({ node: lineOf(server), problem: lineOf(`layers-misconfigured: ${words}`) }));
-  const failures = requests.filter(({ failure }) => failure !== undefined).slice(0, requestsMax).map((request) => {
-    const refusal = request.refusal === undefined ? '' : ` (last refusal: ${request.refusal})`;
-    return { node: lineOf(request.client), problem: lineOf(`${request.name} failed: ${request.failure}${refusal}`) };
-  });
+  const failures = requests
+    .filter(({ failure }) => failure !== undefined)
+    .slice(0, requestsMax)
+    .map((request) => {
+      const refusal = request.refusal === undefined ? '' : ` (last refusal: ${request.refusal})`;
+      return { node: lineOf(request.client), problem: lineOf(`${request.name} failed: ${request.failure}${refusal}`) };
+    });
   return tableOf(['node', 'problem'], [...settings, ...failures]);
 }
 
 /** A row with a `request` is a point of its curve, and any other row an incident. */
 function tokensTable({ requests, incidents }: InferenceHistory): Table {
   const shown = requests.slice(0, requestsMax);
-  const points = shown.flatMap(({ name, begun, tokens }) => [begun, ...tokens]
-    .map(({ at }, count) => ({ time_s: secondsOf(at), request: name, tokens: count }))
-    .filter((_, count) => count <= 1 || (tokens.length - count) % Math.ceil(tokens.length / pointsMax) === 0));
+  const points = shown.flatMap(({ name, begun, tokens }) =>
+    [begun, ...tokens]
+      .map(({ at }, count) => ({ time_s: secondsOf(at), request: name, tokens: count }))
+      .filter((_, count) => count <= 1 || (tokens.length - count) % Math.ceil(tokens.length / pointsMax) === 0),
+  );
   const fromUs = shown[0]?.begun.at ?? Infinity;
   const toUs = Math.max(...shown.map(({ end, states }) => (end === null ? Infinity : states.at(-1)!.at)));
-  const marks = incidents.filter(({ at, what, tone }) => fromUs <= at && at <= toUs && (tone === 'bad' || what === 'replaced'))
+  const marks = incidents
+    .filter(({ at, what, tone }) => fromUs <= at && at <= toUs && (tone === 'bad' || what === 'replaced'))
     .slice(0, incidentsMax)
-    .map(({ at, what, server, words }) => ({ time_s: secondsOf(at), incident: what, details: lineOf(`${server || what}: ${words}`) }));
+    .map(({ at, what, server, words }) => ({
+      time_s: secondsOf(at),
+      incident: what,
+      details: lineOf(`${server || what}: ${words}`),
+    }));
   return tableOf(['time_s', 'request', 'tokens', 'incident', 'details'], [...points, ...marks]);
 }
 
 const holdingsOf = (stints: readonly Stint[]): Stint[] => stints.filter(({ what }) => what === 'holds');
 
 function holdingsTable({ servers }: InferenceHistory, endUs: Micros): Table {
-  const rows = servers.slice(0, serversMax).flatMap(({ name, stints }) => holdingsOf(stints).slice(0, pointsMax).map((stint) => ({
-    server: printable(name), begin_s: secondsOf(stint.at), end_s: secondsOf(stint.untilUs ?? endUs), first: stint.from, last: stint.to - 1,
-  })));
+  const rows = servers.slice(0, serversMax).flatMap(({ name, stints }) =>
+    holdingsOf(stints)
+      .slice(0, pointsMax)
+      .map((stint) => ({
+        server: printable(name),
+        begin_s: secondsOf(stint.at),
+        end_s: secondsOf(stint.untilUs ?? endUs),
+        first: stint.from,
+        last: stint.to - 1,
+      })),
+  );
   return tableOf(['server', 'begin_s', 'end_s', 'first', 'last'], rows);
 }
 
@@ -98,9 +124,13 @@ function read(): ReportReader {
       const requests = history.requests.slice(0, requestsMax);
       const paces = ['request', 'end', 'tokens', 'first_token_s', 'longest_pause_s', 'tokens_per_s', 'replaced'];
       return {
-        texts: tableOf(['request', 'text'], requests.map(textRow)), requests: tableOf(paces, requests.map(paceRow)),
-        servers: serversTable(history), 'tokens-by-time': tokensTable(history), 'layers-by-time': holdingsTable(history, endUs),
-        problems: problemsTable(history), receipts: receipts.table(),
+        texts: tableOf(['request', 'text'], requests.map(textRow)),
+        requests: tableOf(paces, requests.map(paceRow)),
+        servers: serversTable(history),
+        'tokens-by-time': tokensTable(history),
+        'layers-by-time': holdingsTable(history, endUs),
+        problems: problemsTable(history),
+        receipts: receipts.table(),
       };
     },
     spans: () => [],
@@ -111,22 +141,44 @@ export const inferenceReport: ReportDefinition = {
   facts: { section: 'inference', keys: ['model', 'precision'] },
   charts: [
     {
-      name: 'tokens-by-time', title: 'Tokens by time', data: 'tokens',
+      name: 'tokens-by-time',
+      title: 'Tokens by time',
+      data: 'tokens',
       measure: ['firstTokenSeconds', 'longestPauseSeconds', 'tokensPerSecond'],
-      caption: 'Released tokens by request. Dashed: a server stopped or was convicted, or a request failed. Dotted: a replacement.',
+      caption:
+        'Released tokens by request. Dashed: a server stopped or was convicted, or a request failed. Dotted: a replacement.',
     },
-    { name: 'layers-by-time', title: 'Layers by time', data: 'holdings', caption: 'The first and last layer that each server held.' },
+    {
+      name: 'layers-by-time',
+      title: 'Layers by time',
+      data: 'holdings',
+      caption: 'The first and last layer that each server held.',
+    },
   ],
   read,
   listings: [
-    { title: 'Generated text', data: 'texts', isInSummary: true, lead: `The first ${requestsMax} requests; prompts are in brackets.` },
-    { title: 'Requests', data: 'requests', isInSummary: true, lead: 'A token counts from the moment at which its client releases it.' },
     {
-      title: 'Problems', data: 'problems', isInSummary: true,
+      title: 'Generated text',
+      data: 'texts',
+      isInSummary: true,
+      lead: `The first ${requestsMax} requests; prompts are in brackets.`,
+    },
+    {
+      title: 'Requests',
+      data: 'requests',
+      isInSummary: true,
+      lead: 'A token counts from the moment at which its client releases it.',
+    },
+    {
+      title: 'Problems',
+      data: 'problems',
+      isInSummary: true,
       lead: `The first ${misconfiguredMax} misconfigured servers, and the first ${requestsMax} requests that failed.`,
     },
     {
-      title: 'Layers by server', data: 'servers', isInSummary: true,
+      title: 'Layers by server',
+      data: 'servers',
+      isInSummary: true,
       lead: `The last span of each of the first ${serversMax} servers. Layer 0 is the embedding, and the last one is the head.`,
     },
     receiptsListing,

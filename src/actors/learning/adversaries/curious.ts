@@ -1,8 +1,10 @@
 /**
- * An honest but curious aggregator. It changes no message, and keeps the models that it sent and the plain updates or unmasked totals that
- * it got. When the training ends, it measures what they reveal (ml/leakage). Its victims are the first workers that it sees an update of.
+ * An honest but curious aggregator. It changes no message, and keeps the models that it sent and the plain updates or
+ * unmasked totals that it got. When the training ends, it measures what they reveal (ml/leakage). Its victims are the
+ * first workers that it sees an update of.
  *
- * It also keeps the shards that it dealt, which a real aggregator would not know. They give only the candidates and the truth for scoring.
+ * It also keeps the shards that it dealt, which a real aggregator would not know. They give only the candidates and the
+ * truth for scoring.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -12,13 +14,23 @@ import type { Progress } from '../../../protocols/learning/private-training/lead
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingMessage, UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
-import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryDefinition, Turn, Wrapped } from '../../adversaries/define.ts';
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Turn,
+  type Wrapped,
+} from '../../adversaries/define.ts';
 import { compute, observe } from '../../define.ts';
 import { compressedFormOf } from './lying.ts';
 
 type View = { readonly weights: BlobRef; readonly update: BlobRef; readonly isTotal: boolean };
-type Victim = { readonly worker: NodeId; readonly shard: BlobRef; readonly lastRound: number; readonly views: readonly View[] };
+type Victim = {
+  readonly worker: NodeId;
+  readonly shard: BlobRef;
+  readonly lastRound: number;
+  readonly views: readonly View[];
+};
 
 type Memory = {
   /** The model, the test set, and the form of updates. */
@@ -35,7 +47,11 @@ function refuses({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?
   if (wrapped !== undefined && wrapped.liars > 0 && wrapped.nodes > 1) {
     return 'a member of a committee sees only some updates, so curious would find too little: use one aggregator';
   }
-  if ((training['model'] !== 'mlp' && training['model'] !== 'softmax') || 'trainer' in training || training['predict'] === 'numbers') {
+  if (
+    (training['model'] !== 'mlp' && training['model'] !== 'softmax') ||
+    'trainer' in training ||
+    training['predict'] === 'numbers'
+  ) {
     return 'curious attacks the dense first layer of a built-in classifier: use the model softmax or mlp';
   }
   if (!clientTest && consent?.rows !== 'enrolled' && consent?.withdrawals === undefined) return undefined;
@@ -45,7 +61,11 @@ function refuses({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?
 /** Notes an update, or a total, of these workers in the open round. */
 function see(memory: Memory, workers: readonly NodeId[], update: BlobRef): Memory {
   if (memory.open === null) return memory;
-  const { open: { round, weights }, shards, isMasked } = memory;
+  const {
+    open: { round, weights },
+    shards,
+    isMasked,
+  } = memory;
   const victims = [...memory.victims];
   for (const worker of workers) {
     const isNew = victims.length < victimsMax && !victims.some((victim) => victim.worker === worker);
@@ -53,9 +73,9 @@ function see(memory: Memory, workers: readonly NodeId[], update: BlobRef): Memor
     if (dealt !== undefined) victims.push({ ...dealt, lastRound: 0, views: [] });
   }
   const withView = (victim: Victim): Victim =>
-    (workers.includes(victim.worker) && victim.lastRound < round && victim.views.length < viewsMax
+    workers.includes(victim.worker) && victim.lastRound < round && victim.views.length < viewsMax
       ? { ...victim, lastRound: round, views: [...victim.views, { weights, update, isTotal: isMasked }] }
-      : victim);
+      : victim;
   return { ...memory, shards: victims.length < victimsMax ? shards : [], victims: victims.map(withView) };
 }
 
@@ -63,13 +83,15 @@ function noteSent(memory: Memory, worker: NodeId, message: TrainingMessage): Tur
   if (message.kind === 'RoundOpened' && message.round !== memory.open?.round) {
     return { memory: { ...memory, open: { round: message.round, weights: message.weights } } };
   }
-  if (message.kind !== 'JoinAccepted' || message.shard === null || memory.victims.length === victimsMax) return undefined;
+  if (message.kind !== 'JoinAccepted' || message.shard === null || memory.victims.length === victimsMax)
+    return undefined;
   return { memory: { ...memory, shards: [...memory.shards, { worker, shard: message.shard }] } };
 }
 
 export const curious: AdversaryDefinition = defineAdversary<Memory>({
   name: 'curious',
-  about: 'Follows the protocol, and then runs membership inference and gradient inversion on the updates and totals that it saw.',
+  about:
+    'Follows the protocol, and then runs membership inference and gradient inversion on the updates and totals that it saw.',
   roles: ['aggregator'],
   tap: 'own',
   overhears: [],
@@ -94,13 +116,20 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
   },
   speak(memory, command) {
     if (command.type === 'send') return noteSent(memory, command.to, command.message as TrainingMessage);
-    const isEnd = command.type === 'record' && (command.kind === 'training-finished' || command.kind === 'training-stopped');
+    const isEnd =
+      command.type === 'record' && (command.kind === 'training-finished' || command.kind === 'training-stopped');
     if (!isEnd || memory.victims.length === 0) return undefined;
     const input = { ...memory.training, victims: memory.victims.map(({ shard, views }) => ({ shard, views })) };
-    return { memory: { ...memory, open: null, victims: [] }, say: [command, compute(leakageTask.name, `${ownPrefix}leakage`, input)] };
+    return {
+      memory: { ...memory, open: null, victims: [] },
+      say: [command, compute(leakageTask.name, `${ownPrefix}leakage`, input)],
+    };
   },
   notice(_, event) {
-    if (event.type !== 'computed') return { say: [observe('task-failed', { task: leakageTask.name, reason: event['reason']! })] };
-    return { say: [observe('leakage-measured', event['result'] as ValueMap), { type: 'act', what: 'measured what leaked' }] };
+    if (event.type !== 'computed')
+      return { say: [observe('task-failed', { task: leakageTask.name, reason: event['reason']! })] };
+    return {
+      say: [observe('leakage-measured', event['result'] as ValueMap), { type: 'act', what: 'measured what leaked' }],
+    };
   },
 });

@@ -20,6 +20,11 @@ export const equivocation = defineAdversary<null>({
     if (command.type !== 'send' || command.message.kind !== 'UpdateClaimed') return undefined;
     const claim = command.message as UpdateClaimed;
     const message: UpdateClaimed = { ...claim, digest: otherDigest(claim.digest) };
-    return { say: [{ ...command, message }, { type: 'act', what: 'signed two digests' }] };
+    return {
+      say: [
+        { ...command, message },
+        { type: 'act', what: 'signed two digests' },
+      ],
+    };
   },
 });

@@ -16,7 +16,8 @@ function whyNotEncodable({ compression = 'off' }: CompressionWords): string | un
   return 'no method of compression encodes NaN or infinity, so the forgery would never leave its worker: use scaling, or compression: off';
 }
 
-const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) => lacking(2, wrapped, 'the attack compares honest updates');
+const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) =>
+  lacking(2, wrapped, 'the attack compares honest updates');
 
 export const forgeries: readonly AdversaryDefinition[] = [
   forging({
@@ -64,7 +65,8 @@ export const forgeries: readonly AdversaryDefinition[] = [
   }),
   forging({
     name: 'alie',
-    about: 'A little is enough: sends the honest mean, moved by as many standard deviations as stay hidden among honest updates.',
+    about:
+      'A little is enough: sends the honest mean, moved by as many standard deviations as stay hidden among honest updates.',
     readsHonest: true,
     reads: { deviations: null },
     attack: ({ deviations }) => ({ name: 'alie', z: deviations ?? null }),
@@ -102,7 +104,10 @@ export const forgeries: readonly AdversaryDefinition[] = [
     readsHonest: true,
     reads: { against: null },
     refuses: withoutSpread,
-    attack: ({ against }, rule) => ({ name: 'fang', against: against ?? (krumFamily.has(rule.name) ? 'krum' : 'trimmed-mean') }),
+    attack: ({ against }, rule) => ({
+      name: 'fang',
+      against: against ?? (krumFamily.has(rule.name) ? 'krum' : 'trimmed-mean'),
+    }),
   }),
   forging({
     name: 'optimal-alie',

@@ -8,8 +8,7 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { notesKey } from '../../../kernel/notes.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
@@ -17,11 +16,16 @@ import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
-import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryDefinition, AdversaryStart, Turn } from '../../adversaries/define.ts';
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type AdversaryStart,
+  type Turn,
+} from '../../adversaries/define.ts';
 import { record } from '../../define.ts';
-import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
-import type { Training } from './lying.ts';
+import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 import { weakenedKind } from './weakened.ts';
 
 export const forgeTask = 'learning/forge';
@@ -61,7 +65,10 @@ type Memory = {
   /** Whether the forgery of that is under way. */
   readonly isForging: boolean;
   /** Honest updates of the newest round that was overheard, by worker. */
-  readonly overheard: { readonly round: number; readonly updates: readonly { readonly worker: NodeId; readonly update: BlobRef }[] };
+  readonly overheard: {
+    readonly round: number;
+    readonly updates: readonly { readonly worker: NodeId; readonly update: BlobRef }[];
+  };
 };
 
 /** The adversary that sends this forgery. */
@@ -75,23 +82,30 @@ export function forging(forgery: Forgery): AdversaryDefinition {
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
     reads: readsHonest ? { ...reads, patience: 1_000_000 } : reads,
-    refuses: (sections, wrapped) => (readsHonest && sumsSecurely(sections['training'] ?? {})
-      ? `${name} forges from honest updates, and masks hide them: use an adversary that needs only its own, such as sign-flip`
-      : refuses?.(sections, wrapped)),
+    refuses: (sections, wrapped) =>
+      readsHonest && sumsSecurely(sections['training'] ?? {})
+        ? `${name} forges from honest updates, and masks hide them: use an adversary that needs only its own, such as sign-flip`
+        : refuses?.(sections, wrapped),
     start: (start) => firstMemory(forgery, start),
     speak(memory, command) {
       const training = trainingOf(command);
       if (training === undefined || command.type !== 'compute') return undefined;
       const isNewRound = training.round !== memory.training?.round;
-      const defence = memory.defence === null || !isNewRound
-        ? memory.defence
-        : { ...memory.defence, weights: (command.input as ValueMap)['weights']!, before: memory.defence.weights };
+      const defence =
+        memory.defence === null || !isNewRound
+          ? memory.defence
+          : { ...memory.defence, weights: (command.input as ValueMap)['weights']!, before: memory.defence.weights };
       const next = { ...memory, training, defence, trained: null, isForging: false };
       if (memory.trained === null || !isNewRound) return { memory: next };
-      return { memory: next, say: [command, note(memory, { cause: 'late', detail: 'the round closed before the forgery was ready' })] };
+      return {
+        memory: next,
+        say: [command, note(memory, { cause: 'late', detail: 'the round closed before the forgery was ready' })],
+      };
     },
     hear(memory, { event }) {
-      return isTrained(event, memory.training) ? forgeOrWait({ ...memory, trained: event, isForging: false }) : undefined;
+      return isTrained(event, memory.training)
+        ? forgeOrWait({ ...memory, trained: event, isForging: false })
+        : undefined;
     },
     notice(memory, event) {
       if (event.type === 'overheard') return noteOverheard(memory, event);
@@ -111,7 +125,8 @@ function firstMemory(forgery: Forgery, { options, honest, liars, config }: Adver
     honest: forgery.readsHonest ? honest : [],
     liars,
     isSampled: selection !== undefined,
-    roundSize: selection && !selection.availability ? workersPerRound({ selection }, honest.length + liars.length) : null,
+    roundSize:
+      selection && !selection.availability ? workersPerRound({ selection }, honest.length + liars.length) : null,
     defence: 'evaluations' in attack ? { rule, weights: null, before: null } : null,
     sources: [],
     training: null,
@@ -136,7 +151,12 @@ function isWaiting({ trained, isForging }: Memory): boolean {
 
 function forgeOrWait(memory: Memory): Turn<Memory> {
   if (honestOfRound(memory).length >= memory.honest.length) return { ...forge(memory), give: [] };
-  const patience: AdversaryCommand = { type: 'arm', id: patienceTimer, delayUs: memory.patienceUs, event: patienceTimer };
+  const patience: AdversaryCommand = {
+    type: 'arm',
+    id: patienceTimer,
+    delayUs: memory.patienceUs,
+    event: patienceTimer,
+  };
   return { memory, give: [], say: [patience] };
 }
 
@@ -149,10 +169,15 @@ function isShared({ name, against }: ValueMap): boolean {
   return against === 'krum' || ['min-max', 'min-sum', 'mimic', 'optimal-alie', 'optimal-ipm'].includes(name as string);
 }
 
-/** Converts the index of mimic's victim among all honest workers into its index among the overheard ones, which the task needs. */
+/**
+ * Converts the index of mimic's victim among all honest workers into its index among the overheard ones, which the task
+ * needs.
+ */
 function attackOn({ attack, honest }: Memory, sources: readonly NodeId[]): ValueMap {
   const victim = typeof attack['victim'] === 'number' ? honest[attack['victim']] : undefined;
-  return victim === undefined ? attack : { ...attack, victim: sources.includes(victim) ? sources.indexOf(victim) : null };
+  return victim === undefined
+    ? attack
+    : { ...attack, victim: sources.includes(victim) ? sources.indexOf(victim) : null };
 }
 
 /**
@@ -173,12 +198,24 @@ function forge(memory: Memory): Turn<Memory> {
   const honest = sources.map((node) => honestOfRound(memory).find((one) => one.worker === node)!.update);
   const counts = countsOf(memory, sources.length);
   const input = {
-    model, seed, round, honest, ...counts, ...memory.form,
+    model,
+    seed,
+    round,
+    honest,
+    ...counts,
+    ...memory.form,
     attack: attackOn(memory, sources),
     ...(isShared(memory.attack) ? { worker: memory.liars[0], own: null } : { worker, own: updateOf(memory.trained!) }),
-    ...(memory.defence && { defence: { ...memory.defence, senders: [...sources, ...memory.liars.slice(0, counts.liars)] } }),
+    ...(memory.defence && {
+      defence: { ...memory.defence, senders: [...sources, ...memory.liars.slice(0, counts.liars)] },
+    }),
   };
-  const task: AdversaryCommand = { type: 'compute', task: forgeTask, key: keyOf(training), input: input as unknown as Value };
+  const task: AdversaryCommand = {
+    type: 'compute',
+    task: forgeTask,
+    key: keyOf(training),
+    input: input as unknown as Value,
+  };
   const say: AdversaryCommand[] = memory.honest.length === 0 ? [task] : [task, { type: 'cancel', id: patienceTimer }];
   return { memory: { ...memory, sources, isForging: true }, say };
 }
@@ -207,13 +244,24 @@ function finish(memory: Memory, event: InputEvent): Turn<Memory> {
   }
   const { attack, honest, sources, isSampled } = memory;
   const { victim, [notesKey]: notes = [] } = event['result'] as { victim?: number; [notesKey]?: readonly Weakening[] };
-  const partial: Weakening[] = isSampled || sources.length === honest.length ? []
-    : [{ cause: 'partial knowledge', detail: `its patience ended with ${sources.length} of ${honest.length} honest updates overheard` }];
+  const partial: Weakening[] =
+    isSampled || sources.length === honest.length
+      ? []
+      : [
+          {
+            cause: 'partial knowledge',
+            detail: `its patience ended with ${sources.length} of ${honest.length} honest updates overheard`,
+          },
+        ];
   // Mimic stays with the victim that it found first.
-  const found = attack['victim'] === null && victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
+  const found = attack['victim'] === null &&
+    victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
   return {
     memory: { ...next, ...found },
     give: [{ copy: 0, event: withUpdate(trained, updateOf(event)) }],
-    say: [{ type: 'act', what: 'sent a forged update' }, ...[...notes, ...partial].map((weakening) => note(memory, weakening))],
+    say: [
+      { type: 'act', what: 'sent a forged update' },
+      ...[...notes, ...partial].map((weakening) => note(memory, weakening)),
+    ],
   };
 }

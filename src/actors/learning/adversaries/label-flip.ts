@@ -16,12 +16,19 @@ export const labelFlip = defineAdversary<null>({
   copies: 1,
   reads: {},
   refuses({ training }) {
-    return training?.['model'] === 'bowl' ? 'the quadratic model has no labels to flip: use another model or adversary' : undefined;
+    return training?.['model'] === 'bowl'
+      ? 'the quadratic model has no labels to flip: use another model or adversary'
+      : undefined;
   },
   start: () => null,
   speak(_, command) {
     if (command.type !== 'compute' || trainingOf(command) === undefined) return undefined;
     const input = { ...(command.input as ValueMap), labels: 'flipped' };
-    return { say: [{ ...command, input }, { type: 'act', what: 'flipped labels' }] };
+    return {
+      say: [
+        { ...command, input },
+        { type: 'act', what: 'flipped labels' },
+      ],
+    };
   },
 });

@@ -5,8 +5,8 @@ import type { InputEvent } from '../../../kernel/contract.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
-import type { IssuedCommand } from '../../define.ts';
 import { changedResult } from '../../adversaries/define.ts';
+import type { IssuedCommand } from '../../define.ts';
 
 export const trainTask = 'learning/train';
 

@@ -1,17 +1,15 @@
 /**
- * Split view: a leader that wants both secrets of one worker. It tells a fifth of the workers that the victim has dropped out, and the
- * rest that it has survived. Then it shows everyone the majority's signatures, and asks the majority again with the other list.
+ * Split view: a leader that wants both secrets of one worker. It tells a fifth of the workers that the victim has
+ * dropped out, and the rest that it has survived. Then it shows everyone the majority's signatures, and asks the
+ * majority again with the other list.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { beginUnmasking } from '../../../protocols/learning/private-training/leader-acts.ts';
-import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { beginUnmasking, type Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { SumAsked } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { Bodies } from '../../../protocols/learning/secure-sum/server.ts';
-import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryCommand } from '../../adversaries/define.ts';
+import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../adversaries/define.ts';
 import { send, vault } from '../../define.ts';
 
 type Memory = {
@@ -33,12 +31,18 @@ export const splitView = defineAdversary<Memory>({
   copies: 1,
   isCurious: true,
   reads: {},
-  refuses: ({ training = {} }) => (sumsSecurely(training) ? undefined : 'split-view attacks secure sums: set training.secureAggregation'),
+  refuses: ({ training = {} }) =>
+    sumsSecurely(training) ? undefined : 'split-view attacks secure sums: set training.secureAggregation',
   start: () => ({ withoutVictim: {}, deceived: [] }),
   notice(_, event) {
     const progress = (event['results'] as readonly Progress[] | undefined)?.[0];
     const withoutVictim = progress?.kind === 'serving' ? progress.serving.asked : {};
-    return { memory: { withoutVictim, deceived: inIdOrder(Object.keys(withoutVictim)).filter((_worker, place) => place % 5 === 0) } };
+    return {
+      memory: {
+        withoutVictim,
+        deceived: inIdOrder(Object.keys(withoutVictim)).filter((_worker, place) => place % 5 === 0),
+      },
+    };
   },
   speak({ withoutVictim, deceived }, command) {
     if (command.type === 'vault' && command.calls[0]?.act === beginUnmasking.name) {

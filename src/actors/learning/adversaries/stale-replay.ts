@@ -1,8 +1,7 @@
 /** Stale replay: sends the update of an earlier round again, like a free rider that avoids training. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
-import { isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
-import type { Training } from './lying.ts';
+import { isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 
 type Memory = {
   readonly lag: number;

@@ -1,7 +1,9 @@
-/** Where attacks fell short of their definitions: the note that a forger records, and the table that a report makes of these notes. */
+/**
+ * Where attacks fell short of their definitions: the note that a forger records, and the table that a report makes of
+ * these notes.
+ */
 import { notePrefix } from '../../../kernel/notes.ts';
-import { tableOf } from '../../../kernel/table.ts';
-import type { Table } from '../../../kernel/table.ts';
+import { tableOf, type Table } from '../../../kernel/table.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../system.ts';
 
 /** Its data: `attack`, `round`, and the `cause` and `detail` of a `Weakening`. */
@@ -22,9 +24,12 @@ interface Row {
 function rangesOf(rounds: ReadonlySet<number>): string {
   const ordered = [...rounds].sort((a, b) => a - b);
   const ends = ordered.filter((round) => !rounds.has(round + 1));
-  const ranges = ordered.filter((round) => !rounds.has(round - 1))
+  const ranges = ordered
+    .filter((round) => !rounds.has(round - 1))
     .map((first, place) => (first === ends[place] ? `${first}` : `${first}–${ends[place]}`));
-  return ranges.slice(0, rangesShownMax).join(', ') + (ranges.length > rangesShownMax ? ` … (${rounds.size} rounds)` : '');
+  return (
+    ranges.slice(0, rangesShownMax).join(', ') + (ranges.length > rangesShownMax ? ` … (${rounds.size} rounds)` : '')
+  );
 }
 
 function readAlso(reader: ReportReader): ReportReader {
@@ -32,18 +37,27 @@ function readAlso(reader: ReportReader): ReportReader {
   const count = ({ node, data }: SeenObservation): void => {
     const [attack, cause, round] = [String(data['attack']), String(data['cause']), Number(data['round'])];
     const example = `round ${round}, ${node}: ${String(data['detail'])}`;
-    const row: Row = rows.get(`${attack} ${cause}`) ?? { attack, cause, example, rounds: new Set(), workers: new Set(), updates: 0 };
+    const row: Row = rows.get(`${attack} ${cause}`) ?? {
+      attack,
+      cause,
+      example,
+      rounds: new Set(),
+      workers: new Set(),
+      updates: 0,
+    };
     rows.set(`${attack} ${cause}`, row);
     row.rounds.add(round);
     row.workers.add(node);
     row.updates += 1;
   };
-  const table = (): Table => tableOf(
-    ['attack', 'cause', 'rounds', 'workers', 'updates', 'example'],
-    Array.from(rows.values(), (row) => ({ ...row, rounds: rangesOf(row.rounds), workers: row.workers.size })),
-  );
+  const table = (): Table =>
+    tableOf(
+      ['attack', 'cause', 'rounds', 'workers', 'updates', 'example'],
+      Array.from(rows.values(), (row) => ({ ...row, rounds: rangesOf(row.rounds), workers: row.workers.size })),
+    );
   return {
-    observation: (observation) => (observation.kind === weakenedKind ? count(observation) : reader.observation(observation)),
+    observation: (observation) =>
+      observation.kind === weakenedKind ? count(observation) : reader.observation(observation),
     tables: () => ({ ...reader.tables(), weakened: table() }),
     spans: (endUs) => reader.spans(endUs),
   };

@@ -1,27 +1,42 @@
+import type { BlobRef } from '../../../kernel/blobs.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
  *
- * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the ledger
- * advances, rounds open, checkpoints are taken.
+ * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
+ * ledger advances, rounds open, checkpoints are taken.
  */
 import { buggify } from '../../../kernel/buggify.ts';
-import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
-import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
+import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
-  askStandings, electionTimedOut, giveUpLead, heartbeatDue, isRoundCommitKind, offerEvidence, propose, receive, restoreMember, saveAgain,
-  saveCheckpoint, takeSaved, takeSaveFailed,
+  askStandings,
+  electionTimedOut,
+  giveUpLead,
+  heartbeatDue,
+  isRoundCommitKind,
+  offerEvidence,
+  propose,
+  receive,
+  restoreMember,
+  saveAgain,
+  saveCheckpoint,
+  takeSaved,
+  takeSaveFailed,
+  type HeldEntry,
+  type Outcome,
 } from '../../../protocols/learning/round-commit/committee.ts';
-import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { applyEntry, changedWorkers } from '../../../protocols/learning/round-commit/ledger.ts';
-import type { HeldEntry, Outcome } from '../../../protocols/learning/round-commit/committee.ts';
-import type { CheckpointState, LogCommand, Evidence, RoundCommitMessage } from '../../../protocols/learning/round-commit/messages.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type {
+  CheckpointState,
+  LogCommand,
+  Evidence,
+  RoundCommitMessage,
+} from '../../../protocols/learning/round-commit/messages.ts';
 import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
+import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { record } from '../../define.ts';
 import { reportEvaluation } from './assessing.ts';
-import { adopt, isLarge, leads, patch, seat, step } from './context.ts';
-import type { AggregatorContext, Draft, Step } from './context.ts';
+import { adopt, isLarge, leads, patch, seat, step, type AggregatorContext, type Draft, type Step } from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
@@ -40,7 +55,8 @@ function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
   readCohort(draft);
   redivide(draft, before);
-  // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to `lookAround`.
+  // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to
+  // `lookAround`.
   const { ledger, workers } = draft.context;
   if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(draft);
   fetchUpdates(draft);
@@ -58,7 +74,8 @@ function followLeadership(draft: Draft, before: AggregatorContext): void {
   let { agreement } = draft.context;
   for (const entry of agreement.log) {
     const { index, model, evidence } = entry;
-    if (model !== null && evidence === null) agreement = offerEvidence(agreement, index, { kind: 'model', model, ...serverStateOf(entry) });
+    if (model !== null && evidence === null)
+      agreement = offerEvidence(agreement, index, { kind: 'model', model, ...serverStateOf(entry) });
   }
   patch(draft, { agreement });
   beginLeading(draft);
@@ -98,11 +115,16 @@ function recordWorkers({ commands, context }: Draft, before: CheckpointState): v
   const { ledger } = context;
   if (ledger.workers === before.workers) return;
   for (const { worker, removed } of changedWorkers(before, ledger)) {
-    commands.push(removed === '' ? record('worker-admitted', { worker }) : record('worker-removed', { worker, reason: removed }));
+    commands.push(
+      removed === '' ? record('worker-admitted', { worker }) : record('worker-removed', { worker, reason: removed }),
+    );
   }
 }
 
-/** After a round is committed: releases old updates, takes a checkpoint if one is due, and prepares a leader for the next round. */
+/**
+ * After a round is committed: releases old updates, takes a checkpoint if one is due, and prepares a leader for the
+ * next round.
+ */
 function closeRound(draft: Draft): void {
   letGoOfUpdates(draft);
   const { ledger, agreement, committee } = draft.context;
@@ -116,13 +138,20 @@ function closeRound(draft: Draft): void {
 
 /** Proposes a command, while this member leads. */
 export function proposeCommand(
-  draft: Draft, decree: LogCommand, evidence: Evidence | null = null, model: BlobRef | null = null, server: ServerState = {},
+  draft: Draft,
+  decree: LogCommand,
+  evidence: Evidence | null = null,
+  model: BlobRef | null = null,
+  server: ServerState = {},
 ): void {
   settle(draft, propose(draft.context.agreement, decree, evidence, model, server));
 }
 
 /** Whether a command that matches is in the log and not applied yet. */
-export function isProposed({ agreement, ledger }: AggregatorContext, matches: (decree: LogCommand) => boolean): boolean {
+export function isProposed(
+  { agreement, ledger }: AggregatorContext,
+  matches: (decree: LogCommand) => boolean,
+): boolean {
   return entriesAfter(agreement, ledger.index, heldIndex(agreement)).some(({ decree }) => matches(decree));
 }
 
@@ -153,7 +182,8 @@ export const askWhereAllStand = step((draft) => settle(draft, askStandings(draft
 const givingUpChance = 0.01;
 
 export const beatAsLeader = step((draft) => {
-  if (buggify(draft.dice, 'lead given up', givingUpChance)) return settle(draft, giveUpLead(draft.context.agreement, 'buggify'));
+  if (buggify(draft.dice, 'lead given up', givingUpChance))
+    return settle(draft, giveUpLead(draft.context.agreement, 'buggify'));
   const { agreement, committee } = draft.context;
   settle(draft, heartbeatDue(agreement, committee, draft.nowUs));
 });

@@ -8,20 +8,20 @@ import { nextClip } from '../../../ml/privacy/adaptive-clipping.ts';
 import type { Trial } from '../../../ml/selection/oort.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { RoundFindings } from '../../../protocols/learning/round-commit/messages.ts';
-import { noteTrialsTask } from '../../../protocols/learning/round-commit/selection-tasks.ts';
-import type { NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
-import { progressAfter } from '../../../protocols/learning/training/early-stopping.ts';
-import type { Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
+import { progressAfter, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { compute, record, send } from '../../define.ts';
 import { waitedUsOf } from './cohort.ts';
-import { clipOf, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
+import { clipOf, patch, step, type AggregatorContext, type Draft, type Merged, type Step } from './context.ts';
 
 export const evaluateTask = 'learning/evaluate';
 
 /** Adds one task's result to the accumulated results of a merge. */
-export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merged => ({ ...merging?.merged, ...(result as Merged) });
+export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merged => ({
+  ...merging?.merged,
+  ...(result as Merged),
+});
 
 const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
   options.earlyStopping !== undefined && loss === undefined;
@@ -35,10 +35,15 @@ export const assessmentIsDue = ({ context, event }: Step): boolean => {
   return lacksEvaluation(context, merged) || lacksHistory(context, merged);
 };
 
-/** Begins the next task, under the key of the merge. The evaluation comes last, because a round can close without it. */
+/**
+ * Begins the next task, under the key of the merge. The evaluation comes last, because a round can close without it.
+ */
 export const assess = step((draft, event) => {
   if (event.type !== 'computed') return;
-  const { ledger, options: { model, test, seed } } = draft.context;
+  const {
+    ledger,
+    options: { model, test, seed },
+  } = draft.context;
   const merging = present(draft.context.merging, 'the merge that is assessed');
   const { key, parts } = merging;
   const merged = mergedWith(draft.context, event.result);
@@ -48,24 +53,40 @@ export const assess = step((draft, event) => {
   }
   const { round, list } = present(ledger.selection, 'the selection of a merged round');
   const trials = parts.flatMap(({ counted, utilities = [], tookUs = [] }) =>
-    counted.map(({ worker }, place): Trial => [worker, round, utilities[place] ?? 0, tookUs[place] ?? 0]));
-  const input: NoteTrialsInput = { history: ledger.carried?.history ?? null, round, selected: list, trials, waitedUs: waitedUsOf(draft) };
+    counted.map(({ worker }, place): Trial => [worker, round, utilities[place] ?? 0, tookUs[place] ?? 0]),
+  );
+  const input: NoteTrialsInput = {
+    history: ledger.carried?.history ?? null,
+    round,
+    selected: list,
+    trials,
+    waitedUs: waitedUsOf(draft),
+  };
   draft.commands.push(compute(noteTrialsTask.name, key, input));
 });
 
 /** The fields of a `roundClosed` command for results other than the model. */
-export function findingsOf(context: AggregatorContext, { state, broadcast, history, accuracy, loss, unclipped }: Merged): RoundFindings {
+export function findingsOf(
+  context: AggregatorContext,
+  { state, broadcast, history, accuracy, loss, unclipped }: Merged,
+): RoundFindings {
   const { options, ledger } = context;
-  const clip = unclipped === undefined ? undefined : nextClip(clipOf(context)!, unclipped, options.privacy!.adaptiveClip!);
+  const clip =
+    unclipped === undefined ? undefined : nextClip(clipOf(context)!, unclipped, options.privacy!.adaptiveClip!);
   const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history, clip });
   if (options.earlyStopping === undefined) return named;
   if (accuracy === undefined || loss === undefined) return { ...named, ...defined({ best: ledger.carried?.best }) };
   const evaluation = { accuracy, loss };
-  return { ...named, evaluation, ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation) };
+  return {
+    ...named,
+    evaluation,
+    ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation),
+  };
 }
 
 /** Emits the evaluation of a committed round and sends it to the clients. */
 export function reportEvaluation(draft: Draft, round: number, { accuracy, loss }: Evaluation): void {
   draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
-  for (const client of draft.context.followers) draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));
+  for (const client of draft.context.followers)
+    draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));
 }

@@ -5,10 +5,8 @@
  * newest roster and updated when one row changes. It depends only on the roster: any other roster is counted again.
  */
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
-import { isAwaited } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { ServedWorker, TakenUpdate } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowOf, withRow } from '../roster.ts';
-import type { Roster } from '../roster.ts';
+import { isAwaited, type ServedWorker, type TakenUpdate } from '../../../protocols/learning/work-sharing/rules.ts';
+import { rowOf, withRow, type Roster } from '../roster.ts';
 
 type Workers = Roster<ServedWorker>;
 
@@ -25,7 +23,8 @@ const tallies = new WeakMap<Workers['place'], Tally>();
 
 function tallyOf({ rows, place }: Workers): Tally {
   let tally = tallies.get(place);
-  if (tally?.rows !== rows) tallies.set(place, (tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined }));
+  if (tally?.rows !== rows)
+    tallies.set(place, (tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined }));
   return tally;
 }
 
@@ -46,7 +45,10 @@ export const awaitsAny = (workers: Workers): boolean => tallyOf(workers).awaited
 export const hasUpdate = (row: ServedWorker): row is ServedWorker & { readonly update: TakenUpdate } =>
   row.update !== null && row.update !== 'refused';
 
-/** Whether a part includes every accepted update. It lacks that of a worker which was admitted or returned after it was made. */
+/**
+ * Whether a part includes every accepted update. It lacks that of a worker which was admitted or returned after it was
+ * made.
+ */
 export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
   const tally = tallyOf(workers);
   if (tally.allIn === counted) return true;

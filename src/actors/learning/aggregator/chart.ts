@@ -6,47 +6,127 @@
  * nodes, `evaluate` measures committed models, and `lead` runs the training, in the member that leads. Messages that
  * any member takes at any time are handled at the root.
  */
-import { roleSetup } from '../../define.ts';
-import type { ChartAgreement } from '../../define.ts';
+import { roleSetup, type ChartAgreement } from '../../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../delays.ts';
 import { diskRegion, seatDelays, seatRegion } from '../../raft/seat.ts';
 import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays, presenceRegion } from '../presence.ts';
 import {
-  askWhereAllStand, beatAsLeader, hearCommittee, isCommitteeSave, noteFailedSave, restartsElectionWait, restoreSeat,
-  standForElection, stands, takeList, takeSave, tryToSaveAgain,
+  askWhereAllStand,
+  beatAsLeader,
+  hearCommittee,
+  isCommitteeSave,
+  noteFailedSave,
+  restartsElectionWait,
+  restoreSeat,
+  standForElection,
+  stands,
+  takeList,
+  takeSave,
+  tryToSaveAgain,
 } from './agreement.ts';
 import { assess, assessmentIsDue } from './assessing.ts';
-import { giveUpPart, isPart, makePart, nothingIsMade, noteRequest, partIsDue, takePart, takeUpdate } from './collecting.ts';
-import { firstContext, hasAllRounds, isOver, leads } from './context.ts';
-import type { AggregatorContext, AggregatorEvent } from './context.ts';
+import {
+  giveUpPart,
+  isPart,
+  makePart,
+  nothingIsMade,
+  noteRequest,
+  partIsDue,
+  takePart,
+  takeUpdate,
+} from './collecting.ts';
+import { firstContext, hasAllRounds, isOver, leads, type AggregatorContext, type AggregatorEvent } from './context.ts';
 import { noteLostLink } from './dividing.ts';
 import { giveUpdates, takeUpdates } from './exchanging.ts';
 import {
-  admitApplicants, enoughApplied, everybodyApplied, hearHeartbeat, isCutEvent, letGo, noteUncut, somebodyTakesPart, takeApplicant,
-  takeConfirmation, takeShare,
+  admitApplicants,
+  enoughApplied,
+  everybodyApplied,
+  hearHeartbeat,
+  isCutEvent,
+  letGo,
+  noteUncut,
+  somebodyTakesPart,
+  takeApplicant,
+  takeConfirmation,
+  takeShare,
 } from './joining.ts';
 import {
-  computeFirstWeights, hasBegun, isFinished, isFirstWeights, isMerge, isSettled, isStopped, leadsNoMore, leadsNow, merge, mergeAddsUp,
-  noteAbandoned, nothingIsProposed, proposeBeginning, proposeRound, proposeStop, requestIsAnswered, requestParts, roundIsComplete,
-  stopIsAsked, takeOffer,
+  computeFirstWeights,
+  hasBegun,
+  isFinished,
+  isFirstWeights,
+  isMerge,
+  isSettled,
+  isStopped,
+  leadsNoMore,
+  leadsNow,
+  merge,
+  mergeAddsUp,
+  noteAbandoned,
+  nothingIsProposed,
+  proposeBeginning,
+  proposeRound,
+  proposeStop,
+  requestIsAnswered,
+  requestParts,
+  roundIsComplete,
+  stopIsAsked,
+  takeOffer,
   onlyEvaluationFailed,
 } from './leading.ts';
 import { isListing, noteUnlisted } from './listing.ts';
 import { takeDecline, takeProbeAnswer, takeStranded } from './reaching.ts';
 import { takeClaim, takeRemoval, takeReport } from './removing.ts';
 import {
-  evaluate, evaluationIsDue, isEvaluation, lastIsEvaluated, noteFailure, noteFollower, noteStop, noteWrongMerge, reportRound,
-  sendToLeader, tellAllFinished, tellAllStopped, tellFinished, tellStarted, tellStopped, welcomeFollower,
+  evaluate,
+  evaluationIsDue,
+  isEvaluation,
+  lastIsEvaluated,
+  noteFailure,
+  noteFollower,
+  noteStop,
+  noteWrongMerge,
+  reportRound,
+  sendToLeader,
+  tellAllFinished,
+  tellAllStopped,
+  tellFinished,
+  tellStarted,
+  tellStopped,
+  welcomeFollower,
 } from './reporting.ts';
 import {
-  drawFoundWorkers, isDraw, noteFruitlessDraw, proposeSelection, replacementsAreDue, select, selectionIsDue,
+  drawFoundWorkers,
+  isDraw,
+  noteFruitlessDraw,
+  proposeSelection,
+  replacementsAreDue,
+  select,
+  selectionIsDue,
 } from './selecting.ts';
 import {
-  beginSum, isAwaitedAnswer, noteLateAnswer, nothingIsSummed, overdueSumIsDue, sumIsDue, sumIsProposed, sumIsUnmasked, takeAnswer,
-  takeProgress, timeOutStep,
+  beginSum,
+  isAwaitedAnswer,
+  noteLateAnswer,
+  nothingIsSummed,
+  overdueSumIsDue,
+  sumIsDue,
+  sumIsProposed,
+  sumIsUnmasked,
+  takeAnswer,
+  takeProgress,
+  timeOutStep,
 } from './summing.ts';
-import { beginVerifying, failVerification, isVerification, hasEntryToVerify, nothingIsVerified, takeVerification } from './verifying.ts';
+import {
+  beginVerifying,
+  failVerification,
+  isVerification,
+  hasEntryToVerify,
+  nothingIsVerified,
+  takeVerification,
+} from './verifying.ts';
 import { lookAround, watchEveryUs } from './watching.ts';
 
 /** The pause after a draw that found too few workers. */
@@ -56,15 +136,51 @@ const selectAgainMs = 1_000;
 export function aggregatorSetup() {
   return roleSetup<AggregatorContext, AggregatorEvent>().extend({
     guards: {
-      isReturning: stands('returning'), isFollower: stands('follower'), isAsking: stands('asking'),
-      isCandidate: stands('candidate'), leadsNow, leadsNoMore,
-      restartsElectionWait, isCommitteeSave, isCutEvent, isListing, isPart, nothingIsMade, partIsDue,
-      hasEntryToVerify, isVerification, nothingIsVerified,
-      everybodyApplied, enoughApplied, somebodyTakesPart, isFirstWeights, isSettled, hasBegun, isStopped, isFinished,
-      roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
-      isEvaluation, evaluationIsDue, lastIsEvaluated,
-      selectionIsDue, replacementsAreDue, isDraw, drawFoundWorkers, assessmentIsDue, onlyEvaluationFailed,
-      sumIsDue, overdueSumIsDue, isAwaitedAnswer, sumIsUnmasked, sumIsProposed, nothingIsSummed,
+      isReturning: stands('returning'),
+      isFollower: stands('follower'),
+      isAsking: stands('asking'),
+      isCandidate: stands('candidate'),
+      leadsNow,
+      leadsNoMore,
+      restartsElectionWait,
+      isCommitteeSave,
+      isCutEvent,
+      isListing,
+      isPart,
+      nothingIsMade,
+      partIsDue,
+      hasEntryToVerify,
+      isVerification,
+      nothingIsVerified,
+      everybodyApplied,
+      enoughApplied,
+      somebodyTakesPart,
+      isFirstWeights,
+      isSettled,
+      hasBegun,
+      isStopped,
+      isFinished,
+      roundIsComplete,
+      requestIsAnswered,
+      isMerge,
+      mergeAddsUp,
+      nothingIsProposed,
+      stopIsAsked,
+      isEvaluation,
+      evaluationIsDue,
+      lastIsEvaluated,
+      selectionIsDue,
+      replacementsAreDue,
+      isDraw,
+      drawFoundWorkers,
+      assessmentIsDue,
+      onlyEvaluationFailed,
+      sumIsDue,
+      overdueSumIsDue,
+      isAwaitedAnswer,
+      sumIsUnmasked,
+      sumIsProposed,
+      nothingIsSummed,
     },
     delays: {
       ...presenceDelays,
@@ -78,23 +194,83 @@ export function aggregatorSetup() {
       },
       watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
-        perhapsSooner(retryDelayMs(context.options.retryAfter, context.requests, event.dice), event.dice, 'part requested again early'),
+        perhapsSooner(
+          retryDelayMs(context.options.retryAfter, context.requests, event.dice),
+          event.dice,
+          'part requested again early',
+        ),
       stepTimeout: ({ context }) => periodMs(context.options.secureAggregation?.stepTimeout ?? null),
       selectAgain: () => selectAgainMs,
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
     },
     actions: {
-      restoreSeat, hearCommittee, standForElection, askWhereAllStand, beatAsLeader, takeSave, noteFailedSave, tryToSaveAgain,
-      takeApplicant, takeConfirmation, takeShare, noteUncut, admitApplicants, hearHeartbeat, letGo, takeRemoval, lookAround,
-      noteLostLink, takeUpdate, giveUpdates, takeUpdates, takeClaim, takeReport, makePart, takePart, giveUpPart, noteRequest,
-      beginVerifying, takeVerification, failVerification, takeList, noteUnlisted,
-      computeFirstWeights, proposeBeginning, takeOffer, requestParts, merge, noteAbandoned, proposeRound, proposeStop,
-      noteFollower, welcomeFollower, sendToLeader, tellStarted, evaluate, reportRound, tellAllFinished, tellFinished,
-      tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
-      select, proposeSelection, noteFruitlessDraw, assess, takeDeviceReport,
-      beginSum, takeAnswer, noteLateAnswer, takeProgress, timeOutStep,
-      takeStranded, takeProbeAnswer, takeDecline,
+      restoreSeat,
+      hearCommittee,
+      standForElection,
+      askWhereAllStand,
+      beatAsLeader,
+      takeSave,
+      noteFailedSave,
+      tryToSaveAgain,
+      takeApplicant,
+      takeConfirmation,
+      takeShare,
+      noteUncut,
+      admitApplicants,
+      hearHeartbeat,
+      letGo,
+      takeRemoval,
+      lookAround,
+      noteLostLink,
+      takeUpdate,
+      giveUpdates,
+      takeUpdates,
+      takeClaim,
+      takeReport,
+      makePart,
+      takePart,
+      giveUpPart,
+      noteRequest,
+      beginVerifying,
+      takeVerification,
+      failVerification,
+      takeList,
+      noteUnlisted,
+      computeFirstWeights,
+      proposeBeginning,
+      takeOffer,
+      requestParts,
+      merge,
+      noteAbandoned,
+      proposeRound,
+      proposeStop,
+      noteFollower,
+      welcomeFollower,
+      sendToLeader,
+      tellStarted,
+      evaluate,
+      reportRound,
+      tellAllFinished,
+      tellFinished,
+      tellAllStopped,
+      tellStopped,
+      noteStop,
+      noteFailure,
+      noteWrongMerge,
+      select,
+      proposeSelection,
+      noteFruitlessDraw,
+      assess,
+      takeDeviceReport,
+      beginSum,
+      takeAnswer,
+      noteLateAnswer,
+      takeProgress,
+      timeOutStep,
+      takeStranded,
+      takeProbeAnswer,
+      takeDecline,
     },
   });
 }
@@ -171,7 +347,12 @@ const next = [
   { target: 'dormant' },
 ] as const;
 
-const awaitedAnswer = { guard: 'isAwaitedAnswer', target: 'summingSecurely', reenter: true, actions: 'takeAnswer' } as const;
+const awaitedAnswer = {
+  guard: 'isAwaitedAnswer',
+  target: 'summingSecurely',
+  reenter: true,
+  actions: 'takeAnswer',
+} as const;
 
 const leading = {
   /** Waits until its whole log is committed: only then does a leader know what earlier terms committed (§8). */
@@ -195,13 +376,19 @@ const leading = {
   beginning: { on: notedUntilBegun, always: { guard: 'hasBegun', target: 'gathering', actions: 'tellStarted' } },
   gathering: {
     on: welcome,
-    always: [{ guard: 'stopIsAsked', target: 'stopping' }, { guard: 'everybodyApplied', target: 'admitting' }],
+    always: [
+      { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'everybodyApplied', target: 'admitting' },
+    ],
     after: { joinTimeout: { target: 'shorthanded' } },
   },
   shorthanded: {
     entry: 'noteAbandoned',
     on: welcome,
-    always: [{ guard: 'stopIsAsked', target: 'stopping' }, { guard: 'enoughApplied', target: 'admitting' }],
+    always: [
+      { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'enoughApplied', target: 'admitting' },
+    ],
   },
   admitting: { entry: 'admitApplicants', on: welcome, always: { guard: 'somebodyTakesPart', target: 'collecting' } },
   collecting: {
@@ -271,7 +458,10 @@ const leading = {
       ],
     },
   },
-  /** An essential task failed. This state is transient: a permanent failure stops the training; otherwise the member has stepped down. */
+  /**
+   * An essential task failed. This state is transient: a permanent failure stops the training; otherwise the member has
+   * stepped down.
+   */
   givingUp: { always: { guard: 'stopIsAsked', target: 'stopping' } },
   replicating: { on: welcome, always: { guard: 'nothingIsProposed', target: 'choosing' } },
   evaluatingLast: { on: welcome, always: { guard: 'lastIsEvaluated', target: 'finished' } },
@@ -337,8 +527,14 @@ export function aggregatorChart() {
       linkDown: { actions: 'noteLostLink' },
       sendRefused: { actions: 'noteLostLink' },
       saved: { guard: 'isCommitteeSave', actions: 'takeSave' },
-      computed: [{ guard: 'isCutEvent', actions: 'takeShare' }, { guard: 'isListing', actions: 'takeList' }],
-      computeFailed: [{ guard: 'isCutEvent', actions: 'noteUncut' }, { guard: 'isListing', actions: 'noteUnlisted' }],
+      computed: [
+        { guard: 'isCutEvent', actions: 'takeShare' },
+        { guard: 'isListing', actions: 'takeList' },
+      ],
+      computeFailed: [
+        { guard: 'isCutEvent', actions: 'noteUncut' },
+        { guard: 'isListing', actions: 'noteUnlisted' },
+      ],
     },
     states: {
       presence: presenceRegion<AggregatorContext, AggregatorEvent>(),
@@ -364,8 +560,18 @@ interface Regions {
 
 /** States of a leader whose training has its first model. */
 const onceBegun: ReadonlySet<string> = new Set([
-  'gathering', 'shorthanded', 'admitting', 'collecting', 'overdue', 'merging', 'replicating', 'evaluatingLast', 'finished',
-  'selecting', 'lackingWorkers', 'summingSecurely',
+  'gathering',
+  'shorthanded',
+  'admitting',
+  'collecting',
+  'overdue',
+  'merging',
+  'replicating',
+  'evaluatingLast',
+  'finished',
+  'selecting',
+  'lackingWorkers',
+  'summingSecurely',
 ]);
 /** States of a leader before its training has one. */
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
@@ -373,8 +579,10 @@ const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beg
 /** States of a leader that waits for others, and stops at once when that is asked. */
 const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
 
-const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement =>
-  ({ name, holds: holds as unknown as ChartAgreement['holds'] });
+const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement => ({
+  name,
+  holds: holds as unknown as ChartAgreement['holds'],
+});
 
 /** The state of a leader; undefined elsewhere. */
 const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 'string' ? undefined : lead.here);
@@ -387,14 +595,26 @@ const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 
  * it. They concern one node; the committee's properties are in protocols/learning/round-commit.
  */
 export const aggregatorAgreements: readonly ChartAgreement[] = [
-  agreement("the seat is where the committee's protocol stands", ({ seat }, { agreement: { standing } }) =>
-    seat === standing || seat === 'restoring'),
-  agreement('the member that leads is in the lead', ({ lead }, context) => (typeof lead !== 'string') === leads(context)),
-  agreement('an entry is recomputed exactly while the chart waits for it', ({ verify }, { verifying }) =>
-    (verify === 'verifying') === (verifying !== null)),
-  agreement('a part is made exactly while the chart waits for it', ({ serve }, { making }) => (serve === 'summing') === (making !== null)),
-  agreement('a merge is under way exactly while the leader waits for it', (regions, { merging }) =>
-    (stateOfLead(regions) === 'merging') === (merging !== null)),
+  agreement(
+    "the seat is where the committee's protocol stands",
+    ({ seat }, { agreement: { standing } }) => seat === standing || seat === 'restoring',
+  ),
+  agreement(
+    'the member that leads is in the lead',
+    ({ lead }, context) => (typeof lead !== 'string') === leads(context),
+  ),
+  agreement(
+    'an entry is recomputed exactly while the chart waits for it',
+    ({ verify }, { verifying }) => (verify === 'verifying') === (verifying !== null),
+  ),
+  agreement(
+    'a part is made exactly while the chart waits for it',
+    ({ serve }, { making }) => (serve === 'summing') === (making !== null),
+  ),
+  agreement(
+    'a merge is under way exactly while the leader waits for it',
+    (regions, { merging }) => (stateOfLead(regions) === 'merging') === (merging !== null),
+  ),
   agreement('a leader is as far as the training that was decided', (regions, context) => {
     const state = stateOfLead(regions);
     const { ledger } = context;

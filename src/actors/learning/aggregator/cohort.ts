@@ -1,17 +1,16 @@
 /**
  * How a member learns the cohort of a round: the workers that were selected for it.
  *
- * The committee decides on a list (selecting.ts), which each member reads by a task. Until it has, all its workers rest and it offers
- * no part. A cohort only grows within its round, so an update that was counted stays valid.
+ * The committee decides on a list (selecting.ts), which each member reads by a task. Until it has, all its workers rest
+ * and it offers no part. A cohort only grows within its round, so an update that was counted stays valid.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
-import { patch } from './context.ts';
-import type { AggregatorContext, Draft, DrawOfRound } from './context.ts';
+import { patch, type AggregatorContext, type Draft, type DrawOfRound } from './context.ts';
 
 const setOf = rememberedByIdentity((workers: readonly NodeId[]) => new Set(workers));
 
@@ -39,7 +38,10 @@ export function markedByCohort(context: AggregatorContext, row: ServedWorker): S
 /** The list of a draw was read. */
 export function takeCohort(draft: Draft, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
   const { cohort } = draft.context;
-  patch(draft, { readingCohort: null, cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : draft.nowUs } });
+  patch(draft, {
+    readingCohort: null,
+    cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : draft.nowUs },
+  });
   patch(draft, { workers: mapRows(draft.context.workers, (row) => markedByCohort(draft.context, row)) });
   draft.commands.push(record('workers-selected', { round, draw, workers }));
 }

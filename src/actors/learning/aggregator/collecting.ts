@@ -1,3 +1,4 @@
+import { assert, present } from '../../../kernel/assert.ts';
 /**
  * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
  * leader.
@@ -7,7 +8,6 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { assert, present } from '../../../kernel/assert.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
@@ -17,21 +17,37 @@ import type { UpdateSubmitted } from '../../../protocols/learning/training/messa
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { weightOf } from '../../../protocols/learning/training/rules.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
-import { trialsPerPartMax, utilityMax } from '../../../protocols/learning/work-sharing/messages.ts';
-import type { PartOffered } from '../../../protocols/learning/work-sharing/messages.ts';
-import { failedAmong, faultOfUpdate, isAcknowledged, isTaken } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { ServedWorker, TakenUpdate } from '../../../protocols/learning/work-sharing/rules.ts';
+import { trialsPerPartMax, utilityMax, type PartOffered } from '../../../protocols/learning/work-sharing/messages.ts';
+import {
+  failedAmong,
+  faultOfUpdate,
+  isAcknowledged,
+  isTaken,
+  type ServedWorker,
+  type TakenUpdate,
+} from '../../../protocols/learning/work-sharing/rules.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
 import { knowsCohort, waitedUsOf } from './cohort.ts';
-import { isLarge, isOver, leads, needsEachUpdate, patch, step, updateBytesOf } from './context.ts';
-import type { AggregatorContext, Draft, Step, Summed } from './context.ts';
+import {
+  isLarge,
+  isOver,
+  leads,
+  needsEachUpdate,
+  patch,
+  step,
+  updateBytesOf,
+  type AggregatorContext,
+  type Draft,
+  type Step,
+  type Summed,
+} from './context.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
-import { redirect, update } from './joining.ts';
 import { noteFailedWorkers, refuse } from './failures.ts';
+import { redirect, update } from './joining.ts';
 import { compareStatements } from './removing.ts';
 
 export const sumTask = 'learning/sum-updates';
@@ -52,7 +68,8 @@ export const takeUpdate = step((draft, event) => {
   else if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
   if (row === undefined) redirect(draft, from);
   const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
-  if (isForeign || isAcknowledged(fault)) draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round, ...late }));
+  if (isForeign || isAcknowledged(fault))
+    draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round, ...late }));
   const frame = present(event.signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
     takeInto(draft, knowing(row, message.round, draft.nowUs), message, frame);
@@ -68,7 +85,8 @@ function awaitedRound(context: AggregatorContext): number {
 
 /** Adds the update's utility for selection, and the time since the model was sent. */
 function withUtility(draft: Draft, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
-  const tookUs = opened?.round === draft.context.openRound ? Math.round(draft.nowUs - opened.firstUs) : waitedUsOf(draft);
+  const tookUs =
+    opened?.round === draft.context.openRound ? Math.round(draft.nowUs - opened.firstUs) : waitedUsOf(draft);
   return { ...taken, utility: Math.min(utilityMax, taken.samples * lossRms), tookUs };
 }
 
@@ -79,7 +97,9 @@ function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, fra
   const isRated = selectionNeedsMetrics(draft.context.options);
   update(draft, { ...row, update: isRated ? withUtility(draft, row, taken, metrics?.lossRms) : taken });
   if (needsEachUpdate(draft.context)) hold(draft, draft.context.openRound, sent);
-  draft.commands.push(record('update-counted', { round: draft.context.openRound, worker: row.node, samples, update: sent.blob }));
+  draft.commands.push(
+    record('update-counted', { round: draft.context.openRound, worker: row.node, samples, update: sent.blob }),
+  );
 }
 
 // The part.
@@ -87,9 +107,11 @@ function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, fra
 /** Whether the part that was offered last is what the leader wants now. */
 function isCurrent(context: AggregatorContext): boolean {
   const { offered, agreement, openRound, requested } = context;
-  if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) return false;
+  if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version)
+    return false;
   if (offered.round !== openRound || offered.draw !== context.cohort?.draw) return false;
-  const isAsked = requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
+  const isAsked =
+    requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
   return !isAsked && ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !isComplete(context));
 }
 
@@ -111,12 +133,19 @@ export const partIsDue = ({ context }: Step): boolean => {
   return (isComplete(context) || isRequested(context)) && !isCurrent(context);
 };
 
-/** Later requests of a round reuse an unchanged sum. The first ones could too, but stored runs would no longer replay. */
+/**
+ * Later requests of a round reuse an unchanged sum. The first ones could too, but stored runs would no longer replay.
+ */
 const requestsSummedAgain = 4;
 
 /** Whether a part of the present term, list and round holds exactly the `count` updates that were taken. */
-function holdsSameUpdates({ agreement, openRound, workers }: AggregatorContext, part: PartOffered, count: number): boolean {
-  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound) return false;
+function holdsSameUpdates(
+  { agreement, openRound, workers }: AggregatorContext,
+  part: PartOffered,
+  count: number,
+): boolean {
+  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound)
+    return false;
   return part.counted.length === count && countsAllTaken(workers, part.counted);
 }
 
@@ -140,7 +169,9 @@ export const makePart = step((draft) => {
   }
   if (options.secureAggregation !== undefined) {
     const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
-    return void draft.commands.push(compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }));
+    return void draft.commands.push(
+      compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }),
+    );
   }
   const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
   const form = { model: options.model, ...updateFields(options), ...compressionField(options) };
@@ -154,7 +185,8 @@ export const nothingIsMade = ({ context }: Step): boolean => context.making === 
 export const takePart = step((draft, event) => {
   if (event.type !== 'computed') return;
   const making = present(draft.context.making, 'what a part is made for');
-  if (making.summed !== undefined) return offer(draft, making.summed, (event.result as { readonly list: BlobRef }).list);
+  if (making.summed !== undefined)
+    return offer(draft, making.summed, (event.result as { readonly list: BlobRef }).list);
   const summed = event.result as unknown as Summed;
   if (!isLarge(draft.context) || summed.counted.length === 0) return offer(draft, summed);
   patch(draft, { making: { ...making, summed } });
@@ -182,21 +214,31 @@ export const giveUpPart = step((draft, event) => {
   patch(draft, { making: null });
   draft.commands.push(record('task-failed', { task: event.task, round: making.round, reason: event.reason }));
   if (event.reason === deviceFailed) return;
-  for (const { node, update: taken } of workers.rows) if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
+  for (const { node, update: taken } of workers.rows)
+    if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
 });
 
 /** The fields of a part that worker selection needs. */
 function selectionFields(
-  { cohort, options, workers }: AggregatorContext, counted: readonly CountedUpdate[],
+  { cohort, options, workers }: AggregatorContext,
+  counted: readonly CountedUpdate[],
 ): Pick<PartOffered, 'draw' | 'utilities' | 'tookUs'> {
   if (cohort === undefined) return {};
   if (!selectionNeedsMetrics(options)) return { draw: cohort.draw };
   const taken = counted.slice(0, trialsPerPartMax).map(({ worker }) => rowOf(workers, worker)!.update as TakenUpdate);
-  return { draw: cohort.draw, utilities: taken.map(({ utility = 0 }) => utility), tookUs: taken.map(({ tookUs = 0 }) => tookUs) };
+  return {
+    draw: cohort.draw,
+    utilities: taken.map(({ utility = 0 }) => utility),
+    tookUs: taken.map(({ tookUs = 0 }) => tookUs),
+  };
 }
 
 /** Offers the part to the leader, unless the term, the list of serving members or the round has changed meanwhile. */
-function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed, list?: BlobRef): void {
+function offer(
+  draft: Draft,
+  { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed,
+  list?: BlobRef,
+): void {
   const making = present(draft.context.making, 'what a part is made for');
   patch(draft, { making: null });
   const { agreement, openRound } = draft.context;
@@ -208,8 +250,16 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   if (taken.length < counted.length) return;
   const complete = isComplete(draft.context) && draft.context.workers.rows.filter(hasUpdate).length === taken.length;
   const part: PartOffered = {
-    kind: 'PartOffered', term, version: making.version, round: making.round, attempt: making.attempt, life: agreement.life,
-    complete, samples, sum, fingerprint,
+    kind: 'PartOffered',
+    term,
+    version: making.version,
+    round: making.round,
+    attempt: making.attempt,
+    life: agreement.life,
+    complete,
+    samples,
+    sum,
+    fingerprint,
     ...(list === undefined ? { counted: taken } : { counted: [], list }),
     ...selectionFields(draft.context, taken),
   };

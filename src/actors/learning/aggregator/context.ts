@@ -2,9 +2,9 @@
  * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
  * that the others offer.
  *
- * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, who takes part,
- * and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so that an
- * aggregator that takes a worker over asks it again.
+ * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, who
+ * takes part, and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so
+ * that an aggregator that takes a worker over asks it again.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -12,38 +12,43 @@ import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { Merger } from '../../../kernel/merging.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
 import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/learning/private-training/leader-acts.ts';
 import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
-import type { Outcome, RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
-import { firstMember } from '../../../protocols/learning/round-commit/committee.ts';
+import {
+  firstMember,
+  type Outcome,
+  type RoundCommitState,
+} from '../../../protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/learning/round-commit/ledger.ts';
-import type { CheckpointState, Evidence, RoundCommitMessage } from '../../../protocols/learning/round-commit/messages.ts';
-import { committeeOptionsOf } from '../../../protocols/learning/round-commit/options.ts';
-import type { CommitteeOptions } from '../../../protocols/learning/round-commit/options.ts';
+import type {
+  CheckpointState,
+  Evidence,
+  RoundCommitMessage,
+} from '../../../protocols/learning/round-commit/messages.ts';
+import { committeeOptionsOf, type CommitteeOptions } from '../../../protocols/learning/round-commit/options.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { Bodies, Serving } from '../../../protocols/learning/secure-sum/server.ts';
-import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import { maskedBytesOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
-import { declaredCount, trainingOptionsOf } from '../../../protocols/learning/training/options.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import {
+  declaredCount,
+  trainingOptionsOf,
+  type TrainingOptions,
+} from '../../../protocols/learning/training/options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { IssuedCommand, RoleEvent } from '../../define.ts';
-import { act, stampOf } from '../../define.ts';
+import type { SignedFrame } from '../../../protocols/signed-frames.ts';
+import { act, stampOf, type IssuedCommand, type RoleEvent } from '../../define.ts';
 import { seatGuards } from '../../raft/seat.ts';
-import { firstPresence } from '../presence.ts';
-import type { Leaving, WithPresence } from '../presence.ts';
+import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
-import { rosterOf } from '../roster.ts';
-import type { Roster } from '../roster.ts';
+import { rosterOf, type Roster } from '../roster.ts';
 
 /** A worker that asked to take part, on its way into the ledger. */
 export type Applicant = { readonly node: NodeId; readonly attempt: number };
@@ -174,7 +179,10 @@ export interface AggregatorContext extends WithPresence {
   /** Only where lists are blobs: these replace `claims` and `applicants`, which users' code reads as rosters. */
   readonly manyClaims?: RosterTree<Claim>;
   readonly manyApplicants?: RosterTree<Applicant>;
-  /** Only where workers are selected: the draw that was read last, since when its round is known, and the one being read. */
+  /**
+   * Only where workers are selected: the draw that was read last, since when its round is known, and the one being
+   * read.
+   */
   readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
   /** When the first selection of the training was made, on this node's monotonic clock. */
@@ -191,7 +199,10 @@ export interface AggregatorContext extends WithPresence {
 
   // As the leader.
   readonly drawing?: Drawing;
-  /** Only with secure sums: the one under way, the workers that sent no keys for the last one, and how many failed in a row. */
+  /**
+   * Only with secure sums: the one under way, the workers that sent no keys for the last one, and how many failed in a
+   * row.
+   */
   readonly summing?: Summing | null;
   readonly absent?: readonly NodeId[];
   readonly failedSums?: number;
@@ -285,21 +296,26 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
 /** The length of a well-formed update; that of a plain one is 0 before the training has begun. */
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??
-  (options.secureAggregation === undefined ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) : maskedBytesOf(options));
+  (options.secureAggregation === undefined
+    ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options)
+    : maskedBytesOf(options));
 /** Whether members exchange single updates, because the rule compares them. */
 export const needsEachUpdate = ({ options }: AggregatorContext): boolean =>
   options.aggregate.name !== 'mean' && options.secureAggregation === undefined;
 /** With fewer workers, too few groups of a secure sum reach their threshold; 0 without secure sums. */
 export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
-  (secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate));
-/** A group with a wrong vector or share has a Byzantine worker, so the rule has one less to tolerate among the others. */
+  secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate);
+/**
+ * A group with a wrong vector or share has a Byzantine worker, so the rule has one less to tolerate among the others.
+ */
 export const ruleWithout = ({ options: { aggregate } }: AggregatorContext, exposed: number): AggregationRule =>
-  (aggregate.name === 'mean' ? aggregate : { ...aggregate, byzantine: Math.max(0, aggregate.byzantine - exposed) });
+  aggregate.name === 'mean' ? aggregate : { ...aggregate, byzantine: Math.max(0, aggregate.byzantine - exposed) };
 /** The clipping norm of the open round under DP-FedAvg. */
 export const clipOf = ({ options: { privacy }, ledger }: AggregatorContext): number | undefined =>
-  (privacy?.mechanism === 'dp-fedavg' ? ((privacy.adaptiveClip && ledger.carried?.clip) ?? privacy.clip) : undefined);
+  privacy?.mechanism === 'dp-fedavg' ? ((privacy.adaptiveClip && ledger.carried?.clip) ?? privacy.clip) : undefined;
 /** Whether the end of the training is committed. */
-export const isOver = (context: AggregatorContext): boolean => context.ledger.stopReason !== null || hasAllRounds(context);
+export const isOver = (context: AggregatorContext): boolean =>
+  context.ledger.stopReason !== null || hasAllRounds(context);
 
 /**
  * An action in progress: the context and the commands so far.
@@ -340,4 +356,5 @@ export function adopt(draft: Draft, outcome: Outcome): void {
 }
 
 export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<Claim> => manyClaims ?? claims;
-export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<Applicant> => manyApplicants ?? applicants;
+export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<Applicant> =>
+  manyApplicants ?? applicants;

@@ -1,3 +1,4 @@
+import { present } from '../../../kernel/assert.ts';
 /**
  * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
  *
@@ -6,20 +7,23 @@
  * again; its shard is recomputed from the same list of workers, which gives the same bytes.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { present } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
-import { admissionOf, changedWorkers, countTakingPart, takesPart, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import {
+  admissionOf,
+  changedWorkers,
+  countTakingPart,
+  takesPart,
+  takingPart,
+} from '../../../protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../protocols/learning/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
-import { membersFor, workersOf } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
+import { membersFor, workersOf, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { compute, record, send } from '../../define.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
 import { markedByCohort } from './cohort.ts';
-import { isLarge, isOver, leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft } from './context.ts';
+import { isLarge, isOver, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
 
 export const cutTask = 'learning/cut-shard';
 export const cutManyTask = 'learning/cut-shards';
@@ -28,7 +32,10 @@ export const cutManyTask = 'learning/cut-shards';
 const cutsMax = 64;
 
 /** The member that serves a worker now, and the one that witnesses; undefined where no member leads yet. */
-export function serverOf({ agreement }: AggregatorContext, worker: NodeId): { server: NodeId; witness: NodeId | null } | undefined {
+export function serverOf(
+  { agreement }: AggregatorContext,
+  worker: NodeId,
+): { server: NodeId; witness: NodeId | null } | undefined {
   const [server, witness] = membersFor(worker, agreement.bulletin.serving);
   return server === undefined ? undefined : { server, witness: witness ?? null };
 }
@@ -45,19 +52,33 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
   if (sameList && isLarge(draft.context)) return followChanges(draft, changedWorkers(before.ledger, ledger));
   const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
-  const rows = served.map((node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)));
-  const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node));
+  const rows = served.map(
+    (node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)),
+  );
+  const taken = rows.filter(
+    ({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node),
+  );
   patch(draft, { workers: rosterOf(rows), dividedBy: given });
   if (taken.length > 0) draft.commands.push(record('workers-taken-over', { workers: taken.map(({ node }) => node) }));
   // No round may open for these for a long time, and their heartbeats would go elsewhere until they are suspected here.
-  for (const { node, resting } of taken) if (resting === true) draft.commands.push(send(node, { kind: 'Redirected', to: agreement.self }));
+  for (const { node, resting } of taken)
+    if (resting === true) draft.commands.push(send(node, { kind: 'Redirected', to: agreement.self }));
   cutShares(draft);
 }
 
-/** The incremental form of `redivide`: thousands of workers are admitted by hundreds of entries, each of which affects only a few. */
+/**
+ * The incremental form of `redivide`: thousands of workers are admitted by hundreds of entries, each of which affects
+ * only a few.
+ */
 function followChanges(draft: Draft, changed: CheckpointState['workers']): void {
   const { agreement, ledger, workers } = draft.context;
-  const own = new Set(workersOf(agreement.self, changed.map(({ worker }) => worker), agreement.bulletin.serving));
+  const own = new Set(
+    workersOf(
+      agreement.self,
+      changed.map(({ worker }) => worker),
+      agreement.bulletin.serving,
+    ),
+  );
   if (own.size > 0) {
     const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newlyServed(draft, node, true));
     patch(draft, { workers: rosterOf([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
@@ -69,9 +90,23 @@ function followChanges(draft: Draft, changed: CheckpointState['workers']): void 
 function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): ServedWorker {
   const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
   return markedByCohort(context, {
-    node, among, cut: 'wanted', shard: null, samples: 0, asked: fresh ? { attempt: 0, holding: null } : null, holds: !fresh,
-    pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1), suspected: false,
-    given: null, opened: null, knownRound: 0, pace: null, update: null, failure: null, previous: null, leaving: null,
+    node,
+    among,
+    cut: 'wanted',
+    shard: null,
+    samples: 0,
+    asked: fresh ? { attempt: 0, holding: null } : null,
+    holds: !fresh,
+    pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1),
+    suspected: false,
+    given: null,
+    opened: null,
+    knownRound: 0,
+    pace: null,
+    update: null,
+    failure: null,
+    previous: null,
+    leaving: null,
   });
 }
 
@@ -92,12 +127,21 @@ export function cutShares(draft: Draft): void {
   }
 }
 
-/** A task's input lists all workers of a partition, so a large training uses one task per partition, and runs one at a time. */
+/**
+ * A task's input lists all workers of a partition, so a large training uses one task per partition, and runs one at a
+ * time.
+ */
 function cutTogether(draft: Draft): void {
-  const { ledger, options: { model, train, seed, partition }, workers } = draft.context;
+  const {
+    ledger,
+    options: { model, train, seed, partition },
+    workers,
+  } = draft.context;
   const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
   if (among === undefined || workers.rows.some(isBeingCut)) return;
-  const next = mapRows(workers, (row): ServedWorker => (row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row));
+  const next = mapRows(workers, (row): ServedWorker =>
+    row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row,
+  );
   const attempts = draft.context.attempts + 1;
   patch(draft, { attempts, workers: next });
   const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
@@ -127,7 +171,9 @@ export function openNextRound(draft: Draft): void {
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
-    const opened = mapRows(workers, (row) => markedByCohort(context, { ...row, previous: frameOf(row), update: null, failure: null }));
+    const opened = mapRows(workers, (row) =>
+      markedByCohort(context, { ...row, previous: frameOf(row), update: null, failure: null }),
+    );
     patch(draft, { openRound: round, workers: opened, offered: null });
     if (opened.rows.length > 0 || leads(context)) draft.commands.push(record('round-opened', { round }));
   }
@@ -159,12 +205,14 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
 function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
   const { openRound, ledger, options } = draft.context;
   if (openRound === 0 || ledger.model === null || row.resting === true) return undefined;
-  if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null) return undefined;
+  if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null)
+    return undefined;
   const { opened, knownRound, pace } = row;
   if (knownRound >= openRound && !isForgotten) return undefined;
   const isSame = opened?.round === openRound;
   const fillsLine = opened !== null && opened.bytes > 0 && opened.round > knownRound;
-  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs)) return undefined;
+  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs))
+    return undefined;
   const witness = serverOf(draft.context, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;
@@ -173,7 +221,10 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 
-/** Updates a worker's row with the newest round that it reports, and the transfer time estimate if that confirms a delivery. */
+/**
+ * Updates a worker's row with the newest round that it reports, and the transfer time estimate if that confirms a
+ * delivery.
+ */
 export function knowing(row: ServedWorker, round: number, nowUs: Micros): ServedWorker {
   const { opened, pace, knownRound } = row;
   if (round === knownRound) return row;
@@ -186,5 +237,7 @@ export const noteLostLink = step((draft, event) => {
   const node = event.type === 'linkDown' ? event.peer : event.type === 'sendRefused' ? event.to : undefined;
   const row = node === undefined ? undefined : rowOf(draft.context.workers, node);
   if (row === undefined) return;
-  patch(draft, { workers: withWorker(draft.context.workers, { ...row, given: null, opened: lostWithLink(row.opened) }) });
+  patch(draft, {
+    workers: withWorker(draft.context.workers, { ...row, given: null, opened: lostWithLink(row.opened) }),
+  });
 });

@@ -8,15 +8,23 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { buggify } from '../../../kernel/buggify.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { toVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
-import { leads, needsEachUpdate, patch, step, updateBytesOf } from './context.ts';
-import type { AggregatorContext, Draft, Fetch } from './context.ts';
+import {
+  leads,
+  needsEachUpdate,
+  patch,
+  step,
+  updateBytesOf,
+  type AggregatorContext,
+  type Draft,
+  type Fetch,
+} from './context.ts';
 import { serverOf } from './dividing.ts';
 
 /** Bytes of one answer, which delays all frames behind it: 63 ms at 100 Mbit/s. */
@@ -24,7 +32,9 @@ const bytesPerAnswerMax = 786_432;
 /** The number of committed rounds whose updates stay available to other members. */
 const decidedRoundsKept = 1;
 
-const byDigest = rememberedByIdentity((held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])));
+const byDigest = rememberedByIdentity(
+  (held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])),
+);
 
 /** Keeps an update of a round, for this member and for others that ask for it. */
 export function hold(draft: Draft, round: number, update: BlobRef): void {
@@ -40,7 +50,10 @@ export function letGoOfUpdates(draft: Draft): void {
 }
 
 /** Updates as a rule takes them; undefined while this member lacks one. */
-export function heldUpdates({ held }: AggregatorContext, counted: readonly CountedUpdate[]): readonly WeightedUpdate[] | undefined {
+export function heldUpdates(
+  { held }: AggregatorContext,
+  counted: readonly CountedUpdate[],
+): readonly WeightedUpdate[] | undefined {
   const updates: WeightedUpdate[] = [];
   for (const { worker, digest, samples } of counted) {
     const found = byDigest(held).get(digest);
@@ -60,15 +73,20 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const now = { term, version: bulletin.version, round: context.ledger.round + 1, serving: bulletin.serving };
   const offered = leads(context) && needsEachUpdate(context) ? partsNow(parts.rows, now) : [];
   const ofParts = offered.flatMap(({ node, round, counted }) =>
-    counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })));
+    counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })),
+  );
   const entry = toVerify(agreement);
   if (entry?.evidence?.kind !== 'updates' || entry.decree.kind !== 'roundClosed') return ofParts;
   const { round } = entry.decree;
   const ofEntry = entry.evidence.updates.filter(isLacking).map(({ worker, digest }) => ({
-    round, digest,
+    round,
+    digest,
     peers: [serverOf(context, worker)?.server, agreement.leader].filter((peer) => peer !== undefined && peer !== null),
   }));
-  return [...ofParts, ...ofEntry].map((one) => ({ ...one, peers: one.peers.filter((peer) => peer !== agreement.self) }));
+  return [...ofParts, ...ofEntry].map((one) => ({
+    ...one,
+    peers: one.peers.filter((peer) => peer !== agreement.self),
+  }));
 }
 
 /** How many updates are asked for at once: as many as fit an answer, and one at least. */
@@ -88,7 +106,9 @@ export function fetchUpdates(draft: Draft): void {
     if (peer === undefined) continue;
     const known = rowOf(fetches, peer);
     if (known === undefined) {
-      patch(draft, { fetches: withRow(fetches, { node: peer, round, attempt: 0, digests: [digest], askedUs: draft.nowUs }) });
+      patch(draft, {
+        fetches: withRow(fetches, { node: peer, round, attempt: 0, digests: [digest], askedUs: draft.nowUs }),
+      });
     } else if (known.attempt === 0 && known.round === round && known.digests.length < updatesPerRequest(draft)) {
       patch(draft, { fetches: withRow(fetches, { ...known, digests: [...known.digests, digest] }) });
     }
@@ -107,7 +127,8 @@ function ask(draft: Draft, row: Fetch): void {
 export const giveUpdates = step((draft, event) => {
   if (event.type !== 'UpdatesRequested') return;
   const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from)) return void draft.commands.push(reject('foreignMember', { from }));
+  if (!draft.context.agreement.members.includes(from))
+    return void draft.commands.push(reject('foreignMember', { from }));
   const { round, attempt, digests } = message;
   const updates = draft.context.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
   draft.commands.push(send(from, { kind: 'UpdatesSent', round, attempt, updates }));
@@ -118,7 +139,8 @@ export const takeUpdates = step((draft, event) => {
   if (event.type !== 'UpdatesSent') return;
   const { from, message } = event;
   const row = rowOf(draft.context.fetches, from);
-  if (row === undefined || row.attempt !== message.attempt) return void draft.commands.push(reject('unaskedUpdates', { from }));
+  if (row === undefined || row.attempt !== message.attempt)
+    return void draft.commands.push(reject('unaskedUpdates', { from }));
   patch(draft, { fetches: withoutRow(draft.context.fetches, from) });
   const updateBytes = updateBytesOf(draft.context);
   for (const update of message.updates) {
@@ -131,7 +153,8 @@ export const takeUpdates = step((draft, event) => {
 /** A member that did not send an update is not asked for it again soon. */
 function noteLacking(draft: Draft, { node, digests }: Fetch): void {
   const missing = digests.filter((digest) => !byDigest(draft.context.held).has(digest));
-  if (missing.length > 0) patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
+  if (missing.length > 0)
+    patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
 }
 
 /** From time to time: requests that were not answered are given up, and all members may be asked again. */

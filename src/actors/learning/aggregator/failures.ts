@@ -6,13 +6,11 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import { whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
+import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record, reject } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { withWorker } from './attendance.ts';
-import { patch } from './context.ts';
-import type { Draft } from './context.ts';
+import { patch, type Draft } from './context.ts';
 import { offeredParts } from './leadership.ts';
 
 /** User-facing explanations for updates that cannot be summed. */
@@ -23,12 +21,21 @@ const wordsOfFaults: Readonly<Record<string, string>> = {
 };
 
 /** `detail` says what is wrong with the bytes of a compressed update. */
-export function refuse(draft: Draft, worker: NodeId, reason: string, said: { failure?: string; detail?: string | undefined } = {}): void {
+export function refuse(
+  draft: Draft,
+  worker: NodeId,
+  reason: string,
+  said: { failure?: string; detail?: string | undefined } = {},
+): void {
   const { detail, failure = detail ?? wordsOfFaults[reason] ?? reason } = said;
   const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
+  if (row !== undefined)
+    patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
   const round = draft.context.openRound;
-  draft.commands.push(reject(reason, { from: worker, round }), record('update-refused', { round, worker, reason, ...defined({ detail }) }));
+  draft.commands.push(
+    reject(reason, { from: worker, round }),
+    record('update-refused', { round, worker, reason, ...defined({ detail }) }),
+  );
 }
 
 /** A worker says that it has no update of the open round and never will: the round does not wait for one. */
@@ -47,10 +54,14 @@ export function noteFailedWorkers(draft: Draft): void {
 /** The same, where a round needs this share of this many workers. */
 export function stopIfTooManyFailed(draft: Draft, admitted: number, share: number): void {
   const { options, stopReason } = draft.context;
-  const failed = offeredParts(draft.context).map((part) => part.failed).filter((workers) => workers !== undefined);
+  const failed = offeredParts(draft.context)
+    .map((part) => part.failed)
+    .filter((workers) => workers !== undefined);
   if (failed.length === 0 || stopReason !== null) return;
   const reason = whyNoQuorum(failed, {
-    admitted, share, byzantine: options.byzantine,
+    admitted,
+    share,
+    byzantine: options.byzantine,
     canServe: (updates) => refusalOf(options.aggregate, updates) === undefined,
   });
   if (reason !== undefined) patch(draft, { stopReason: reason });

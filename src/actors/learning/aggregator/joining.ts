@@ -6,25 +6,33 @@
  * are only collected, so that the data is divided among all who asked.
  */
 import { assert } from '../../../kernel/assert.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { enrolledWeightOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { admissionOf, countTakingPart, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { workersPerEntryMax } from '../../../protocols/learning/round-commit/messages.ts';
 import type { JoinRequested } from '../../../protocols/learning/training/messages.ts';
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
-import { enrolledWeightOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { record, reject, send } from '../../define.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
 import { proposeCommand } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { applicantsOf, isLarge, leads, patch, step } from './context.ts';
-import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
+import {
+  applicantsOf,
+  isLarge,
+  leads,
+  patch,
+  step,
+  type AggregatorContext,
+  type Applicant,
+  type Draft,
+  type Step,
+} from './context.ts';
 import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
 import { takeFailure } from './failures.ts';
 import { ledgerLags } from './listing.ts';
@@ -60,7 +68,10 @@ function answerApplicant(draft: Draft, row: ServedWorker, { attempt, holding }: 
   tellShare(draft, row.node);
 }
 
-/** Tells a worker of its share, if it asked and the share is known; one that it holds, or that is on its way, is not sent again. */
+/**
+ * Tells a worker of its share, if it asked and the share is known; one that it holds, or that is on its way, is not
+ * sent again.
+ */
 function tellShare(draft: Draft, worker: NodeId): void {
   const row = rowOf(draft.context.workers, worker);
   if (row === undefined || row.asked === null || row.cut !== 'known' || row.leaving !== null) return;
@@ -68,7 +79,9 @@ function tellShare(draft: Draft, worker: NodeId): void {
   const kept = shard !== null && shard.blob === asked.holding;
   const { nowUs } = draft;
   if (!kept && isUnderWay(given, pace, 0, nowUs)) return;
-  draft.commands.push(send(worker, { kind: 'JoinAccepted', attempt: asked.attempt, shard: kept ? null : shard, samples, kept }));
+  draft.commands.push(
+    send(worker, { kind: 'JoinAccepted', attempt: asked.attempt, shard: kept ? null : shard, samples, kept }),
+  );
   update(draft, { ...row, asked: null, given: kept || shard === null ? null : sentNow(given, shard.bytes, nowUs) });
 }
 
@@ -79,7 +92,8 @@ function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
 /** A worker that no member serves yet: the leader notes it, the others say which member leads. */
 function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(draft.context)) return redirect(draft, from);
-  if (isLarge(draft.context)) patch(draft, { manyApplicants: putRow(applicantsOf(draft.context), { node: from, attempt }) });
+  if (isLarge(draft.context))
+    patch(draft, { manyApplicants: putRow(applicantsOf(draft.context), { node: from, attempt }) });
   else patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
   if (!isLarge(draft.context)) admitLate(draft);
 }
@@ -90,10 +104,19 @@ function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
  */
 export function admitLate(draft: Draft): void {
   const { context } = draft;
-  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && countTakingPart(context.ledger) > 0 && !ledgerLags(context)) admit(draft);
+  if (
+    leads(context) &&
+    sizeOf(applicantsOf(context)) > 0 &&
+    countTakingPart(context.ledger) > 0 &&
+    !ledgerLags(context)
+  )
+    admit(draft);
 }
 
-/** Redirects a worker to the member that serves it, or to the leader if it is not admitted. Does nothing if that member is unknown. */
+/**
+ * Redirects a worker to the member that serves it, or to the leader if it is not admitted. Does nothing if that member
+ * is unknown.
+ */
 export function redirect(draft: Draft, from: NodeId): void {
   const { ledger, agreement } = draft.context;
   const to = takesPart(ledger, from) ? serverOf(draft.context, from)?.server : agreement.leader;
@@ -110,9 +133,15 @@ function admit(draft: Draft): void {
   const { ledger } = draft.context;
   const applicants = applicantsOf(draft.context);
   const proposed = new Set(proposedWorkers(draft.context));
-  const fresh = rowsIn(applicants).map(({ node }) => node).filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  patch(draft, isLarge(draft.context) ? { manyApplicants: rosterOf<Applicant>([]) } : { applicants: rosterOf<Applicant>([]) });
-  const among = ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
+  const fresh = rowsIn(applicants)
+    .map(({ node }) => node)
+    .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
+  patch(
+    draft,
+    isLarge(draft.context) ? { manyApplicants: rosterOf<Applicant>([]) } : { applicants: rosterOf<Applicant>([]) },
+  );
+  const among =
+    ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
     proposeCommand(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerEntryMax), among });
   }
@@ -120,15 +149,22 @@ function admit(draft: Draft): void {
 
 /** Workers in commands that are proposed and not committed yet. */
 function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly NodeId[] {
-  return agreement.log.flatMap(({ index, decree }) => (index > ledger.index && decree.kind === 'workersAdmitted' ? decree.workers : []));
+  return agreement.log.flatMap(({ index, decree }) =>
+    index > ledger.index && decree.kind === 'workersAdmitted' ? decree.workers : [],
+  );
 }
 
-/** Whether this many workers may begin without the others: they are a quorum, and the aggregation rule works with that many. */
+/**
+ * Whether this many workers may begin without the others: they are a quorum, and the aggregation rule works with that
+ * many.
+ */
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
-export const everybodyApplied = ({ context }: Step): boolean => sizeOf(applicantsOf(context)) >= context.declaredWorkers;
-export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean => enough(sizeOf(applicantsOf(context)), context);
+export const everybodyApplied = ({ context }: Step): boolean =>
+  sizeOf(applicantsOf(context)) >= context.declaredWorkers;
+export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean =>
+  enough(sizeOf(applicantsOf(context)), context);
 export const somebodyTakesPart = ({ context }: Step): boolean => countTakingPart(context.ledger) > 0;
 
 // Shares.
@@ -144,7 +180,8 @@ type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[
 /** Shards were computed. A worker with an empty one has nothing to train on. */
 export const takeShare = step((draft, event) => {
   if (event.type !== 'computed') return;
-  if (event.task === cutManyTask) for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
+  if (event.task === cutManyTask)
+    for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
   else giveShare(draft, workerOfCut(event.key), event.result as Share);
   cutShares(draft);
 });
@@ -179,7 +216,8 @@ export const noteUncut = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;
   assert(isCut(task), 'the failed task does not cut a shard');
-  const owners = task === cutTask ? [workerOfCut(key)] : draft.context.workers.rows.filter(isBeingCut).map(({ node }) => node);
+  const owners =
+    task === cutTask ? [workerOfCut(key)] : draft.context.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
     draft.commands.push(record('task-failed', { task, worker, reason }));
     const row = rowOf(draft.context.workers, worker);
@@ -195,7 +233,12 @@ export const takeConfirmation = step((draft, event) => {
   const row = rowOf(draft.context.workers, event.from);
   if (row === undefined) return redirect(draft, event.from);
   const { given, pace } = row;
-  const heard = { ...heardOf(draft, row), holds: true, given: null, pace: given === null ? pace : paceAfter(pace, given, draft.nowUs) };
+  const heard = {
+    ...heardOf(draft, row),
+    holds: true,
+    given: null,
+    pace: given === null ? pace : paceAfter(pace, given, draft.nowUs),
+  };
   // It may have lost the round while it joined.
   update(draft, row.holds ? heard : { ...heard, opened: null, knownRound: 0 });
   openFor(draft, event.from);
@@ -208,7 +251,13 @@ function heardOf({ commands, nowUs, context }: Draft, row: ServedWorker): Served
   if (!row.suspected) return row;
   commands.push(record('worker-returned', { worker: row.node }));
   // Heartbeat intervals from before the silence do not predict later ones, and the worker may have lost the round.
-  return { ...row, suspected: false, opened: null, knownRound: 0, pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1) };
+  return {
+    ...row,
+    suspected: false,
+    opened: null,
+    knownRound: 0,
+    pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1),
+  };
 }
 
 /** Handles a worker's heartbeat, whose round numbers show whether it has received the open round. */

@@ -4,16 +4,23 @@
  * The list of serving members shrinks as soon as one is suspected, because its workers wait; it grows again only
  * between two rounds, so that no worker's update is discarded because a member comes back.
  */
-import type { NodeId } from '../../../kernel/ids.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { beat, firstPulse, isSuspect } from '../../../protocols/learning/membership/suspicion.ts';
-import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { publish } from '../../../protocols/learning/round-commit/committee.ts';
+import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows, rosterOf, rowOf, withRow } from '../roster.ts';
-import { adopt, leads, patch } from './context.ts';
-import type { AggregatorContext, BypassedMember, Draft, OfferedPart, WatchedMember } from './context.ts';
+import {
+  adopt,
+  leads,
+  patch,
+  type AggregatorContext,
+  type BypassedMember,
+  type Draft,
+  type OfferedPart,
+  type WatchedMember,
+} from './context.ts';
 
 /**
  * Initializes a new leader: all members serve except the previous leader, whose silence caused the election. If that
@@ -22,21 +29,40 @@ import type { AggregatorContext, BypassedMember, Draft, OfferedPart, WatchedMemb
 export function beginLeading(draft: Draft): void {
   const { agreement, committee, ledBy: silent } = draft.context;
   const { self, members } = agreement;
-  const watched = members.filter((node) => node !== self).map((node): WatchedMember => ({
-    node, pulse: firstPulse(draft.nowUs, committee.heartbeatEvery), suspected: node === silent,
-  }));
-  patch(draft, { watched: rosterOf(watched), parts: rosterOf<OfferedPart>([]), requests: 0, overdue: false, merging: null, ledBy: null });
+  const watched = members
+    .filter((node) => node !== self)
+    .map((node): WatchedMember => ({
+      node,
+      pulse: firstPulse(draft.nowUs, committee.heartbeatEvery),
+      suspected: node === silent,
+    }));
+  patch(draft, {
+    watched: rosterOf(watched),
+    parts: rosterOf<OfferedPart>([]),
+    requests: 0,
+    overdue: false,
+    merging: null,
+    ledBy: null,
+  });
   if (silent !== null) draft.commands.push(record('aggregator-suspected', { aggregator: silent }));
   publishServing(draft);
 }
 
 /** Discards the leader's state on stepping down; the next leader collects it again. */
 export function endLeading(draft: Draft): void {
-  patch(draft, { watched: rosterOf<WatchedMember>([]), parts: rosterOf<OfferedPart>([]), merging: null, overdue: false });
+  patch(draft, {
+    watched: rosterOf<WatchedMember>([]),
+    parts: rosterOf<OfferedPart>([]),
+    merging: null,
+    overdue: false,
+  });
   if (draft.context.summing !== undefined) patch(draft, { summing: null });
 }
 
-/** After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round are kept. */
+/**
+ * After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round
+ * are kept.
+ */
 export function leadOn(draft: Draft): void {
   const { parts, ledger } = draft.context;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
@@ -76,7 +102,9 @@ export function hearMember(draft: Draft, from: NodeId, kind: string): void {
   const member = leads(draft.context) ? rowOf(draft.context.watched, from) : undefined;
   if (member === undefined || kind !== 'EntriesAnswered') return;
   if (member.suspected) draft.commands.push(record('aggregator-returned', { aggregator: from }));
-  patch(draft, { watched: withRow(draft.context.watched, { ...member, pulse: beat(member.pulse, draft.nowUs), suspected: false }) });
+  patch(draft, {
+    watched: withRow(draft.context.watched, { ...member, pulse: beat(member.pulse, draft.nowUs), suspected: false }),
+  });
 }
 
 /** Takes silent members off the list, whose workers then go to the others. */
@@ -85,7 +113,8 @@ export function watchMembers(draft: Draft): void {
   if (!leads(context)) return;
   const silent = silentMembers(context, nowUs);
   if (silent.length === 0) return;
-  const suspect = (row: WatchedMember): WatchedMember => (silent.includes(row.node) ? { ...row, suspected: true } : row);
+  const suspect = (row: WatchedMember): WatchedMember =>
+    silent.includes(row.node) ? { ...row, suspected: true } : row;
   patch(draft, { watched: mapRows(context.watched, suspect) });
   for (const aggregator of silent) draft.commands.push(record('aggregator-suspected', { aggregator }));
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(draft);
@@ -94,13 +123,18 @@ export function watchMembers(draft: Draft): void {
 function silentMembers({ watched, options }: AggregatorContext, nowUs: Micros): readonly NodeId[] {
   const { suspectAt, deviationMin: deviationMinUs } = options;
   if (suspectAt === null) return [];
-  const isSilent = ({ suspected, pulse }: WatchedMember) => !suspected && isSuspect(pulse, nowUs, { suspectAt, deviationMinUs });
+  const isSilent = ({ suspected, pulse }: WatchedMember) =>
+    !suspected && isSuspect(pulse, nowUs, { suspectAt, deviationMinUs });
   return watched.rows.filter(isSilent).map(({ node }) => node);
 }
 
 /** The term, list version, round and serving members that a part must match to count. */
-export const timeOf = ({ agreement, ledger }: AggregatorContext) =>
-  ({ term: agreement.term, version: agreement.bulletin.version, round: ledger.round + 1, serving: agreement.bulletin.serving });
+export const timeOf = ({ agreement, ledger }: AggregatorContext) => ({
+  term: agreement.term,
+  version: agreement.bulletin.version,
+  round: ledger.round + 1,
+  serving: agreement.bulletin.serving,
+});
 
 /** The parts that count now; one of an earlier draw says nothing of the workers that were added since. */
 export const offeredParts = (context: AggregatorContext): readonly OfferedPart[] =>

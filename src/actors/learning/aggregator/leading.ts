@@ -1,3 +1,4 @@
+import { present } from '../../../kernel/assert.ts';
 /**
  * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
  *
@@ -5,7 +6,6 @@
  * and closes with a quorum. This file only proposes; the committee commits.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
@@ -21,15 +21,29 @@ import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';
-import { clipOf, fewestMasked, hasAllRounds, isOver, leads, needsEachUpdate, patch, seat, step } from './context.ts';
-import type { AggregatorContext, Merged, OfferedPart, Step, Summing } from './context.ts';
+import {
+  clipOf,
+  fewestMasked,
+  hasAllRounds,
+  isOver,
+  leads,
+  needsEachUpdate,
+  patch,
+  seat,
+  step,
+  type AggregatorContext,
+  type Merged,
+  type OfferedPart,
+  type Step,
+  type Summing,
+} from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
 import { offeredParts, timeOf } from './leadership.ts';
 import { isUnread, readParts } from './listing.ts';
-import { firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
 import { compareClaims } from './removing.ts';
+import { firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
 
 export const mergeSumsTask = 'learning/merge-sums';
 
@@ -77,12 +91,14 @@ export const { leadsNow, leadsNoMore } = seat;
 export const takeOffer = step((draft, event) => {
   if (event.type !== 'PartOffered') return;
   const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from)) return void draft.commands.push(reject('foreignMember', { from }));
+  if (!draft.context.agreement.members.includes(from))
+    return void draft.commands.push(reject('foreignMember', { from }));
   if (!leads(draft.context)) return;
   const part: OfferedPart = { node: from, ...message };
   const now = timeOf(draft.context);
   const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
-  if (!isOfNext && partsNow([part], now).length === 0) draft.commands.push(reject('latePart', { from, round: message.round }));
+  if (!isOfNext && partsNow([part], now).length === 0)
+    draft.commands.push(reject('latePart', { from, round: message.round }));
   else patch(draft, { parts: withRow(draft.context.parts, part) });
   readParts(draft);
   noteFailedWorkers(draft);
@@ -93,19 +109,25 @@ export const takeOffer = step((draft, event) => {
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
-export const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
+export const countedIn = (parts: readonly OfferedPart[]): number =>
+  parts.reduce((sum, part) => sum + part.counted.length, 0);
 
 /** Whether the parts hold a quorum of the workers that were asked, and enough updates for the aggregation rule. */
 export function makeQuorum(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const { ledger, options } = context;
   const counted = countedIn(parts);
   if (counted < fewestMasked(context)) return false;
-  return hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
+  return (
+    hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined
+  );
 }
 
 /** The updates of parts, for a rule that is not a sum; undefined while one is on its way. */
 function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeightedUpdate[] | undefined {
-  return heldUpdates(context, parts.flatMap(({ counted }) => counted));
+  return heldUpdates(
+    context,
+    parts.flatMap(({ counted }) => counted),
+  );
 }
 
 /** Whether these parts can be merged now. */
@@ -149,7 +171,8 @@ export const requestParts = step((draft) => {
   const attempt = draft.context.requests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
-  // Workers are removed only for lasting reasons, so if the remaining ones are too few for the rule, no round can close.
+  // Workers are removed only for lasting reasons, so if the remaining ones are too few for the rule, no round can
+  // close.
   const refusal = tooFewLeft(draft.context);
   patch(draft, { requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
   const attendance = countedIn(offeredParts(draft.context));
@@ -175,7 +198,12 @@ export const merge = step((draft) => {
   patch(draft, { attempts, merging: { key, parts } });
   draft.commands.push(record('round-merging', { round, parts: parts.length }));
   if (totals !== undefined) {
-    const evidence = { kind: 'totals', totals: totals.map(({ total }) => total), exposed, ...defined({ clip: clipOf(context) }) } as const;
+    const evidence = {
+      kind: 'totals',
+      totals: totals.map(({ total }) => total),
+      exposed,
+      ...defined({ clip: clipOf(context) }),
+    } as const;
     patch(draft, { summing: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
     draft.commands.push(compute(mergeTotalsTask.name, key, input));
@@ -184,7 +212,13 @@ export const merge = step((draft) => {
     draft.commands.push(compute(mergeSumsTask, key, { ...common, seed: options.seed, round, parts: sums }));
   } else {
     const updates = present(updatesOf(context, parts), 'the updates of a merge');
-    const input = { ...common, before: ledger.modelBefore, rule: options.aggregate, updates, ...compressionField(options) };
+    const input = {
+      ...common,
+      before: ledger.modelBefore,
+      rule: options.aggregate,
+      updates,
+      ...compressionField(options),
+    };
     draft.commands.push(compute(mergeTask, key, input));
   }
 });
@@ -209,7 +243,8 @@ export const proposeRound = step((draft, event) => {
   const merged = mergedWith(draft.context, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
   const round = draft.context.ledger.round + 1;
-  if (event.type === 'computeFailed') draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
+  if (event.type === 'computeFailed')
+    draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
   const evidence = ofSum ?? evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
   const draw = draft.context.ledger.selection?.draw;
@@ -222,7 +257,13 @@ export const proposeRound = step((draft, event) => {
   const findings = findingsOf(draft.context, merged);
   const attendance = updates.length;
   if (findings.clip !== undefined) draft.commands.push(record('clip-adapted', { round, clip: findings.clip }));
-  proposeCommand(draft, { kind: 'roundClosed', round, model, attendance, admitted, ...findings }, evidence, weights, merged);
+  proposeCommand(
+    draft,
+    { kind: 'roundClosed', round, model, attendance, admitted, ...findings },
+    evidence,
+    weights,
+    merged,
+  );
 });
 
 function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merged): Evidence {
@@ -230,7 +271,9 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
   const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
   if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted), ...listed };
   return {
-    kind: 'sums', total, samples,
+    kind: 'sums',
+    total,
+    samples,
     parts: parts
       .filter(({ sum }) => sum !== null)
       .map(({ node, life, samples: weight, fingerprint }) => ({ member: node, life, samples: weight, fingerprint })),
@@ -246,7 +289,8 @@ export const mergeAddsUp = ({ context, event }: Step): boolean => {
 };
 
 const addsUp = (parts: readonly OfferedPart[], { fingerprint }: Merged): boolean =>
-  fingerprint === undefined || fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
+  fingerprint === undefined ||
+  fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
 
 /** Whether a valid merge lacks only its evaluation for early stopping, as when a trainer process crashed during it. */
 export const onlyEvaluationFailed = ({ context: { merging }, event }: Step): boolean => {
@@ -256,8 +300,11 @@ export const onlyEvaluationFailed = ({ context: { merging }, event }: Step): boo
 
 /** Whether the round or selection that was proposed is committed. */
 export const nothingIsProposed = ({ context }: Step): boolean =>
-  !isProposed(context, ({ kind }) =>
-    kind === 'roundClosed' || kind === 'trainingStopped' || kind === 'trainingBegun' || kind === 'workersSelected');
+  !isProposed(
+    context,
+    ({ kind }) =>
+      kind === 'roundClosed' || kind === 'trainingStopped' || kind === 'trainingBegun' || kind === 'workersSelected',
+  );
 
 // The end.
 
@@ -268,7 +315,9 @@ function isAbandoned(context: AggregatorContext): boolean {
   return countTakingPart(ledger) === 0 && !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
 }
 
-/** Whether the training is to end before its last round: a client asked, no progress is possible, or no worker is left. */
+/**
+ * Whether the training is to end before its last round: a client asked, no progress is possible, or no worker is left.
+ */
 export const stopIsAsked = ({ context }: Step): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 

@@ -10,16 +10,14 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
-import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import { deviceFailed, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { saveCheckpoint } from '../../../protocols/learning/round-commit/committee.ts';
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { admittedLists, countedLists, selectedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { compute, record } from '../../define.ts';
 import { withoutRow, withRow } from '../roster.ts';
 import { isNewestDraw, takeCohort } from './cohort.ts';
-import { adopt, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, OfferedPart, Step } from './context.ts';
+import { adopt, patch, step, type AggregatorContext, type Draft, type OfferedPart, type Step } from './context.ts';
 
 /** Keys of the tasks of this file begin with this. */
 const listing = 'list-';
@@ -42,7 +40,8 @@ export function writeCheckpoint(draft: Draft): void {
 }
 
 /** Whether the log begins later than the ledger ends, because the checkpoint between them has yet to be read. */
-export const ledgerLags = ({ agreement, ledger }: AggregatorContext): boolean => agreement.checkpoint.index > ledger.index;
+export const ledgerLags = ({ agreement, ledger }: AggregatorContext): boolean =>
+  agreement.checkpoint.index > ledger.index;
 
 /** Begins to read the checkpoint that the ledger waits for, if there is one. */
 export function readCheckpoint(draft: Draft): void {
@@ -53,14 +52,23 @@ export function readCheckpoint(draft: Draft): void {
   patch(draft, { reading: { key, checkpoint } });
 }
 
-/** Sets the clock of availability traces by the newest selection, and begins to read its list if the open round needs it. */
+/**
+ * Sets the clock of availability traces by the newest selection, and begins to read its list if the open round needs
+ * it.
+ */
 export function readCohort(draft: Draft): void {
   const { context, nowUs } = draft;
-  const { ledger: { selection }, cohort, readingCohort, firstSelectionUs = Infinity } = context;
+  const {
+    ledger: { selection },
+    cohort,
+    readingCohort,
+    firstSelectionUs = Infinity,
+  } = context;
   if (selection === undefined) return;
   const { round, draw, list, atUs } = selection;
   if (nowUs - atUs < firstSelectionUs) patch(draft, { firstSelectionUs: nowUs - atUs });
-  if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort)) return;
+  if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort))
+    return;
   const key = begin(draft, selectedLists.read, { lists: [list], only: null });
   patch(draft, { readingCohort: { key, round, draw } });
 }
@@ -89,18 +97,28 @@ export function placeList(draft: Draft, key: string, result: Value): void {
     patch(draft, { parts: withRow(parts, { ...part, counted: rows }) });
   } else if (readingCohort?.key === key) {
     const { rows } = result as { readonly rows: readonly { readonly worker: NodeId }[] };
-    takeCohort(draft, readingCohort, rows.map(({ worker }) => worker));
+    takeCohort(
+      draft,
+      readingCohort,
+      rows.map(({ worker }) => worker),
+    );
   } else if (writing?.key === key) {
     const checkpoint = { ...writing.checkpoint, list: (result as { readonly list: BlobRef }).list };
     patch(draft, { writing: null });
     adopt(draft, saveCheckpoint(agreement, checkpoint));
   } else if (reading?.key === key) {
     const { rows } = result as { readonly rows: readonly AdmittedWorker[] };
-    patch(draft, { reading: null, ledger: reading.checkpoint.index > ledger.index ? { ...reading.checkpoint, workers: rows } : ledger });
+    patch(draft, {
+      reading: null,
+      ledger: reading.checkpoint.index > ledger.index ? { ...reading.checkpoint, workers: rows } : ledger,
+    });
   }
 }
 
-/** A list task failed. Only a device failure is retried; otherwise the part is dropped, or the checkpoint or cohort is not read again. */
+/**
+ * A list task failed. Only a device failure is retried; otherwise the part is dropped, or the checkpoint or cohort is
+ * not read again.
+ */
 export const noteUnlisted = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;
@@ -108,7 +126,8 @@ export const noteUnlisted = step((draft, event) => {
   const mayTryAgain = reason === deviceFailed;
   draft.commands.push(record('task-failed', { task, reason }));
   const part = parts.rows.find((one) => one.reading === key);
-  if (part !== undefined) patch(draft, { parts: mayTryAgain ? withRow(parts, { ...part, reading: null }) : withoutRow(parts, part.node) });
+  if (part !== undefined)
+    patch(draft, { parts: mayTryAgain ? withRow(parts, { ...part, reading: null }) : withoutRow(parts, part.node) });
   else if (writing?.key === key) patch(draft, { writing: null });
   else if (reading?.key === key && mayTryAgain) patch(draft, { reading: null });
   else if (readingCohort?.key === key && mayTryAgain) patch(draft, { readingCohort: null });

@@ -4,8 +4,7 @@
  * To that member, such nodes look dead. But they keep asking the others, who redirect them in vain and then report them
  * as stranded. The member probes a reported node, whose link may only be slow. Without an answer it steps aside.
  */
-import { parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -15,12 +14,13 @@ import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
 import { settle } from './agreement.ts';
 import { isAsked } from './cohort.ts';
-import { leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, Stray } from './context.ts';
+import { leads, patch, step, type AggregatorContext, type Draft, type Stray } from './context.ts';
 import { openNextRound, redivide, serverOf } from './dividing.ts';
 import { bypassedMembers, republishServing } from './leadership.ts';
 
-/** A node is stranded after it has asked for this long. Each report doubles it, so one node cannot unsettle all rounds. */
+/**
+ * A node is stranded after it has asked for this long. Each report doubles it, so one node cannot unsettle all rounds.
+ */
 const strandedAfterUs: Micros = 10_000_000;
 /** A node that has not asked for this long starts afresh. */
 const forgottenAfterUs: Micros = 240_000_000;

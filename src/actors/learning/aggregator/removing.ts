@@ -11,22 +11,20 @@
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import type { HeldEntry } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { CountedUpdate, Evidence } from '../../../protocols/learning/round-commit/messages.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
-import { isSignedBy } from '../../../protocols/signed-frames.ts';
-import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import type { RemovalRequested } from '../../../protocols/learning/work-sharing/messages.ts';
 import { areEquivocal, statementOf } from '../../../protocols/learning/work-sharing/rules.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
+import { isSignedBy, type SignedFrame } from '../../../protocols/signed-frames.ts';
 import { record, reject, send } from '../../define.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { claimsOf, isLarge, leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft } from './context.ts';
+import { claimsOf, isLarge, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import { serverOf } from './dividing.ts';
 
 type Reason = RemovalRequested['reason'];
@@ -37,7 +35,8 @@ export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proo
   if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, leaving: reason }) });
   const { leader, self } = draft.context.agreement;
   if (leads(draft.context)) proposeRemoval(draft, worker, reason);
-  else if (leader !== null && leader !== self) draft.commands.push(send(leader, { kind: 'RemovalRequested', worker, reason, proof }));
+  else if (leader !== null && leader !== self)
+    draft.commands.push(send(leader, { kind: 'RemovalRequested', worker, reason, proof }));
 }
 
 function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
@@ -68,7 +67,10 @@ export function isProof({ publicKeys }: AggregatorContext, worker: NodeId, frame
   return isSignedBy(first, key, ed25519Pure.verify) && isSignedBy(second, key, ed25519Pure.verify);
 }
 
-/** Two frames of one worker contradict each other: requests its removal if they are a proof that other members can verify. */
+/**
+ * Two frames of one worker contradict each other: requests its removal if they are a proof that other members can
+ * verify.
+ */
 export function accuse(draft: Draft, worker: NodeId, frames: readonly SignedFrame[]): void {
   if (rowOf(draft.context.proofs, worker) !== undefined) return;
   if (!isProof(draft.context, worker, frames)) {
@@ -111,7 +113,10 @@ export const takeClaim = step((draft, event) => {
   if (known !== undefined && known.round > message.round) return;
   const { context } = draft;
   const claim = { node: from, round: message.round, frame };
-  patch(draft, isLarge(context) ? { manyClaims: putRow(claimsOf(context), claim) } : { claims: withRow(context.claims, claim) });
+  patch(
+    draft,
+    isLarge(context) ? { manyClaims: putRow(claimsOf(context), claim) } : { claims: withRow(context.claims, claim) },
+  );
   compareLateClaim(draft, from, message.round);
 });
 
@@ -129,7 +134,8 @@ export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFra
 export const takeReport = step((draft, event) => {
   if (event.type !== 'ClaimReported') return;
   const { worker, claim } = event.message;
-  if (!draft.context.agreement.members.includes(event.from)) return void draft.commands.push(reject('foreignMember', { from: event.from }));
+  if (!draft.context.agreement.members.includes(event.from))
+    return void draft.commands.push(reject('foreignMember', { from: event.from }));
   if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(draft, worker, claim);
   else draft.commands.push(reject('unprovenEquivocation', { from: worker }));
 });
@@ -151,16 +157,22 @@ function compareClaim(draft: Draft, round: number, { worker, digest }: Counted):
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = serverOf(draft.context, worker)?.server;
   if (server === draft.context.agreement.self) compareStatements(draft, worker, claim.frame);
-  else if (server !== undefined) draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
+  else if (server !== undefined)
+    draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
 }
 
-/** The last entry of a log that closes each round. Cached, because every claim looks it up, and the log may hold hundreds of admissions. */
+/**
+ * The last entry of a log that closes each round. Cached, because every claim looks it up, and the log may hold
+ * hundreds of admissions.
+ */
 const closingsIn = rememberedByIdentity((log: readonly HeldEntry[]) => {
   const closings = new Map<number, HeldEntry>();
   for (const entry of log) if (entry.decree.kind === 'roundClosed') closings.set(entry.decree.round, entry);
   return closings;
 });
-const countedByWorker = rememberedByIdentity((evidence: Evidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])));
+const countedByWorker = rememberedByIdentity(
+  (evidence: Evidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])),
+);
 
 /** Checks a claim that arrives after its round was proposed against that proposal's evidence. */
 function compareLateClaim(draft: Draft, worker: NodeId, round: number): void {

@@ -5,18 +5,15 @@
  * a retry of its own, and a new leader learns of subscribed clients (`followers`) from their next request.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
-import { earlyEndWords } from '../../../protocols/learning/training/early-stopping.ts';
-import type { Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
-import { leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, Step } from './context.ts';
+import { leads, patch, step, type AggregatorContext, type Draft, type Step } from './context.ts';
 import { noteStrayRequest } from './reaching.ts';
 import { firstWeightsTask } from './verifying.ts';
 
@@ -47,7 +44,8 @@ export const welcomeFollower = step((draft, event) => {
 /** Another member leads, and answers clients. */
 export const sendToLeader = step((draft, event) => {
   const { leader, self } = draft.context.agreement;
-  if ('from' in event && leader !== null && leader !== self) draft.commands.push(send(event.from, { kind: 'Redirected', to: leader }));
+  if ('from' in event && leader !== null && leader !== self)
+    draft.commands.push(send(event.from, { kind: 'Redirected', to: leader }));
   if (event.type === 'TrainingRequested' || event.type === 'StopRequested') {
     noteStrayRequest(draft, event.from, event.message.attempt);
   }
@@ -74,9 +72,13 @@ export const evaluate = step((draft) => {
 });
 
 export const isEvaluation = ({ event }: Step): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.task === evaluateTask && event.key.startsWith('evaluate-');
+  (event.type === 'computed' || event.type === 'computeFailed') &&
+  event.task === evaluateTask &&
+  event.key.startsWith('evaluate-');
 
-/** A model was evaluated, or could not be; where only the device failed, the newest model is evaluated after a while. */
+/**
+ * A model was evaluated, or could not be; where only the device failed, the newest model is evaluated after a while.
+ */
 export const reportRound = step((draft, event) => {
   if (event.type !== 'computed' && event.type !== 'computeFailed') return;
   assert(event.task === evaluateTask, 'the finished task is not an evaluation');
@@ -94,14 +96,25 @@ export const lastIsEvaluated = ({ context }: Step): boolean => context.evaluated
 // The end.
 
 const finishedMessage = ({ ledger }: AggregatorContext) =>
-  ({ kind: 'TrainingFinished', rounds: ledger.round, model: present(ledger.model, 'the model of a finished training') }) as const;
+  ({
+    kind: 'TrainingFinished',
+    rounds: ledger.round,
+    model: present(ledger.model, 'the model of a finished training'),
+  }) as const;
 
 const stoppedMessage = ({ ledger }: AggregatorContext) =>
-  ({ kind: 'TrainingStopped', round: ledger.round, reason: present(ledger.stopReason, 'the reason of a stop') }) as const;
+  ({
+    kind: 'TrainingStopped',
+    round: ledger.round,
+    reason: present(ledger.stopReason, 'the reason of a stop'),
+  }) as const;
 
 export const tellAllFinished = step((draft) => {
   const message = finishedMessage(draft.context);
-  const { ledger: { earlyEnd }, options } = draft.context;
+  const {
+    ledger: { earlyEnd },
+    options,
+  } = draft.context;
   const early = earlyEnd === undefined ? {} : { reason: earlyEndWords(earlyEnd, options.earlyStopping) };
   draft.commands.push(record('training-finished', { rounds: message.rounds, weights: message.model.blob, ...early }));
   tellAll(draft, message);
@@ -125,7 +138,8 @@ export const tellStopped = step((draft, event) => {
 /** Remembers a stop request until the training can be stopped. */
 export const noteStop = step((draft, event) => {
   if (event.type !== 'StopRequested') return;
-  if (parseNodeId(event.from)?.role !== 'client') return void draft.commands.push(reject('foreignStop', { from: event.from }));
+  if (parseNodeId(event.from)?.role !== 'client')
+    return void draft.commands.push(reject('foreignStop', { from: event.from }));
   follow(draft, event.from);
   patch(draft, { stopReason: `${event.from} asked for it` });
 });
@@ -151,5 +165,7 @@ export const noteFailure = step((draft, event) => {
 /** A merge whose total is not the sum of its parts shows a bug in the leader itself. */
 export const noteWrongMerge = step((draft) => {
   patch(draft, { stopReason: 'the total of a merge was not the sum of its parts', merging: null });
-  draft.commands.push(record('task-failed', { task: 'learning/merge-sums', reason: 'the total is not the sum of its parts' }));
+  draft.commands.push(
+    record('task-failed', { task: 'learning/merge-sums', reason: 'the total is not the sum of its parts' }),
+  );
 });

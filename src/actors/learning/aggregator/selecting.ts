@@ -5,16 +5,19 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import { selectTask } from '../../../protocols/learning/round-commit/selection-tasks.ts';
-import type { Drawn, SelectInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
+import {
+  countTakingPart,
+  openSelection,
+  quorumBaseOf,
+  takingPart,
+} from '../../../protocols/learning/round-commit/ledger.ts';
+import { selectTask, type Drawn, type SelectInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
-import { patch, step } from './context.ts';
-import type { Step } from './context.ts';
+import { patch, step, type Step } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
 import { offeredParts } from './leadership.ts';
 import { allHaveAnswered, countedIn, makeQuorum, requestsAwaitedMax, tooFewLeft } from './leading.ts';
@@ -28,7 +31,8 @@ export const selectionIsDue = ({ context }: Step): boolean => {
   if (ledger.selection === undefined) return !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
   if (openSelection(ledger) === undefined) return true;
   const parts = offeredParts(context);
-  const allAreIn = parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !isUnread(part));
+  const allAreIn =
+    parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !isUnread(part));
   return allAreIn && !makeQuorum(context, parts);
 };
 
@@ -47,17 +51,30 @@ export const replacementsAreDue = (now: Step): boolean => {
 
 export const select = step((draft) => {
   const { context, nowUs } = draft;
-  const { options, ledger, requests, agreement: { term }, firstSelectionUs = nowUs } = context;
+  const {
+    options,
+    ledger,
+    requests,
+    agreement: { term },
+    firstSelectionUs = nowUs,
+  } = context;
   const earlier = openSelection(ledger);
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
   const key = `select-${round}-${attempts}`;
   const atUs = Math.round(nowUs - firstSelectionUs);
   patch(draft, { attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
-  const size = earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
+  const size =
+    earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
   const input: SelectInput = {
-    options: present(options.selection, 'the options of a selection'), seed: options.seed, round, atUs, admitted: takingPart(ledger),
-    earlier: earlier?.list ?? null, wanted: Math.max(1, size - countedIn(offeredParts(context))), history: ledger.carried?.history ?? null,
+    options: present(options.selection, 'the options of a selection'),
+    seed: options.seed,
+    round,
+    atUs,
+    admitted: takingPart(ledger),
+    earlier: earlier?.list ?? null,
+    wanted: Math.max(1, size - countedIn(offeredParts(context))),
+    history: ledger.carried?.history ?? null,
     ...(context.devices && { devices: rowsIn(context.devices) }),
   };
   draft.commands.push(compute(selectTask.name, key, input));
@@ -90,8 +107,10 @@ export const noteFruitlessDraw = step((draft, event) => {
   const possible = count + away;
   // A worker that joins late may be one that the traces make available.
   const allCame = ledger.workers.length >= draft.context.declaredWorkers;
-  const tooFew = allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
+  const tooFew =
+    allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
   const reason = stopReason ?? tooFewLeft(draft.context) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
   if (reason !== undefined) patch(draft, { stopReason: reason });
-  else if (possible > 0) stopIfTooManyFailed(draft, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
+  else if (possible > 0)
+    stopIfTooManyFailed(draft, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
 });

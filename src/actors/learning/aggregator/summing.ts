@@ -1,22 +1,31 @@
 /**
  * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
  *
- * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee decides together with
- * the sum's transcript. Masked updates then travel like plain ones, and members add them up to parts that are still masked. At last the
- * leader, or its successor, has the total of all parts unmasked.
+ * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee
+ * decides together with the sum's transcript. Masked updates then travel like plain ones, and members add them up to
+ * parts that are still masked. At last the leader, or its successor, has the total of all parts unmasked.
  *
- * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is skipped.
+ * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is
+ * skipped.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
-import { beginUnmasking, finishStep, inviteWorkers } from '../../../protocols/learning/private-training/leader-acts.ts';
-import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import {
+  beginUnmasking,
+  finishStep,
+  inviteWorkers,
+  type Progress,
+} from '../../../protocols/learning/private-training/leader-acts.ts';
 import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
-import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import {
+  countTakingPart,
+  openSelection,
+  quorumBaseOf,
+  takingPart,
+} from '../../../protocols/learning/round-commit/ledger.ts';
 import type { SecureSumOptions } from '../../../protocols/learning/secure-sum/options.ts';
 import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
@@ -26,15 +35,27 @@ import type { FailedWorkers } from '../../../protocols/learning/work-sharing/mes
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { observe, send, vault } from '../../define.ts';
 import { proposeCommand } from './agreement.ts';
-import { clipOf, fewestMasked, patch, ruleWithout, step } from './context.ts';
-import type { AggregatorContext, Draft, Step, Summing } from './context.ts';
+import {
+  clipOf,
+  fewestMasked,
+  patch,
+  ruleWithout,
+  step,
+  type AggregatorContext,
+  type Draft,
+  type Step,
+  type Summing,
+} from './context.ts';
 import { serverOf } from './dividing.ts';
 import { offeredParts } from './leadership.ts';
 import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
 import { bypass, hasRoomToBypass, stepAside } from './reaching.ts';
 import { selectionIsDue } from './selecting.ts';
 
-/** Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses the lead. */
+/**
+ * Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses
+ * the lead.
+ */
 const bytesInFlightMax = 786_432;
 /** How often a step is asked for while too few have answered, and how often keys are exchanged in vain. */
 const triesMax = 3;
@@ -43,11 +64,13 @@ const failuresMax = 5;
 /** Attempts are ordered by the leader's term first. */
 const attemptsPerTerm = 4_294_967_296;
 
-const optionsOf = ({ options }: AggregatorContext): SecureSumOptions => present(options.secureAggregation, 'the options of secure sums');
+const optionsOf = ({ options }: AggregatorContext): SecureSumOptions =>
+  present(options.secureAggregation, 'the options of secure sums');
 const summingOf = ({ summing }: AggregatorContext): Summing => present(summing, 'the secure sum under way');
-const change = (draft: Draft, fields: Partial<Summing>): void => patch(draft, { summing: { ...summingOf(draft.context), ...fields } });
+const change = (draft: Draft, fields: Partial<Summing>): void =>
+  patch(draft, { summing: { ...summingOf(draft.context), ...fields } });
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
-  (privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1);
+  privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
 /** Whether the open round needs keys, can be unmasked, or waits for no worker and cannot be. */
 export const sumIsDue = (now: Step): boolean =>
@@ -64,18 +87,29 @@ export const beginSum = step((draft) => {
   const parts = offeredParts(context);
   const transcript = openSelection(context.ledger)?.sum;
   const invited = quorumBaseOf(context.ledger);
-  patch(draft, { summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 } });
+  patch(draft, {
+    summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 },
+  });
   if (transcript === undefined) return invite(draft);
   if (!makeQuorum(context, parts)) {
     if (goAround(draft, emptyHandedMember(context))) return;
-    return skipRound(draft, whyTooFew(context, invited, parts.flatMap(({ failed }) => failed ?? [])));
+    return skipRound(
+      draft,
+      whyTooFew(
+        context,
+        invited,
+        parts.flatMap(({ failed }) => failed ?? []),
+      ),
+    );
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
   draft.commands.push(vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked })));
 });
 
-/** A member that heard from none of its workers, although they have just exchanged keys and other members heard theirs. */
+/**
+ * A member that heard from none of its workers, although they have just exchanged keys and other members heard theirs.
+ */
 function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
   const parts = offeredParts(context);
   if (parts.every(({ counted }) => counted.length === 0)) return undefined;
@@ -97,14 +131,25 @@ function invite(draft: Draft): void {
   const { context } = draft;
   const { options, ledger, agreement } = context;
   const [round, attempts, workers] = [ledger.round + 1, context.attempts + 1, takingPart(ledger)];
-  const clients = inIdOrder(sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)));
+  const clients = inIdOrder(
+    sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)),
+  );
   const about = {
-    model: present(ledger.model, 'the model of a round').blob, broadcast: ledger.carried?.broadcast?.blob ?? '',
+    model: present(ledger.model, 'the model of a round').blob,
+    broadcast: ledger.carried?.broadcast?.blob ?? '',
     ...defined({ clip: clipOf(context) }),
   };
-  const sum = { round, attempt: agreement.term * attemptsPerTerm + attempts, clients, length: maskedLengthOf(options), about };
+  const sum = {
+    round,
+    attempt: agreement.term * attemptsPerTerm + attempts,
+    clients,
+    length: maskedLengthOf(options),
+    about,
+  };
   patch(draft, { attempts });
-  draft.commands.push(vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) })));
+  draft.commands.push(
+    vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) })),
+  );
 }
 
 // One step.
@@ -116,7 +161,13 @@ const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
 function beginStep(draft: Draft, serving: Serving): void {
   const unsent = inIdOrder(Object.keys(serving.asked));
   change(draft, {
-    serving, answers: {}, declined: {}, unsent, inFlight: [], tries: 1, ...(serving.step === 'keys' && { invited: unsent.length }),
+    serving,
+    answers: {},
+    declined: {},
+    unsent,
+    inFlight: [],
+    tries: 1,
+    ...(serving.step === 'keys' && { invited: unsent.length }),
   });
   draft.commands.push(observe('sum-step-begun', { round: serving.round, step: serving.step, workers: unsent.length }));
   sendRequests(draft);
@@ -137,7 +188,9 @@ function sendRequests(draft: Draft): void {
 /** Before masking, the workers that are left must also make the round's quorum. */
 function areEnough(context: AggregatorContext, count: number): boolean {
   const isMasked = openSelection(context.ledger) !== undefined;
-  return count >= fewestMasked(context) && (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum));
+  return (
+    count >= fewestMasked(context) && (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum))
+  );
 }
 
 function endStep(draft: Draft): void {
@@ -156,7 +209,8 @@ export const isAwaitedAnswer = ({ context: { summing }, event }: Step): boolean 
   if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
   const { from, message } = event;
   const { serving, answers, declined } = summing;
-  const isOfStep = message.round === serving.round && message.attempt === serving.attempt && message.step === serving.step;
+  const isOfStep =
+    message.round === serving.round && message.attempt === serving.attempt && message.step === serving.step;
   return isOfStep && from in serving.asked && !(from in answers) && !(from in declined);
 };
 
@@ -167,20 +221,23 @@ export const takeAnswer = step((draft, event) => {
   change(draft, {
     ...(message.kind === 'SumAnswered' && { answers: { ...answers, [from]: message.body } }),
     ...(message.kind === 'SumDeclined' && { declined: { ...declined, [from]: message.reason } }),
-    inFlight: inFlight.filter((worker) => worker !== from), unsent: unsent.filter((worker) => worker !== from),
+    inFlight: inFlight.filter((worker) => worker !== from),
+    unsent: unsent.filter((worker) => worker !== from),
   });
   sendRequests(draft);
   const { context } = draft;
   const awaited = awaitedIn(summingOf(context));
   // Otherwise a dead worker would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
-  if (awaited.length === 0 || (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length))) endStep(draft);
+  if (awaited.length === 0 || (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length)))
+    endStep(draft);
 });
 
 /** A worker that answers too late is waited for in the next sum. */
 export const noteLateAnswer = step((draft, event) => {
   const { absent } = draft.context;
-  if ('from' in event && absent?.includes(event.from) === true) patch(draft, { absent: absent.filter((worker) => worker !== event.from) });
+  if ('from' in event && absent?.includes(event.from) === true)
+    patch(draft, { absent: absent.filter((worker) => worker !== event.from) });
 });
 
 /** No answer has come for `stepTimeout`. */
@@ -189,8 +246,12 @@ export const timeOutStep = step((draft) => {
   const { unsent, answers, declined, tries } = summing;
   const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
   if (isUnheard && goAround(draft, draft.context.agreement.self)) return;
-  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) return endStep(draft);
-  change(draft, unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 });
+  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length)))
+    return endStep(draft);
+  change(
+    draft,
+    unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 },
+  );
   sendRequests(draft);
 });
 
@@ -223,7 +284,8 @@ function takeTotals(draft: Draft, { totals, misfits, spoilt }: Extract<Progress,
     return change(draft, { totals, exposed });
   }
   if (misfits > 0) return skipRound(draft, 'shares that workers revealed do not fit together, so the sum stays masked');
-  if (spoilt > 0) return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
+  if (spoilt > 0)
+    return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
   skipRound(draft, `too few groups reached the threshold, for ${refusal}`);
 }
 
@@ -234,10 +296,13 @@ function whyUnable(context: AggregatorContext, admitted: number, failed: readonl
 }
 
 const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly FailedWorkers[]): string =>
-  whyUnable(context, invited, failed)
-  ?? `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
+  whyUnable(context, invited, failed) ??
+  `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
 
-/** Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be enough. */
+/**
+ * Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be
+ * enough.
+ */
 function giveUp(draft: Draft): void {
   const { context } = draft;
   const { ledger, options, declaredWorkers, failedAttempts = 0 } = context;
@@ -250,10 +315,12 @@ function giveUp(draft: Draft): void {
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
-  if (serving === null && poissonRateOf(context) < 1) return skipRound(draft, 'the sample has fewer workers than the threshold', false);
+  if (serving === null && poissonRateOf(context) < 1)
+    return skipRound(draft, 'the sample has fewer workers than the threshold', false);
   // The next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
-  if (isSampled || isStuck || openSelection(ledger) !== undefined) return skipRound(draft, whyTooFew(context, invited, failed));
+  if (isSampled || isStuck || openSelection(ledger) !== undefined)
+    return skipRound(draft, whyTooFew(context, invited, failed));
   const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
   if (reason === undefined) {
     draft.commands.push(observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) }));
@@ -274,8 +341,15 @@ function skipRound(draft: Draft, reason: string, isFailure: boolean = true): voi
   const model = present(ledger.model, 'the model of a round');
   const server = serverStateOf(ledger.carried ?? {});
   const unchanged = {
-    model: { digest: model.blob, bytes: model.bytes }, ...defined({ state: state?.blob, broadcast: broadcast?.blob, best, clip }),
+    model: { digest: model.blob, bytes: model.bytes },
+    ...defined({ state: state?.blob, broadcast: broadcast?.blob, best, clip }),
   };
-  const closed = { kind: 'roundClosed', round, attendance: 0, admitted: countTakingPart(ledger), ...unchanged } as const;
+  const closed = {
+    kind: 'roundClosed',
+    round,
+    attendance: 0,
+    admitted: countTakingPart(ledger),
+    ...unchanged,
+  } as const;
   proposeCommand(draft, closed, { kind: 'model', model, ...server }, model, server);
 }

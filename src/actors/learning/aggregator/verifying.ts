@@ -12,12 +12,21 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
-import { defined } from '../../../protocols/learning/round-commit/carried.ts';
-import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
-import type { CountedUpdate, Evidence, LogCommand, ModelName } from '../../../protocols/learning/round-commit/messages.ts';
-import type { HeldEntry } from '../../../protocols/learning/round-commit/committee.ts';
-import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/learning/round-commit/committee.ts';
+import { defined, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
+import {
+  dispute,
+  offerEvidence,
+  toVerify,
+  verify,
+  type HeldEntry,
+} from '../../../protocols/learning/round-commit/committee.ts';
 import { takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import type {
+  CountedUpdate,
+  Evidence,
+  LogCommand,
+  ModelName,
+} from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
@@ -25,8 +34,16 @@ import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
-import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
-import { claimsOf, patch, ruleWithout, step } from './context.ts';
+import {
+  claimsOf,
+  patch,
+  ruleWithout,
+  step,
+  type AggregatorContext,
+  type Draft,
+  type Merged,
+  type Step,
+} from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
 
@@ -45,8 +62,13 @@ function nextEntry(context: AggregatorContext): HeldEntry | undefined {
 
 export const hasEntryToVerify = ({ context }: Step): boolean => nextEntry(context) !== undefined;
 
-/** What an entry builds on: model and state of the newest entry before it that names a model, and the model before that. */
-function modelsBefore({ agreement }: AggregatorContext, index: number): Record<'weights' | 'before' | 'state', BlobRef | null> {
+/**
+ * What an entry builds on: model and state of the newest entry before it that names a model, and the model before that.
+ */
+function modelsBefore(
+  { agreement }: AggregatorContext,
+  index: number,
+): Record<'weights' | 'before' | 'state', BlobRef | null> {
   const { checkpoint, log } = agreement;
   let { model: weights, modelBefore: before } = checkpoint;
   let state = checkpoint.carried?.state;
@@ -71,7 +93,8 @@ export const beginVerifying = step((draft) => {
   patch(draft, { attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
   if (evidence?.kind === 'model') return conclude(draft, evidence.model, null, evidence);
-  if (decree.kind === 'trainingBegun') return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
+  if (decree.kind === 'trainingBegun')
+    return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
     // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
@@ -83,7 +106,15 @@ export const beginVerifying = step((draft) => {
   compareClaims(draft, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
-    const input = { model, weights, before, updates, rule: context.options.aggregate, ...ofStrategy, ...compressionField(context.options) };
+    const input = {
+      model,
+      weights,
+      before,
+      updates,
+      rule: context.options.aggregate,
+      ...ofStrategy,
+      ...compressionField(context.options),
+    };
     return void draft.commands.push(compute(mergeTask, key, input));
   }
   if (evidence.kind === 'totals') {
@@ -91,18 +122,30 @@ export const beginVerifying = step((draft) => {
     return void draft.commands.push(compute(mergeTotalsTask.name, key, input));
   }
   const { total, samples } = evidence;
-  draft.commands.push(compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy }));
+  draft.commands.push(
+    compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy }),
+  );
 });
 
 /** The input fields with which the totals of a secure sum are read. */
-export function totalsFields(context: AggregatorContext, { totals, exposed, clip }: Extract<Evidence, { kind: 'totals' }>): ValueMap {
+export function totalsFields(
+  context: AggregatorContext,
+  { totals, exposed, clip }: Extract<Evidence, { kind: 'totals' }>,
+): ValueMap {
   const { expected, countShare } = context.options.privacy ?? {};
-  return { totals, rule: ruleWithout(context, exposed), ...(clip !== undefined && { clipping: defined({ clip, expected, countShare }) }) };
+  return {
+    totals,
+    rule: ruleWithout(context, exposed),
+    ...(clip !== undefined && { clipping: defined({ clip, expected, countShare }) }),
+  };
 }
 
 /** The workers whose claims this member has, or may still get. */
 function witnessedBy(context: AggregatorContext): readonly NodeId[] {
-  const { agreement: { self, bulletin }, ledger } = context;
+  const {
+    agreement: { self, bulletin },
+    ledger,
+  } = context;
   const isWitnessed = isWitnessOf(self, bulletin.serving);
   const claimed = new Set(rowsIn(claimsOf(context)).map(({ node }) => node));
   return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
@@ -113,8 +156,15 @@ function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
   const { agreement, verifying } = draft.context;
   patch(draft, { verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
-  if (entry === undefined || entry.evidence === null || entry.evidence.kind === 'model' || entry.evidence.kind === 'totals') return;
-  const filled = entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
+  if (
+    entry === undefined ||
+    entry.evidence === null ||
+    entry.evidence.kind === 'model' ||
+    entry.evidence.kind === 'totals'
+  )
+    return;
+  const filled =
+    entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
   patch(draft, { agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
   fetchUpdates(draft);
 }
@@ -125,7 +175,8 @@ export const nothingIsVerified = ({ context }: Step): boolean => context.verifyi
 
 export const takeVerification = step((draft, event) => {
   if (event.type !== 'computed') return;
-  if (event.task === countedLists.read.name) return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
+  if (event.task === countedLists.read.name)
+    return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
   const merged = event.result as Merged;
   conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
 });
@@ -150,7 +201,9 @@ function conclude(draft: Draft, model: BlobRef, fingerprint: number | null, serv
   const { index, term, decree } = entry;
   if (decree.kind !== 'roundClosed' && decree.kind !== 'trainingBegun') return;
   const reason =
-    differenceOf(draft.context, decree.model, model) ?? wrongState(decree, server) ?? wrongParts(draft.context, entry, fingerprint);
+    differenceOf(draft.context, decree.model, model) ??
+    wrongState(decree, server) ??
+    wrongParts(draft.context, entry, fingerprint);
   if (reason === undefined) settle(draft, verify(agreement, index, term, model, server));
   else settle(draft, dispute(agreement, index, term, reason));
 }
@@ -169,16 +222,24 @@ function wrongState(decree: LogCommand, found: ServerState): string | undefined 
 }
 
 /** What is wrong with the parts of a mean; undefined when nothing is. */
-function wrongParts({ offers, agreement }: AggregatorContext, entry: HeldEntry, fingerprint: number | null): string | undefined {
+function wrongParts(
+  { offers, agreement }: AggregatorContext,
+  entry: HeldEntry,
+  fingerprint: number | null,
+): string | undefined {
   const { decree, evidence } = entry;
   if (evidence?.kind !== 'sums' || decree.kind !== 'roundClosed') return undefined;
   const { parts } = evidence;
-  if (combineFingerprints(parts.map((part) => part.fingerprint)) !== fingerprint) return 'the total is not the sum of its parts';
-  if (parts.reduce((sum, part) => sum + part.samples, 0) !== evidence.samples) return 'the samples are not those of its parts';
+  if (combineFingerprints(parts.map((part) => part.fingerprint)) !== fingerprint)
+    return 'the total is not the sum of its parts';
+  if (parts.reduce((sum, part) => sum + part.samples, 0) !== evidence.samples)
+    return 'the samples are not those of its parts';
   const own = parts.find(({ member }) => member === agreement.self);
   // A member that restarted has forgotten what it offered before, and vouches for the sum alone.
   const known = offers.filter(({ round }) => round === decree.round);
   if (own === undefined || own.life !== agreement.life || known.length === 0) return undefined;
-  const isKnown = known.some(({ samples, fingerprint: offered }) => samples === own.samples && offered === own.fingerprint);
+  const isKnown = known.some(
+    ({ samples, fingerprint: offered }) => samples === own.samples && offered === own.fingerprint,
+  );
   return isKnown ? undefined : `the part of ${agreement.self} is not one that it offered`;
 }

@@ -1,16 +1,19 @@
 /** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { isSuspect, resumeAfterPause, watcherPauseUs } from '../../../protocols/learning/membership/suspicion.ts';
-import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
+import {
+  isSuspect,
+  resumeAfterPause,
+  watcherPauseUs,
+  type Pulse,
+} from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, toVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';
-import type { AggregatorContext, Draft } from './context.ts';
-import { isLarge, patch, step } from './context.ts';
+import { isLarge, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import { cutShares, openNextRound, redivide } from './dividing.ts';
 import { fetchAgain, heldUpdates } from './exchanging.ts';
 import { admitLate } from './joining.ts';
@@ -38,8 +41,10 @@ function forgiveOwnPause(draft: Draft): void {
   const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, draft.nowUs, watchEveryUs(draft.context));
   patch(draft, { checkedUs: draft.nowUs });
   if (pausedUs === 0) return;
-  const resumed = <R extends { readonly node: NodeId; readonly pulse: Pulse }>(row: R): R =>
-    ({ ...row, pulse: resumeAfterPause(row.pulse, pausedUs, draft.nowUs) });
+  const resumed = <R extends { readonly node: NodeId; readonly pulse: Pulse }>(row: R): R => ({
+    ...row,
+    pulse: resumeAfterPause(row.pulse, pausedUs, draft.nowUs),
+  });
   patch(draft, { workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
@@ -51,14 +56,18 @@ function skipDecided(draft: Draft): void {
   settle(draft, forgetUnverified(agreement));
 }
 
-/** The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations and fetches. */
+/**
+ * The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations
+ * and fetches.
+ */
 export const lookAround = step((draft) => {
   forgiveOwnPause(draft);
   watchProbe(draft);
   const { workers } = draft.context;
   const silent = workers.rows.filter((row) => isSilent(draft.context, row, draft.nowUs)).map(({ node }) => node);
   if (silent.length > 0) {
-    const suspect = (row: ServedWorker): ServedWorker => (isSilent(draft.context, row, draft.nowUs) ? { ...row, suspected: true } : row);
+    const suspect = (row: ServedWorker): ServedWorker =>
+      isSilent(draft.context, row, draft.nowUs) ? { ...row, suspected: true } : row;
     patch(draft, { workers: mapRows(workers, suspect) });
     for (const worker of silent) draft.commands.push(record('worker-suspected', { worker }));
   }

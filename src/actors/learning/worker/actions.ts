@@ -1,16 +1,22 @@
+import { present } from '../../../kernel/assert.ts';
 /** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
-import { act, compute, record, reject, save, send, stampOf } from '../../define.ts';
-import type { Effects, IssuedCommand } from '../../define.ts';
+import { act, compute, record, reject, save, send, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
 import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';
 import { askForPeers } from '../presence.ts';
-import { holdingOf, isPrivate, shardKey, storedShardOf } from './context.ts';
-import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
+import {
+  holdingOf,
+  isPrivate,
+  shardKey,
+  storedShardOf,
+  type StoredShard,
+  type WorkerContext,
+  type WorkerEvent,
+} from './context.ts';
 import { failureWords, storePrivately, trainPrivately } from './privacy.ts';
 import { selectionMetrics, trainingInput, trainTask } from './training.ts';
 
@@ -44,7 +50,10 @@ export const chooseAggregator = act<WorkerContext, WorkerEvent>(({ context, even
   // An aggregator that did not answer may be dead or cut off, although bootstraps have yet to notice.
   const { chosen, avoided } = rendezvousAvoiding(context.presence.self, peers, context.avoided);
   const aggregator = present(chosen, 'an aggregator among those found');
-  return { context: { aggregator, avoided, redirects: 0 }, commands: [record('peers-found', { role: 'aggregator', peers })] };
+  return {
+    context: { aggregator, avoided, redirects: 0 },
+    commands: [record('peers-found', { role: 'aggregator', peers })],
+  };
 });
 
 export const askToJoin = act<WorkerContext, WorkerEvent>(({ context }) => {
@@ -60,14 +69,19 @@ export const takeShare = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   const { shard, samples, kept } = event.message;
   const sealed = context.held?.sealed;
   const held: StoredShard = {
-    aggregator: event.from, shard: kept ? (context.held?.shard ?? null) : shard, samples, ...(sealed && { sealed }),
+    aggregator: event.from,
+    shard: kept ? (context.held?.shard ?? null) : shard,
+    samples,
+    ...(sealed && { sealed }),
   };
   return { context: { held, aggregator: event.from, ...afterAnAnswer } };
 });
 
-export const saveShard = act<WorkerContext, WorkerEvent>(({ context, event }) => (context.options.consent === undefined
-  ? { commands: [save(shardKey, present(context.held, 'the shard to be saved'))] }
-  : storePrivately(context, event)));
+export const saveShard = act<WorkerContext, WorkerEvent>(({ context, event }) =>
+  context.options.consent === undefined
+    ? { commands: [save(shardKey, present(context.held, 'the shard to be saved'))] }
+    : storePrivately(context, event),
+);
 
 /** The shard is on disk; only now may the aggregator count on this worker. */
 export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
@@ -88,7 +102,8 @@ export const avoidAggregator = act<WorkerContext, WorkerEvent>(({ context }) => 
 export const turnTo = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   event.type === 'Redirected'
     ? { context: { aggregator: event.message.to, unheard: 0, wondering: false, redirects: context.redirects + 1 } }
-    : {});
+    : {},
+);
 
 /** Resets the redirect count when a timer starts a new attempt. */
 export const tryAnew = act<WorkerContext, WorkerEvent>(() => ({ context: { redirects: 0 } }));
@@ -114,30 +129,54 @@ export const beat = act<WorkerContext, WorkerEvent>(({ context }) => {
   return { wholeContext: told.context, commands: [heartbeat, ...told.commands, ...repeatedDeviceReport(context)] };
 });
 
-/** Says why there will be no update of the present round. Repeated with each heartbeat, since another aggregator may serve it by now. */
+/**
+ * Says why there will be no update of the present round. Repeated with each heartbeat, since another aggregator may
+ * serve it by now.
+ */
 function tellFailure(context: WorkerContext): { context: WorkerContext; commands: readonly IssuedCommand[] } {
   const { failure } = context;
   if (failure === null) return { context, commands: [] };
   const heartbeats = context.heartbeats + 1;
-  return { context: { ...context, heartbeats }, commands: [send(toAggregator(context), { ...heartbeatOf(context), failure })] };
+  return {
+    context: { ...context, heartbeats },
+    commands: [send(toAggregator(context), { ...heartbeatOf(context), failure })],
+  };
 }
 
-/** A new round: what was computed for an earlier one is of no use any more. The aggregator that opens it serves this worker. */
+/**
+ * A new round: what was computed for an earlier one is of no use any more. The aggregator that opens it serves this
+ * worker.
+ */
 export const takeRound = act<WorkerContext, WorkerEvent>(({ event }) => {
   if (event.type !== 'RoundOpened') return {};
   const { round, weights, witness, broadcast } = event.message;
   const aggregator = event.from;
-  const opened = { aggregator, witness, round, weights, update: null, failure: null, submitted: null, attempt: 0, ...afterAnAnswer };
+  const opened = {
+    aggregator,
+    witness,
+    round,
+    weights,
+    update: null,
+    failure: null,
+    submitted: null,
+    attempt: 0,
+    ...afterAnAnswer,
+  };
   return { context: broadcast === undefined ? opened : { ...opened, broadcast } };
 });
 
 /** The round is known; another aggregator may serve this worker by now. */
 export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
-  event.type === 'RoundOpened' ? { context: { aggregator: event.from, witness: event.message.witness, ...afterAnAnswer } } : {});
+  event.type === 'RoundOpened'
+    ? { context: { aggregator: event.from, witness: event.message.witness, ...afterAnAnswer } }
+    : {},
+);
 
-export const train = act<WorkerContext, WorkerEvent>(({ context, event }) => (isPrivate(context)
-  ? trainPrivately(context, event)
-  : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] }));
+export const train = act<WorkerContext, WorkerEvent>(({ context, event }) =>
+  isPrivate(context)
+    ? trainPrivately(context, event)
+    : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] },
+);
 
 export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
@@ -150,14 +189,17 @@ export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) =
 export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   event.type === 'computeFailed'
     ? { commands: [record('task-failed', { task: event.task, round: context.round, reason: event.reason })] }
-    : {});
+    : {},
+);
 
 /** Gives up the round and reports why: the training task or the vault refused, and a retry would be refused too. */
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computeFailed' && event.type !== 'vaultRefused') return {};
-  const told = tellFailure(isPrivate(context)
-    ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
-    : { ...context, failure: wordsOf(event.reason) });
+  const told = tellFailure(
+    isPrivate(context)
+      ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
+      : { ...context, failure: wordsOf(event.reason) },
+  );
   return { wholeContext: told.context, commands: told.commands };
 });
 
@@ -173,8 +215,9 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
 });
 
 /** The link that carried the update is gone, or refused it. */
-export const noteLostUpdate = act<WorkerContext, WorkerEvent>(({ context }) =>
-  ({ context: { submitted: lostWithLink(context.submitted) } }));
+export const noteLostUpdate = act<WorkerContext, WorkerEvent>(({ context }) => ({
+  context: { submitted: lostWithLink(context.submitted) },
+}));
 
 export const noteReceipt = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const { submitted, pace, round } = context;
@@ -207,7 +250,8 @@ export const askAnother = act<WorkerContext, WorkerEvent>(({ context, event }) =
 });
 
 export const confirmReach = act<WorkerContext, WorkerEvent>(({ event }) =>
-  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {});
+  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
+);
 
 export const sayGoodbye = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
   const { round, aggregator } = context;
@@ -216,4 +260,5 @@ export const sayGoodbye = act<WorkerContext, WorkerEvent>(({ context }): Effects
 });
 
 export const refuseStale = act<WorkerContext, WorkerEvent>(({ event }) =>
-  'from' in event ? { commands: [reject(`stale${event.type}`, { from: event.from })] } : {});
+  'from' in event ? { commands: [reject(`stale${event.type}`, { from: event.from })] } : {},
+);

@@ -1,13 +1,13 @@
 /**
- * A worker that compresses its updates. The residual of error feedback is part of the state that it saves with the update.
+ * A worker that compresses its updates. The residual of error feedback is part of the state that it saves with the
+ * update.
  *
- * A round that closes without the update has lost it, as it would a plain one. The worker then returns to the residual that it had
- * before, so that the debt of earlier rounds is still paid, and nothing of the lost update is.
+ * A round that closes without the update has lost it, as it would a plain one. The worker then returns to the residual
+ * that it had before, so that the debt of earlier rounds is still paid, and nothing of the lost update is.
  */
 import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
-import { compressUpdateTask } from '../../../ml/tasks/compressed-updates.ts';
-import type { CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
+import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { act, compute, record } from '../../define.ts';
 import type { WorkerContext, WorkerEvent } from './context.ts';
@@ -26,8 +26,14 @@ export const compress = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { options, round, presence, trained, kept } = context;
   const { model, seed } = options;
   const input = {
-    model, seed, round, ...updateFields(options), compression: present(options.compression, 'the method of compression'),
-    worker: presence.self, update: present(trained, 'the result of a training').update, residual: kept?.residual ?? null,
+    model,
+    seed,
+    round,
+    ...updateFields(options),
+    compression: present(options.compression, 'the method of compression'),
+    worker: presence.self,
+    update: present(trained, 'the result of a training').update,
+    residual: kept?.residual ?? null,
   };
   return { commands: [compute(compressUpdateTask.name, keyOf(context), input)] };
 });
@@ -40,18 +46,24 @@ export const takeCompressed = act<WorkerContext, WorkerEvent>(({ context, event 
   const method = compressionName(context.options.compression ?? null);
   return {
     context: { trained: { ...plain, update, kept, compressed: { residualBefore: context.kept?.residual ?? null } } },
-    commands: [record('update-compressed', { round: plain.round, method, bytes: update.bytes, plainBytes: plain.update.bytes })],
+    commands: [
+      record('update-compressed', { round: plain.round, method, bytes: update.bytes, plainBytes: plain.update.bytes }),
+    ],
   };
 });
 
-/** Runs before a receipt or a new round is taken. The update missed its round if the receipt says so, or if none came. */
-export const restoreResidual = act<WorkerContext, WorkerEvent>(({ context: { kept, trained, update, round, answered }, event }) => {
-  if (kept?.residual === undefined || update === null || answered === round) return {};
-  if (event.type === 'UpdateReceived' && event.message.late !== true) return {};
-  const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
-  const { residual: _, ...rest } = kept;
-  return {
-    context: { kept: residualBefore === null ? rest : { ...rest, residual: residualBefore } },
-    commands: [record('residual-restored', { round })],
-  };
-});
+/**
+ * Runs before a receipt or a new round is taken. The update missed its round if the receipt says so, or if none came.
+ */
+export const restoreResidual = act<WorkerContext, WorkerEvent>(
+  ({ context: { kept, trained, update, round, answered }, event }) => {
+    if (kept?.residual === undefined || update === null || answered === round) return {};
+    if (event.type === 'UpdateReceived' && event.message.late !== true) return {};
+    const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
+    const { residual: _, ...rest } = kept;
+    return {
+      context: { kept: residualBefore === null ? rest : { ...rest, residual: residualBefore } },
+      commands: [record('residual-restored', { round })],
+    };
+  },
+);

@@ -10,17 +10,15 @@ import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
 import type { Basis, OpenedShard } from '../../../protocols/learning/private-training/worker-acts.ts';
-import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
-import { trainingOptionsOf } from '../../../protocols/learning/training/options.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
+import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { RoleEvent } from '../../define.ts';
-import { firstPresence } from '../presence.ts';
-import type { Leaving, WithPresence } from '../presence.ts';
+import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
 /** The first record of a worker: its share of the data, and who gave it. */
 export const shardKey = 'shard';
@@ -28,7 +26,10 @@ export type StoredShard = {
   readonly aggregator: NodeId;
   readonly shard: BlobRef | null;
   readonly samples: number;
-  /** Under `consent`, in place of the shard: its rows, encrypted for each person (null if the vault refused), and its digest. */
+  /**
+   * Under `consent`, in place of the shard: its rows, encrypted for each person (null if the vault refused), and its
+   * digest.
+   */
   readonly sealed?: { readonly rows: BlobRef | null; readonly of: string | null };
 };
 
@@ -145,14 +146,19 @@ export const workerSection: SectionDefinition = {
   key: 'worker',
   about: 'Options of the workers alone.',
   schema: Schema.Struct({
-    leaveAfterRound: withDefault(CountOrOff, 'off')
-      .annotateKey({ description: 'The round after whose update every worker leaves in order.' }),
+    leaveAfterRound: withDefault(CountOrOff, 'off').annotateKey({
+      description: 'The round after whose update every worker leaves in order.',
+    }),
   }),
   idleKeys: [onlyWithinRounds('leaveAfterRound')],
 };
 
 /** Whether the worker asks its vault before it trains. `privacy` implies `consent`. */
-export const isPrivate = ({ options }: WorkerContext): boolean => (options.consent ?? options.secureAggregation) !== undefined;
+export const isPrivate = ({ options }: WorkerContext): boolean =>
+  (options.consent ?? options.secureAggregation) !== undefined;
 
-export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis =>
-  ({ round, model: present(weights, 'the model of the round').blob, broadcast: broadcast?.blob ?? '' });
+export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis => ({
+  round,
+  model: present(weights, 'the model of the round').blob,
+  broadcast: broadcast?.blob ?? '',
+});

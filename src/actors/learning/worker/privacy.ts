@@ -1,38 +1,59 @@
 /**
- * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and answers the
- * leader's requests for the secure sum. The vault decides all that concerns secrets (protocols/learning/private-training/worker-acts).
+ * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
+ * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
+ * (protocols/learning/private-training/worker-acts).
  */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
-import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
-  applyWithdrawals, checkRows, checkSum, maskUpdate, openShard, refusalWords, sealShard,
+  applyWithdrawals,
+  checkRows,
+  checkSum,
+  maskUpdate,
+  openShard,
+  refusalWords,
+  sealShard,
+  type Holding,
+  type OpenedShard,
+  type Terms,
+  type Withdrawn,
 } from '../../../protocols/learning/private-training/worker-acts.ts';
-import type { Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/learning/private-training/worker-acts.ts';
-import { answerRequest } from '../../../protocols/learning/secure-sum/client.ts';
-import type { ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
+import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { act, compute, observe, reject, save, send, stampOf, vault } from '../../define.ts';
-import type { Effects, IssuedCommand } from '../../define.ts';
-import { basisOf, shardKey } from './context.ts';
-import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
+import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
+import {
+  act,
+  compute,
+  observe,
+  reject,
+  save,
+  send,
+  stampOf,
+  vault,
+  type Effects,
+  type IssuedCommand,
+} from '../../define.ts';
+import { basisOf, shardKey, type StoredShard, type WorkerContext, type WorkerEvent } from './context.ts';
 import { trainingInput, trainTask } from './training.ts';
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 type Asked = Place & { readonly from: NodeId };
 
 const ticketOf = (event: WorkerEvent): Value | undefined =>
-  (event.type === 'vaultDone' || event.type === 'vaultRefused' ? event.ticket : undefined);
-const hasTicket = (...tickets: readonly string[]) => ({ event }: Step): boolean => tickets.includes(ticketOf(event) as string);
-const resultOf = <Result>(event: WorkerEvent): Result => (event.type === 'vaultDone' ? event.results.at(-1) : null) as Result;
+  event.type === 'vaultDone' || event.type === 'vaultRefused' ? event.ticket : undefined;
+const hasTicket =
+  (...tickets: readonly string[]) =>
+  ({ event }: Step): boolean =>
+    tickets.includes(ticketOf(event) as string);
+const resultOf = <Result>(event: WorkerEvent): Result =>
+  (event.type === 'vaultDone' ? event.results.at(-1) : null) as Result;
 
 export const isSealing = hasTicket('seal');
 export const isWithdrawal = hasTicket('withdraw');
@@ -42,10 +63,15 @@ export const isOfSum = ({ event }: Step): boolean => typeof ticketOf(event) === 
 export const sumsSecurely = ({ context }: Step): boolean => context.options.secureAggregation !== undefined;
 
 /** A refusal that the disk caused may not recur. */
-export const diskRefused = (step: Step): boolean => step.event.type === 'vaultRefused' && step.event.call < 0 && !isOfSum(step);
+export const diskRefused = (step: Step): boolean =>
+  step.event.type === 'vaultRefused' && step.event.call < 0 && !isOfSum(step);
 
-const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms =>
-  ({ node: presence.self, consent: present(consent, 'the options of consent'), privacy: privacy ?? null, atUs });
+const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms => ({
+  node: presence.self,
+  consent: present(consent, 'the options of consent'),
+  privacy: privacy ?? null,
+  atUs,
+});
 
 const rowsOf = (context: WorkerContext, atUs: Micros): Holding => ({
   ...termsOf(context, atUs),
@@ -59,7 +85,10 @@ export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
   return enrolled === undefined ? {} : { context: { enrolled } };
 });
 
-/** No plaintext reaches the disk. Rows that are sealed stay, so that another share cannot bring other persons or fresh budgets. */
+/**
+ * No plaintext reaches the disk. Rows that are sealed stay, so that another share cannot bring other persons or fresh
+ * budgets.
+ */
 export function storePrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const held = present(context.held, 'the shard to be saved');
   if (context.options.consent?.rows === 'dealt' && held.sealed === undefined) {
@@ -72,7 +101,11 @@ const saving = (held: StoredShard): Effects<WorkerContext> => ({ context: { held
 
 export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const held = present(context.held, 'the shard that was sealed');
-  return saving({ ...held, shard: null, sealed: { rows: resultOf<BlobRef | null>(event), of: held.shard?.blob ?? null } });
+  return saving({
+    ...held,
+    shard: null,
+    sealed: { rows: resultOf<BlobRef | null>(event), of: held.shard?.blob ?? null },
+  });
 });
 
 // Training.
@@ -100,7 +133,11 @@ export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => 
 });
 
 function trainingOf(context: WorkerContext): IssuedCommand {
-  const { round, opened, options: { privacy } } = context;
+  const {
+    round,
+    opened,
+    options: { privacy },
+  } = context;
   const [key, rows] = [`round-${round}`, opened?.rows];
   const input = rows ? { ...trainingInput(context), shard: rows.shard } : trainingInput(context);
   if (!rows || privacy?.mechanism !== 'dp-sgd') return compute(trainTask, key, input);
@@ -108,17 +145,23 @@ function trainingOf(context: WorkerContext): IssuedCommand {
   const { rowsOfPersons, entropy } = rows;
   const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
   return compute(trainPrivatelyTask.name, key, {
-    ...input, privacy: { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons, entropy },
+    ...input,
+    privacy: { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons, entropy },
   });
 }
 
 export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const { round, options: { privacy } } = context;
+  const {
+    round,
+    options: { privacy },
+  } = context;
   const rows = resultOf<OpenedShard | null>(event);
   const next = { ...context, opened: { round, rows } };
   const commands: IssuedCommand[] = [];
   if (rows !== null) {
-    commands.push(observe('rows-opened', { round, persons: rows.persons, isCharged: privacy !== undefined && !privacy.mock }));
+    commands.push(
+      observe('rows-opened', { round, persons: rows.persons, isCharged: privacy !== undefined && !privacy.mock }),
+    );
   }
   if (privacy !== undefined && typeof rows?.epsilon === 'number') {
     commands.push(observe('budget-charged', { round, epsilon: rows.epsilon, budget: privacy.epsilon }));
@@ -127,12 +170,20 @@ export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }
 });
 
 export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
-  (event.type === 'vaultRefused' ? { commands: [observe('release-refused', { round, reason: refusalWords(event.reason) })] } : {}));
+  event.type === 'vaultRefused'
+    ? { commands: [observe('release-refused', { round, reason: refusalWords(event.reason) })] }
+    : {},
+);
 
-/** Why there is no update, as the aggregators are told it. A plain task's details may quote the data, so they stay in the worker's log. */
+/**
+ * Why there is no update, as the aggregators are told it. A plain task's details may quote the data, so they stay in
+ * the worker's log.
+ */
 export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>): string {
   if (event.type === 'vaultRefused') return refusalWords(event.reason);
-  return event.task === trainPrivatelyTask.name ? event.reason : `${event.reason.split(':', 1)[0]}, so nothing is released`;
+  return event.task === trainPrivatelyTask.name
+    ? event.reason
+    : `${event.reason.split(':', 1)[0]}, so nothing is released`;
 }
 
 // Masking.
@@ -157,11 +208,18 @@ export const takeMasked = act<WorkerContext, WorkerEvent>(({ context: { trained,
 export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'SumAsked') return {};
   const { from, message: request } = event;
-  const { options, presence: { self }, held } = context;
+  const {
+    options,
+    presence: { self },
+    held,
+  } = context;
   const { secureAggregation, consent } = options;
-  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') return { commands: [reject('foreignSum', { from })] };
+  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator')
+    return { commands: [reject('foreignSum', { from })] };
   const { round, attempt, step } = request;
-  const calls: VaultCall[] = [answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request })];
+  const calls: VaultCall[] = [
+    answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request }),
+  ];
   if (step === 'keys' && (consent?.rows === 'enrolled' || held?.sealed !== undefined)) {
     calls.unshift(checkRows.call(rowsOf(context, event.at)));
   }
@@ -177,5 +235,8 @@ export const answerSum = act<WorkerContext, WorkerEvent>(({ event }) => {
   }
   const { body, revealed } = resultOf<ClientAnswer>(event);
   const answer = send(from, { kind: 'SumAnswered', ...place, body });
-  return { commands: revealed === undefined ? [answer] : [observe('shares-revealed', { round: place.round, ...revealed }), answer] };
+  return {
+    commands:
+      revealed === undefined ? [answer] : [observe('shares-revealed', { round: place.round, ...revealed }), answer],
+  };
 });

@@ -11,10 +11,8 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
-import { act, compute, record, save } from '../../define.ts';
-import type { Effects, IssuedCommand } from '../../define.ts';
-import { basisOf, isPrivate, trainedKey } from './context.ts';
-import type { TrainedRound, WorkerContext, WorkerEvent } from './context.ts';
+import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
+import { basisOf, isPrivate, trainedKey, type TrainedRound, type WorkerContext, type WorkerEvent } from './context.ts';
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
@@ -28,7 +26,12 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
   return {
-    model, weights, shard, seed, worker: presence.self, round,
+    model,
+    weights,
+    shard,
+    seed,
+    worker: presence.self,
+    round,
     ...hyperparametersOf(options, round),
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
@@ -49,7 +52,10 @@ const finite = (figures: Readonly<Record<string, number>>): Record<string, numbe
 const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
 /** The weight of an update from so many rows, and an observation if not all of them count. */
-function weigh({ options, presence: { self } }: WorkerContext, rows: number): { weight: number; commands: IssuedCommand[] } {
+function weigh(
+  { options, presence: { self } }: WorkerContext,
+  rows: number,
+): { weight: number; commands: IssuedCommand[] } {
   const { enrolledWeights, samplesEach = rows } = options;
   if (enrolledWeights === undefined) return { weight: samplesEach, commands: [] };
   const counted = rowsMaxOf(enrolledWeights, self);
@@ -65,7 +71,13 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const { options, round, weights, opened } = context;
   const { update, samples, loss, kept = null, metrics, own, numerics } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
-  const toEvaluate = own === undefined ? [] : [{ name: 'shared', weights: shared, test: own.test }, { name: 'personal', ...own }];
+  const toEvaluate =
+    own === undefined
+      ? []
+      : [
+          { name: 'shared', weights: shared, test: own.test },
+          { name: 'personal', ...own },
+        ];
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
   const tag = numerics === undefined ? {} : { numerics };
@@ -95,15 +107,19 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
   const [evaluated, ...toEvaluate] = trained.toEvaluate;
   if (event.type !== 'computed') return { context: { trained: { ...trained, toEvaluate } } };
   const { loss, accuracy } = event.result as { readonly loss: number; readonly accuracy: number };
-  const figures = finite({ ...trained.figures, [`${evaluated!.name}Loss`]: loss, [`${evaluated!.name}Accuracy`]: accuracy });
+  const figures = finite({
+    ...trained.figures,
+    [`${evaluated!.name}Loss`]: loss,
+    [`${evaluated!.name}Accuracy`]: accuracy,
+  });
   return { context: { trained: { ...trained, toEvaluate, figures } } };
 });
 
 // Saving.
 
 /**
- * Fresh noise, a revocation or the rounding of an accelerator changes an update, and sending two is equivocation. A worker that masks
- * sends none after a restart.
+ * Fresh noise, a revocation or the rounding of an accelerator changes an update, and sending two is equivocation. A
+ * worker that masks sends none after a restart.
  */
 export function hasStateToSave({ context }: Step): boolean {
   const [{ kept, numerics }, { consent, secureAggregation }] = [trainedOf(context), context.options];
@@ -112,13 +128,17 @@ export function hasStateToSave({ context }: Step): boolean {
 
 /** The disk may still be answering the save of an earlier round. */
 export const isSaveOfRound = ({ context, event }: Step): boolean =>
-  (event.type === 'saved' || event.type === 'saveFailed') && event.key === trainedKey && event.ticket === `round-${context.round}`;
+  (event.type === 'saved' || event.type === 'saveFailed') &&
+  event.key === trainedKey &&
+  event.ticket === `round-${context.round}`;
 
-export const saveTrained = act<WorkerContext, WorkerEvent>(({ context }) =>
-  ({ commands: [save(trainedKey, trainedOf(context), `round-${context.round}`)] }));
+export const saveTrained = act<WorkerContext, WorkerEvent>(({ context }) => ({
+  commands: [save(trainedKey, trainedOf(context), `round-${context.round}`)],
+}));
 
 export const restoreTrained = act<WorkerContext, WorkerEvent>(({ event }) => {
-  const trained = event.type === 'restored' ? (event.records[trainedKey] as unknown as TrainedRound | undefined) : undefined;
+  const trained =
+    event.type === 'restored' ? (event.records[trainedKey] as unknown as TrainedRound | undefined) : undefined;
   return trained === undefined ? {} : { context: { trained, kept: trained.kept } };
 });
 
@@ -128,7 +148,12 @@ export const releaseUpdate = act<WorkerContext, WorkerEvent>(({ context }): Effe
   return {
     // The weight of a masked update is inside of it.
     context: {
-      update, samples: context.options.secureAggregation === undefined ? samples : 1, kept, submitted: null, attempt: 0, redirects: 0,
+      update,
+      samples: context.options.secureAggregation === undefined ? samples : 1,
+      kept,
+      submitted: null,
+      attempt: 0,
+      redirects: 0,
     },
     commands: [
       ...(kept === null ? [] : [record('worker-state-kept', { round, kept })]),
@@ -139,7 +164,9 @@ export const releaseUpdate = act<WorkerContext, WorkerEvent>(({ context }): Effe
 });
 
 /** What goes with an update for the selection of workers. */
-export function selectionMetrics({ options, trained }: WorkerContext): { readonly metrics?: { readonly lossRms: number } } {
+export function selectionMetrics({ options, trained }: WorkerContext): {
+  readonly metrics?: { readonly lossRms: number };
+} {
   const lossRms = trained?.figures['lossRms'];
   return lossRms !== undefined && selectionNeedsMetrics(options) ? { metrics: { lossRms } } : {};
 }

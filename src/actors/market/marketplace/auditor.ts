@@ -3,16 +3,22 @@ import { fromHex } from '../../../kernel/bytes.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { Draft } from '../../../protocols/chain/ledger/draft.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { commitmentTo } from '../../../protocols/market/beacon.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
 import { dutyOf, owesSecret } from '../../../protocols/market/duties.ts';
-import { beaconKey, candidatesKey, marketJobKey, memberKey, undrawnKey } from '../../../protocols/market/entries.ts';
-import type { Beacon, Member } from '../../../protocols/market/entries.ts';
+import {
+  beaconKey,
+  candidatesKey,
+  marketJobKey,
+  memberKey,
+  undrawnKey,
+  type Beacon,
+  type Member,
+} from '../../../protocols/market/entries.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';
-import { auditResponseOf, withholdsSecret } from '../../../protocols/market/strategies.ts';
-import type { Response } from '../../../protocols/market/strategies.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { auditResponseOf, withholdsSecret, type Response } from '../../../protocols/market/strategies.ts';
 import { checkSegment, openSegment } from '../../../protocols/market/work-proof/audits.ts';
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
@@ -21,7 +27,8 @@ import { exposureAt, mayWithdraw } from './worker.ts';
 
 const secretOf = (floor: Floor, account: string, number: number): Digest =>
   digestOf('marketplace-secret', [floor.setting.salt, account, number]);
-const commitmentOf = (floor: Floor, account: string, number: number): Digest => commitmentTo(account, secretOf(floor, account, number));
+const commitmentOf = (floor: Floor, account: string, number: number): Digest =>
+  commitmentTo(account, secretOf(floor, account, number));
 const isInRing = (floor: Floor, account: string): boolean => floor.ownerOf(account).strategy === 'colluding';
 
 /** The chance that a second draw leaves a false segment unseen, or seats only friends. */
@@ -35,10 +42,26 @@ function escapeOf(floor: Floor, { lease }: Leased): number {
   return 1 - Math.min(1, samples / segmentCount(lease, segments)) * (1 - onlyFriends);
 }
 
-/** The ring's last member of the beacon waits for all other secrets, and runs the ledger's own draw to see what its secret would do. */
-function holdsBack(floor: Floor, account: string, { stake }: Member, open: NonNullable<Beacon['open']>, call: CallOf<'beacon'>): boolean {
-  const atRisk = floor.jobs(floor.entry(undrawnKey) ?? []).map((job) => ({ ...job, lease: job.lease! })).filter((job) =>
-    job.lease.commitment!.round <= call.round && isInRing(floor, job.lease.worker) && floor.deskOf(job).report!.falseSegment !== null);
+/**
+ * The ring's last member of the beacon waits for all other secrets, and runs the ledger's own draw to see what its
+ * secret would do.
+ */
+function holdsBack(
+  floor: Floor,
+  account: string,
+  { stake }: Member,
+  open: NonNullable<Beacon['open']>,
+  call: CallOf<'beacon'>,
+): boolean {
+  const atRisk = floor
+    .jobs(floor.entry(undrawnKey) ?? [])
+    .map((job) => ({ ...job, lease: job.lease! }))
+    .filter(
+      (job) =>
+        job.lease.commitment!.round <= call.round &&
+        isInRing(floor, job.lease.worker) &&
+        floor.deskOf(job).report!.falseSegment !== null,
+    );
   if (atRisk.length === 0 || open.members.findLast((member) => isInRing(floor, member)) !== account) return false;
   if (open.secrets.filter((secret) => secret === null).length > 1) return floor.height < open.deadline;
   const draft = new Draft(floor.ledger);
@@ -63,11 +86,16 @@ function giveSecret(floor: Floor, me: Participant, member: Member, beacon: Beaco
 /** The place of the first sampled segment that is wrong: −1 for none, and undefined while the check is under way. */
 function check(floor: Floor, me: Participant, job: Leased): number | undefined {
   const [{ work, parameters, workload }, { lease }, { report }] = [floor.setting, job, floor.deskOf(job)];
-  const sampled = lease.challenge!.segments.map((index) => ({ index, segment: segmentOf(lease, parameters.segments, index) }));
+  const sampled = lease.challenge!.segments.map((index) => ({
+    index,
+    segment: segmentOf(lease, parameters.segments, index),
+  }));
   const doneAt = floor.once(job, `${me.account} checks`, () => {
     // Without the worker's openings, it has to train the whole lease.
     const isAlone = floor.ownerOf(lease.worker).downUntil !== null;
-    const steps = isAlone ? lease.steps : workload.checkCost * sampled.reduce((sum, { segment }) => sum + segment.steps, 0);
+    const steps = isAlone
+      ? lease.steps
+      : workload.checkCost * sampled.reduce((sum, { segment }) => sum + segment.steps, 0);
     return floor.compute(me, 'check', steps * work.stepGas);
   });
   if (floor.height < doneAt) return undefined;
@@ -80,12 +108,18 @@ function check(floor: Floor, me: Participant, job: Leased): number | undefined {
 /** What is left for a front-runner to do after it has outbid the pending findings of the other seats. */
 function copy(floor: Floor, me: Participant, { id, lease, deadline }: Leased): Response {
   const others = lease.seats.filter(({ account }) => floor.ownerOf(account).strategy !== 'front-runner');
-  const seen = floor.pending.filter(({ action }) =>
-    action.type === 'market' && (action.call.type === 'attest' || action.call.type === 'dispute') && action.call.job === id);
+  const seen = floor.pending.filter(
+    ({ action }) =>
+      action.type === 'market' &&
+      (action.call.type === 'attest' || action.call.type === 'dispute') &&
+      action.call.job === id,
+  );
   const best = seen.find(({ action }) => action.type === 'market' && action.call.type === 'dispute') ?? seen[0];
   if (best !== undefined) floor.bids.push({ from: me.account, action: best.action });
-  if (best === undefined && others.some(({ finding }) => finding === 'sound' || finding === 'disputed')) return 'confirm';
-  const canWait = others.some(({ finding }) => finding === null) && deadline - floor.height > lease.commitment!.blocks + 1;
+  if (best === undefined && others.some(({ finding }) => finding === 'sound' || finding === 'disputed'))
+    return 'confirm';
+  const canWait =
+    others.some(({ finding }) => finding === null) && deadline - floor.height > lease.commitment!.blocks + 1;
   return best !== undefined || canWait ? 'ignore' : 'check';
 }
 
@@ -96,7 +130,8 @@ function audit(floor: Floor, me: Participant, job: Leased): void {
   const wanted = auditResponseOf(me, exposure);
   const response = wanted === 'copy' ? copy(floor, me, job) : wanted;
   // A friend is told which segment is false.
-  const known = exposure === null ? -1 : lease.challenge!.segments.indexOf(floor.deskOf(job).report!.falseSegment ?? -1);
+  const known =
+    exposure === null ? -1 : lease.challenge!.segments.indexOf(floor.deskOf(job).report!.falseSegment ?? -1);
   const about = response === 'check' ? check(floor, me, job) : response === 'dispute' ? Math.max(0, known) : -1;
   if (response === 'ignore' || about === undefined) return;
   if (about >= 0) return floor.call(account, { type: 'dispute', ...of, about });
@@ -107,8 +142,13 @@ function audit(floor: Floor, me: Participant, job: Leased): void {
 export function actAsAuditor(floor: Floor, me: Participant): void {
   const [{ account, name: node, identities }, beacon] = [me, floor.entry(beaconKey)!];
   const [member, { stake }] = [floor.entry(memberKey(account)), identities[0]!];
-  const settings = () => ({ slots: 0, priceMin: 0, commitment: commitmentOf(floor, account, (member?.commitments ?? 0) + 1) });
-  if (member === undefined) return floor.call(account, { type: 'join', role: 'auditor', node, stake, ...settings(), ticket: null });
+  const settings = () => ({
+    slots: 0,
+    priceMin: 0,
+    commitment: commitmentOf(floor, account, (member?.commitments ?? 0) + 1),
+  });
+  if (member === undefined)
+    return floor.call(account, { type: 'join', role: 'auditor', node, stake, ...settings(), ticket: null });
   if (owesSecret(beacon, account)) giveSecret(floor, me, member, beacon);
   for (const job of floor.jobs(member.jobs)) {
     const duty = dutyOf(job, account, floor.height);

@@ -1,37 +1,34 @@
 /** A marketplace's genesis, and each of its blocks: outages, the participants' turns, and the real ledger. */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { choose, expand, uniform } from '../../../kernel/draws.ts';
-import type { Dice } from '../../../kernel/draws.ts';
+import { choose, expand, uniform, type Dice } from '../../../kernel/draws.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
+import { digestOf, type Ledger, type LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { entryAt } from '../../../protocols/chain/ledger/entries.ts';
-import { auditOf, buildBlock, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
-import type { Built } from '../../../protocols/chain/ledger/execution.ts';
+import { auditOf, buildBlock, nonceOf, type Built } from '../../../protocols/chain/ledger/execution.ts';
 import { genesisEventsOf, genesisOf } from '../../../protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { planOf } from '../../../protocols/chain/ledger/plan.ts';
-import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
 import { noProfits, tokensOf } from '../../../protocols/market/profits.ts';
-import { identityStakesOf, sides } from '../../../protocols/market/strategies.ts';
-import type { Side } from '../../../protocols/market/strategies.ts';
-import { arrivalsOf, populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
+import { identityStakesOf, sides, type Side } from '../../../protocols/market/strategies.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/market/work-proof/terms.ts';
-import { reject, save } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { arrivalsOf, populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
+import { reject, save, type IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
-import { accountOf, Floor } from './floor.ts';
-import type { Market, Participant, Pending, Setting } from './floor.ts';
+import { accountOf, Floor, type Market, type Participant, type Pending, type Setting } from './floor.ts';
 import { marketplaceOptionsOf } from './options.ts';
 import { resultsOf } from './results.ts';
 import { actAsSponsor, isFinished } from './sponsor.ts';
 import { actAsWorker, newIdentity } from './worker.ts';
 
-export type Advanced = { readonly market: Market; readonly commands: readonly IssuedCommand[]; readonly isOver: boolean };
+export type Advanced = {
+  readonly market: Market;
+  readonly commands: readonly IssuedCommand[];
+  readonly isOver: boolean;
+};
 
 /** Participants have the names that they would have as nodes. */
 const roleOf: Readonly<Record<Side, string>> = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' };
@@ -45,17 +42,34 @@ const noSignature = new Uint8Array(64);
 /** A draft that is refused for any other reason would be refused for ever. */
 const passingReasons: ReadonlySet<string> = new Set(['tooManyJobs', 'stateFull']);
 
-function participantsOf({ salt, options, workload }: Pick<Setting, 'salt' | 'options' | 'workload'>, dice: Dice): Participant[] {
-  return sides.flatMap((side) => populationOf(workload, side, options[`${side}s`]).map((label, index) => {
-    const name = makeNodeId(roleOf[side], index);
-    return {
-      name, side, label, strategy: options.control ? 'honest' : label, tactics: workload.tactics, account: accountOf(salt, name, 0),
-      speed: Math.max(1, Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1)))),
-      isMortal: side === 'worker' && index < options.deaths,
-      arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
-      identities: [], retired: [], made: 0, busyUntil: 0, downUntil: null,
-    };
-  }));
+function participantsOf(
+  { salt, options, workload }: Pick<Setting, 'salt' | 'options' | 'workload'>,
+  dice: Dice,
+): Participant[] {
+  return sides.flatMap((side) =>
+    populationOf(workload, side, options[`${side}s`]).map((label, index) => {
+      const name = makeNodeId(roleOf[side], index);
+      return {
+        name,
+        side,
+        label,
+        strategy: options.control ? 'honest' : label,
+        tactics: workload.tactics,
+        account: accountOf(salt, name, 0),
+        speed: Math.max(
+          1,
+          Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1))),
+        ),
+        isMortal: side === 'worker' && index < options.deaths,
+        arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
+        identities: [],
+        retired: [],
+        made: 0,
+        busyUntil: 0,
+        downUntil: null,
+      };
+    }),
+  );
 }
 
 const announce = (floor: Floor, events: readonly LedgerEvent[], { header: { height } }: Ledger): void =>
@@ -65,12 +79,26 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
   const [options, workload, written] = [marketplaceOptionsOf(config), workloadOf(config), ledgerOptionsOf(config)];
   const salt = digestOf('marketplace-salt', [0, 1].map(expand(dice, 'salt')));
   const participants = participantsOf({ salt, options, workload }, dice);
-  const balances = { ...Object.fromEntries(participants.map(({ name }) => [name, written.balance])), ...written.balances };
+  const balances = {
+    ...Object.fromEntries(participants.map(({ name }) => [name, written.balance])),
+    ...written.balances,
+  };
   const plan = planOf({ ...written, balances }, { validator: [makeNodeId('validator', 0)] });
-  const keys = { account: (name: string) => accountOf(salt, name, 0), vote: (name: string) => accountOf(salt, name, 1) };
-  const [ledger, parameters] = [genesisOf(plan, keys), present(plan.market, 'the market of a marketplace\'s ledger')];
+  const keys = {
+    account: (name: string) => accountOf(salt, name, 0),
+    vote: (name: string) => accountOf(salt, name, 1),
+  };
+  const [ledger, parameters] = [genesisOf(plan, keys), present(plan.market, "the market of a marketplace's ledger")];
   const { work } = makeJob('surrogate', { seed: choose(dice, 'data', 0x7fff_ffff), stepGas: workload.stepGas });
-  const setting = { salt, options, workload, parameters, fee: tokensOf(plan.parameters.minimumFee), work, terms: termsOf(work) };
+  const setting = {
+    salt,
+    options,
+    workload,
+    parameters,
+    fee: tokensOf(plan.parameters.minimumFee),
+    work,
+    terms: termsOf(work),
+  };
   const market = { setting, ledger, participants, desks: {}, profits: noProfits(), ends: {} };
   const floor = new Floor(market);
   for (const me of floor.participants) {
@@ -78,17 +106,26 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
     me.identities = identityStakesOf(me, stake, parameters).map((part) => newIdentity(floor, me, part));
   }
   announce(floor, genesisEventsOf(plan, keys), ledger);
-  return { market: { ...market, participants: floor.participants, profits: floor.profits }, commands: floor.commands, isOver: false };
+  return {
+    market: { ...market, participants: floor.participants, profits: floor.profits },
+    commands: floor.commands,
+    isOver: false,
+  };
 }
 
 function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
   const [{ outages, outageBlocks }, { name, downUntil: before }] = [floor.setting.options, me];
-  const isTraining = (): boolean => floor.jobs(floor.entry(memberKey(me.account))?.jobs ?? []).some(({ status }) => status === 'assigned');
+  const isTraining = (): boolean =>
+    floor.jobs(floor.entry(memberKey(me.account))?.jobs ?? []).some(({ status }) => status === 'assigned');
   if (before !== null) me.downUntil = floor.height < before ? before : null;
   else if (me.isMortal && isTraining() && uniform(dice, `death of ${name}`) < mortality) me.downUntil = never;
-  else if (outages > 0 && uniform(dice, `outage of ${name}`) < outages) me.downUntil = floor.height + 1 + choose(dice, name, outageBlocks);
+  else if (outages > 0 && uniform(dice, `outage of ${name}`) < outages)
+    me.downUntil = floor.height + 1 + choose(dice, name, outageBlocks);
   if (me.downUntil === before) return;
-  floor.observe('participant-absent', { name, is: me.downUntil === null ? 'back' : me.downUntil === never ? 'dead' : 'down' });
+  floor.observe('participant-absent', {
+    name,
+    is: me.downUntil === null ? 'back' : me.downUntil === never ? 'dead' : 'down',
+  });
 }
 
 /** All bids of an account have its next nonce, so that a refused one holds nothing back. */
@@ -99,7 +136,13 @@ function candidatesOf({ ledger, bids, pending, setting: { fee } }: Floor): Trans
     nonces.set(from, nonce + 1);
     return { from, nonce, fee, action, signature: noSignature };
   };
-  const outbidding = bids.map(({ from, action }) => ({ from, nonce: nonceOf(ledger, from), fee: fee + 1, action, signature: noSignature }));
+  const outbidding = bids.map(({ from, action }) => ({
+    from,
+    nonce: nonceOf(ledger, from),
+    fee: fee + 1,
+    action,
+    signature: noSignature,
+  }));
   return [...outbidding, ...pending.map(numbered)];
 }
 
@@ -118,9 +161,13 @@ function noteRefusals(floor: Floor, candidates: readonly Transaction[], refused:
 function countEnds(floor: Floor, before: Market['ends'], events: readonly LedgerEvent[]): Market['ends'] {
   const ends = { ...before };
   const count = (way: string): void => void (ends[way] = (ends[way] ?? 0) + 1);
-  for (const { kind, data: { job, outcome, status } } of events) {
+  for (const {
+    kind,
+    data: { job, outcome, status },
+  } of events) {
     const id = job as string;
-    if (kind === 'lease-ended' && outcome === 'paid' && typeof floor.desks[id]?.report?.falseSegment === 'number') count('false');
+    if (kind === 'lease-ended' && outcome === 'paid' && typeof floor.desks[id]?.report?.falseSegment === 'number')
+      count('false');
     if (kind !== 'job-closed') continue;
     count(status as string);
     delete floor.desks[id];
@@ -135,16 +182,22 @@ export function advance(market: Market, dice: Dice): Advanced {
   const first = floor.height % floor.participants.length;
   const order = [...floor.participants.slice(first), ...floor.participants.slice(0, first)];
   for (const isLate of [false, true]) {
-    for (const me of order) if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
+    for (const me of order)
+      if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
   }
   const [candidates, { header, set }] = [candidatesOf(floor), market.ledger];
   const view = (header.epoch === set.epoch ? header.view : 0) + 1;
-  const { executed: { events, ...ledger }, refused } = buildBlock(market.ledger, view, candidates, []);
+  const {
+    executed: { events, ...ledger },
+    refused,
+  } = buildBlock(market.ledger, view, candidates, []);
   noteRefusals(floor, candidates, refused);
   const ends = countEnds(floor, market.ends, events);
   announce(floor, events, ledger);
   const { participants, desks, profits } = floor;
-  const isOver = participants.every((one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one));
+  const isOver = participants.every(
+    (one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one),
+  );
   const after = { setting: market.setting, ledger, participants, desks, profits, ends };
   if (isOver || floor.height % auditBlocks === 0) {
     announce(floor, [auditOf(ledger)], ledger);

@@ -1,6 +1,5 @@
 /** The moves of a dispute. A move takes no time, since a party keeps the states that it needs. */
-import { defenderOf, firstHalfOf, nextPartOf } from '../../../protocols/market/duties.ts';
-import type { Duty } from '../../../protocols/market/duties.ts';
+import { defenderOf, firstHalfOf, nextPartOf, type Duty } from '../../../protocols/market/duties.ts';
 import type { Dispute, MarketJob } from '../../../protocols/market/entries.ts';
 import { claimedState } from '../../../protocols/market/strategies.ts';
 import { witnessOf } from '../../../protocols/market/work-proof/referee.ts';
@@ -8,20 +7,33 @@ import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 
-/** The state before `step`, as a party has it. The worker keeps to its report, and the others train from where the dispute begins. */
+/**
+ * The state before `step`, as a party has it. The worker keeps to its report, and the others train from where the
+ * dispute begins.
+ */
 function stateBefore(floor: Floor, job: Leased, { whole }: Dispute, account: string, step: number): Uint8Array {
   const [{ state, report }, { work }, { lease }] = [floor.deskOf(job), floor.setting, job];
   const claim = { work, state, span: lease, trained: report!.trained };
   if (account === lease.worker) return claimedState(claim, step - lease.first);
-  return stateAfter(work, claimedState(claim, whole.first - lease.first), { first: whole.first, steps: step - whole.first });
+  return stateAfter(work, claimedState(claim, whole.first - lease.first), {
+    first: whole.first,
+    steps: step - whole.first,
+  });
 }
 
 /** Makes the move if the duty is one of a dispute. */
-export function playDispute(floor: Floor, me: Participant, account: string, found: MarketJob, duty: Duty | undefined): void {
+export function playDispute(
+  floor: Floor,
+  me: Participant,
+  account: string,
+  found: MarketJob,
+  duty: Duty | undefined,
+): void {
   const { id, move, lease, dispute, terms } = found;
   if (lease === null || dispute === null || (duty !== 'split' && duty !== 'choose' && duty !== 'witness')) return;
   const [job, { range, whole, subject, challenger }] = [{ ...found, lease }, dispute];
-  if (subject === 'delivery') return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
+  if (subject === 'delivery')
+    return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
   // The second half is never the shorter one, so it keeps the defender busy for longest.
   if (me.strategy === 'griefing' && account !== defenderOf(dispute)) {
     return floor.call(account, { type: 'choose', job: id, move, half: 'second' });

@@ -1,24 +1,18 @@
 /** The state of a marketplace, and the floor on which its participants act while one block is made. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
-import { accountKey, entryAt } from '../../../protocols/chain/ledger/entries.ts';
-import type { Key } from '../../../protocols/chain/ledger/entries.ts';
+import { digestOf, type Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { accountKey, entryAt, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import type { Action } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Call } from '../../../protocols/market/calls.ts';
-import { marketJobKey } from '../../../protocols/market/entries.ts';
-import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
-import type { MarketParameters } from '../../../protocols/market/parameters.ts';
-import { book, tokensOf } from '../../../protocols/market/profits.ts';
-import type { Effort, Profits, Reports } from '../../../protocols/market/profits.ts';
-import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
-import { costOf } from '../../../protocols/market/workload.ts';
-import type { Workload } from '../../../protocols/market/workload.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Call } from '../../../protocols/market/calls.ts';
+import { marketJobKey, type Lease, type MarketJob } from '../../../protocols/market/entries.ts';
+import type { MarketParameters } from '../../../protocols/market/parameters.ts';
+import { book, tokensOf, type Effort, type Profits, type Reports } from '../../../protocols/market/profits.ts';
+import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
 import type { Terms, Work } from '../../../protocols/market/work-proof/terms.ts';
-import { observe } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { costOf, type Workload } from '../../../protocols/market/workload.ts';
+import { observe, type IssuedCommand } from '../../define.ts';
 import type { MarketplaceOptions } from './options.ts';
 
 /** What no block changes. `salt` is drawn at the start, and all accounts and secrets follow from it. */
@@ -35,7 +29,9 @@ export type Setting = {
 /** `nonce` is the next try of its ticket. */
 export type Identity = { readonly account: string; readonly stake: number; readonly nonce: number };
 
-/** A copy of it may be changed during its turn. `strategy` is what it plays, and `label` is what its account calls that. */
+/**
+ * A copy of it may be changed during its turn. `strategy` is what it plays, and `label` is what its account calls that.
+ */
 export type Participant = Player & {
   readonly name: NodeId;
   readonly side: Side;
@@ -59,13 +55,21 @@ export type Participant = Player & {
 
 /** What a worker reports of its lease. */
 export type Report = {
-  readonly trained: number; readonly checkpoints: readonly Uint8Array[]; readonly digests: readonly Digest[];
+  readonly trained: number;
+  readonly checkpoints: readonly Uint8Array[];
+  readonly digests: readonly Digest[];
   readonly falseSegment: number | null;
 };
 
-/** What participants hold of a job off the chain: the model before its lease, and the height at which each task of that lease is done. */
+/**
+ * What participants hold of a job off the chain: the model before its lease, and the height at which each task of that
+ * lease is done.
+ */
 export type Desk = {
-  readonly state: Uint8Array; readonly lease: number; readonly report: Report | null; readonly tasks: { readonly [task: string]: number };
+  readonly state: Uint8Array;
+  readonly lease: number;
+  readonly report: Report | null;
+  readonly tasks: { readonly [task: string]: number };
 };
 
 export type Market = {
@@ -81,7 +85,8 @@ export type Market = {
 export type Leased = MarketJob & { readonly lease: Lease };
 export type Pending = { readonly from: string; readonly action: Action };
 
-export const accountOf = (salt: Digest, name: string, number: number): string => digestOf('marketplace-account', [salt, name, number]);
+export const accountOf = (salt: Digest, name: string, number: number): string =>
+  digestOf('marketplace-account', [salt, name, number]);
 
 export class Floor {
   readonly setting: Setting;
@@ -103,7 +108,13 @@ export class Floor {
     this.height = ledger.header.height + 1;
     this.participants = participants.map((one) => ({ ...one }));
     this.desks = { ...desks };
-    this.profits = { ...profits, booked: {}, owners: { ...profits.owners }, accounts: { ...profits.accounts }, jobs: { ...profits.jobs } };
+    this.profits = {
+      ...profits,
+      booked: {},
+      owners: { ...profits.owners },
+      accounts: { ...profits.accounts },
+      jobs: { ...profits.jobs },
+    };
   }
 
   entry<Entry extends Value>(key: Key<Entry>): Entry | undefined {
@@ -142,7 +153,13 @@ export class Floor {
   }
 
   spend(account: string, on: Effort, gas: number): void {
-    if (gas > 0) this.tell('effort-spent', { account, on, gas, cost: costOf(this.setting.workload, gas, this.setting.parameters) });
+    if (gas > 0)
+      this.tell('effort-spent', {
+        account,
+        on,
+        gas,
+        cost: costOf(this.setting.workload, gas, this.setting.parameters),
+      });
   }
 
   deskOf({ id, artifact, lease }: Leased): Desk {
@@ -152,7 +169,10 @@ export class Floor {
     return (this.desks[id] = { state, lease: lease.number, report: null, tasks: {} });
   }
 
-  /** The height at which a task of the lease is done. Only the first call of each task runs `begin`, which gives that height. */
+  /**
+   * The height at which a task of the lease is done. Only the first call of each task runs `begin`, which gives that
+   * height.
+   */
   once(job: Leased, task: string, begin: () => number): number {
     const known = this.deskOf(job).tasks[task];
     if (known !== undefined) return known;

@@ -1,10 +1,11 @@
-/** What a scenario may set under `marketplace`: what real nodes, their devices and their faults would otherwise decide. */
+/**
+ * What a scenario may set under `marketplace`: what real nodes, their devices and their faults would otherwise decide.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { between, SectionRefused } from '../../../protocols/define.ts';
-import type { PrepareInput, SectionDefinition } from '../../../protocols/define.ts';
-import { notWith } from '../../../protocols/idle-keys.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../../protocols/define.ts';
+import { notWith } from '../../../protocols/idle-keys.ts';
 import { rosterMax } from '../../../protocols/market/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
 import { checkTrade } from '../../../protocols/market/trade.ts';
@@ -25,18 +26,27 @@ export type MarketplaceOptions = {
 
 const sponsorsMax = 256;
 
-const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
+  described(withDefault(schema, usual), about);
 
 const MarketplaceSchema = Schema.Struct({
   sponsors: option(between(1, sponsorsMax), 2, 'How many sponsors it has.'),
   workers: option(between(1, rosterMax.worker), 8, 'How many workers it has. A Sybil counts as one.'),
   auditors: option(between(1, rosterMax.auditor), 4, 'How many auditors it has.'),
   speed: option(between(1_000, gasMax), 10_000_000, 'The mean gas that a participant computes in a block.'),
-  speedSpread: option(Share, '0%', 'Each participant\'s speed is drawn evenly within this share above and below the mean.'),
+  speedSpread: option(
+    Share,
+    '0%',
+    "Each participant's speed is drawn evenly within this share above and below the mean.",
+  ),
   outages: option(Share, '0%', 'The chance in each block that a participant goes down.'),
   outageBlocks: option(between(1, 1_000_000), 20, 'An outage lasts up to this many blocks.'),
   deaths: option(between(0, rosterMax.worker), 0, 'The first workers, this many, stop for good during a lease.'),
-  control: option(Schema.Boolean, false, 'All play honestly, and keep the names of their strategies: the baseline of a study.'),
+  control: option(
+    Schema.Boolean,
+    false,
+    'All play honestly, and keep the names of their strategies: the baseline of a study.',
+  ),
 });
 
 function refuse(message: string): never {
@@ -48,7 +58,10 @@ function checkMarketplace(options: MarketplaceOptions, beside: ValueMap): void {
   const [{ stepGas }, { market: parameters }] = [workload, ledger];
   if (parameters === undefined) return;
   checkTrade({
-    workload, ledger, parameters, stepGas,
+    workload,
+    ledger,
+    parameters,
+    stepGas,
     heads: (side) => ({ count: options[`${side}s`], key: `marketplace.${side}s` }),
     workerStake: () => stakeOf(workload, 'worker', stepGas, parameters),
   });
@@ -68,7 +81,8 @@ export const marketplaceSection: SectionDefinition = {
   schema: MarketplaceSchema as unknown as SectionDefinition['schema'],
   prepare,
   sizes: ['sponsors', 'workers', 'auditors', 'deaths'],
-  undeployable: () => 'a marketplace is a simulation without signatures or consensus: deploy validators and the market\'s other roles',
+  undeployable: () =>
+    "a marketplace is a simulation without signatures or consensus: deploy validators and the market's other roles",
   idleKeys: [notWith('outages', 0, ['outageBlocks'])],
 };
 

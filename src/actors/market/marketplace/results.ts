@@ -1,40 +1,61 @@
 /** What a marketplace reports when its last job has ended, as measures for expectations and studies. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { Measure } from '../../../protocols/define.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
+import type { Measure } from '../../../protocols/define.ts';
 import { deterrenceOf } from '../../../protocols/market/deterrence.ts';
-import { perHead, statementsOf } from '../../../protocols/market/profits.ts';
-import type { Statement } from '../../../protocols/market/profits.ts';
-import { sides, strategiesOf } from '../../../protocols/market/strategies.ts';
-import type { Side, Strategy } from '../../../protocols/market/strategies.ts';
+import { perHead, statementsOf, type Statement } from '../../../protocols/market/profits.ts';
+import { sides, strategiesOf, type Side, type Strategy } from '../../../protocols/market/strategies.ts';
 import { jobCountOf } from '../../../protocols/market/workload.ts';
 import type { Market, Participant, Setting } from './floor.ts';
 
 const profitName = (side: Side, strategy: string): string => `profit-${strategy}-${side}`;
 const totalOf = (statements: readonly Statement[]): number => statements.reduce((sum, { profit }) => sum + profit, 0);
 
-const measure = (name: string, unit: string, about: string, bounds?: Measure['bounds']): Measure =>
-  ({ name, unit, about, kind: 'market-closed', field: name, isFinal: true, ...(bounds && { bounds }) });
+const measure = (name: string, unit: string, about: string, bounds?: Measure['bounds']): Measure => ({
+  name,
+  unit,
+  about,
+  kind: 'market-closed',
+  field: name,
+  isFinal: true,
+  ...(bounds && { bounds }),
+});
 
 export const marketplaceMeasures: readonly Measure[] = [
-  ...sides.flatMap((side) => ['honest', ...Object.keys(strategiesOf[side])].map((strategy) =>
-    measure(profitName(side, strategy), 'tokens', `The mean profit of a marketplace's ${side}s of the strategy ${strategy}.`))),
-  measure('profit-of-honest', 'tokens', 'The sum of the profits of a marketplace\'s honest participants.'),
+  ...sides.flatMap((side) =>
+    ['honest', ...Object.keys(strategiesOf[side])].map((strategy) =>
+      measure(
+        profitName(side, strategy),
+        'tokens',
+        `The mean profit of a marketplace's ${side}s of the strategy ${strategy}.`,
+      ),
+    ),
+  ),
+  measure('profit-of-honest', 'tokens', "The sum of the profits of a marketplace's honest participants."),
   measure('profit-of-deviants', 'tokens', 'The sum of the profits of all its other participants.'),
   measure(
-    'cheating-bound', 'times the pay',
+    'cheating-bound',
+    'times the pay',
     'What the best cheat gains on a lease by the check of the configuration, under its assumptions. The check refuses 0 and more.',
   ),
-  measure('cheating-predicted', 'times the pay', 'The same figure for the marketplace\'s true cost of work and its true auditors.'),
+  measure(
+    'cheating-predicted',
+    'times the pay',
+    "The same figure for the marketplace's true cost of work and its true auditors.",
+  ),
   measure('jobs-settled', 'jobs', 'The jobs of a marketplace that were done to their last step.', { min: 0 }),
   measure('jobs-unsettled', 'jobs', 'Its jobs that expired, failed or were refused.', { min: 0 }),
   measure('false-leases-paid', 'leases', 'The leases with false work that a marketplace paid.', { min: 0 }),
   measure('market-blocks', 'blocks', 'The height at which the last job of a marketplace ended.', { min: 0 }),
 ];
 
-function predictedAdvantage({ workload: { cost, price }, parameters }: Setting, participants: readonly Participant[]): number {
+function predictedAdvantage(
+  { workload: { cost, price }, parameters }: Setting,
+  participants: readonly Participant[],
+): number {
   const auditors = participants.filter(({ side }) => side === 'auditor');
-  const countOf = (...strategies: Strategy[]): number => auditors.filter(({ strategy }) => strategies.includes(strategy)).length;
+  const countOf = (...strategies: Strategy[]): number =>
+    auditors.filter(({ strategy }) => strategies.includes(strategy)).length;
   return deterrenceOf({
     ...parameters,
     assumedCostBps: Math.round((wholeBps * cost) / price),
@@ -43,10 +64,20 @@ function predictedAdvantage({ workload: { cost, price }, parameters }: Setting, 
   }).shortcut.advantage;
 }
 
-export function resultsOf({ setting, participants, ledger: { header: { height } }, profits, ends }: Market): ValueMap {
+export function resultsOf({
+  setting,
+  participants,
+  ledger: {
+    header: { height },
+  },
+  profits,
+  ends,
+}: Market): ValueMap {
   const [statements, settled] = [statementsOf({ ...profits, height }), ends['settled'] ?? 0];
   return {
-    ...Object.fromEntries(perHead(statements).map(({ side, strategy, profit }) => [profitName(side, strategy), profit])),
+    ...Object.fromEntries(
+      perHead(statements).map(({ side, strategy, profit }) => [profitName(side, strategy), profit]),
+    ),
     'profit-of-honest': totalOf(statements.filter(({ strategy }) => strategy === 'honest')),
     'profit-of-deviants': totalOf(statements.filter(({ strategy }) => strategy !== 'honest')),
     'cheating-bound': deterrenceOf(setting.parameters).shortcut.advantage,

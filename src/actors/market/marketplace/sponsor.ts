@@ -2,24 +2,25 @@
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/draws.ts';
 import { dutyOf } from '../../../protocols/market/duties.ts';
-import { consentKey, jobIdOf, pricesKey, sponsorKey } from '../../../protocols/market/entries.ts';
-import type { MarketJob } from '../../../protocols/market/entries.ts';
+import { consentKey, jobIdOf, pricesKey, sponsorKey, type MarketJob } from '../../../protocols/market/entries.ts';
 import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
 import { unitsOf } from '../../../protocols/market/prices.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
-import { rewardOf } from '../../../protocols/market/workload.ts';
-import { grantConsent } from '../../../protocols/personal-data/consent.ts';
-import { rememberedByText } from '../../../protocols/remembered.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
+import { rewardOf } from '../../../protocols/market/workload.ts';
+import { grantConsent } from '../../../protocols/personal-data/consent.ts';
+import { rememberedByText } from '../../../protocols/remembered.ts';
 import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 
 const purpose = 'training';
 const retention = { from: '1970-01-01T00:00:00Z', until: '9999-01-01T00:00:00Z' };
-const manifestOf = rememberedByText(1_024, (subject) => grantConsent({ subject, dataProduct: 'surrogate', purpose, retention }));
+const manifestOf = rememberedByText(1_024, (subject) =>
+  grantConsent({ subject, dataProduct: 'surrogate', purpose, retention }),
+);
 
 const noJobs = { drafted: 0, jobs: [] };
 
@@ -29,16 +30,25 @@ export function isFinished(floor: Pick<Floor, 'entry'>, { account, arrivals }: P
 }
 
 function review(floor: Floor, me: Participant, job: Leased): void {
-  const [{ salt, workload: { recheck }, work }, { id, lease, deadline }] = [floor.setting, job];
+  const [
+    {
+      salt,
+      workload: { recheck },
+      work,
+    },
+    { id, lease, deadline },
+  ] = [floor.setting, job];
   const of = { job: id, lease: lease.number };
-  const rechecks = recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
+  const rechecks =
+    recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
   const response = reviewResponseOf(me, rechecks);
   if (response === 'ignore') return;
   if (floor.ownerOf(lease.worker).downUntil !== null && !lease.review.includes('demanded')) {
     if (floor.height + 1 >= deadline) floor.call(me.account, { type: 'dispute', ...of, about: 'delivery' });
     return;
   }
-  if (lease.review.includes('disputed') || response === 'confirm') return floor.call(me.account, { type: 'approve', ...of });
+  if (lease.review.includes('disputed') || response === 'confirm')
+    return floor.call(me.account, { type: 'approve', ...of });
   if (response === 'check') {
     if (floor.height < floor.once(job, 'recheck', () => floor.compute(me, 'check', lease.steps * work.stepGas))) return;
     if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) {
@@ -55,8 +65,16 @@ function draft(floor: Floor, { account, name: node, arrivals }: Participant, dra
     const seed = Number.parseInt(id.slice(0, 12), 16);
     floor.desks[id] ??= { state: makeJob('surrogate', { seed }).state, lease: 0, report: null, tasks: {} };
     floor.call(account, {
-      type: 'draft', number, node, terms, artifact: stateDigest(floor.desks[id].state), consent: manifestOf(account).hash, purpose,
-      steps: workload.steps, reward: rewardOf(workload, terms.stepGas, parameters), speedMin: workload.speedMin,
+      type: 'draft',
+      number,
+      node,
+      terms,
+      artifact: stateDigest(floor.desks[id].state),
+      consent: manifestOf(account).hash,
+      purpose,
+      steps: workload.steps,
+      reward: rewardOf(workload, terms.stepGas, parameters),
+      speedMin: workload.speedMin,
       expiresAt: height + workload.lifeBlocks,
     });
   }
@@ -64,9 +82,19 @@ function draft(floor: Floor, { account, name: node, arrivals }: Participant, dra
 
 /** It waits while the base fee is above its limit, and offers no more than one block can take. */
 function fund(floor: Floor, { account }: Participant, drafts: readonly MarketJob[]): void {
-  const [{ workload: { baseFeeMax, steps }, terms, parameters }, { baseFee, funded }] = [floor.setting, floor.entry(pricesKey)!];
+  const [
+    {
+      workload: { baseFeeMax, steps },
+      terms,
+      parameters,
+    },
+    { baseFee, funded },
+  ] = [floor.setting, floor.entry(pricesKey)!];
   if (tokensOf(baseFee) > baseFeeMax) return;
-  const most = Math.min(fundedMax - funded, Math.floor((2 * parameters.unitsTarget) / unitsOf(steps, terms.stepGas, parameters)));
+  const most = Math.min(
+    fundedMax - funded,
+    Math.floor((2 * parameters.unitsTarget) / unitsOf(steps, terms.stepGas, parameters)),
+  );
   for (const { id } of drafts.slice(0, most)) floor.call(account, { type: 'fund', job: id, baseFeeMax });
 }
 

@@ -3,19 +3,24 @@ import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/en
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import { dutyOf, revealOf } from '../../../protocols/market/duties.ts';
-import { admissionKey, memberKey } from '../../../protocols/market/entries.ts';
-import type { MarketJob, Member } from '../../../protocols/market/entries.ts';
+import { admissionKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import {
-  acceptsOffer, claimedCheckpoints, dropsLease, exposureOf, falseSegmentOf, reveals, slotsOf, trainedSteps,
+  acceptsOffer,
+  claimedCheckpoints,
+  dropsLease,
+  exposureOf,
+  falseSegmentOf,
+  reveals,
+  slotsOf,
+  trainedSteps,
+  type Exposure,
 } from '../../../protocols/market/strategies.ts';
-import type { Exposure } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
 import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
-import { accountOf } from './floor.ts';
-import type { Floor, Identity, Leased, Participant } from './floor.ts';
+import { accountOf, type Floor, type Identity, type Leased, type Participant } from './floor.ts';
 
 /** The simulation really makes each try, so this bounds the time of a block. */
 const triesPerBlockMax = 64;
@@ -25,12 +30,19 @@ const allowance = 100;
 /** Whether an identity can pay `amount` and some fees. If not, its owner sends it more. */
 function isFunded(floor: Floor, me: Participant, account: string, amount: number): boolean {
   const { fee } = floor.setting;
-  if (account === me.account || (floor.balanceOf(account) > amount + (allowance / 4) * fee)) return true;
-  floor.pending.push({ from: me.account, action: { type: 'transfer', to: account, amount: amount + allowance * fee + 1 } });
+  if (account === me.account || floor.balanceOf(account) > amount + (allowance / 4) * fee) return true;
+  floor.pending.push({
+    from: me.account,
+    action: { type: 'transfer', to: account, amount: amount + allowance * fee + 1 },
+  });
   return false;
 }
 
-const settingsOf = (floor: Floor, me: Participant) => ({ slots: slotsOf(me, floor.setting.workload.slots), priceMin: 0, commitment: null });
+const settingsOf = (floor: Floor, me: Participant) => ({
+  slots: slotsOf(me, floor.setting.workload.slots),
+  priceMin: 0,
+  commitment: null,
+});
 
 function join(floor: Floor, me: Participant, identity: Identity): Identity {
   const [{ account, stake, nonce: first }, admission] = [identity, floor.entry(admissionKey)!];
@@ -40,19 +52,33 @@ function join(floor: Floor, me: Participant, identity: Identity): Identity {
   const nonce = solveTicket(ticketChallenge(seed, account), target, first, tries);
   floor.spend(account, 'ticket', (nonce === undefined ? tries : nonce - first + 1) * ticketGas);
   if (nonce === undefined) return { ...identity, nonce: first + tries };
-  floor.call(account, { type: 'join', role: 'worker', node: me.name, stake, ...settingsOf(floor, me), ticket: { seed, nonce } });
+  floor.call(account, {
+    type: 'join',
+    role: 'worker',
+    node: me.name,
+    stake,
+    ...settingsOf(floor, me),
+    ticket: { seed, nonce },
+  });
   return { ...identity, nonce };
 }
 
 function train(floor: Floor, me: Participant, { paid }: Member, job: Leased): number {
   const [{ work, parameters }, { lease }, desk, { height }] = [floor.setting, job, floor.deskOf(job), floor];
-  const { score } = decayed(floor.entry(reputationKey(lease.worker)) ?? { score: 0, at: height }, height, floor.entry(parametersKey)!);
+  const { score } = decayed(
+    floor.entry(reputationKey(lease.worker)) ?? { score: 0, at: height },
+    height,
+    floor.entry(parametersKey)!,
+  );
   const trained = trainedSteps(me, lease.steps, { paid, reputation: score }, parameters);
   // Work that would be late is not begun.
   if (floor.finishOf(me, trained * work.stepGas) > job.deadline) return job.deadline + 1;
   const claim = { work, state: desk.state, span: lease, trained };
   const checkpoints = claimedCheckpoints(claim, parameters.segments);
-  const [digests, falseSegment] = [checkpoints.map((state) => stateDigest(state)), falseSegmentOf(claim, parameters.segments)];
+  const [digests, falseSegment] = [
+    checkpoints.map((state) => stateDigest(state)),
+    falseSegmentOf(claim, parameters.segments),
+  ];
   floor.desks[job.id] = { ...desk, report: { trained, checkpoints, digests, falseSegment } };
   if (falseSegment !== null) floor.tell('work-falsified', { account: lease.worker, job: job.id, lease: lease.number });
   return floor.compute(me, 'training', trained * work.stepGas);
@@ -70,7 +96,10 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
   if (!reveals(me, exposureAt(floor, job))) return;
   floor.once(job, 'opening', () => {
     const opened = lease.challenge!.segments.map((index) => segmentOf(lease, parameters.segments, index));
-    const steps = opened.reduce((sum, one) => sum + Math.max(0, Math.min(one.steps, lease.first + trained - one.first)), 0);
+    const steps = opened.reduce(
+      (sum, one) => sum + Math.max(0, Math.min(one.steps, lease.first + trained - one.first)),
+      0,
+    );
     floor.spend(lease.worker, 'opening', steps * work.stepGas);
     return floor.height;
   });
@@ -80,17 +109,24 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
 function serve(floor: Floor, me: Participant, account: string, member: Member, found: MarketJob): void {
   const [{ id, offer, offers, lease, terms }, duty] = [found, dutyOf(found, account, floor.height)];
   if (duty === 'answer') {
-    const canFinish = floor.finishOf(me, offer!.steps * terms.stepGas) < floor.height + floor.setting.parameters.leaseBlocks;
+    const canFinish =
+      floor.finishOf(me, offer!.steps * terms.stepGas) < floor.height + floor.setting.parameters.leaseBlocks;
     const accepts = member.standing !== 'banned' && acceptsOffer(me, canFinish);
     return floor.call(account, { type: accepts ? 'accept' : 'decline', job: id, offer: offers });
   }
   if (lease === null) return;
   const job = { ...found, lease };
   if (duty === 'reveal') return reveal(floor, me, job);
-  if (duty === 'claim' && lease.result !== null && job.dispute === null) return floor.call(account, { type: 'claim', job: id });
+  if (duty === 'claim' && lease.result !== null && job.dispute === null)
+    return floor.call(account, { type: 'claim', job: id });
   if (duty !== 'commit') return playDispute(floor, me, account, job, duty);
   if (dropsLease(me) || floor.height < floor.once(job, 'training', () => train(floor, me, member, job))) return;
-  floor.call(account, { type: 'commit', job: id, lease: lease.number, root: rootOfCheckpoints(floor.deskOf(job).report!.digests) });
+  floor.call(account, {
+    type: 'commit',
+    job: id,
+    lease: lease.number,
+    root: rootOfCheckpoints(floor.deskOf(job).report!.digests),
+  });
 }
 
 /** Whether a member that has left or was banned may take its stake back now. */
@@ -104,7 +140,8 @@ function windUp(floor: Floor, me: Participant, account: string): boolean {
   if (mayWithdraw(member, floor.height)) floor.call(account, { type: 'withdraw' });
   if (member.stake !== 0 || member.jobs.length > 0) return true;
   const amount = floor.balanceOf(account) - floor.setting.fee;
-  if (account !== me.account && amount > 0) floor.pending.push({ from: account, action: { type: 'transfer', to: me.account, amount } });
+  if (account !== me.account && amount > 0)
+    floor.pending.push({ from: account, action: { type: 'transfer', to: me.account, amount } });
   return false;
 }
 
@@ -136,7 +173,9 @@ export function actAsWorker(floor: Floor, me: Participant): void {
   me.identities = me.identities.flatMap((identity) => act(floor, me, identity));
   if (me.strategy !== 'front-runner') return;
   for (const { from, action } of floor.pending) {
-    const isWorthCopying = action.type === 'market' && ['join', 'accept', 'commit', 'reveal'].includes(action.call.type);
-    if (isWorthCopying && floor.ownerOf(from).side === 'worker' && from !== me.account) floor.bids.push({ from: me.account, action });
+    const isWorthCopying =
+      action.type === 'market' && ['join', 'accept', 'commit', 'reveal'].includes(action.call.type);
+    if (isWorthCopying && floor.ownerOf(from).side === 'worker' && from !== me.account)
+      floor.bids.push({ from: me.account, action });
   }
 }

@@ -1,20 +1,18 @@
 /** Asks other parties for a job's blobs, and serves those that the ledger entitles. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { bundleBytesMax } from '../../../protocols/market/exchange/messages.ts';
-import type { Given, Wanted } from '../../../protocols/market/exchange/messages.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { memberKey } from '../../../protocols/market/entries.ts';
+import { bundleBytesMax, type Given, type Wanted } from '../../../protocols/market/exchange/messages.ts';
 import { mayHave } from '../../../protocols/market/exchange/rules.ts';
 import { checkBundleTask } from '../../../protocols/market/exchange/tasks.ts';
-import { memberKey } from '../../../protocols/market/entries.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { openingBytesMax } from '../../../protocols/market/work-proof/audits.ts';
 import { witnessBytesMax } from '../../../protocols/market/work-proof/referee.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { changeFolder, eraOf, itemOf, made, putItem, stateLabel, stateOf } from './folders.ts';
-import { folderOf } from './state.ts';
-import type { Case, Folder, Party } from './state.ts';
+import { folderOf, type Case, type Folder, type Party } from './state.ts';
 
 /** Status periods after which a party asks again, and for which it remembers a request. */
 const askTicks = 2;
@@ -41,10 +39,15 @@ function ask(at: Case, wanted: Wanted, sources: readonly NodeId[]): void {
 
 /** Whether all sources of something that the party lacks have had a whole status period. */
 export const hasAskedInVain = (at: Case): boolean =>
-  Object.entries(folderOf(at).asking).some(([label, { since }]) => itemOf(at, label) === undefined && at.step.context.ticks > since + 1);
+  Object.entries(folderOf(at).asking).some(
+    ([label, { since }]) => itemOf(at, label) === undefined && at.step.context.ticks > since + 1,
+  );
 
 export function fetchedBundle(at: Case, sources: readonly NodeId[]): BlobRef | undefined {
-  const { own, job: { id, terms } } = at;
+  const {
+    own,
+    job: { id, terms },
+  } = at;
   const held = itemOf<BlobRef>(at, bundleLabel);
   if (held !== undefined) return held;
   for (const node of sources) {
@@ -56,7 +59,11 @@ export function fetchedBundle(at: Case, sources: readonly NodeId[]): BlobRef | u
     putItem(own, id, bundleLabel, 0, bundle);
     return bundle;
   }
-  ask(at, { kind: 'BundleWanted', job: id }, sources.filter((node) => itemOf(at, offeredLabel(node)) === undefined));
+  ask(
+    at,
+    { kind: 'BundleWanted', job: id },
+    sources.filter((node) => itemOf(at, offeredLabel(node)) === undefined),
+  );
   return undefined;
 }
 
@@ -76,7 +83,8 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
   const { job } = given;
   if (given.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, given.bundle, bundleBytesMax];
   // The name of a blob is its digest, so the host has verified the bytes.
-  if (given.kind === 'StateGiven') return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessBytesMax];
+  if (given.kind === 'StateGiven')
+    return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessBytesMax];
   return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
 }
 
@@ -90,7 +98,7 @@ export function takeGiven(step: Step, own: Own<Party>, from: NodeId, given: Give
 }
 
 const offeredNodeOf = ({ job, offered }: Folder): NodeId | undefined =>
-  (offered !== null && offered.worker === job?.offer?.worker ? offered.node : undefined);
+  offered !== null && offered.worker === job?.offer?.worker ? offered.node : undefined;
 
 const isRightful = (folder: Folder, from: NodeId, wanted: Wanted): boolean =>
   folder.job !== null && mayHave(folder.job, offeredNodeOf(folder), from, wanted);
@@ -100,13 +108,17 @@ function readOffered(step: Step, folder: Folder): void {
   if (worker !== undefined && offeredNodeOf(folder) === undefined) read(step, memberKey(worker));
 }
 
-/** The limits are for requests without a right. The ledger bounds the others: it names few nodes, and each may have few blobs. */
+/**
+ * The limits are for requests without a right. The ledger bounds the others: it names few nodes, and each may have few
+ * blobs.
+ */
 export function takeWanted(step: Step, own: Own<Party>, from: NodeId, wanted: Wanted): void {
   const { folders, requests } = own.state;
   if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
   const others = requests.filter((one) => one.from === from);
   if (others.some((one) => one.wanted.job === wanted.job && labelOf(one.wanted) === labelOf(wanted))) return;
-  const isFull = requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax;
+  const isFull =
+    requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax;
   if (isFull && !isRightful(folders[wanted.job]!, from, wanted)) {
     changeFolder(own, wanted.job, { isCrowded: true });
     return step.reject('rateLimited', { from });
@@ -124,7 +136,12 @@ function answerTo(at: Case, wanted: Wanted, opener: Opener | undefined): Given |
     return opening && { kind: 'OpeningGiven', job, lease: wanted.lease, place: wanted.place, opening };
   }
   const blob = wanted.kind === 'BundleWanted' ? itemOf<BlobRef>(at, bundleLabel) : stateOf(at, wanted.state);
-  return blob && (wanted.kind === 'BundleWanted' ? { kind: 'BundleGiven', job, bundle: blob } : { kind: 'StateGiven', job, state: blob });
+  return (
+    blob &&
+    (wanted.kind === 'BundleWanted'
+      ? { kind: 'BundleGiven', job, bundle: blob }
+      : { kind: 'StateGiven', job, state: blob })
+  );
 }
 
 /** A request may come before the proof that allows it, so it waits. */

@@ -3,17 +3,15 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
+import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
 import type { Effort } from '../../../protocols/market/profits.ts';
 import { prefixing } from '../../../protocols/remembered.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { askVault } from '../../chain/client/part.ts';
-import type { Happened, Own } from '../../chain/client/part.ts';
+import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { compute, save } from '../../define.ts';
-import { folderOf, spend, without } from './state.ts';
-import type { Case, Folder, Item, Making, Party } from './state.ts';
+import { folderOf, spend, without, type Case, type Folder, type Item, type Making, type Party } from './state.ts';
 
 /** Tasks that a party has under way at most; the others wait. */
 const makingMax = 64;
@@ -41,10 +39,12 @@ export const itemOf = <Held extends Value>(at: Case, label: string): Held | unde
 
 /** An item is never replaced. */
 export function putItem(own: Own<Party>, id: Digest, label: string, era: number, value: Value): void {
-  if (own.state.folders[id]?.items[label] === undefined) setItem(own, id, label, { value, era, record: null, isSaved: false });
+  if (own.state.folders[id]?.items[label] === undefined)
+    setItem(own, id, label, { value, era, record: null, isSaved: false });
 }
 
-export const putState = ({ own, job }: Case, state: BlobRef): void => putItem(own, job.id, stateLabel(state.blob), eraOf(job), state);
+export const putState = ({ own, job }: Case, state: BlobRef): void =>
+  putItem(own, job.id, stateLabel(state.blob), eraOf(job), state);
 export const stateOf = (at: Case, digest: Digest): BlobRef | undefined => itemOf(at, stateLabel(digest));
 
 /** A draw that holds for the lease. */
@@ -61,9 +61,16 @@ function beginMaking(own: Own<Party>, making: Making): string | undefined {
   return key;
 }
 
-/** The result of a task, once it has ended. The label has to determine the input within the era. `on` books its cost. */
+/**
+ * The result of a task, once it has ended. The label has to determine the input within the era. `on` books its cost.
+ */
 export function madeIn<Input extends ValueMap, Result extends Value>(
-  step: Step, own: Own<Party>, where: Omit<Making, 'spends'>, task: MarketTask<Input, Result>, input: Input, on?: Effort,
+  step: Step,
+  own: Own<Party>,
+  where: Omit<Making, 'spends'>,
+  task: MarketTask<Input, Result>,
+  input: Input,
+  on?: Effort,
 ): Result | undefined {
   const item = own.state.folders[where.job]?.items[where.label];
   if (item !== undefined) return (item.value ?? undefined) as Result | undefined;
@@ -74,12 +81,17 @@ export function madeIn<Input extends ValueMap, Result extends Value>(
 }
 
 export const made = <Input extends ValueMap, Result extends Value>(
-  { step, own, job }: Case, label: string, task: MarketTask<Input, Result>, input: Input, on?: Effort,
+  { step, own, job }: Case,
+  label: string,
+  task: MarketTask<Input, Result>,
+  input: Input,
+  on?: Effort,
 ): Result | undefined => madeIn(step, own, { job: job.id, label, era: eraOf(job) }, task, input, on);
 
 export function askedOfVault<Result extends Value>(at: Case, label: string, call: VaultCall): Result | undefined {
   const item = itemOf<Result>(at, label);
-  const key = item === undefined ? beginMaking(at.own, { job: at.job.id, label, era: eraOf(at.job), spends: null }) : undefined;
+  const key =
+    item === undefined ? beginMaking(at.own, { job: at.job.id, label, era: eraOf(at.job), spends: null }) : undefined;
   if (key !== undefined) askVault(at.step, key, call);
   return item ?? undefined;
 }
@@ -89,7 +101,8 @@ export function endMaking(own: Own<Party>, key: string, value: Value | undefined
   const { job: id, label, era } = own.state.making[key]!;
   own.set({ making: without(own.state.making, key) });
   const job = own.state.folders[id]?.job;
-  if (value !== undefined && job !== undefined && (era === 0 || (job !== null && eraOf(job) === era))) putItem(own, id, label, era, value);
+  if (value !== undefined && job !== undefined && (era === 0 || (job !== null && eraOf(job) === era)))
+    putItem(own, id, label, era, value);
 }
 
 export function taskEnded(step: Step, own: Own<Party>, event: Happened<'computed' | 'computeFailed'>): void {
@@ -109,26 +122,33 @@ function freeRecord({ folders }: Party): number {
 
 const ticketOf = (id: Digest, label: string): string => `${id}/${label}`;
 
-/** Saves these items, and says whether all are on the disk. Each has a record of its own, so a torn write loses no other. */
+/**
+ * Saves these items, and says whether all are on the disk. Each has a record of its own, so a torn write loses no
+ * other.
+ */
 export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
   for (const label of labels) {
     const item = own.state.folders[id]!.items[label]!;
     if (item.record !== null) continue;
     const record = freeRecord(own.state);
     setItem(own, id, label, { ...item, record });
-    step.commands.push(save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label)));
+    step.commands.push(
+      save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label)),
+    );
   }
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
 
-export const keeps = ({ step, own, job }: Case, ...labels: readonly string[]): boolean => areKept(step, own, job.id, ...labels);
+export const keeps = ({ step, own, job }: Case, ...labels: readonly string[]): boolean =>
+  areKept(step, own, job.id, ...labels);
 
 /** A failed save counts too: a party with a full disk goes on from memory, since waiting would miss the deadline. */
 export function itemSaved(step: Step, own: Own<Party>, event: Happened<'saved' | 'saveFailed'>): void {
   const [id = '', label = ''] = event.ticket.split('/');
   const item = own.state.folders[id]?.items[label];
   if (event.type === 'saveFailed') step.reject('saveFailed', { key: event.key, reason: event.reason });
-  if (item !== undefined && event.key === `${recordPrefix}${item.record}`) setItem(own, id, label, { ...item, isSaved: true });
+  if (item !== undefined && event.key === `${recordPrefix}${item.record}`)
+    setItem(own, id, label, { ...item, isSaved: true });
 }
 
 export function restoreFolders(own: Own<Party>, records: ValueMap): void {
@@ -140,11 +160,19 @@ export function restoreFolders(own: Own<Party>, records: ValueMap): void {
 }
 
 /** Erases items from the disk too, so that a party keeps a sponsor's data no longer than it needs them. */
-export function dropItems(step: Step, own: Own<Party>, id: Digest, isDropped: (label: string, item: Item) => boolean): void {
+export function dropItems(
+  step: Step,
+  own: Own<Party>,
+  id: Digest,
+  isDropped: (label: string, item: Item) => boolean,
+): void {
   const { items } = own.state.folders[id]!;
-  const dropped = Object.keys(items).filter((label) => isDropped(label, items[label]!)).sort();
+  const dropped = Object.keys(items)
+    .filter((label) => isDropped(label, items[label]!))
+    .sort();
   if (dropped.length === 0) return;
-  for (const label of dropped) if (items[label]!.record !== null) step.commands.push(save(`${recordPrefix}${items[label]!.record}`, null));
+  for (const label of dropped)
+    if (items[label]!.record !== null) step.commands.push(save(`${recordPrefix}${items[label]!.record}`, null));
   changeFolder(own, id, { items: dropped.reduce(without, items) });
 }
 

@@ -1,27 +1,40 @@
-/** What providers and auditors share as members: their entry, their return from a pause, and the end of their folders. */
+/**
+ * What providers and auditors share as members: their entry, their return from a pause, and the end of their folders.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { isLess, least, minus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
-import { marketJobKey, memberKey } from '../../../protocols/market/entries.ts';
-import type { MarketJob, Member } from '../../../protocols/market/entries.ts';
+import { marketJobKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { dropFolder } from './folders.ts';
 import { folderAt, followJobs } from './role.ts';
-import { signing } from './state.ts';
-import type { Party, Wish } from './state.ts';
+import { signing, type Party, type Wish } from './state.ts';
 
-/** `memberAt` is the height of the proof of `member`, and 0 before the first. `stake` is what it wants to have staked. */
+/**
+ * `memberAt` is the height of the proof of `member`, and 0 before the first. `stake` is what it wants to have staked.
+ */
 export type Membership = Party & { readonly member: Member | null; readonly memberAt: number; readonly stake: number };
 
 export const takesPart = ({ account }: Party, { offer, lease }: MarketJob): boolean =>
-  offer?.worker === account || lease?.worker === account || lease?.seats.some((seat) => seat.account === account) === true;
+  offer?.worker === account ||
+  lease?.worker === account ||
+  lease?.seats.some((seat) => seat.account === account) === true;
 
-/** A folder ends when neither its job nor the member's entry shows a part in it, unless the role `holds` something for others. */
-export function memberProved(step: Step, own: Own<Membership>, key: string, value: Value, holds: (job: MarketJob) => boolean): void {
+/**
+ * A folder ends when neither its job nor the member's entry shows a part in it, unless the role `holds` something for
+ * others.
+ */
+export function memberProved(
+  step: Step,
+  own: Own<Membership>,
+  key: string,
+  value: Value,
+  holds: (job: MarketJob) => boolean,
+): void {
   const id = folderAt(own.state, key);
   if (key === memberKey(own.state.account)) {
     const member = value as Member | null;
@@ -49,8 +62,12 @@ export function missingStake(step: Step, { member, stake }: Membership): Unsigne
   return isLess(member!.stake, stake) ? least(minus(stake, member!.stake), shareOf(balance, 1, 2)) : 0;
 }
 
-export const memberWish = ({ memberAt }: Membership, name: Call['type'], sign: Wish['sign']): Wish =>
-  ({ name, deadline: Infinity, shownAt: memberAt, sign });
+export const memberWish = ({ memberAt }: Membership, name: Call['type'], sign: Wish['sign']): Wish => ({
+  name,
+  deadline: Infinity,
+  shownAt: memberAt,
+  sign,
+});
 
 export function withdrawalOf(step: Step, state: Membership): Wish | undefined {
   const { freeAt = null, stake = 0, jobs = [] } = state.member ?? {};

@@ -3,36 +3,31 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Call } from '../../../protocols/market/calls.ts';
+import { dutyOf, type Duty } from '../../../protocols/market/duties.ts';
+import { economyProtocol } from '../../../protocols/market/economy.ts';
+import { marketJobKey, memberKey, uploadsKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
 import { drawCheckSeed, signCommitting, signPart } from '../../../protocols/market/exchange/acts.ts';
 import type { Given, Wanted } from '../../../protocols/market/exchange/messages.ts';
 import { exchangeProtocol } from '../../../protocols/market/exchange/protocol.ts';
 import { isAwaited } from '../../../protocols/market/exchange/rules.ts';
 import { exchangeTasks } from '../../../protocols/market/exchange/tasks.ts';
-import type { Call } from '../../../protocols/market/calls.ts';
-import { dutyOf } from '../../../protocols/market/duties.ts';
-import type { Duty } from '../../../protocols/market/duties.ts';
-import { economyProtocol } from '../../../protocols/market/economy.ts';
-import { marketJobKey, memberKey, uploadsKey } from '../../../protocols/market/entries.ts';
-import type { MarketJob, Member } from '../../../protocols/market/entries.ts';
 import { marketRoles } from '../../../protocols/market/options.ts';
 import { marketProtocol } from '../../../protocols/market/protocol.ts';
 import type { Side, Strategy } from '../../../protocols/market/strategies.ts';
 import { populationOf, workloadOf } from '../../../protocols/market/workload.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { clientRole } from '../../chain/client/chart.ts';
 import { nodesOf } from '../../chain/client/job.ts';
-import { definePart } from '../../chain/client/part.ts';
-import type { Happened, Own, Part } from '../../chain/client/part.ts';
+import { definePart, type Happened, type Own, type Part } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, orderBy, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
 import type { RoleDefinition } from '../../define.ts';
 import { moveOf } from './disputing.ts';
-import { serve, takeGiven, takeWanted } from './exchange.ts';
-import type { Opener } from './exchange.ts';
+import { serve, takeGiven, takeWanted, type Opener } from './exchange.ts';
 import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';
-import { folderOf, wishOf, without } from './state.ts';
-import type { Case, Party, Wish } from './state.ts';
+import { folderOf, wishOf, without, type Case, type Party, type Wish } from './state.ts';
 
 const roleOf = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;
 
@@ -52,7 +47,10 @@ export interface Conduct<State extends Party> {
   readonly start?: (own: Own<State>, keys: readonly string[]) => void;
   /** The participant to which the account belongs; by default the node. */
   readonly owner?: (state: State) => NodeId;
-  /** Reads its own entries. The jobs of its folders are read for it: with each head if they `move`, and else in each status period. */
+  /**
+   * Reads its own entries. The jobs of its folders are read for it: with each head if they `move`, and else in each
+   * status period.
+   */
   readonly poll: (step: Step, own: Own<State>) => void;
   readonly moves: (state: State, job: MarketJob) => boolean;
   /** It also gets the proofs of its jobs, after their folders. */
@@ -80,10 +78,26 @@ function firstState<State extends Party>({ side, initial }: Conduct<State>, star
   const [{ market: parameters }, workload] = [genesisPlanOf(start.config), workloadOf(start.config)];
   if (parameters === undefined) return null;
   const nodes = nodesOf(start.config, roleOf[side]);
-  const player = { strategy: populationOf(workload, side, nodes.length)[nodes.indexOf(start.self)] ?? 'honest', tactics: workload.tactics };
+  const player = {
+    strategy: populationOf(workload, side, nodes.length)[nodes.indexOf(start.self)] ?? 'honest',
+    tactics: workload.tactics,
+  };
   return initial(start, {
-    parameters, workload, player, account: '', folders: {}, making: {}, requests: [], ordered: '', endedAt: 0, refused: {}, pollAt: 0,
-    polledIn: -1, failedIn: -1, uploads: 0, uploadsAt: 0,
+    parameters,
+    workload,
+    player,
+    account: '',
+    folders: {},
+    making: {},
+    requests: [],
+    ordered: '',
+    endedAt: 0,
+    refused: {},
+    pollAt: 0,
+    polledIn: -1,
+    failedIn: -1,
+    uploads: 0,
+    uploadsAt: 0,
   });
 }
 
@@ -98,17 +112,22 @@ function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own
     if (polledIn !== ticks || isAsked || (job !== null && conduct.moves(own.state, job))) read(step, marketJobKey(id));
   }
   const pause = Math.ceil(((step.context.reads.length - reads.length) * step.profile.statusEvery) / proofsPerPeriod);
-  (own as Own<Party>).set({ pollAt: Math.max(pollAt, step.now - Math.ceil(step.profile.statusEvery / 2)) + pause, polledIn: ticks });
+  (own as Own<Party>).set({
+    pollAt: Math.max(pollAt, step.now - Math.ceil(step.profile.statusEvery / 2)) + pause,
+    polledIn: ticks,
+  });
 }
 
 function proved(step: Step, own: Own<Party>, key: string, value: Value): void {
   const { folders } = own.state;
   if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
-  if (key.startsWith(jobPrefix)) return key.slice(jobPrefix.length) in folders ? takeJob(step, own, value as MarketJob) : undefined;
+  if (key.startsWith(jobPrefix))
+    return key.slice(jobPrefix.length) in folders ? takeJob(step, own, value as MarketJob) : undefined;
   for (const id of Object.keys(folders)) {
     const worker = folders[id]!.job?.offer?.worker;
-    if (worker !== undefined && key === memberKey(worker)) changeFolder(own, id, { offered: { worker, node: (value as Member).node } });
+    if (worker !== undefined && key === memberKey(worker))
+      changeFolder(own, id, { offered: { worker, node: (value as Member).node } });
   }
 }
 
@@ -128,7 +147,12 @@ export function folderAt({ folders }: Party, key: string): Digest | undefined {
 
 /** A party does not claim its own lapse. */
 function wishInJob<State extends Party>(conduct: Conduct<State>, at: CaseOf<State>): Wish | undefined {
-  const { job, own: { state: { account, player } } } = at;
+  const {
+    job,
+    own: {
+      state: { account, player },
+    },
+  } = at;
   const duty = dutyOf(job, account, folderOf(at).shownAt + 1);
   if (duty === undefined) return undefined;
   if (duty === 'split' || duty === 'choose' || duty === 'witness') return moveOf(at, duty);
@@ -137,12 +161,19 @@ function wishInJob<State extends Party>(conduct: Conduct<State>, at: CaseOf<Stat
   return { ...wishOf(at, { type: 'claim', job: job.id }), deadline: Infinity };
 }
 
-function overtakenAt<State extends Party>(conduct: Conduct<State>, step: Step, state: State, call: Call): number | undefined {
+function overtakenAt<State extends Party>(
+  conduct: Conduct<State>,
+  step: Step,
+  state: State,
+  call: Call,
+): number | undefined {
   const height = conduct.overtakenAt(state, call);
   if (height !== undefined || !('job' in call)) return height;
   const folder = state.folders[call.job];
   if (folder === undefined) return step.height;
-  return folder.job === null || isAwaited(folder.job, state.account, call, folder.shownAt + 1) ? undefined : folder.shownAt;
+  return folder.job === null || isAwaited(folder.job, state.account, call, folder.shownAt + 1)
+    ? undefined
+    : folder.shownAt;
 }
 
 /** One call is under way at a time. A proof older than the end of the last one may still show that call's duty. */
@@ -174,7 +205,9 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
 /** Each repetition of a refused call raises its fee, so the pauses between them double. */
 function ended(step: Step, own: Own<Party>, reason: string | null): void {
   const [{ ordered, refused }, { ticks }] = [own.state, step.context];
-  const recent = Object.entries(without(refused, ordered)).filter(([, { times, until }]) => ticks < until + (2 << times));
+  const recent = Object.entries(without(refused, ordered)).filter(
+    ([, { times, until }]) => ticks < until + (2 << times),
+  );
   const times = Math.min(20, (refused[ordered]?.times ?? -1) + 1);
   const [type, job = ''] = ordered.split(' ');
   if (reason === null && type === 'claim') step.observe('deadline-claimed', { job });
@@ -183,15 +216,20 @@ function ended(step: Step, own: Own<Party>, reason: string | null): void {
 }
 
 function partOf<State extends Party>(conduct: Conduct<State>): Part {
-  const wanted = (step: Step, own: Own<State>, from: NodeId, message: Wanted): void => takeWanted(step, own, from, message);
-  const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void => takeGiven(step, own, from, message);
+  const wanted = (step: Step, own: Own<State>, from: NodeId, message: Wanted): void =>
+    takeWanted(step, own, from, message);
+  const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void =>
+    takeGiven(step, own, from, message);
   return definePart<State>({
     name: 'party',
     acts: [signCommitting, signPart, drawCheckSeed],
     initial: (start) => firstState(conduct, start),
     accounts: (state, self) => ({ own: [self], others: conduct.others?.(state) ?? [] }),
     start(step, own, keys, records) {
-      const { player: { strategy }, workload: { worth, interestPpm } } = own.state;
+      const {
+        player: { strategy },
+        workload: { worth, interestPpm },
+      } = own.state;
       const account = accountOf(step, step.profile.self).key;
       const name = conduct.owner?.(own.state) ?? step.profile.self;
       (own as Own<Party>).set({ account });
@@ -213,11 +251,23 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     },
     answered: (_, own, key, result) => endMaking(own, key, result),
     saved: itemSaved,
-    on: { BundleWanted: wanted, StateWanted: wanted, OpeningWanted: wanted, BundleGiven: given, StateGiven: given, OpeningGiven: given },
+    on: {
+      BundleWanted: wanted,
+      StateWanted: wanted,
+      OpeningWanted: wanted,
+      BundleGiven: given,
+      StateGiven: given,
+      OpeningGiven: given,
+    },
   });
 }
 
-export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition => clientRole({
-  name: roleOf[conduct.side], about, protocols: [marketProtocol, economyProtocol, exchangeProtocol], knows: marketRoles,
-  tasks: exchangeTasks, parts: [partOf(conduct)],
-});
+export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition =>
+  clientRole({
+    name: roleOf[conduct.side],
+    about,
+    protocols: [marketProtocol, economyProtocol, exchangeProtocol],
+    knows: marketRoles,
+    tasks: exchangeTasks,
+    parts: [partOf(conduct)],
+  });

@@ -1,11 +1,10 @@
 /** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
-import { openTask, trainTask } from '../../../protocols/market/exchange/tasks.ts';
-import type { Trained } from '../../../protocols/market/exchange/tasks.ts';
-import { revealOf } from '../../../protocols/market/duties.ts';
-import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { revealOf } from '../../../protocols/market/duties.ts';
+import { openTask, trainTask, type Trained } from '../../../protocols/market/exchange/tasks.ts';
+import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
@@ -14,15 +13,22 @@ import { trainedLabel } from '../party/disputing.ts';
 import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
 import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
-import { signing, wishIn } from '../party/state.ts';
-import type { Case, Wish } from '../party/state.ts';
+import { signing, wishIn, type Case, type Wish } from '../party/state.ts';
 import type { State } from './state.ts';
 
 const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blob }) => blob);
 
-/** Training is deterministic, so a provider that has lost its disk fetches the inputs and reaches its commitment again. */
+/**
+ * Training is deterministic, so a provider that has lost its disk fetches the inputs and reaches its commitment again.
+ */
 function train(at: CaseOf<State>): void {
-  const { step, job, own: { state: { member, reputation, ledger, player, parameters, making, workload } } } = at;
+  const {
+    step,
+    job,
+    own: {
+      state: { member, reputation, ledger, player, parameters, making, workload },
+    },
+  } = at;
   const { artifact, first, steps } = job.lease!;
   const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, artifact, [job.holder, job.node])];
   const trained = itemOf<Trained>(at, trainedLabel);
@@ -30,10 +36,19 @@ function train(at: CaseOf<State>): void {
   const busy = Object.values(making).filter(({ label }) => label === trainedLabel).length;
   if (bundle === undefined || state === undefined || member === null || busy >= workload.slots) return;
   decided(at, 'begun', () => {
-    step.observe('training-begun', { provider: step.profile.self, job: job.id, lease: job.lease!.number, first, steps });
+    step.observe('training-begun', {
+      provider: step.profile.self,
+      job: job.id,
+      lease: job.lease!.number,
+      first,
+      steps,
+    });
     return true;
   });
-  const record = { paid: member.paid, reputation: reputation === null ? 0 : decayed(reputation, step.height, ledger).score };
+  const record = {
+    paid: member.paid,
+    reputation: reputation === null ? 0 : decayed(reputation, step.height, ledger).score,
+  };
   const input = { bundle, stepGas: job.terms.stepGas, state, span: { first, steps }, segments: parameters.segments };
   made(at, trainedLabel, trainTask, { ...input, trained: trainedSteps(player, steps, record, parameters) }, 'training');
 }
@@ -48,7 +63,13 @@ export function prepareLeases(step: Step, own: Own<State>): void {
 }
 
 export function commitOf(at: CaseOf<State>): Wish | undefined {
-  const { step, job: { id: job, lease }, own: { state: { account } } } = at;
+  const {
+    step,
+    job: { id: job, lease },
+    own: {
+      state: { account },
+    },
+  } = at;
   const trained = itemOf<Trained>(at, trainedLabel);
   if (trained === undefined || !keeps(at, trainedLabel, stateLabel(trained.checkpoints.at(-1)!.blob))) return undefined;
   const root = decided(at, 'root', () => {
@@ -60,7 +81,12 @@ export function commitOf(at: CaseOf<State>): Wish | undefined {
 
 /** It begins the openings now, so that they are ready when the auditors ask. */
 export function revealFor(at: CaseOf<State>): Wish | undefined {
-  const { job: { id, lease }, own: { state: { player, parameters, friendKeys } } } = at;
+  const {
+    job: { id, lease },
+    own: {
+      state: { player, parameters, friendKeys },
+    },
+  } = at;
   const [trained, challenge] = [itemOf<Trained>(at, trainedLabel), lease!.challenge!];
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
@@ -69,13 +95,30 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
   return wishIn(at, 'reveal', (ordered) => signing(revealOf(id, lease!, digestsOf(trained)))(ordered));
 }
 
-/** From its false segment on, a cheater gives the state without products. That costs it nothing, and an auditor accepts it. */
+/**
+ * From its false segment on, a cheater gives the state without products. That costs it nothing, and an auditor accepts
+ * it.
+ */
 export function openingOf(at: Case, place: number): BlobRef | undefined {
-  const { job: { lease, terms: { stepGas } }, own: { state: { parameters } } } = at;
+  const {
+    job: {
+      lease,
+      terms: { stepGas },
+    },
+    own: {
+      state: { parameters },
+    },
+  } = at;
   const [trained, bundle] = [itemOf<Trained>(at, trainedLabel), itemOf<BlobRef>(at, bundleLabel)];
   if (trained === undefined || bundle === undefined) return undefined;
   const index = lease!.challenge!.segments[place]!;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };
-  return made(at, `opened ${place}`, openTask, { bundle, stepGas, state: trained.checkpoints[index]!, span }, 'opening');
+  return made(
+    at,
+    `opened ${place}`,
+    openTask,
+    { bundle, stepGas, state: trained.checkpoints[index]!, span },
+    'opening',
+  );
 }

@@ -1,8 +1,10 @@
-/** A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk by then. */
+import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
+/**
+ * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
+ * by then.
+ */
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
-import { consentKey } from '../../../protocols/market/entries.ts';
-import type { ConsentEntry, MarketJob } from '../../../protocols/market/entries.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import { acceptsOffer } from '../../../protocols/market/strategies.ts';
 import { costOf } from '../../../protocols/market/workload.ts';
@@ -12,8 +14,7 @@ import { read } from '../../chain/client/reader.ts';
 import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
 import { decided, itemOf, keeps, made, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
-import { wishOf } from '../party/state.ts';
-import type { Wish } from '../party/state.ts';
+import { wishOf, type Wish } from '../party/state.ts';
 import type { State } from './state.ts';
 
 /** The item is false if the ledger has no such consent. Each offer reads it again. */
@@ -26,14 +27,28 @@ function consentFault({ step, job }: CaseOf<State>, entry: ConsentEntry | false)
   if (isRevoked) return 'revoked';
   if (step.height >= until) return 'expired';
   if (sponsor !== job.sponsor || data !== job.terms.data) return 'otherUse';
-  return faultOfConsent(manifest, manifest.subject, { dataProduct: manifest.dataProduct, purpose: job.purpose, at: timestampOf(step.at) });
+  return faultOfConsent(manifest, manifest.subject, {
+    dataProduct: manifest.dataProduct,
+    purpose: job.purpose,
+    at: timestampOf(step.at),
+  });
 }
 
-/** A reason to decline, null to accept, or undefined while something is missing. It asks for no data without a consent. */
+/**
+ * A reason to decline, null to accept, or undefined while something is missing. It asks for no data without a consent.
+ */
 function objectionTo(at: CaseOf<State>): string | null | undefined {
-  const { step, job, own: { state: { workload, parameters, player, folders, account } } } = at;
+  const {
+    step,
+    job,
+    own: {
+      state: { workload, parameters, player, folders, account },
+    },
+  } = at;
   const { pay, steps } = job.offer!;
-  const training = Object.values(folders).filter(({ job: other }) => other?.lease?.worker === account && other.status === 'assigned');
+  const training = Object.values(folders).filter(
+    ({ job: other }) => other?.lease?.worker === account && other.status === 'assigned',
+  );
   // The pay of a span is rounded down.
   if (tokensOf(pay) + 1 < costOf(workload, steps * job.terms.stepGas, parameters)) return 'priceTooLow';
   if (!acceptsOffer(player, training.length < workload.slots)) return 'busy';
@@ -50,7 +65,11 @@ function objectionTo(at: CaseOf<State>): string | null | undefined {
 
 /** An offer without an answer pauses the worker, so it declines with a third of the time left. */
 export function answerOf(at: CaseOf<State>): Wish | undefined {
-  const { step, job: { id: job, offers: offer, deadline }, own } = at;
+  const {
+    step,
+    job: { id: job, offers: offer, deadline },
+    own,
+  } = at;
   const label = `declined ${offer}`;
   const objection = itemOf<string>(at, label) ?? objectionTo(at);
   if (objection === null) return wishOf(at, { type: 'accept', job, offer });

@@ -2,13 +2,18 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ReputationEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Parameters } from '../../../protocols/chain/ledger/parameters.ts';
-import type { Solved } from '../../../protocols/market/exchange/tasks.ts';
-import type { Admission } from '../../../protocols/market/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Admission } from '../../../protocols/market/entries.ts';
+import type { Solved } from '../../../protocols/market/exchange/tasks.ts';
 import type { Membership } from '../party/membership.ts';
 
 /** The search for a ticket under one seed. `tries` are those of the task under way, from the nonce `next` on. */
-export type Search = { readonly seed: Digest; readonly next: number; readonly tries: number; readonly found: Solved | null };
+export type Search = {
+  readonly seed: Digest;
+  readonly next: number;
+  readonly tries: number;
+  readonly found: Solved | null;
+};
 
 export type State = Membership & {
   readonly owner: NodeId;

@@ -1,11 +1,10 @@
 /** What a requester does with a revealed result, and with a job that has ended. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
-import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
-import { witnessKey } from '../../../protocols/market/entries.ts';
-import type { MarketJob } from '../../../protocols/market/entries.ts';
-import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts';
+import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
+import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -14,10 +13,8 @@ import { repeatedLease } from '../party/disputing.ts';
 import { bundleLabel, fetchedState } from '../party/exchange.ts';
 import { decided, dropFolder, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
-import { wishOf } from '../party/state.ts';
-import type { Wish } from '../party/state.ts';
-import { numberLabel } from './state.ts';
-import type { State } from './state.ts';
+import { wishOf, type Wish } from '../party/state.ts';
+import { numberLabel, type State } from './state.ts';
 
 type At = CaseOf<State>;
 
@@ -39,14 +36,20 @@ function readDelivery(at: At): void {
   if (next !== undefined) return read(at.step, witnessKey(at.job.id, next));
   let head: BlobRef | null | undefined = null;
   for (let part = 0; head !== undefined && itemOf(at, partLabel(part)) !== undefined; part += 1) {
-    head = made(at, `joined ${part}`, appendTask, { head, chunks: itemOf<readonly Uint8Array[]>(at, partLabel(part))! });
+    head = made(at, `joined ${part}`, appendTask, {
+      head,
+      chunks: itemOf<readonly Uint8Array[]>(at, partLabel(part))!,
+    });
   }
   if (head?.blob === at.job.lease!.result) putState(at, head);
 }
 
 /** Undefined until it has trained the lease itself. */
 function isTrueResult(at: At): boolean | undefined {
-  const { step, job: { id, holder, lease } } = at;
+  const {
+    step,
+    job: { id, holder, lease },
+  } = at;
   const [bundle, state] = [itemOf<BlobRef>(at, bundleLabel), fetchedState(at, lease!.artifact, [lease!.node, holder])];
   const result = bundle && state && repeatedLease(at, bundle, state)?.at(-1);
   if (result === undefined) return undefined;
@@ -60,7 +63,13 @@ function isTrueResult(at: At): boolean | undefined {
 
 /** It demands the result when half of the time for a review is left. */
 function demandOf(at: At): Wish | undefined {
-  const { step, job: { id: job, deadline, lease }, own: { state: { parameters } } } = at;
+  const {
+    step,
+    job: { id: job, deadline, lease },
+    own: {
+      state: { parameters },
+    },
+  } = at;
   if (lease!.review.includes('demanded')) return void readDelivery(at);
   if (2 * (deadline - step.height) > parameters.reviewBlocks) return undefined;
   decided(at, 'demanded', () => {
@@ -70,25 +79,49 @@ function demandOf(at: At): Wish | undefined {
   return wishOf(at, { type: 'dispute', job, lease: lease!.number, about: 'delivery' });
 }
 
-/** It approves only a result that is on its disk. A step keeps the size of the state, so a result of another size is false. */
+/**
+ * It approves only a result that is on its disk. A step keeps the size of the state, so a result of another size is
+ * false.
+ */
 export function reviewOf(at: At): Wish | undefined {
-  const { step, job: { id: job, lease }, own: { state: { player, workload } } } = at;
+  const {
+    step,
+    job: { id: job, lease },
+    own: {
+      state: { player, workload },
+    },
+  } = at;
   const { number, review, result: digest, artifact, node } = lease!;
-  const response = reviewResponseOf(player, decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck));
+  const response = reviewResponseOf(
+    player,
+    decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck),
+  );
   if (response === 'ignore') return undefined;
   const [result, before] = [fetchedState(at, digest!, [node]), stateOf(at, artifact)];
   const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;
   if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
     const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
     if (isSound === undefined) return undefined;
-    if (!isSound) return keeps(at, stateLabel(artifact)) ? wishOf(at, { type: 'dispute', job, lease: number, about: 'lease' }) : undefined;
+    if (!isSound)
+      return keeps(at, stateLabel(artifact))
+        ? wishOf(at, { type: 'dispute', job, lease: number, about: 'lease' })
+        : undefined;
   }
   if (stateOf(at, digest!) === undefined) return demandOf(at);
   return keeps(at, stateLabel(digest!)) ? wishOf(at, { type: 'approve', job, lease: number }) : undefined;
 }
 
-/** `job` is null if the ledger deleted the entry before the requester saw its end. After a crash it may conclude a job again. */
-export function conclude(step: Step, own: Own<State>, id: Digest, job: MarketJob | null, state: BlobRef | undefined): void {
+/**
+ * `job` is null if the ledger deleted the entry before the requester saw its end. After a crash it may conclude a job
+ * again.
+ */
+export function conclude(
+  step: Step,
+  own: Own<State>,
+  id: Digest,
+  job: MarketJob | null,
+  state: BlobRef | undefined,
+): void {
   const number = own.state.folders[id]!.items[numberLabel]!.value as number;
   const outcome = { job: id, number, status: job?.status ?? 'unknown', done: job?.done ?? null };
   if (state !== undefined) step.commands.push(save(`market/model/${number % modelsKept}`, { ...outcome, state }));

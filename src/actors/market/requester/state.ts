@@ -1,9 +1,8 @@
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
 /** The state of a requester. Its job of a number follows from the scenario, so it can make the same bytes again. */
 import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
-import { makeJobTask } from '../../../protocols/market/exchange/tasks.ts';
-import type { MadeJob } from '../../../protocols/market/exchange/tasks.ts';
-import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
-import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { makeJobTask, type MadeJob } from '../../../protocols/market/exchange/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { bundleLabel } from '../party/exchange.ts';
@@ -23,7 +22,9 @@ export type State = Party & {
   readonly prices: Prices | null;
   readonly pricesAt: number;
   /** The consents of its next job and, once it revokes, of its open ones. */
-  readonly consents: { readonly [hash: Digest]: { readonly standing: 'unknown' | 'granted' | 'revoked'; readonly at: number } };
+  readonly consents: {
+    readonly [hash: Digest]: { readonly standing: 'unknown' | 'granted' | 'revoked'; readonly at: number };
+  };
   readonly isFinished: boolean;
 };
 
@@ -31,7 +32,12 @@ export const numberLabel = 'number';
 
 /** Puts the bundle and the first model into the folder. */
 export function madeJobOf(step: Step, own: Own<State>, id: Digest, number: number): MadeJob | undefined {
-  const { options: { seed, batch, hidden, rate, train }, workload: { kind, steps, stepGas }, index, requesters } = own.state;
+  const {
+    options: { seed, batch, hidden, rate, train },
+    workload: { kind, steps, stepGas },
+    index,
+    requesters,
+  } = own.state;
   const recipe = { kind, steps, stepGas, batch, hidden, rate, train, seed: seed + number * requesters + index };
   const job = madeIn(step, own, { job: id, label: 'made', era: 0 }, makeJobTask, recipe);
   if (job === undefined) return undefined;

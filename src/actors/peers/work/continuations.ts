@@ -1,16 +1,14 @@
 /**
- * Waiting for tasks, saves, acts and timers. A snapshot cannot hold a closure, so what happens next is a name with plain data.
- * Every kind of failure reaches it as a `RequestError`.
+ * Waiting for tasks, saves, acts and timers. A snapshot cannot hold a closure, so what happens next is a name with
+ * plain data. Every kind of failure reaches it as a `RequestError`.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { requestError, type ReplyBody, type RequestError } from '../../../protocols/peers/requests/messages.ts';
 import type { PeerTask } from '../../../protocols/peers/training/tasks.ts';
-import { requestError } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody, RequestError } from '../../../protocols/peers/requests/messages.ts';
 import { saveRecord } from './records.ts';
-import { entriesOf, newId, put, take } from './state.ts';
-import type { Continuation, WorkNode } from './state.ts';
+import { entriesOf, newId, put, take, type Continuation, type WorkNode } from './state.ts';
 
 /** Filled while the modules load, and constant afterwards. */
 const handlers = new Map<string, (node: WorkNode, data: never, result: never) => void>();
@@ -18,7 +16,10 @@ const handlers = new Map<string, (node: WorkNode, data: never, result: never) =>
 export type Fallible<Result = null> = Result | RequestError;
 export type Next<Data> = (data: Data) => Continuation;
 
-export function continuation<Data extends Value>(name: string, handler: (node: WorkNode, data: Data, result: never) => void): Next<Data> {
+export function continuation<Data extends Value>(
+  name: string,
+  handler: (node: WorkNode, data: Data, result: never) => void,
+): Next<Data> {
   assert(!handlers.has(name), `the continuation ${name} is defined twice`);
   handlers.set(name, handler);
   return (data) => ({ name, data });
@@ -28,7 +29,8 @@ export function resume(node: WorkNode, { name, data }: Continuation, result: Val
   present(handlers.get(name), 'the handler of a continuation')(node, data as never, result as never);
 }
 
-export const isError = (result: Value): result is RequestError => (result as ValueMap | null)?.['kind'] === 'RequestError';
+export const isError = (result: Value): result is RequestError =>
+  (result as ValueMap | null)?.['kind'] === 'RequestError';
 
 function ticketFor(node: WorkNode, next: Continuation): string {
   const ticket = newId(node);
@@ -43,9 +45,13 @@ const awaitedMax = 128;
 export const isBusy = ({ state }: WorkNode): boolean => Object.keys(state.awaited).length >= awaitedMax / 2;
 
 export function compute<Input extends ValueMap>(
-  node: WorkNode, task: PeerTask<Input, unknown>, input: NoInfer<Input>, next: Continuation,
+  node: WorkNode,
+  task: PeerTask<Input, unknown>,
+  input: NoInfer<Input>,
+  next: Continuation,
 ): void {
-  if (Object.keys(node.state.awaited).length >= awaitedMax) resume(node, next, requestError('timeout', 'the node is busy; try again'));
+  if (Object.keys(node.state.awaited).length >= awaitedMax)
+    resume(node, next, requestError('timeout', 'the node is busy; try again'));
   else node.compute(task.name, ticketFor(node, next), input);
 }
 
@@ -82,7 +88,10 @@ const gathered = continuation('gathered', (node, { id, place }: { id: string; pl
 
 /** Begins all items at once. `next` gets their replies in the order of the items. */
 export function gather<Item>(
-  node: WorkNode, items: readonly Item[], begin: (item: Item, next: Continuation) => void, next: Continuation,
+  node: WorkNode,
+  items: readonly Item[],
+  begin: (item: Item, next: Continuation) => void,
+  next: Continuation,
 ): void {
   if (items.length === 0) return resume(node, next, []);
   const id = newId(node);
@@ -91,7 +100,10 @@ export function gather<Item>(
 }
 
 /** Ends an operation with `result`, or else with the result that it waited for. */
-export const answered = continuation('answered', (node, { id, result }: { id: string; result?: ValueMap }, outcome: Fallible<ValueMap>) => {
-  if (isError(outcome)) node.decline(id, outcome.reason);
-  else node.answer(id, result ?? outcome);
-});
+export const answered = continuation(
+  'answered',
+  (node, { id, result }: { id: string; result?: ValueMap }, outcome: Fallible<ValueMap>) => {
+    if (isError(outcome)) node.decline(id, outcome.reason);
+    else node.answer(id, result ?? outcome);
+  },
+);

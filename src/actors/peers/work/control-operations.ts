@@ -1,24 +1,40 @@
 /** The owner's operations on workers, ratings and bundles. */
 import * as Schema from 'effect/Schema';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import type { OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
+import type { OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
 import {
-  BundleName, errorCodes, Line, logLinesMax, MinerConfig, minersField, statisticsFields, WorkState,
+  BundleName,
+  errorCodes,
+  Line,
+  logLinesMax,
+  MinerConfig,
+  minersField,
+  statisticsFields,
+  WorkState,
+  type ReplyBody,
 } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody } from '../../../protocols/peers/requests/messages.ts';
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
-import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
-import type { Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
+import { intents, type Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
 import { answered, continuation, isError, save } from './continuations.ts';
-import { candidateKeys, field, FileContent, keyOf, keysOf, Name, operation, optional, Peer, Peers, surveyedMax } from './operation.ts';
-import type { WorkOperation } from './operation.ts';
+import {
+  candidateKeys,
+  field,
+  FileContent,
+  keyOf,
+  keysOf,
+  Name,
+  operation,
+  optional,
+  Peer,
+  Peers,
+  surveyedMax,
+  type WorkOperation,
+} from './operation.ts';
 import { errorWords, request, requestStatistics } from './requests.ts';
 import { nearest, ratingOf } from './scores.ts';
-import { change, entriesOf, nameOf, put, take } from './state.ts';
-import type { Question, WorkNode } from './state.ts';
+import { change, entriesOf, nameOf, put, take, type Question, type WorkNode } from './state.ts';
 import { observeAuthorized, PauseSeconds, statisticsOf, switchWork } from './worker.ts';
 
 const authorizedMax = 64;
@@ -46,8 +62,11 @@ function relay(node: WorkNode, id: string, peer: PeerName, question: Question, i
   if (key !== undefined) request(node, key, question, relayed({ id, key, kind: question.kind, isPing }));
 }
 
-const packet = (intent: Intent, payload: Value, header: Pick<PacketSource, 'generation' | 'threatScore'> = {}): Question =>
-  ({ kind: 'Packet', source: { ...header, intent: intents[intent], payload: encode(payload) } });
+const packet = (
+  intent: Intent,
+  payload: Value,
+  header: Pick<PacketSource, 'generation' | 'threatScore'> = {},
+): Question => ({ kind: 'Packet', source: { ...header, intent: intents[intent], payload: encode(payload) } });
 
 const authorizedNames = (node: WorkNode): string[] => node.state.authorized.map((key) => nameOf(node, key)).sort();
 
@@ -64,25 +83,35 @@ function switchAt(node: WorkNode, id: string, peer: PeerName | undefined, questi
   else relay(node, id, peer, question);
 }
 
-const listed = continuation('listed', (node, { id, keys }: { id: string; keys: readonly string[] }, replies: readonly ReplyBody[]) => {
-  const rows = replies.map(({ kind: _kind, ...fields }, place) => ({ peer: nameOf(node, keys[place]!), ...fields }));
-  node.answer(id, { peers: rows.filter((row) => !('code' in row)), errors: rows.filter((row) => 'code' in row) });
-});
+const listed = continuation(
+  'listed',
+  (node, { id, keys }: { id: string; keys: readonly string[] }, replies: readonly ReplyBody[]) => {
+    const rows = replies.map(({ kind: _kind, ...fields }, place) => ({ peer: nameOf(node, keys[place]!), ...fields }));
+    node.answer(id, { peers: rows.filter((row) => !('code' in row)), errors: rows.filter((row) => 'code' in row) });
+  },
+);
 
 const workOperations = [
   operation({
     name: 'work.authorize',
-    about: 'Allows a peer to give this node work and bundles, to start, stop and pause its work, and to read its work log.',
+    about:
+      'Allows a peer to give this node work and bundles, to start, stop and pause its work, and to read its work log.',
     input: { peer: Peer, allowed: optional(Schema.Boolean, 'False withdraws the authorisation. Default: true.') },
     result: { authorized: Schema.Array(Name) },
     run(node, { peer, allowed = true }, id) {
       const key = keyOf(node, id, peer);
       if (key === undefined) return;
       const others = node.state.authorized.filter((other) => other !== key);
-      if (allowed && others.length >= authorizedMax) return node.decline(id, `${authorizedMax} peers are authorised; withdraw one first`);
+      if (allowed && others.length >= authorizedMax)
+        return node.decline(id, `${authorizedMax} peers are authorised; withdraw one first`);
       change(node, { authorized: allowed ? [...others, key] : others });
       observeAuthorized(node);
-      save(node, `authorized/${key}`, allowed ? true : null, answered({ id, result: { authorized: authorizedNames(node) } }));
+      save(
+        node,
+        `authorized/${key}`,
+        allowed ? true : null,
+        answered({ id, result: { authorized: authorizedNames(node) } }),
+      );
     },
   }),
   operation({
@@ -97,8 +126,12 @@ const workOperations = [
       log: Schema.Array(Schema.String),
     },
     run(node, _input, id) {
-      const bundles = entriesOf(node.state.bundles)
-        .map(([path, { name, root, archive }]) => ({ peer: nameOf(node, path.split('/')[0]!), name, root, bytes: archive.bytes }));
+      const bundles = entriesOf(node.state.bundles).map(([path, { name, root, archive }]) => ({
+        peer: nameOf(node, path.split('/')[0]!),
+        name,
+        root,
+        bytes: archive.bytes,
+      }));
       node.answer(id, { ...statisticsOf(node), authorized: authorizedNames(node), bundles, log: node.state.log });
     },
   }),
@@ -164,7 +197,12 @@ const workOperations = [
   }),
 ];
 
-const ratingFields = { score: CountSchema, latencyMs: Schema.NullOr(Schema.Finite), hops: CountSchema, km: CountSchema };
+const ratingFields = {
+  score: CountSchema,
+  latencyMs: Schema.NullOr(Schema.Finite),
+  hops: CountSchema,
+  km: CountSchema,
+};
 
 const ratingOperations = [
   operation({
@@ -185,7 +223,11 @@ const ratingOperations = [
   operation({
     name: 'peers.locate',
     about: 'Sets how far away a peer is.',
-    input: { peer: Peer, hops: optional(between(0, 255), 'Network hops.'), km: optional(between(0, 40_000), 'Kilometres.') },
+    input: {
+      peer: Peer,
+      hops: optional(between(0, 255), 'Network hops.'),
+      km: optional(between(0, 40_000), 'Kilometres.'),
+    },
     result: ratingFields,
     run(node, { peer, ...place }, id) {
       const key = keyOf(node, id, peer);
@@ -203,17 +245,26 @@ const ratingOperations = [
     result: { peers: Schema.Array(Schema.Struct({ peer: Name, distance: Schema.Finite, ...ratingFields })) },
     run(node, { count = 10 }, id) {
       const found = nearest(node, candidateKeys(node), count);
-      node.answer(id, { peers: found.map(({ name, key, distance }) => ({ peer: name, distance, ...ratingOf(node, key) })) });
+      node.answer(id, {
+        peers: found.map(({ name, key, distance }) => ({ peer: name, distance, ...ratingOf(node, key) })),
+      });
     },
   }),
 ];
 
 const bundleFields = { peer: Peer, name: field(BundleName, 'The name of the bundle.') };
 
-function withBundle(node: WorkNode, id: string, peer: PeerName, name: string, use: (bundle: OpenedBundle, path: string) => void): void {
+function withBundle(
+  node: WorkNode,
+  id: string,
+  peer: PeerName,
+  name: string,
+  use: (bundle: OpenedBundle, path: string) => void,
+): void {
   const path = `${node.contact(peer)?.key}/${name}`;
   const bundle = node.state.bundles[path];
-  if (bundle === undefined) node.decline(id, `there is no bundle "${name}" from ${peer}; work.status lists the bundles`);
+  if (bundle === undefined)
+    node.decline(id, `there is no bundle "${name}" from ${peer}; work.status lists the bundles`);
   else use(bundle, path);
 }
 
@@ -223,7 +274,8 @@ const bundleOperations = [
     about: 'Sends files to a peer as a sealed bundle, which replaces an earlier one of the same name.',
     input: { ...bundleFields, tar: field(FileContent, 'An uncompressed tar archive of at most 512 KiB.') },
     result: { root: DigestSchema },
-    run: (node, { peer, name, tar }, id) => relay(node, id, peer, { kind: 'Deploy', source: { name, content: tar, piece: null } }),
+    run: (node, { peer, name, tar }, id) =>
+      relay(node, id, peer, { kind: 'Deploy', source: { name, content: tar, piece: null } }),
   }),
   operation({
     name: 'bundle.get',
@@ -231,18 +283,24 @@ const bundleOperations = [
     readOnly: true,
     input: bundleFields,
     result: { root: DigestSchema, tar: FileContent },
-    run: (node, { peer, name }, id) => withBundle(node, id, peer, name, ({ root, archive }) => node.answer(id, { root, tar: archive })),
+    run: (node, { peer, name }, id) =>
+      withBundle(node, id, peer, name, ({ root, archive }) => node.answer(id, { root, tar: archive })),
   }),
   operation({
     name: 'bundle.remove',
     about: 'Deletes a bundle that this node has received.',
     input: bundleFields,
     result: { root: DigestSchema },
-    run: (node, { peer, name }, id) => withBundle(node, id, peer, name, ({ root }, path) => {
-      take(node, 'bundles', path);
-      save(node, `bundle/${path}`, null, answered({ id, result: { root } }));
-    }),
+    run: (node, { peer, name }, id) =>
+      withBundle(node, id, peer, name, ({ root }, path) => {
+        take(node, 'bundles', path);
+        save(node, `bundle/${path}`, null, answered({ id, result: { root } }));
+      }),
   }),
 ];
 
-export const controlOperations: readonly WorkOperation[] = [...workOperations, ...ratingOperations, ...bundleOperations];
+export const controlOperations: readonly WorkOperation[] = [
+  ...workOperations,
+  ...ratingOperations,
+  ...bundleOperations,
+];

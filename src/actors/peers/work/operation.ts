@@ -20,11 +20,12 @@ export function operation<Fields extends Schema.Struct.Fields>(definition: {
 }): WorkOperation {
   const input: Schema.Struct.Fields = definition.input;
   const run: typeof definition.run = (node, given, id) =>
-    (node.state.hasLaterRecords ? node.decline(id, laterRecords) : definition.run(node, given, id));
+    node.state.hasLaterRecords ? node.decline(id, laterRecords) : definition.run(node, given, id);
   return { ...definition, run, input: Schema.Struct(input), result: Schema.Struct(definition.result) };
 }
 
-export const field = <S extends Schema.Top>(schema: S, description: string): S['Rebuild'] => schema.annotate({ description });
+export const field = <S extends Schema.Top>(schema: S, description: string): S['Rebuild'] =>
+  schema.annotate({ description });
 export const optional = <S extends Schema.Top>(schema: S, description: string): Schema.optionalKey<S['Rebuild']> =>
   Schema.optionalKey(field(schema, description));
 
@@ -35,7 +36,11 @@ export const surveyedMax = 100;
 export const Peers = Schema.Array(Name).check(Schema.isMaxLength(surveyedMax));
 
 /** The contacts that may be given work, and with it data. */
-export const candidateKeys = (node: WorkNode): string[] => node.contacts().filter(({ introduced }) => !introduced).map(({ key }) => key);
+export const candidateKeys = (node: WorkNode): string[] =>
+  node
+    .contacts()
+    .filter(({ introduced }) => !introduced)
+    .map(({ key }) => key);
 
 /** Declines the operation if the name is unknown, or the peer was only introduced. */
 export function keyOf(node: WorkNode, id: string, peer: PeerName): string | undefined {
@@ -46,7 +51,11 @@ export function keyOf(node: WorkNode, id: string, peer: PeerName): string | unde
 }
 
 /** The keys of the given peers, or else of the nearest contacts. Declines the operation if a name is unknown. */
-export function keysOf(node: WorkNode, id: string, peers: readonly PeerName[] | undefined): readonly string[] | undefined {
+export function keysOf(
+  node: WorkNode,
+  id: string,
+  peers: readonly PeerName[] | undefined,
+): readonly string[] | undefined {
   if (peers === undefined) return nearest(node, candidateKeys(node), surveyedMax).map(({ key }) => key);
   if (peers.some((peer) => keyOf(node, id, peer) === undefined)) return undefined;
   return [...new Set(peers.map((peer) => node.contact(peer)!.key))];

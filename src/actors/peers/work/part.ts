@@ -1,22 +1,22 @@
-/** The part `work` of a peer: requests, scores, bundles and training. Every peer can be both a coordinator and a worker. */
+/**
+ * The part `work` of a peer: requests, scores, bundles and training. Every peer can be both a coordinator and a worker.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { openBundle, sealBundle } from '../../../protocols/peers/bundles/acts.ts';
 import { refusalWords } from '../../../protocols/peers/bundles/limits.ts';
+import { replyMessages, requestError, requestMessages } from '../../../protocols/peers/requests/messages.ts';
 import { peerWorkProtocol } from '../../../protocols/peers/training/protocol.ts';
 import { pieceName } from '../../../protocols/peers/training/rules.ts';
 import { peerTasks } from '../../../protocols/peers/training/tasks.ts';
-import { replyMessages, requestError, requestMessages } from '../../../protocols/peers/requests/messages.ts';
 import { signPacket, verifyPacket } from '../../../protocols/peers/ueps/acts.ts';
-import { definePart } from '../part.ts';
-import type { Part } from '../part.ts';
+import { definePart, type Part } from '../part.ts';
 import { complete, fireTimers, resume } from './continuations.ts';
 import { controlOperations } from './control-operations.ts';
 import { saveRecord, valuesOf } from './records.ts';
 import { expireRequests, failRequests, receiveReply, sendWaiting } from './requests.ts';
 import { restoreTraining } from './rounds.ts';
-import { change, entriesOf, initialState, take } from './state.ts';
-import type { Continuation, WorkNode, WorkState } from './state.ts';
+import { change, entriesOf, initialState, take, type Continuation, type WorkNode, type WorkState } from './state.ts';
 import { trainingOperations } from './training-operations.ts';
 import { callBackLater, expectOrders, observeAuthorized, serve } from './worker.ts';
 import { continueWorkload } from './workload.ts';
@@ -31,7 +31,10 @@ function forgetRemoved(node: WorkNode): void {
     change(node, { authorized: node.state.authorized.filter((other) => other !== key) });
     saveRecord(node, `authorized/${key}`, null);
   }
-  for (const [table, prefix] of [['ratings', 'rating'], ['bundles', 'bundle']] as const) {
+  for (const [table, prefix] of [
+    ['ratings', 'rating'],
+    ['bundles', 'bundle'],
+  ] as const) {
     for (const path of Object.keys(node.state[table]).filter(isRemoved).sort()) {
       take(node, table, path);
       saveRecord(node, `${prefix}/${path}`, null);
@@ -68,7 +71,10 @@ export const workPart: Part = definePart<WorkState>({
   acts: [sealBundle, openBundle, signPacket, verifyPacket],
   tasks: peerTasks,
   operations: [...trainingOperations, ...controlOperations],
-  on: Object.fromEntries([...requestMessages.map(({ kind }) => [kind, serve]), ...replyMessages.map(({ kind }) => [kind, receiveReply])]),
+  on: Object.fromEntries([
+    ...requestMessages.map(({ kind }) => [kind, serve]),
+    ...replyMessages.map(({ kind }) => [kind, receiveReply]),
+  ]),
   initial: initialState,
   start,
   sessionUp: sendWaiting,
@@ -86,7 +92,11 @@ export const workPart: Part = definePart<WorkState>({
   vaultRefused: (node, next: Continuation, reason) => resume(node, next, requestError('invalid', refusalWords(reason))),
   saved: (node, { ticket }) => complete(node, ticket, null),
   saveFailed: (node, { ticket, reason }) =>
-    complete(node, ticket, requestError('failed', `the change could not be saved (${reason}), and a restart would undo it`)),
+    complete(
+      node,
+      ticket,
+      requestError('failed', `the change could not be saved (${reason}), and a restart would undo it`),
+    ),
   computed: (node, { key, result }) => complete(node, key, result),
   // The owner gets the whole reason; it is shortened only for a peer.
   computeFailed: (node, { key, reason }) =>

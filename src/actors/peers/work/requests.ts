@@ -1,16 +1,19 @@
 /** Requests to peers. Each connects if necessary, and ends exactly once: with its reply, an error or a time-out. */
 import { microsPerMs, microsPerSecond } from '../../../kernel/time.ts';
 import { sealBundle } from '../../../protocols/peers/bundles/acts.ts';
-import { errorCodes, requestError } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody, RequestBody, RequestError } from '../../../protocols/peers/requests/messages.ts';
+import {
+  errorCodes,
+  requestError,
+  type ReplyBody,
+  type RequestBody,
+  type RequestError,
+} from '../../../protocols/peers/requests/messages.ts';
 import { signPacket } from '../../../protocols/peers/ueps/acts.ts';
 import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
-import { continuation, gather, isError, resume } from './continuations.ts';
-import type { Fallible } from './continuations.ts';
+import { continuation, gather, isError, resume, type Fallible } from './continuations.ts';
 import { score } from './scores.ts';
-import { entriesOf, nameOf, newId, put, take } from './state.ts';
-import type { Continuation, Question, WorkNode } from './state.ts';
+import { entriesOf, nameOf, newId, put, take, type Continuation, type Question, type WorkNode } from './state.ts';
 
 const pendingMax = 256;
 
@@ -26,10 +29,15 @@ const expectations = {
   SubmitUpdate: { reply: 'UpdateApplied', seconds: 110 },
 } as const;
 
-const hasIntent = (question: Question, intent: number): boolean => question.kind === 'Packet' && question.source.intent === intent;
+const hasIntent = (question: Question, intent: number): boolean =>
+  question.kind === 'Packet' && question.source.intent === intent;
 
 export function request(
-  node: WorkNode, key: string, question: Question, next: Continuation, seconds: number = expectations[question.kind].seconds,
+  node: WorkNode,
+  key: string,
+  question: Question,
+  next: Continuation,
+  seconds: number = expectations[question.kind].seconds,
 ): void {
   const { name: peer, introduced } = node.contactByKey(key) ?? {};
   if (peer === undefined || introduced) return resume(node, next, requestError('unknown', 'it is no longer a contact'));
@@ -53,20 +61,25 @@ function transmit(node: WorkNode, id: string): void {
   const session = node.session(peer);
   put(node, 'requests', id, { ...pending, sentAt: session === undefined ? null : node.now });
   if (session === undefined) node.connect(peer);
-  else if (question.kind === 'Deploy') node.vault(sealed({ id, session: session.id }), sealBundle.call({ ...question.source, session }));
-  else if (question.kind === 'Packet') node.vault(sealed({ id, session: session.id }), signPacket.call({ ...question.source, session }));
+  else if (question.kind === 'Deploy')
+    node.vault(sealed({ id, session: session.id }), sealBundle.call({ ...question.source, session }));
+  else if (question.kind === 'Packet')
+    node.vault(sealed({ id, session: session.id }), signPacket.call({ ...question.source, session }));
   else node.send(peer, { ...question, id });
 }
 
-const sealed = continuation('sealed', (node, { id, session }: { id: string; session: string }, body: Fallible<RequestBody>) => {
-  const pending = node.state.requests[id];
-  if (pending === undefined) return;
-  const peer = nameOf(node, pending.key);
-  if (node.session(peer)?.id !== session) return transmit(node, id);
-  if (isError(body)) return end(node, id, peer, body);
-  if (body.kind === 'Deploy') node.observe('bundle-sealed', { peer, root: body.root });
-  node.send(peer, { ...body, id });
-});
+const sealed = continuation(
+  'sealed',
+  (node, { id, session }: { id: string; session: string }, body: Fallible<RequestBody>) => {
+    const pending = node.state.requests[id];
+    if (pending === undefined) return;
+    const peer = nameOf(node, pending.key);
+    if (node.session(peer)?.id !== session) return transmit(node, id);
+    if (isError(body)) return end(node, id, peer, body);
+    if (body.kind === 'Deploy') node.observe('bundle-sealed', { peer, root: body.root });
+    node.send(peer, { ...body, id });
+  },
+);
 
 function end(node: WorkNode, id: string, peer: PeerName, result: ReplyBody): void {
   const { next } = take(node, 'requests', id)!;
@@ -74,15 +87,24 @@ function end(node: WorkNode, id: string, peer: PeerName, result: ReplyBody): voi
   resume(node, next, result);
 }
 
-export function receiveReply(node: WorkNode, { replyTo, ...body }: ReplyBody & { replyTo: string }, from: PeerName): void {
+export function receiveReply(
+  node: WorkNode,
+  { replyTo, ...body }: ReplyBody & { replyTo: string },
+  from: PeerName,
+): void {
   const pending = node.state.requests[replyTo];
-  if (pending === undefined || pending.key !== node.contact(from)?.key || pending.sentAt === null) return node.reject('unexpectedReply');
+  if (pending === undefined || pending.key !== node.contact(from)?.key || pending.sentAt === null)
+    return node.reject('unexpectedReply');
   const { key, question, sentAt } = pending;
   const expected = hasIntent(question, intents.compute) ? 'Gradient' : expectations[question.kind].reply;
-  const result = isError(body) || body.kind === expected ? body : requestError('invalid', `it replied ${body.kind}, not ${expected}`);
+  const result =
+    isError(body) || body.kind === expected
+      ? body
+      : requestError('invalid', `it replied ${body.kind}, not ${expected}`);
   // Other replies wait for a disk or a task, so their time is not that of the network.
   const isImmediate = question.kind === 'GetStats' || hasIntent(question, intents.handshake);
-  if (!isError(result)) score(node, key, 'success', isImmediate ? { latencyMs: (node.now - sentAt) / microsPerMs } : {});
+  if (!isError(result))
+    score(node, key, 'success', isImmediate ? { latencyMs: (node.now - sentAt) / microsPerMs } : {});
   else if (result.code !== errorCodes.unauthorized) score(node, key, 'failure');
   end(node, replyTo, from, result);
 }
@@ -100,7 +122,8 @@ export function expireRequests(node: WorkNode): void {
 }
 
 export function sendWaiting(node: WorkNode, peer: PeerName): void {
-  for (const [id, { key, sentAt }] of entriesOf(node.state.requests)) if (sentAt === null && nameOf(node, key) === peer) transmit(node, id);
+  for (const [id, { key, sentAt }] of entriesOf(node.state.requests))
+    if (sentAt === null && nameOf(node, key) === peer) transmit(node, id);
 }
 
 export function failRequests(node: WorkNode, peer: PeerName, reason: string): void {
@@ -109,7 +132,8 @@ export function failRequests(node: WorkNode, peer: PeerName, reason: string): vo
   }
 }
 
-export const errorWords = (peer: PeerName, { code, reason }: RequestError): string => `${peer}: ${reason} (error ${code})`;
+export const errorWords = (peer: PeerName, { code, reason }: RequestError): string =>
+  `${peer}: ${reason} (error ${code})`;
 
 /** The sender and id of a request that this node serves. */
 export type Caller = { readonly key: string; readonly id: string };
@@ -120,5 +144,8 @@ export function reply(node: WorkNode, { key, id }: Caller, body: ReplyBody): voi
   if (peer !== undefined && node.isConnected(peer)) node.send(peer, { ...body, replyTo: id });
 }
 
-export const repliedOnceSaved = continuation('replied', (node, { caller, body }: { caller: Caller; body: ReplyBody }, failure: Fallible) =>
-  reply(node, caller, failure ?? body));
+export const repliedOnceSaved = continuation(
+  'replied',
+  (node, { caller, body }: { caller: Caller; body: ReplyBody }, failure: Fallible) =>
+    reply(node, caller, failure ?? body),
+);

@@ -1,27 +1,55 @@
 /**
- * The coordinator's rounds of federated averaging (B. McMahan et al., "Communication-efficient learning of deep networks from
- * decentralized data", AISTATS 2017, algorithm 1).
+ * The coordinator's rounds of federated averaging (B. McMahan et al., "Communication-efficient learning of deep
+ * networks from decentralized data", AISTATS 2017, algorithm 1).
  *
  * A round needs an update from a worker or from the owner. A worker that fails is left out until it answers a probe.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { fromMs } from '../../../kernel/time.ts';
+import {
+  errorCodes,
+  requestError,
+  type ReplyBody,
+  type RequestError,
+} from '../../../protocols/peers/requests/messages.ts';
 import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
-import { inspectTask, nextModelTask, trainShardTask } from '../../../protocols/peers/training/tasks.ts';
-import type { Evaluated, Shard } from '../../../protocols/peers/training/tasks.ts';
-import { errorCodes, requestError } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody, RequestError } from '../../../protocols/peers/requests/messages.ts';
+import {
+  inspectTask,
+  nextModelTask,
+  trainShardTask,
+  type Evaluated,
+  type Shard,
+} from '../../../protocols/peers/training/tasks.ts';
 import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
-import { after, compute, continuation, gather, isError, resume, save } from './continuations.ts';
-import type { Fallible, Next } from './continuations.ts';
+import {
+  after,
+  compute,
+  continuation,
+  gather,
+  isError,
+  resume,
+  save,
+  type Fallible,
+  type Next,
+} from './continuations.ts';
 import { deliver, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
 import { saveRecord } from './records.ts';
 import { errorWords, reply as sendReply, request } from './requests.ts';
 import { score } from './scores.ts';
-import { change, entriesOf, nameOf, newId, put, take } from './state.ts';
-import type { Continuation, CurvePoint, Submitter, Training, WorkNode } from './state.ts';
+import {
+  change,
+  entriesOf,
+  nameOf,
+  newId,
+  put,
+  take,
+  type Continuation,
+  type CurvePoint,
+  type Submitter,
+  type Training,
+  type WorkNode,
+} from './state.ts';
 
 /** Keeps a fast training well below a session's rate limit. */
 const pauseBetweenRounds = fromMs(100);
@@ -50,7 +78,13 @@ type Asked = { readonly shard: Shard; readonly attempt: string; readonly next: C
 
 function ask(node: WorkNode, shard: Shard, attempt: string, next: Continuation): void {
   const { settings, weights, round, timeoutSeconds } = node.state.training!;
-  const order = { ...settings, round: round + 1, weights: weights.blob, shard: shard.data.blob, shardBytes: shard.data.bytes };
+  const order = {
+    ...settings,
+    round: round + 1,
+    weights: weights.blob,
+    shard: shard.data.blob,
+    shardBytes: shard.data.bytes,
+  };
   if (shard.key === node.key) return compute(node, trainShardTask, { order, weights, data: shard.data }, next);
   const source = { intent: intents.compute, payload: encode(order), weights };
   request(node, shard.key, { kind: 'Packet', source }, contributed({ shard, attempt, next }), timeoutSeconds);
@@ -60,16 +94,24 @@ const contributed = continuation('contributed', (node, asked: Asked, reply: Cont
   if (node.state.attempt !== asked.attempt) return resume(node, asked.next, reply);
   if (isError(reply)) return leaveOut(node, asked, reply);
   const { update } = reply;
-  compute(node, inspectTask, { update, parameters: parametersOf(node.state.training!.settings) }, inspected({ ...asked, update }));
+  compute(
+    node,
+    inspectTask,
+    { update, parameters: parametersOf(node.state.training!.settings) },
+    inspected({ ...asked, update }),
+  );
 });
 
-const inspected = continuation('inspected', (node, asked: Asked & { update: BlobRef }, result: Fallible<{ fault: string | null }>) => {
-  if (isError(result)) return resume(node, asked.next, result);
-  if (result.fault === null) return resume(node, asked.next, { update: asked.update });
-  score(node, asked.shard.key, 'failure');
-  node.blame(nameOf(node, asked.shard.key), result.fault);
-  leaveOut(node, asked, requestError('invalid', `its update is refused (${result.fault})`));
-});
+const inspected = continuation(
+  'inspected',
+  (node, asked: Asked & { update: BlobRef }, result: Fallible<{ fault: string | null }>) => {
+    if (isError(result)) return resume(node, asked.next, result);
+    if (result.fault === null) return resume(node, asked.next, { update: asked.update });
+    score(node, asked.shard.key, 'failure');
+    node.blame(nameOf(node, asked.shard.key), result.fault);
+    leaveOut(node, asked, requestError('invalid', `its update is refused (${result.fault})`));
+  },
+);
 
 function leaveOut(node: WorkNode, { shard, next }: Asked, error: RequestError): void {
   put(node, 'absent', shard.key, errorWords(nameOf(node, shard.key), error));
@@ -79,7 +121,8 @@ function leaveOut(node: WorkNode, { shard, next }: Asked, error: RequestError): 
 }
 
 const probeLater: Next<string> = continuation('probeLater', (node, key: string) =>
-  after(node, `probe/${nameOf(node, key)}`, probeInterval, probe(key)));
+  after(node, `probe/${nameOf(node, key)}`, probeInterval, probe(key)),
+);
 
 const probe = continuation('probe', (node, key: string) => {
   if (isRunning(node) && key in node.state.absent) request(node, key, { kind: 'GetStats' }, probed(key));
@@ -135,20 +178,23 @@ function halt(node: WorkNode, problem: string): void {
 
 type Merge = { attempt: string; workers: readonly string[]; updates: number; submitters: readonly Submitter[] };
 
-const merged = continuation('merged', (node, { attempt, workers, updates, submitters }: Merge, model: Fallible<Evaluated>) => {
-  if (node.state.attempt !== attempt) return;
-  if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
-  const [before, { weights, accuracy, loss }] = [node.state.training!, model];
-  const round = before.round + 1;
-  const phase = round >= before.rounds ? 'finished' : before.phase;
-  const point = { round, accuracy, loss, updates };
-  const missing = remoteShards(node).length - workers.length;
-  const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
-  change(node, { submitted: node.state.submitted.slice(submitters.length) });
-  const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
-  const amended = withAmenders(training, before.phase, submitters);
-  adopt(node, amended, point, roundSaved({ attempt, submitters, report }));
-});
+const merged = continuation(
+  'merged',
+  (node, { attempt, workers, updates, submitters }: Merge, model: Fallible<Evaluated>) => {
+    if (node.state.attempt !== attempt) return;
+    if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
+    const [before, { weights, accuracy, loss }] = [node.state.training!, model];
+    const round = before.round + 1;
+    const phase = round >= before.rounds ? 'finished' : before.phase;
+    const point = { round, accuracy, loss, updates };
+    const missing = remoteShards(node).length - workers.length;
+    const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
+    change(node, { submitted: node.state.submitted.slice(submitters.length) });
+    const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
+    const amended = withAmenders(training, before.phase, submitters);
+    adopt(node, amended, point, roundSaved({ attempt, submitters, report }));
+  },
+);
 
 /** Updates `amendedBy` after a round that closed in this phase. */
 function withAmenders(closed: Training, phase: Training['phase'], submitters: readonly Submitter[]): Training {
@@ -161,7 +207,11 @@ function withAmenders(closed: Training, phase: Training['phase'], submitters: re
 /** Makes a model the current one, and saves it with its point of the curve. */
 export function adopt(node: WorkNode, training: Training, point: CurvePoint, next: Continuation): void {
   const { curvePointsMax } = trainingLimits;
-  change(node, { training, curve: point.round === 0 ? [point] : [...node.state.curve, point].slice(-curvePointsMax), problem: null });
+  change(node, {
+    training,
+    curve: point.round === 0 ? [point] : [...node.state.curve, point].slice(-curvePointsMax),
+    problem: null,
+  });
   saveRecord(node, `point/${point.round % curvePointsMax}`, { training: training.id, point });
   save(node, 'training', training, next);
 }
@@ -189,9 +239,16 @@ export function restoreTraining(node: WorkNode, records: ValueMap): void {
   change(node, { dataset });
   if (training === undefined) return;
   const points = entriesOf(records, 'point/').map(([, record]) => record as { training: string; point: CurvePoint });
-  const curve = points.filter((one) => one.training === training.id && one.point.round <= training.round).map(({ point }) => point);
+  const curve = points
+    .filter((one) => one.training === training.id && one.point.round <= training.round)
+    .map(({ point }) => point);
   change(node, { training, curve: curve.sort((a, b) => a.round - b.round) });
-  if (isRunning(node) && training.dataset !== dataset?.id) halt(node, 'the data set was lost; run dataset.distribute again');
-  node.observe('peer-training-restored', { training: training.id, round: training.round, phase: node.state.training!.phase });
+  if (isRunning(node) && training.dataset !== dataset?.id)
+    halt(node, 'the data set was lost; run dataset.distribute again');
+  node.observe('peer-training-restored', {
+    training: training.id,
+    round: training.round,
+    phase: node.state.training!.phase,
+  });
   scheduleRound(node);
 }

@@ -1,18 +1,24 @@
 /** The ratings of peers. A peer's changes are saved together, five seconds after the first. */
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Neighbour } from '../../../protocols/peers/requests/kd-tree.ts';
-import { nearestPeers, scored, unrated } from '../../../protocols/peers/requests/rules.ts';
-import type { Rating, RequestOutcome } from '../../../protocols/peers/requests/rules.ts';
+import {
+  nearestPeers,
+  scored,
+  unrated,
+  type Rating,
+  type RequestOutcome,
+} from '../../../protocols/peers/requests/rules.ts';
 import { after, continuation } from './continuations.ts';
 import { saveRecord } from './records.ts';
-import { nameOf, put } from './state.ts';
-import type { WorkNode } from './state.ts';
+import { nameOf, put, type WorkNode } from './state.ts';
 
 const saveDelay = 5 * microsPerSecond;
 
 export const ratingOf = (node: WorkNode, key: string): Rating => node.state.ratings[key] ?? unrated;
 
-const saveRating = continuation('saveRating', (node, key: string) => saveRecord(node, `rating/${key}`, node.state.ratings[key] ?? null));
+const saveRating = continuation('saveRating', (node, key: string) =>
+  saveRecord(node, `rating/${key}`, node.state.ratings[key] ?? null),
+);
 
 export function score(node: WorkNode, key: string, outcome: RequestOutcome, measured: Partial<Rating> = {}): void {
   if (node.contactByKey(key) === undefined) return;
@@ -22,7 +28,11 @@ export function score(node: WorkNode, key: string, outcome: RequestOutcome, meas
   after(node, `rating/${nameOf(node, key)}`, saveDelay, saveRating(key));
 }
 
-export function nearest(node: WorkNode, keys: readonly string[], count: number): (Neighbour & { readonly key: string })[] {
+export function nearest(
+  node: WorkNode,
+  keys: readonly string[],
+  count: number,
+): (Neighbour & { readonly key: string })[] {
   const byName = new Map(keys.map((key) => [nameOf(node, key), key]));
   const ratings = Array.from(byName, ([name, key]) => [name, ratingOf(node, key)] as const);
   return nearestPeers(ratings, count).map(({ name, distance }) => ({ name, distance, key: byName.get(name)! }));

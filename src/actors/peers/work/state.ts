@@ -1,17 +1,16 @@
-/** The state of the part `work`. Peers appear in it by their public keys, so that a name that is reused inherits nothing. */
+/**
+ * The state of the part `work`. Peers appear in it by their public keys, so that a name that is reused inherits
+ * nothing.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
-import type { Micros } from '../../../kernel/time.ts';
-import { toSecondsText } from '../../../kernel/time.ts';
-import type { OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
-import { peerWorkSection } from '../../../protocols/peers/training/options.ts';
-import type { Workload } from '../../../protocols/peers/training/options.ts';
+import { toSecondsText, type Micros } from '../../../kernel/time.ts';
+import type { OpenedBundle, BundleSource } from '../../../protocols/peers/bundles/acts.ts';
+import { lineOf, logLinesMax, type ReplyBody, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
+import type { Rating } from '../../../protocols/peers/requests/rules.ts';
+import { peerWorkSection, type Workload } from '../../../protocols/peers/training/options.ts';
 import type { Order } from '../../../protocols/peers/training/rules.ts';
 import type { HeldModel, SplitData, Update } from '../../../protocols/peers/training/tasks.ts';
-import type { BundleSource } from '../../../protocols/peers/bundles/acts.ts';
-import { lineOf, logLinesMax } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody, RequestBody } from '../../../protocols/peers/requests/messages.ts';
-import type { Rating } from '../../../protocols/peers/requests/rules.ts';
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import type { PartNode } from '../part.ts';
 
@@ -47,7 +46,12 @@ export type Training = HeldModel & {
   readonly amendedBy?: readonly string[];
 };
 
-export type CurvePoint = { readonly round: number; readonly accuracy: number; readonly loss: number; readonly updates: number };
+export type CurvePoint = {
+  readonly round: number;
+  readonly accuracy: number;
+  readonly loss: number;
+  readonly updates: number;
+};
 
 /** The id of the owner's operation, or a worker's key with the id of its request. */
 export type Submitter = string | { readonly key: string; readonly id: string };
@@ -102,10 +106,30 @@ export function initialState({ config }: StartInput): WorkState {
   const workload = config[peerWorkSection.key] as Workload | undefined;
   const peers = ((config['known'] as ValueMap | undefined)?.['peer'] ?? []) as readonly string[];
   return {
-    hasLaterRecords: false, serial: 0, requests: {}, awaited: {}, timers: {}, gatherings: {}, ratings: {}, log: [],
-    authorized: [], bundles: {}, isStopped: false, pausedUntil: 0, trainingFor: [], done: { rounds: 0, samples: 0, loss: null },
-    received: null, callBackUntil: {},
-    isPreparing: false, dataset: null, training: null, curve: [], attempt: null, absent: {}, submitted: [], problem: null,
+    hasLaterRecords: false,
+    serial: 0,
+    requests: {},
+    awaited: {},
+    timers: {},
+    gatherings: {},
+    ratings: {},
+    log: [],
+    authorized: [],
+    bundles: {},
+    isStopped: false,
+    pausedUntil: 0,
+    trainingFor: [],
+    done: { rounds: 0, samples: 0, loss: null },
+    received: null,
+    callBackUntil: {},
+    isPreparing: false,
+    dataset: null,
+    training: null,
+    curve: [],
+    attempt: null,
+    absent: {},
+    submitted: [],
+    problem: null,
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };
 }
@@ -116,12 +140,21 @@ export function change(node: WorkNode, changes: Partial<WorkState>): void {
 
 type TableName = 'requests' | 'awaited' | 'timers' | 'gatherings' | 'ratings' | 'bundles' | 'absent' | 'callBackUntil';
 
-export function put<Name extends TableName>(node: WorkNode, table: Name, key: string, entry: WorkState[Name][string]): void {
+export function put<Name extends TableName>(
+  node: WorkNode,
+  table: Name,
+  key: string,
+  entry: WorkState[Name][string],
+): void {
   change(node, { [table]: { ...node.state[table], [key]: entry } });
 }
 
 /** Removes an entry and returns it. */
-export function take<Name extends TableName>(node: WorkNode, table: Name, key: string): WorkState[Name][string] | undefined {
+export function take<Name extends TableName>(
+  node: WorkNode,
+  table: Name,
+  key: string,
+): WorkState[Name][string] | undefined {
   const { [key]: entry, ...others } = node.state[table] as Table<unknown>;
   if (entry !== undefined) change(node, { [table]: others });
   return entry as WorkState[Name][string] | undefined;
@@ -129,7 +162,10 @@ export function take<Name extends TableName>(node: WorkNode, table: Name, key: s
 
 /** The entries whose keys begin with `prefix`, without it, in the order of the keys. */
 export function entriesOf<Entry>(table: Table<Entry>, prefix = ''): [key: string, entry: Entry][] {
-  return Object.keys(table).filter((key) => key.startsWith(prefix)).sort().map((key) => [key.slice(prefix.length), table[key]!]);
+  return Object.keys(table)
+    .filter((key) => key.startsWith(prefix))
+    .sort()
+    .map((key) => [key.slice(prefix.length), table[key]!]);
 }
 
 /** Unique across restarts, so that a late reply cannot match a new request. */
@@ -138,7 +174,8 @@ export function newId(node: WorkNode): string {
   return `${node.incarnation}.${node.state.serial}`;
 }
 
-export const nameOf = (node: WorkNode, key: string): string => (key === node.key ? node.self : node.contactByKey(key)?.name ?? key);
+export const nameOf = (node: WorkNode, key: string): string =>
+  key === node.key ? node.self : (node.contactByKey(key)?.name ?? key);
 
 export function log(node: WorkNode, text: string): void {
   change(node, { log: [...node.state.log, lineOf(`${toSecondsText(node.now)} ${text}`)].slice(-logLinesMax) });

@@ -1,18 +1,16 @@
-/** Gradients that owners submit. A worker forwards its owner's to the coordinator, where all wait for the next round. */
+/**
+ * Gradients that owners submit. A worker forwards its owner's to the coordinator, where all wait for the next round.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import { errorCodes, requestError, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import { inspectTask } from '../../../protocols/peers/training/tasks.ts';
-import { errorCodes, requestError } from '../../../protocols/peers/requests/messages.ts';
-import type { RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import type { PeerName } from '../part.ts';
-import { compute, continuation, isBusy, isError } from './continuations.ts';
-import type { Fallible } from './continuations.ts';
+import { compute, continuation, isBusy, isError, type Fallible } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
-import { errorWords, reply, request } from './requests.ts';
-import type { Caller } from './requests.ts';
+import { errorWords, reply, request, type Caller } from './requests.ts';
 import { endSubmission, scheduleRound } from './rounds.ts';
-import { change, nameOf } from './state.ts';
-import type { Submitter, WorkNode } from './state.ts';
+import { change, nameOf, type Submitter, type WorkNode } from './state.ts';
 
 type Computed = Fallible<{ readonly update: BlobRef }>;
 type Submission = { readonly submitter: Submitter; readonly samples: number; readonly training: string };
@@ -54,11 +52,14 @@ export const forwardGradient = continuation('forwardGradient', (node, forward: F
   request(node, coordinator, { kind: 'SubmitUpdate', update: result.update, shard, samples }, forwarded(forward));
 });
 
-const forwarded = continuation('forwarded', (node, { id, coordinator }: Forward, result: Fallible<{ round: number }>) => {
-  if (!isError(result)) return node.answer(id, { round: result.round });
-  const doubt = result.code === errorCodes.timeout ? '; if it received the gradient, it may still apply it' : '';
-  node.decline(id, `the coordinator ${errorWords(nameOf(node, coordinator), result)}${doubt}`);
-});
+const forwarded = continuation(
+  'forwarded',
+  (node, { id, coordinator }: Forward, result: Fallible<{ round: number }>) => {
+    if (!isError(result)) return node.answer(id, { round: result.round });
+    const doubt = result.code === errorCodes.timeout ? '; if it received the gradient, it may still apply it' : '';
+    node.decline(id, `the coordinator ${errorWords(nameOf(node, coordinator), result)}${doubt}`);
+  },
+);
 
 type SubmitUpdate = Extract<RequestBody, { kind: 'SubmitUpdate' }> & { readonly id: string };
 

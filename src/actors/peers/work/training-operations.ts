@@ -4,20 +4,23 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
 import { excessOf, parametersOf, Settings, trainingLimits } from '../../../protocols/peers/training/rules.ts';
-import { gradientTask, modelFileTask, nextModelTask, tableOptions } from '../../../protocols/peers/training/tasks.ts';
-import type { Evaluated } from '../../../protocols/peers/training/tasks.ts';
-import { answered, compute, continuation, isError, save } from './continuations.ts';
-import type { Fallible } from './continuations.ts';
+import {
+  gradientTask,
+  modelFileTask,
+  nextModelTask,
+  tableOptions,
+  type Evaluated,
+} from '../../../protocols/peers/training/tasks.ts';
+import { answered, compute, continuation, isError, save, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
-import { FileContent, keysOf, Name, operation, optional, Peers } from './operation.ts';
-import type { WorkOperation } from './operation.ts';
+import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
-import { change, nameOf, newId } from './state.ts';
-import type { Training, WorkNode } from './state.ts';
+import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
 import { enqueueGradient, forwardGradient } from './submissions.ts';
 
-const noModel = 'this node has no model; run dataset.distribute and training.start first, '
-  + 'or, on a worker, wait for the next round of its coordinator';
+const noModel =
+  'this node has no model; run dataset.distribute and training.start first, ' +
+  'or, on a worker, wait for the next round of its coordinator';
 const stillPreparing = 'a distribution or a start is under way; try again when it has ended';
 
 /** Why the data set and the model cannot be replaced now. */
@@ -29,7 +32,9 @@ function occupationOf({ state }: WorkNode): string | undefined {
 
 function oversizeOf(file: BlobRef | undefined): string | undefined {
   const { fileBytesMax } = trainingLimits;
-  return file !== undefined && file.bytes > fileBytesMax ? `the file has ${file.bytes} bytes, and the limit is ${fileBytesMax}` : undefined;
+  return file !== undefined && file.bytes > fileBytesMax
+    ? `the file has ${file.bytes} bytes, and the limit is ${fileBytesMax}`
+    : undefined;
 }
 
 const Columns = Schema.Array(Name).check(Schema.isMaxLength(1_000));
@@ -50,7 +55,10 @@ const datasetDistribute = operation({
     seed: optional(CountSchema, 'The seed of the split and of the training. Default: 1.'),
   },
   result: {
-    name: Schema.String, samples: CountSchema, features: CountSchema, classes: CountSchema,
+    name: Schema.String,
+    samples: CountSchema,
+    features: CountSchema,
+    classes: CountSchema,
     shards: Schema.Array(Schema.Struct({ peer: Name, samples: CountSchema, delivered: Schema.Boolean })),
     notes: Schema.Array(Schema.String),
   },
@@ -58,7 +66,8 @@ const datasetDistribute = operation({
     const obstacle = occupationOf(node) ?? oversizeOf(source.csv);
     if (obstacle !== undefined) return node.decline(id, obstacle);
     const unused = (source.csv === undefined ? tableOptions : ['samples']).find((option) => option in source);
-    if (unused !== undefined) return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
+    if (unused !== undefined)
+      return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
     const keys = keysOf(node, id, peers);
     if (keys !== undefined) distribute(node, { id, keys, workers, source: { samples: 1_000, seed: 1, ...source } });
   },
@@ -72,7 +81,9 @@ const statusFields = {
   dataset: Schema.NullOr(Schema.String),
   workers: Schema.Array(Name),
   problem: Schema.NullOr(Schema.String),
-  curve: Schema.Array(Schema.Struct({ round: CountSchema, accuracy: Schema.Finite, loss: Schema.Finite, updates: CountSchema })),
+  curve: Schema.Array(
+    Schema.Struct({ round: CountSchema, accuracy: Schema.Finite, loss: Schema.Finite, updates: CountSchema }),
+  ),
 };
 
 function statusOf(node: WorkNode): ValueMap {
@@ -80,7 +91,10 @@ function statusOf(node: WorkNode): ValueMap {
   const { phase = 'idle', round = 0, rounds = 0 } = training ?? {};
   const absences = remoteShards(node).flatMap(({ key }) => absent[key] ?? []);
   return {
-    phase, round, rounds, curve,
+    phase,
+    round,
+    rounds,
+    curve,
     parameters: training === null ? 0 : parametersOf(training.settings),
     dataset: dataset?.name ?? null,
     workers: remoteShards(node).map(({ key }) => nameOf(node, key)),
@@ -95,10 +109,14 @@ const statusSaved = continuation('statusSaved', (node, id: string, failure: Fall
 
 const trainingStart = operation({
   name: 'training.start',
-  about: 'Starts rounds of federated averaging. It continues from the current model unless the data set or `hidden` has changed.',
+  about:
+    'Starts rounds of federated averaging. It continues from the current model unless the data set or `hidden` has changed.',
   input: {
     rounds: optional(between(1, 1_000_000), 'How many more rounds to train. Default: 10.'),
-    hidden: optional(Settings.fields.hidden, 'Units of the hidden layer; 0 is softmax regression. Default: as before, or 0.'),
+    hidden: optional(
+      Settings.fields.hidden,
+      'Units of the hidden layer; 0 is softmax regression. Default: as before, or 0.',
+    ),
     epochs: optional(Settings.fields.epochs, 'Passes over a shard in each round. Default: as before, or 1.'),
     batch: optional(Settings.fields.batch, 'Samples in each step. Default: as before, or 16.'),
     rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02.'),
@@ -108,11 +126,23 @@ const trainingStart = operation({
   result: statusFields,
   run(node, { rounds = 10, timeoutSeconds = 60, fresh = false, ...chosen }, id) {
     const { dataset, training } = node.state;
-    if (dataset === null) return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
+    if (dataset === null)
+      return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
     const { inputs, classes, seed, test, description } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
-    const settings = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02, ...before?.settings, ...chosen };
-    const obstacle = occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
+    const settings = {
+      inputs,
+      classes,
+      seed,
+      hidden: 0,
+      epochs: 1,
+      batch: 16,
+      rate: 0.02,
+      ...before?.settings,
+      ...chosen,
+    };
+    const obstacle =
+      occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
     if (obstacle !== undefined) return node.decline(id, obstacle);
     const plan = { settings, timeoutSeconds, phase: 'running' } as const;
     change(node, { absent: {}, problem: null });
@@ -163,8 +193,9 @@ const trainingStop = operation({
 
 const gradientSubmit = operation({
   name: 'gradient.submit',
-  about: 'Adds the update −rate × gradient to the next round. If no training is running, it makes a round by itself. '
-    + 'A worker forwards it to its coordinator.',
+  about:
+    'Adds the update −rate × gradient to the next round. If no training is running, it makes a round by itself. ' +
+    'A worker forwards it to its coordinator.',
   input: {
     gradient: optional(
       Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.parametersMax)),
@@ -179,11 +210,13 @@ const gradientSubmit = operation({
     const [gradient, oversize] = [numbers ?? safetensors, oversizeOf(safetensors)];
     const model = node.state.training ?? node.state.received;
     if (model === null) return node.decline(id, noModel);
-    if (gradient === undefined || (numbers && safetensors)) return node.decline(id, 'give either `gradient` or `safetensors`');
+    if (gradient === undefined || (numbers && safetensors))
+      return node.decline(id, 'give either `gradient` or `safetensors`');
     if (oversize !== undefined) return node.decline(id, oversize);
-    const next = 'coordinator' in model
-      ? forwardGradient({ id, samples, coordinator: model.coordinator, shard: model.settings.shard })
-      : enqueueGradient({ submitter: id, samples, training: model.id });
+    const next =
+      'coordinator' in model
+        ? forwardGradient({ id, samples, coordinator: model.coordinator, shard: model.settings.shard })
+        : enqueueGradient({ submitter: id, samples, training: model.id });
     compute(node, gradientTask, { settings: { ...model.settings, ...chosen }, gradient }, next);
   },
 });
@@ -201,5 +234,11 @@ const modelGet = operation({
   },
 });
 
-export const trainingOperations: readonly WorkOperation[] =
-  [datasetDistribute, gradientSubmit, modelGet, trainingStart, trainingStatus, trainingStop];
+export const trainingOperations: readonly WorkOperation[] = [
+  datasetDistribute,
+  gradientSubmit,
+  modelGet,
+  trainingStart,
+  trainingStatus,
+  trainingStop,
+];

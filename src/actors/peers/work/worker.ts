@@ -3,25 +3,24 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import { openBundle } from '../../../protocols/peers/bundles/acts.ts';
-import type { OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
 import { between } from '../../../protocols/define.ts';
-import { excessOf, isOrder, parametersOf, pieceNames } from '../../../protocols/peers/training/rules.ts';
-import type { Order } from '../../../protocols/peers/training/rules.ts';
-import { missingShard, trainShardTask } from '../../../protocols/peers/training/tasks.ts';
-import type { Trained } from '../../../protocols/peers/training/tasks.ts';
-import { Line, ownMiner, requestError } from '../../../protocols/peers/requests/messages.ts';
-import type { ReplyBody, RequestBody } from '../../../protocols/peers/requests/messages.ts';
+import { openBundle, type OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
+import {
+  Line,
+  ownMiner,
+  requestError,
+  type ReplyBody,
+  type RequestBody,
+} from '../../../protocols/peers/requests/messages.ts';
+import { excessOf, isOrder, parametersOf, pieceNames, type Order } from '../../../protocols/peers/training/rules.ts';
+import { missingShard, trainShardTask, type Trained } from '../../../protocols/peers/training/tasks.ts';
 import { verifyPacket } from '../../../protocols/peers/ueps/acts.ts';
 import { dispatch } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { Packet } from '../../../protocols/peers/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
-import { after, compute, continuation, isBusy, isError, save } from './continuations.ts';
-import type { Fallible } from './continuations.ts';
-import { repliedOnceSaved, reply } from './requests.ts';
-import type { Caller } from './requests.ts';
-import { change, entriesOf, log, nameOf, put } from './state.ts';
-import type { Continuation, WorkNode } from './state.ts';
+import { after, compute, continuation, isBusy, isError, save, type Fallible } from './continuations.ts';
+import { repliedOnceSaved, reply, type Caller } from './requests.ts';
+import { change, entriesOf, log, nameOf, put, type Continuation, type WorkNode } from './state.ts';
 import { receiveUpdate } from './submissions.ts';
 
 const bundlesPerPeerMax = 32;
@@ -36,7 +35,11 @@ const isLine = Schema.is(Line);
 
 export function statisticsOf({ state, now }: WorkNode): Omit<Extract<ReplyBody, { kind: 'Stats' }>, 'kind'> {
   const unlessStopped = state.pausedUntil > now ? 'paused' : 'started';
-  return { state: state.isStopped ? 'stopped' : unlessStopped, uptimeSeconds: Math.floor(now / microsPerSecond), ...state.done };
+  return {
+    state: state.isStopped ? 'stopped' : unlessStopped,
+    uptimeSeconds: Math.floor(now / microsPerSecond),
+    ...state.done,
+  };
 }
 
 /** Starting also ends a pause. */
@@ -58,7 +61,8 @@ export function expectOrders(node: WorkNode, key: string): void {
 
 /** A coordinator cannot dial a worker behind a router or proxy, so the worker restores the session. */
 export function callBackLater(node: WorkNode, key: string): void {
-  if ((node.state.callBackUntil[key] ?? 0) > node.now) after(node, `call/${nameOf(node, key)}`, callBackInterval, callBack(key));
+  if ((node.state.callBackUntil[key] ?? 0) > node.now)
+    after(node, `call/${nameOf(node, key)}`, callBackInterval, callBack(key));
 }
 
 const callBack = continuation('callBack', (node, key: string) => {
@@ -103,7 +107,10 @@ export function serve(node: WorkNode, message: RequestBody & { id: string }, fro
     case 'Deploy':
       return node.vault(opened(caller), openBundle.call({ session, bundle: message.bundle, root: message.root }));
     case 'Packet':
-      return node.vault(verified({ caller, weights: message.weights }), verifyPacket.call({ session, packet: message.packet }));
+      return node.vault(
+        verified({ caller, weights: message.weights }),
+        verifyPacket.call({ session, packet: message.packet }),
+      );
   }
 }
 
@@ -112,8 +119,16 @@ const opened = continuation('opened', (node, caller: Caller, bundle: Fallible<Op
   if (isError(bundle)) return refuse(node, caller, 'invalidBundle', bundle.reason);
   const [{ bundles }, { name, root }] = [node.state, bundle];
   const path = `${caller.key}/${name}`;
-  if (!(path in bundles) && (entriesOf(bundles, caller.key).length >= bundlesPerPeerMax || Object.keys(bundles).length >= bundlesMax)) {
-    return refuse(node, caller, 'tooManyBundles', 'it holds too many bundles; reuse a name, or ask its owner to run bundle.remove');
+  if (
+    !(path in bundles) &&
+    (entriesOf(bundles, caller.key).length >= bundlesPerPeerMax || Object.keys(bundles).length >= bundlesMax)
+  ) {
+    return refuse(
+      node,
+      caller,
+      'tooManyBundles',
+      'it holds too many bundles; reuse a name, or ask its owner to run bundle.remove',
+    );
   }
   put(node, 'bundles', path, bundle);
   log(node, `received the bundle ${name} from ${nameOf(node, caller.key)}`);
@@ -128,11 +143,13 @@ const verified = continuation('verified', (node, { caller, weights }: Arrival, p
   if (isError(packet)) return refuse(node, caller, 'invalidPacket', `the packet is refused (${packet.reason})`);
   const peer = nameOf(node, caller.key);
   const acknowledge = (): void => reply(node, caller, { kind: 'WorkAck', state: statisticsOf(node).state });
-  const given = <Payload>(isValid: (value: unknown) => value is Payload, handle: (payload: Payload) => void) => (): void => {
-    const payload = decode(packet.payload);
-    if (isValid(payload)) handle(payload);
-    else refuse(node, caller, 'invalidPayload', 'the payload does not fit the intent');
-  };
+  const given =
+    <Payload>(isValid: (value: unknown) => value is Payload, handle: (payload: Payload) => void) =>
+    (): void => {
+      const payload = decode(packet.payload);
+      if (isValid(payload)) handle(payload);
+      else refuse(node, caller, 'invalidPayload', 'the payload does not fit the intent');
+    };
   const routed = dispatch(packet, {
     handshake: acknowledge,
     compute: given(isOrder, (order) => train(node, { caller, weights }, order)),
@@ -164,19 +181,28 @@ function train(node: WorkNode, { caller, weights }: Arrival, order: Order): void
   expectOrders(node, caller.key);
   const data = pieceNames(order.shardBytes).flatMap((name) => bundles[`${caller.key}/${name}`]?.archive ?? []);
   change(node, { trainingFor: [...trainingFor, caller.key] });
-  node.observe('work-begun', { peer: nameOf(node, caller.key), round: order.round, mono: node.now, life: node.incarnation });
+  node.observe('work-begun', {
+    peer: nameOf(node, caller.key),
+    round: order.round,
+    mono: node.now,
+    life: node.incarnation,
+  });
   compute(node, trainShardTask, { order, weights, data }, trained({ caller, order, weights }));
 }
 
-const trained = continuation('trained', (node, job: { caller: Caller; order: Order; weights: BlobRef }, result: Fallible<Trained>) => {
-  const [{ caller, order, weights }, { done, trainingFor }] = [job, node.state];
-  change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
-  const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
-  log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
-  if (isError(result)) return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
-  change(node, {
-    done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
-    received: { settings: order, round: order.round - 1, weights, coordinator: caller.key },
-  });
-  reply(node, caller, { kind: 'Gradient', update: result.update });
-});
+const trained = continuation(
+  'trained',
+  (node, job: { caller: Caller; order: Order; weights: BlobRef }, result: Fallible<Trained>) => {
+    const [{ caller, order, weights }, { done, trainingFor }] = [job, node.state];
+    change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
+    const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
+    log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
+    if (isError(result))
+      return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
+    change(node, {
+      done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
+      received: { settings: order, round: order.round - 1, weights, coordinator: caller.key },
+    });
+    reply(node, caller, { kind: 'Gradient', update: result.update });
+  },
+);

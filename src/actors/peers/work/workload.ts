@@ -1,22 +1,29 @@
-/** Stands in for the owners in a simulation: once a second, each issues the operations that are due. The first peer coordinates. */
+/**
+ * Stands in for the owners in a simulation: once a second, each issues the operations that are due. The first peer
+ * coordinates.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Workload } from '../../../protocols/peers/training/options.ts';
 import { after, continuation } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
-import { nameOf } from './state.ts';
-import type { WorkNode } from './state.ts';
+import { nameOf, type WorkNode } from './state.ts';
 
 const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
-  ['work.pause', { seconds: 1 }], ['work.stop', {}], ['work.logs', {}], ['work.note', { text: 'hello' }], ['peers.ping', { generation: 1 }],
+  ['work.pause', { seconds: 1 }],
+  ['work.stop', {}],
+  ['work.logs', {}],
+  ['work.note', { text: 'hello' }],
+  ['peers.ping', { generation: 1 }],
 ];
 
 export function continueWorkload(node: WorkNode): void {
   const { workload, authorized } = node.state;
   if (workload === null) return;
   const place = workload.peers.indexOf(node.self);
-  if (place > 0 && place <= workload.authorizing && authorized.length === 0) node.operate('work.authorize', { peer: workload.peers[0]! });
+  if (place > 0 && place <= workload.authorizing && authorized.length === 0)
+    node.operate('work.authorize', { peer: workload.peers[0]! });
   after(node, 'workload', microsPerSecond, tick(null));
 }
 

@@ -1,10 +1,20 @@
 /** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { AllReduceMessage, PartOffered, PartPassed, PartReduced } from '../../../protocols/swarm/all-reduce/messages.ts';
+import type {
+  AllReduceMessage,
+  PartOffered,
+  PartPassed,
+  PartReduced,
+} from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { CutInput, ScaleInput } from '../../../protocols/swarm/all-reduce/tasks.ts';
-import { changedResult, defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import type { AdversaryDefinition, Turn } from '../../adversaries/define.ts';
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Turn,
+} from '../../adversaries/define.ts';
 import { compute, send } from '../../define.ts';
 
 type WithValues = PartOffered | PartPassed | PartReduced;
@@ -23,12 +33,24 @@ type Interception = (memory: Memory, cut: CutInput, to: NodeId, message: AllRedu
 const hasValues = (message: AllReduceMessage): message is WithValues & { values: BlobRef } =>
   'values' in message && message.values !== null;
 
-function adversary(name: string, about: string, reads: AdversaryDefinition['reads'], intercept: Interception): AdversaryDefinition {
+function adversary(
+  name: string,
+  about: string,
+  reads: AdversaryDefinition['reads'],
+  intercept: Interception,
+): AdversaryDefinition {
   return defineAdversary<Memory>({
-    name, about, reads, roles: ['swarm-peer'], tap: 'own', overhears: [], copies: 1,
+    name,
+    about,
+    reads,
+    roles: ['swarm-peer'],
+    tap: 'own',
+    overhears: [],
+    copies: 1,
     start: ({ options: { factor = 1 } }) => ({ factor, cut: null, held: [], count: 0 }),
     speak(memory, command) {
-      if (command.type === 'compute' && command.task === 'all-reduce/cut') return { memory: { ...memory, cut: command.input as CutInput } };
+      if (command.type === 'compute' && command.task === 'all-reduce/cut')
+        return { memory: { ...memory, cut: command.input as CutInput } };
       if (command.type !== 'send' || memory.cut === null) return undefined;
       return intercept(memory, memory.cut, command.to, command.message as AllReduceMessage);
     },
@@ -43,31 +65,43 @@ function adversary(name: string, about: string, reads: AdversaryDefinition['read
 }
 
 const isContribution = (message: AllReduceMessage, me: number): boolean =>
-  message.kind === 'PartOffered' || message.kind === 'HopConfirmed' || (message.kind === 'PartPassed' && message.part !== me);
+  message.kind === 'PartOffered' ||
+  message.kind === 'HopConfirmed' ||
+  (message.kind === 'PartPassed' && message.part !== me);
 
 const silentSender = adversary(
-  'silent-sender', 'Reduces its own part, but sends no values for the others and passes no mean on.', {},
-  (_, { me }, _to, message) => (isContribution(message, me) ? { say: [{ type: 'act', what: 'withheld a contribution' }] } : undefined),
+  'silent-sender',
+  'Reduces its own part, but sends no values for the others and passes no mean on.',
+  {},
+  (_, { me }, _to, message) =>
+    isContribution(message, me) ? { say: [{ type: 'act', what: 'withheld a contribution' }] } : undefined,
 );
 
 /** Its own peer does not get the result either, so it holds the same state as the others and stays in their group. */
 const silentReducer = defineAdversary<null>({
   name: 'silent-reducer',
   about: 'Contributes to the other parts, but never sends the result of its own.',
-  roles: ['swarm-peer'], tap: 'own', overhears: [], copies: 1, reads: {},
+  roles: ['swarm-peer'],
+  tap: 'own',
+  overhears: [],
+  copies: 1,
+  reads: {},
   start: () => null,
   hear(_, { copy, event }) {
     if (event.type !== 'computed' || event['task'] !== 'all-reduce/reduce') return undefined;
     return { give: [{ copy, event: changedResult(event, { values: null, error: null }) }] };
   },
   speak(_, command) {
-    if (command.type !== 'send' || command.message.kind !== 'PartReduced' || command.message['values'] !== null) return undefined;
+    if (command.type !== 'send' || command.message.kind !== 'PartReduced' || command.message['values'] !== null)
+      return undefined;
     return { say: [{ type: 'act', what: 'withheld its result' }] };
   },
 });
 
 const wrongPartLength = adversary(
-  'wrong-part-length', 'Sends its whole vector in place of each part.', {},
+  'wrong-part-length',
+  'Sends its whole vector in place of each part.',
+  {},
   (_, { vector }, to, message) => {
     if (!hasValues(message)) return undefined;
     return { say: [send(to, { ...message, values: vector }), { type: 'act', what: 'sent a part of a wrong length' }] };
@@ -75,16 +109,30 @@ const wrongPartLength = adversary(
 );
 
 const corruptParts = adversary(
-  'corrupt-parts', 'Negates and scales all values that it sends: its own, the means that pass through it, and results.', { factor: 10 },
+  'corrupt-parts',
+  'Negates and scales all values that it sends: its own, the means that pass through it, and results.',
+  { factor: 10 },
   (memory, { compression, spans }, to, message) => {
     if (!hasValues(message)) return undefined;
     const [span, key] = [spans[message.part], `${ownPrefix}scale ${memory.count}`];
     if (span === undefined) return undefined;
     return {
       memory: { ...memory, held: [...memory.held, { key, to, message }], count: memory.count + 1 },
-      say: [compute('all-reduce/scale', key, { compression, span, values: message.values, factor: -memory.factor } satisfies ScaleInput)],
+      say: [
+        compute('all-reduce/scale', key, {
+          compression,
+          span,
+          values: message.values,
+          factor: -memory.factor,
+        } satisfies ScaleInput),
+      ],
     };
   },
 );
 
-export const allReduceAdversaries: readonly AdversaryDefinition[] = [silentSender, silentReducer, wrongPartLength, corruptParts];
+export const allReduceAdversaries: readonly AdversaryDefinition[] = [
+  silentSender,
+  silentReducer,
+  wrongPartLength,
+  corruptParts,
+];

@@ -3,8 +3,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { evaluateCommand } from '../../../protocols/learning/learner/commands.ts';
 import { roundEvaluated, taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import { reject } from '../../define.ts';
-import { nextKey } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { nextKey, type Turn } from './turn.ts';
 
 const evaluationsMax = 32;
 
@@ -13,13 +12,18 @@ export function evaluate(turn: Turn): void {
   const { round, weights } = peer.held!;
   const underWay = Object.values(peer.evaluations);
   if (peer.evaluated?.blob === weights.blob || underWay.some((one) => one.weights.blob === weights.blob)) return;
-  if (underWay.length >= evaluationsMax && round < peer.options.rounds) return void commands.push(reject('tooManyEvaluations', { round }));
+  if (underWay.length >= evaluationsMax && round < peer.options.rounds)
+    return void commands.push(reject('tooManyEvaluations', { round }));
   const key = nextKey(turn);
   peer.evaluations = { ...peer.evaluations, [key]: { round, weights } };
   commands.push(evaluateCommand(peer.options, key, weights));
 }
 
-export function finishEvaluation({ peer, commands }: Turn, key: string, outcome: { result: Value } | { reason: string }): void {
+export function finishEvaluation(
+  { peer, commands }: Turn,
+  key: string,
+  outcome: { result: Value } | { reason: string },
+): void {
   const { [key]: evaluation, ...others } = peer.evaluations;
   const { round, weights } = evaluation!;
   peer.evaluations = others;

@@ -1,38 +1,49 @@
 /** Gives each event of a peer to the part that it concerns. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
-import { allReduceMessages } from '../../../protocols/swarm/all-reduce/messages.ts';
-import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { MessageDefinition } from '../../../protocols/define.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
+import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
+import { allReduceMessages, type AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
-import { matchmakingMessages } from '../../../protocols/swarm/matchmaking/messages.ts';
-import type { MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
+import { matchmakingMessages, type MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
+import { swarmMessages, type SwarmMessage } from '../../../protocols/swarm/messages.ts';
 import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
-import { swarmMessages } from '../../../protocols/swarm/messages.ts';
-import type { SwarmMessage } from '../../../protocols/swarm/messages.ts';
-import { observe, reject } from '../../define.ts';
-import type { RoleEvent } from '../../define.ts';
+import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { evaluate, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { finishSaving, finishTask, lastStateKey, missState, restore, resume, saveIfLast, stepShares } from './states.ts';
+import {
+  finishSaving,
+  finishTask,
+  lastStateKey,
+  missState,
+  restore,
+  resume,
+  saveIfLast,
+  stepShares,
+} from './states.ts';
 import { hearWanted, openIfVouched, receiveState, serveWanted } from './transfers.ts';
-import { enter, rankOf } from './turn.ts';
-import type { Peer, Turn } from './turn.ts';
+import { enter, rankOf, type Peer, type Turn } from './turn.ts';
 
 type PeerMessage = SwarmMessage | MatchmakingMessage | AllReduceMessage | CheckpointMessage;
 export type PeerEvent = RoleEvent<PeerMessage>;
 
 const kindsOf = (messages: readonly MessageDefinition[]): string[] => messages.map(({ kind }) => kind);
 const [matchmakingKinds, allReduceKinds] = [kindsOf(matchmakingMessages), kindsOf(allReduceMessages)];
-const isOfMatchmaking = (message: PeerMessage): message is MatchmakingMessage => matchmakingKinds.includes(message.kind);
+const isOfMatchmaking = (message: PeerMessage): message is MatchmakingMessage =>
+  matchmakingKinds.includes(message.kind);
 const isOfAllReduce = (message: PeerMessage): message is AllReduceMessage => allReduceKinds.includes(message.kind);
 
-export const handledEvents = [...kindsOf(swarmMessages), ...matchmakingKinds, ...allReduceKinds, ...checkpointEvents, 'linkDown'];
+export const handledEvents = [
+  ...kindsOf(swarmMessages),
+  ...matchmakingKinds,
+  ...allReduceKinds,
+  ...checkpointEvents,
+  'linkDown',
+];
 
 export function handle(turn: Turn, event: PeerEvent): void {
   const ofCheckpoints = checkpointInputOf(event);
@@ -62,7 +73,10 @@ function hear(turn: Turn, from: NodeId, message: PeerMessage): void {
 }
 
 function takeResult(turn: Turn, event: Extract<PeerEvent, { type: 'computed' | 'computeFailed' }>): void {
-  const { peer: { awaited, evaluations, held }, commands } = turn;
+  const {
+    peer: { awaited, evaluations, held },
+    commands,
+  } = turn;
   if (isAllReduceKey(event.key)) return reduce(turn, event);
   if (event.key in evaluations) return finishEvaluation(turn, event.key, event);
   if (awaited?.key !== event.key) return;
@@ -105,7 +119,8 @@ export function wake(turn: Turn): void {
   reduce(turn, { type: 'wake' });
   if (peer.deadline === null || peer.deadline > now) return;
   if (peer.offered !== null) return missState(turn, peer.offered.from, 'too few peers claim to hold it');
-  if (peer.donor !== null) return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
+  if (peer.donor !== null)
+    return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
   if (peer.phase === 'lingering') return lingerOrClose(turn);
   if (peer.phase === 'closing') return enter(turn, 'closing');
   const hasRested = peer.phase === 'resting';
@@ -115,7 +130,9 @@ export function wake(turn: Turn): void {
 
 const lingersMax = 20;
 
-/** A living peer that still computes or rests will need the last state. Peers that are stranded will repeat the round. */
+/**
+ * A living peer that still computes or rests will need the last state. Peers that are stranded will repeat the round.
+ */
 function lingerOrClose(turn: Turn): void {
   const { peer, commands } = turn;
   const unfinished = peer.heard.filter(({ hasFinished }) => !hasFinished || isStranded(peer)).map((one) => one.peer);

@@ -3,23 +3,36 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { send } from '../../define.ts';
-import { rankOf } from './turn.ts';
-import type { Heard, Peer, Turn } from './turn.ts';
+import { rankOf, type Heard, type Peer, type Turn } from './turn.ts';
 
 /** Heartbeats that a peer may miss before it counts as gone. */
 const silentBeatsMax = 3;
 
 export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter((other) => other !== self);
 
-/** A newcomer needs up to two requests without any fault: one to get near the others, and one for the state after their step. */
+/**
+ * A newcomer needs up to two requests without any fault: one to get near the others, and one for the state after their
+ * step.
+ */
 export const missesOf = ({ catchUps }: Peer): number => Math.max(0, Math.min(missesMax, catchUps - 2));
 
-export function announce({ peer, commands }: Turn, receivers = peer.heard.map((one) => one.peer), wantsReply = false): void {
+export function announce(
+  { peer, commands }: Turn,
+  receivers = peer.heard.map((one) => one.peer),
+  wantsReply = false,
+): void {
   const { held, phase, speed, saved } = peer;
   if (held === null) return;
   const isResting = phase === 'resting' || phase === 'done';
   const hasFinished = saved?.blob === held.state.blob;
-  const standing: Standing = { ...rankOf(held), round: held.round, isResting, hasFinished, speed, misses: missesOf(peer) };
+  const standing: Standing = {
+    ...rankOf(held),
+    round: held.round,
+    isResting,
+    hasFinished,
+    speed,
+    misses: missesOf(peer),
+  };
   const message = { kind: 'SwarmStanding', standing, wantsReply };
   for (const to of receivers) commands.push(send(to, message));
 }
@@ -31,12 +44,16 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
   peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
   if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
   if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
-  else if (from in peer.finishers) peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
+  else if (from in peer.finishers)
+    peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
   const heardBy = now - silentBeatsMax * options.heartbeatEvery;
-  return [...heard.filter(({ heardAt }) => heardAt < heardBy).map(({ peer }) => peer), ...(heardBy >= 0 ? unheard : [])];
+  return [
+    ...heard.filter(({ heardAt }) => heardAt < heardBy).map(({ peer }) => peer),
+    ...(heardBy >= 0 ? unheard : []),
+  ];
 }
 
 export function forget({ peer }: Turn, gone: NodeId): void {
@@ -50,7 +67,9 @@ export function candidatesOf({ self, setup, heard, unheard }: Peer): NodeId[] {
   return setup.peers.filter((peer) => present.has(peer));
 }
 
-/** One of more than `byzantine` holders is honest. No failure waives this, since a Byzantine peer can cause failures. */
+/**
+ * One of more than `byzantine` holders is honest. No failure waives this, since a Byzantine peer can cause failures.
+ */
 export const isVouchedFor = ({ options: { byzantine }, heard }: Peer, digest: string): boolean =>
   byzantine === 0 || heard.filter((one) => one.digest === digest).length > byzantine;
 
@@ -58,7 +77,10 @@ export const isVouchedFor = ({ options: { byzantine }, heard }: Peer, digest: st
 export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: Standing): boolean =>
   heard.filter((one) => one.round === claim.round && compareRanks(one, claim) === 0).length > byzantine;
 
-/** The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them have finished. */
+/**
+ * The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them
+ * have finished.
+ */
 export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, digest: string): boolean {
   if (byzantine === 0 || held!.round < rounds) return false;
   const holders = 1 + heard.filter((one) => one.digest === held!.state.blob).length;
@@ -69,5 +91,7 @@ export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, 
 export function peersAhead({ peer, now }: Turn): Heard[] {
   const { heard, held, trustsFrom } = peer;
   if (held === null || now < trustsFrom) return [];
-  return heard.filter((one) => (compareRanks(one, rankOf(held)) > 0 ? isCredible(peer, one) : yieldsTo(peer, one.digest)));
+  return heard.filter((one) =>
+    compareRanks(one, rankOf(held)) > 0 ? isCredible(peer, one) : yieldsTo(peer, one.digest),
+  );
 }

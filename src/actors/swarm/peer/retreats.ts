@@ -1,6 +1,6 @@
 /**
- * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to take it. The peers
- * then go back to a state that they had in common, and repeat the round.
+ * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to
+ * take it. The peers then go back to a state that they had in common, and repeat the round.
  */
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { compareRanks, doubled } from '../../../protocols/swarm/rules.ts';
@@ -8,18 +8,32 @@ import { observe } from '../../define.ts';
 import { candidatesOf, isCredible } from './presence.ts';
 import { match } from './rounds.ts';
 import { resume } from './states.ts';
-import { rankOf } from './turn.ts';
-import type { Peer, Turn } from './turn.ts';
+import { rankOf, type Peer, type Turn } from './turn.ts';
 
-/** Enough peers for a group are present, but none of them would take this peer's state, and it can take none of theirs. */
+/**
+ * Enough peers for a group are present, but none of them would take this peer's state, and it can take none of theirs.
+ */
 export function isStranded(peer: Peer): boolean {
-  const { options: { byzantine }, setup, phase, donor, held, heard, finishers } = peer;
+  const {
+    options: { byzantine },
+    setup,
+    phase,
+    donor,
+    held,
+    heard,
+    finishers,
+  } = peer;
   const isWaiting = phase === 'training' || phase === 'grouping' || phase === 'lingering' || donor !== null;
   if (byzantine === 0 || !isWaiting || held!.round === 0) return false;
   if (candidatesOf(peer).length < Math.max(leastMembers(setup), byzantine + 1)) return false;
   const digest = held!.state.blob;
-  const others = setup.peers.filter((other) => (heard.find((one) => one.peer === other)?.digest ?? finishers[other]) === digest);
-  return 1 + others.length <= byzantine && !heard.some((one) => compareRanks(one, rankOf(held!)) > 0 && isCredible(peer, one));
+  const others = setup.peers.filter(
+    (other) => (heard.find((one) => one.peer === other)?.digest ?? finishers[other]) === digest,
+  );
+  return (
+    1 + others.length <= byzantine &&
+    !heard.some((one) => compareRanks(one, rankOf(held!)) > 0 && isCredible(peer, one))
+  );
 }
 
 /** A checkpoint may be many rounds old, so the others first get the time to go back one round. */
@@ -34,9 +48,22 @@ export function retreatIfStranded(turn: Turn): void {
   if (peer.strandedSince === null || now < peer.strandedSince + waitUs) return;
   const to = base === null ? 'the newest checkpoint' : `round ${base.round}`;
   const words = `${self} goes back to ${to}: too few peers hold its state of round ${peer.held!.round}`;
-  commands.push(observe('swarm-went-back', { to: base === null ? 'checkpoint' : 'round', words, ...(base !== null && rankOf(base)) }));
+  commands.push(
+    observe('swarm-went-back', {
+      to: base === null ? 'checkpoint' : 'round',
+      words,
+      ...(base !== null && rankOf(base)),
+    }),
+  );
   match(turn, { type: 'stop' });
-  Object.assign(peer, { held: base, base: null, saved: null, update: null, strandedSince: null, retreats: retreats + 1 });
+  Object.assign(peer, {
+    held: base,
+    base: null,
+    saved: null,
+    update: null,
+    strandedSince: null,
+    retreats: retreats + 1,
+  });
   peer.hasRecovered = base !== null;
   resume(turn);
 }

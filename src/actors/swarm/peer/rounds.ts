@@ -2,28 +2,29 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import { stepAllReduce } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
-import type { AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
-import { trainCommand } from '../../../protocols/learning/learner/commands.ts';
-import type { Trained } from '../../../protocols/learning/learner/commands.ts';
+import { trainCommand, type Trained } from '../../../protocols/learning/learner/commands.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
-import { stepMatchmaking } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
-import type { MatchmakingInput } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
+import { stepAllReduce, type AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
+import { stepMatchmaking, type MatchmakingInput } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, speedOf, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
 import { announce, candidatesOf, peersAhead } from './presence.ts';
 import { catchUp } from './transfers.ts';
-import { awaitTask, enter, stateCommand } from './turn.ts';
-import type { Peer, Turn } from './turn.ts';
+import { awaitTask, enter, stateCommand, type Peer, type Turn } from './turn.ts';
 
 /** Does what the state that the peer holds calls for. */
 export function proceed(turn: Turn): void {
   const { peer } = turn;
   const ahead = peersAhead(turn);
   if (peer.phase === 'grouping') match(turn, { type: 'stop' });
-  if (ahead.length > 0) catchUp(turn, ahead.map((one) => one.peer), 0);
+  if (ahead.length > 0)
+    catchUp(
+      turn,
+      ahead.map((one) => one.peer),
+      0,
+    );
   else if (peer.held!.round >= peer.options.rounds) enter(turn, 'lingering', peer.options.linger);
   else if (peer.update === null) train(turn);
   else seek(turn);
@@ -33,16 +34,24 @@ export function proceed(turn: Turn): void {
 const gradientOnly = { optimizer: 'sgd', rate: 1, rateSchedule: 'constant', momentum: 0, weightDecay: 0 } as const;
 
 function train(turn: Turn): void {
-  const { peer: { self, options, held, shard, steps, optimizerState }, commands } = turn;
+  const {
+    peer: { self, options, held, shard, steps, optimizerState },
+    commands,
+  } = turn;
   const round = held!.round + 1;
   const local = { ...options, localSteps: steps, ...(options.method === 'synchronous' && gradientOnly) };
   enter(turn, 'training');
   commands.push(roundOpened(round));
   awaitTask(turn, { purpose: 'train', samples: steps * Math.min(options.batch, shard!.samples) }, (key) =>
-    trainCommand(local, key, { worker: self, weights: held!.weights, shard: shard!.shard, round, optimizerState }));
+    trainCommand(local, key, { worker: self, weights: held!.weights, shard: shard!.shard, round, optimizerState }),
+  );
 }
 
-export function finishTraining(turn: Turn, trained: Trained, { samples, since }: { samples: number; since: number }): void {
+export function finishTraining(
+  turn: Turn,
+  trained: Trained,
+  { samples, since }: { samples: number; since: number },
+): void {
   const { peer, commands, now } = turn;
   const isFirst = peer.speed === 0;
   peer.speed = speedOf(samples, now - since);
@@ -56,15 +65,25 @@ export function finishTraining(turn: Turn, trained: Trained, { samples, since }:
 
 function seek(turn: Turn): void {
   const { peer } = turn;
-  const { self, held, update, speed, setup, options: { bandwidth } } = peer;
-  const bitsPerSecond = typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
+  const {
+    self,
+    held,
+    update,
+    speed,
+    setup,
+    options: { bandwidth },
+  } = peer;
+  const bitsPerSecond =
+    typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
   const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob };
   enter(turn, 'grouping');
   peer.candidates = candidatesOf(peer);
   match(turn, { type: 'seek', step: held!.round + 1, profile, candidates: peer.candidates });
 }
 
-/** Seeks again if the leader changes, or if this peer leads and has other peers to wait for. The first candidate leads. */
+/**
+ * Seeks again if the leader changes, or if this peer leads and has other peers to wait for. The first candidate leads.
+ */
 export function reviseSearch(turn: Turn): void {
   const { peer } = turn;
   if (peer.phase !== 'grouping') return;
@@ -144,7 +163,10 @@ function step(turn: Turn, mean: BlobRef, lostLength: number, isWhole: boolean): 
 
 const failuresMax = 12;
 
-/** After a failed task the peer tells the others not to wait, and tries again later. It joins no group before one step has succeeded. */
+/**
+ * After a failed task the peer tells the others not to wait, and tries again later. It joins no group before one step
+ * has succeeded.
+ */
 export function rest(turn: Turn, reason: string): void {
   const { peer, commands } = turn;
   Object.assign(peer, { failures: peer.failures + 1, update: null, steps: 1 });

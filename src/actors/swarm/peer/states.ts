@@ -1,23 +1,26 @@
-/** How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another. */
-import { isBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+/**
+ * How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another.
+ */
+import { isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { firstWeightsCommand, shardCommand } from '../../../protocols/learning/learner/commands.ts';
-import type { OwnShard, Trained } from '../../../protocols/learning/learner/commands.ts';
+import {
+  firstWeightsCommand,
+  shardCommand,
+  type OwnShard,
+  type Trained,
+} from '../../../protocols/learning/learner/commands.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
-import { stepCheckpoints } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
-import type { CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
+import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
 import { observe, save } from '../../define.ts';
 import { evaluate } from './evaluation.ts';
 import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
 import { finishTraining, proceed } from './rounds.ts';
 import { openState, serveWanted } from './transfers.ts';
-import { awaitTask, enter, rankOf, stateCommand } from './turn.ts';
-import type { Awaited, Turn } from './turn.ts';
+import { awaitTask, enter, rankOf, stateCommand, type Awaited, type Turn } from './turn.ts';
 
 /** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
 export const lastStateKey = 'swarm/last-state';
@@ -66,7 +69,10 @@ export function saveIfLast({ peer, commands }: Turn): void {
   if (held !== null && held.round >= options.rounds) commands.push(save(lastStateKey, held, held.state.blob));
 }
 
-/** The others leave once all say that they have finished, so a peer gives a failing disk the time of one `linger` before it says so. */
+/**
+ * The others leave once all say that they have finished, so a peer gives a failing disk the time of one `linger` before
+ * it says so.
+ */
 export function finishSaving(turn: Turn, ticket: string, hasFailed: boolean): void {
   const { peer } = turn;
   if (ticket !== peer.held?.state.blob) return;
@@ -80,12 +86,26 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
   const { options, speed, self } = peer;
   const { id: group, members } = peer.group!;
   const { round } = held;
-  commands.push(observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }), roundFinished(round));
+  commands.push(
+    observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }),
+    roundFinished(round),
+  );
   const { localSteps, divideBySpeed } = options;
   Object.assign(peer, { failures: 0, base: options.byzantine > 0 ? peer.held : null });
-  hold(turn, held, divideBySpeed ? stepsBySpeed(localSteps, speed, members.map((member) => member.speed)) : localSteps);
+  hold(
+    turn,
+    held,
+    divideBySpeed
+      ? stepsBySpeed(
+          localSteps,
+          speed,
+          members.map((member) => member.speed),
+        )
+      : localSteps,
+  );
   // One of the members that evaluate is honest.
-  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round)) evaluate(turn);
+  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round))
+    evaluate(turn);
   stepShares(turn, { type: 'keep', step: round, state: held.state, holders: members.map((member) => member.peer) });
   proceed(turn);
 }
@@ -95,8 +115,11 @@ function takeState(turn: Turn, offered: Held, from: NodeId): void {
   const { peer, commands } = turn;
   peer.hasRecovered = true;
   const yields = yieldsTo(peer, offered.state.blob);
-  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) return missState(turn, from, 'its state is no better');
-  commands.push(observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }));
+  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0)
+    return missState(turn, from, 'its state is no better');
+  commands.push(
+    observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }),
+  );
   peer.base = null;
   hold(turn, offered, 1);
   proceed(turn);
@@ -113,11 +136,18 @@ export function missState(turn: Turn, from: NodeId, why: string): void {
 export function finishTask(turn: Turn, awaited: Awaited, result: Value): void {
   const { peer, commands } = turn;
   switch (awaited.purpose) {
-    case 'train': return finishTraining(turn, result as Trained, awaited);
-    case 'step': return finishStep(turn, result as Held, awaited.isWhole);
-    case 'open': return takeState(turn, result as Held, awaited.from);
+    case 'train':
+      return finishTraining(turn, result as Trained, awaited);
+    case 'step':
+      return finishStep(turn, result as Held, awaited.isWhole);
+    case 'open':
+      return takeState(turn, result as Held, awaited.from);
     case 'weights':
-      return awaitTask(turn, { purpose: 'first state' }, stateCommand(peer.options, 'first', result as { weights: BlobRef }));
+      return awaitTask(
+        turn,
+        { purpose: 'first state' },
+        stateCommand(peer.options, 'first', result as { weights: BlobRef }),
+      );
     case 'shard':
       peer.shard = result as OwnShard;
       return resume(turn);

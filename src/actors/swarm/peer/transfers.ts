@@ -6,8 +6,7 @@ import { doubled } from '../../../protocols/swarm/rules.ts';
 import { stateBytes } from '../../../protocols/swarm/state.ts';
 import { reject, send } from '../../define.ts';
 import { announce, isVouchedFor, missesOf } from './presence.ts';
-import { awaitTask, enter, stateCommand } from './turn.ts';
-import type { Turn } from './turn.ts';
+import { awaitTask, enter, stateCommand, type Turn } from './turn.ts';
 
 /** Asks one of `donors`, drawn so that the load spreads and a peer that gives nothing is not asked for ever. */
 export function catchUp(turn: Turn, donors: readonly NodeId[], round: number): void {
@@ -32,7 +31,8 @@ export function receiveState(turn: Turn, from: NodeId, state: BlobRef): void {
   const { peer, commands } = turn;
   if (!peer.asked.includes(from)) return void commands.push(reject('stateUnasked', { from }));
   const expectedBytes = stateBytes(peer.options);
-  if (state.bytes !== expectedBytes) return void commands.push(reject('stateOfWrongLength', { from, bytes: state.bytes, expectedBytes }));
+  if (state.bytes !== expectedBytes)
+    return void commands.push(reject('stateOfWrongLength', { from, bytes: state.bytes, expectedBytes }));
   if (peer.donor !== null) peer.offered = { state, from };
   openIfVouched(turn);
 }
@@ -52,8 +52,11 @@ export function hearWanted(turn: Turn, from: NodeId, round: number): void {
 export function serveWanted({ peer, commands, now }: Turn): void {
   const { held, wanted, served, options } = peer;
   if (held === null) return;
-  const isRepeat = (to: NodeId): boolean => served[to]?.digest === held.state.blob && now < served[to].at + options.heartbeatEvery;
-  for (const to of Object.keys(wanted).sort().filter((other) => wanted[other]! <= held.round && !isRepeat(other))) {
+  const isRepeat = (to: NodeId): boolean =>
+    served[to]?.digest === held.state.blob && now < served[to].at + options.heartbeatEvery;
+  for (const to of Object.keys(wanted)
+    .sort()
+    .filter((other) => wanted[other]! <= held.round && !isRepeat(other))) {
     commands.push(send(to, { kind: 'SwarmState', state: held.state }));
     peer.served = { ...peer.served, [to]: { digest: held.state.blob, at: now } };
     peer.wanted = Object.fromEntries(Object.entries(peer.wanted).filter(([other]) => other !== to));

@@ -5,20 +5,29 @@ import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { OptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
+import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { Matchmaking, MatchmakingSetup } from '../../../protocols/swarm/matchmaking/state.ts';
-import type { Checkpoints } from '../../../protocols/swarm/shared-checkpoints/state.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import type { Rank } from '../../../protocols/swarm/rules.ts';
+import type { Checkpoints } from '../../../protocols/swarm/shared-checkpoints/state.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
-import { compute } from '../../define.ts';
-import type { IssuedCommand } from '../../define.ts';
+import { compute, type IssuedCommand } from '../../define.ts';
 
 export const phases = [
-  'preparing', 'recovering', 'training', 'grouping', 'reducing', 'stepping', 'catchingUp', 'resting', 'lingering', 'closing', 'done',
+  'preparing',
+  'recovering',
+  'training',
+  'grouping',
+  'reducing',
+  'stepping',
+  'catchingUp',
+  'resting',
+  'lingering',
+  'closing',
+  'done',
 ] as const;
 
 /** The latest standing of a living peer. */
@@ -116,7 +125,13 @@ export interface Turn {
 export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: state.blob });
 
 export function enter({ peer, now }: Turn, phase: Peer['phase'], limitUs: Micros | null = null): void {
-  Object.assign(peer, { phase, deadline: limitUs === null ? null : now + limitUs, awaited: null, donor: null, offered: null });
+  Object.assign(peer, {
+    phase,
+    deadline: limitUs === null ? null : now + limitUs,
+    awaited: null,
+    donor: null,
+    offered: null,
+  });
 }
 
 export function nextKey({ peer }: Turn): string {
@@ -133,5 +148,7 @@ export function awaitTask(turn: Turn, purpose: Purpose, commandOf: (key: string)
 }
 
 /** A task of protocols/swarm/state. */
-export const stateCommand = ({ model, moments }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) => (key: string) =>
-  compute(`learning/${verb}-swarm-state`, key, { model, moments, ...input });
+export const stateCommand =
+  ({ model, moments }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) =>
+  (key: string) =>
+    compute(`learning/${verb}-swarm-state`, key, { model, moments, ...input });

@@ -1,4 +1,7 @@
-/** The bytes that measures count. `with: { without: [KIND] }` leaves out kinds of messages, such as those that hand out data. */
+/**
+ * The bytes that measures count. `with: { without: [KIND] }` leaves out kinds of messages, such as those that hand out
+ * data.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';

@@ -14,7 +14,12 @@ import { noParameters } from './rounds.ts';
 type Ended = Parameters<MeasureWatch['end']>[0];
 
 const atTheEnd = (name: string, about: string, unit: string, take: (ended: Ended) => number): StudyMeasure => ({
-  name, about, unit, isShare: false, parameters: noParameters, start: () => ({ end: take }),
+  name,
+  about,
+  unit,
+  isShare: false,
+  parameters: noParameters,
+  start: () => ({ end: take }),
 });
 
 /** Counts observations of one kind. */
@@ -86,8 +91,12 @@ export const countMeasures: readonly StudyMeasure[] = [
     },
     start: ({ of }, { measures }) => meanOf(measures.get(String(of))!),
   },
-  atTheEnd('rejected', 'What nodes rejected: messages that they could not use, for any reason.', 'times', ({ rejected }) =>
-    Object.values(rejected).reduce((sum, count) => sum + count, 0)),
+  atTheEnd(
+    'rejected',
+    'What nodes rejected: messages that they could not use, for any reason.',
+    'times',
+    ({ rejected }) => Object.values(rejected).reduce((sum, count) => sum + count, 0),
+  ),
   atTheEnd('virtual-seconds', 'Virtual time of the whole run.', 's', ({ virtualUs }) => virtualUs / microsPerSecond),
   atTheEnd('events', 'Inputs that were given to nodes.', 'events', ({ events }) => events),
   atTheEnd('messages', 'Messages that were delivered.', 'messages', ({ messages }) => messages),

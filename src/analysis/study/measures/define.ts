@@ -1,22 +1,25 @@
 /**
  * Defines a measure of a study: one number per run, collected while the run executes.
  *
- * A measure watches observations and counters and returns its value at the end, or null if the run produced none (a threshold that
- * was never reached). It does not affect the run.
+ * A measure watches observations and counters and returns its value at the end, or null if the run produced none (a
+ * threshold that was never reached). It does not affect the run.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
 import type { Execution } from '../../../run/execute.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
+import type { Counters } from '../../../simulator/recorder.ts';
 import type { Bounds } from '../statistics.ts';
 
 /** The state of one measure during one run. */
 export interface MeasureWatch {
   observe?(observation: Observation, counters: Readonly<Counters>): void;
   /** The measure's value for the run. */
-  end(execution: Pick<Execution, 'outcome' | 'rejected' | 'virtualUs' | 'events' | 'messages'>, passed: boolean): number | null;
+  end(
+    execution: Pick<Execution, 'outcome' | 'rejected' | 'virtualUs' | 'events' | 'messages'>,
+    passed: boolean,
+  ): number | null;
 }
 
 export interface StudyMeasure {
@@ -30,7 +33,10 @@ export interface StudyMeasure {
   /** Decodes what the study says under `with`. */
   readonly parameters: LooseSchema;
   /** What is wrong with decoded parameters for the roles of a scenario, as a sentence; undefined when nothing is. */
-  readonly refuse?: (parameters: ValueMap, registry: Registry) => { readonly message: string; readonly nearest?: string } | undefined;
+  readonly refuse?: (
+    parameters: ValueMap,
+    registry: Registry,
+  ) => { readonly message: string; readonly nearest?: string } | undefined;
   /** Begins to watch a run. */
   readonly start: (parameters: ValueMap, registry: Registry) => MeasureWatch;
 }
@@ -50,5 +56,7 @@ export interface ChosenMeasure {
 /** The name of a measure's figure in a ledger. Studies with the same measure and parameters share it. */
 export function figureName({ measure, parameters }: Pick<ChosenMeasure, 'measure' | 'parameters'>): string {
   const entries = Object.entries(parameters).sort(([a], [b]) => (a < b ? -1 : 1));
-  return entries.length === 0 ? measure : `${measure}(${entries.map(([key, value]) => `${key}=${String(value)}`).join(',')})`;
+  return entries.length === 0
+    ? measure
+    : `${measure}(${entries.map(([key, value]) => `${key}=${String(value)}`).join(',')})`;
 }

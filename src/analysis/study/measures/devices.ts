@@ -1,4 +1,7 @@
-/** Measures of what the `devices` of a scenario have used. Each takes all devices, or `with: { role: worker }` those of one role. */
+/**
+ * Measures of what the `devices` of a scenario have used. Each takes all devices, or `with: { role: worker }` those of
+ * one role.
+ */
 import * as Schema from 'effect/Schema';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { DeviceUse } from '../../../simulator/device.ts';
@@ -9,7 +12,11 @@ type Seen = { readonly uses: DeviceUse[]; readonly emptied: Set<string> };
 const parameters = Schema.Struct({ role: Schema.optionalKey(Schema.String) });
 
 const measure = (name: string, about: string, unit: string, take: (seen: Seen) => number | null): StudyMeasure => ({
-  name, about, unit, isShare: false, parameters,
+  name,
+  about,
+  unit,
+  isShare: false,
+  parameters,
   refuse({ role }, { roles }) {
     if (role === undefined || roles.has(String(role))) return undefined;
     const nearest = nearestWord(String(role), roles.keys());
@@ -28,12 +35,17 @@ const measure = (name: string, about: string, unit: string, take: (seen: Seen) =
   },
 });
 
-const sumOf = (field: keyof DeviceUse) => ({ uses }: Seen): number | null =>
-  (uses.length === 0 ? null : uses.reduce((sum, use) => sum + use[field], 0));
+const sumOf =
+  (field: keyof DeviceUse) =>
+  ({ uses }: Seen): number | null =>
+    uses.length === 0 ? null : uses.reduce((sum, use) => sum + use[field], 0);
 
 /** (Σx)² / (n·Σx²), after Jain, Chiu and Hawe (1984). */
 function fairnessOf(seen: Seen): number | null {
-  const [sum, squares] = [sumOf('busySeconds')(seen) ?? 0, seen.uses.reduce((all, { busySeconds: x }) => all + x * x, 0)];
+  const [sum, squares] = [
+    sumOf('busySeconds')(seen) ?? 0,
+    seen.uses.reduce((all, { busySeconds: x }) => all + x * x, 0),
+  ];
   return sum === 0 ? null : (sum * sum) / (seen.uses.length * squares);
 }
 
@@ -41,10 +53,20 @@ export const deviceMeasures: readonly StudyMeasure[] = [
   measure('device-joules', 'Energy that devices used, from batteries and mains.', 'J', sumOf('joules')),
   measure('battery-joules', 'Energy that devices took from their batteries.', 'J', sumOf('batteryJoules')),
   measure('metered-bytes', 'Bytes sent and received over metered links.', 'B', sumOf('meteredBytes')),
-  measure('throttled-seconds', 'Time that devices computed while heat slowed them down, summed.', 's', sumOf('throttledSeconds')),
+  measure(
+    'throttled-seconds',
+    'Time that devices computed while heat slowed them down, summed.',
+    's',
+    sumOf('throttledSeconds'),
+  ),
   measure('devices-emptied', 'Nodes that an empty battery stopped.', '', ({ emptied }) => emptied.size),
   {
-    ...measure('device-fairness', "Jain's index of the time that devices computed: 1 if all did equally, 1/n if one did.", '', fairnessOf),
+    ...measure(
+      'device-fairness',
+      "Jain's index of the time that devices computed: 1 if all did equally, 1/n if one did.",
+      '',
+      fairnessOf,
+    ),
     bounds: { min: 0, max: 1 },
   },
 ];

@@ -1,8 +1,9 @@
 /**
  * Measures of recovery: how long after the first death of a node the others are back at work.
  *
- * Virtual time, from the moment of the first kill (or power cut) to the first honest node that observes the next leader, or a closed
- * round that no node had observed before. A run in which no node died, or in which no such observation followed, has no such number.
+ * Virtual time, from the moment of the first kill (or power cut) to the first honest node that observes the next
+ * leader, or a closed round that no node had observed before. A run in which no node died, or in which no such
+ * observation followed, has no such number.
  */
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
@@ -40,12 +41,26 @@ class AfterDeath implements MeasureWatch {
 }
 
 const afterDeath = (name: string, about: string, signsOf: (registry: Registry) => readonly Sign[]): StudyMeasure => ({
-  name, about, unit: 's', isShare: false, parameters: noParameters, start: (_, registry) => new AfterDeath(signsOf(registry)),
+  name,
+  about,
+  unit: 's',
+  isShare: false,
+  parameters: noParameters,
+  start: (_, registry) => new AfterDeath(signsOf(registry)),
 });
 
 export const recoveryMeasures: readonly StudyMeasure[] = [
-  afterDeath('seconds-to-leader', 'Virtual time from the first death of a node to the next elected leader.', ({ systems }) =>
-    systems.flatMap(({ leadership }): Sign[] => (leadership === undefined ? [] : [[leadership.begun, leadership.term]]))),
-  afterDeath('seconds-to-round', 'Virtual time from the first death of a node to the next closed round.', ({ progress }) =>
-    (progress === undefined ? [] : [[progress.closed, progress.field]])),
+  afterDeath(
+    'seconds-to-leader',
+    'Virtual time from the first death of a node to the next elected leader.',
+    ({ systems }) =>
+      systems.flatMap(({ leadership }): Sign[] =>
+        leadership === undefined ? [] : [[leadership.begun, leadership.term]],
+      ),
+  ),
+  afterDeath(
+    'seconds-to-round',
+    'Virtual time from the first death of a node to the next closed round.',
+    ({ progress }) => (progress === undefined ? [] : [[progress.closed, progress.field]]),
+  ),
 ];

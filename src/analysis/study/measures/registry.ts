@@ -1,8 +1,8 @@
 /**
  * All measures that a study may name, for the roles of its scenario.
  *
- * The numbers that protocols and roles define (accuracy, loss…) are here under their own names, as the last value that was reported;
- * built-in measures are beside them.
+ * The numbers that protocols and roles define (accuracy, loss…) are here under their own names, as the last value that
+ * was reported; built-in measures are beside them.
  */
 import type { Registry } from '../../../scenario/registry.ts';
 import { adversaryScore } from './adversaries.ts';
@@ -17,21 +17,26 @@ import { thresholdMeasures } from './thresholds.ts';
 export const passedMeasure = 'passed';
 
 /** Each is a count, a duration, a score or a 0/1 flag, so none is negative. */
-const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures, ...deviceMeasures, adversaryScore];
+const builtInMeasures = [
+  ...countMeasures,
+  ...roundMeasures,
+  ...thresholdMeasures,
+  ...recoveryMeasures,
+  ...deviceMeasures,
+  adversaryScore,
+];
 
 /** Measures by name. A built-in name takes precedence over a role's. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
-  const ofRoles = [...registry.measures.values()].map(
-    ({ name, about, unit, bounds }): StudyMeasure => ({
-      name,
-      about: `${about} The last value of the run.`,
-      unit: unit ?? '',
-      isShare: false,
-      ...(bounds === undefined ? {} : { bounds }),
-      parameters: noParameters,
-      start: () => ({ end: ({ outcome }) => outcome.measures[name] ?? null }),
-    }),
-  );
+  const ofRoles = [...registry.measures.values()].map(({ name, about, unit, bounds }): StudyMeasure => ({
+    name,
+    about: `${about} The last value of the run.`,
+    unit: unit ?? '',
+    isShare: false,
+    ...(bounds === undefined ? {} : { bounds }),
+    parameters: noParameters,
+    start: () => ({ end: ({ outcome }) => outcome.measures[name] ?? null }),
+  }));
   const builtIn = builtInMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
   return new Map([...ofRoles, ...builtIn].map((measure) => [measure.name, measure]));
 }

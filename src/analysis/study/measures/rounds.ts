@@ -1,17 +1,17 @@
 /**
  * Measures over the rounds of a run: how many, how long, and what each cost.
  *
- * Costs are taken between the first opening of a round and the first observation of the last closed one, so that joining and handing
- * out data, which happen once, do not distort short runs. Bytes are what links were charged: whole frames with blobs, envelopes and
- * signatures.
+ * Costs are taken between the first opening of a round and the first observation of the last closed one, so that
+ * joining and handing out data, which happen once, do not distort short runs. Bytes are what links were charged: whole
+ * frames with blobs, envelopes and signatures.
  */
 import * as Schema from 'effect/Schema';
 import type { ProgressDefinition } from '../../../actors/system.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
+import type { Counters } from '../../../simulator/recorder.ts';
 import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
 
@@ -37,7 +37,12 @@ class RoundsSpan implements MeasureWatch {
   #to: Spent | undefined;
   readonly #closed = new Set<number>();
 
-  constructor(progress: ProgressDefinition | undefined, take: (spent: Spent) => number, per: Per, parameters: ValueMap) {
+  constructor(
+    progress: ProgressDefinition | undefined,
+    take: (spent: Spent) => number,
+    per: Per,
+    parameters: ValueMap,
+  ) {
     this.#progress = progress;
     this.#per = per;
     this.#parameters = parameters;
@@ -64,15 +69,23 @@ class RoundsSpan implements MeasureWatch {
   }
 }
 
-const overRounds = (per: Per) => (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
-  name, unit, isShare: false, parameters: noParameters,
-  about: `${about} from the first opened round to the last closed one${per === 'round' ? ', by closed rounds' : ''}.`,
-  start: (parameters, { progress }) => new RoundsSpan(progress, take, per, parameters),
-});
+const overRounds =
+  (per: Per) =>
+  (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
+    name,
+    unit,
+    isShare: false,
+    parameters: noParameters,
+    about: `${about} from the first opened round to the last closed one${per === 'round' ? ', by closed rounds' : ''}.`,
+    start: (parameters, { progress }) => new RoundsSpan(progress, take, per, parameters),
+  });
 const [aRound, allRounds] = [overRounds('round'), overRounds('run')];
 
-const withoutKinds = (measure: StudyMeasure): StudyMeasure =>
-  ({ ...measure, parameters: Schema.Struct(bytesWords), refuse: refuseUnknownMessage });
+const withoutKinds = (measure: StudyMeasure): StudyMeasure => ({
+  ...measure,
+  parameters: Schema.Struct(bytesWords),
+  refuse: refuseUnknownMessage,
+});
 
 export const roundMeasures: readonly StudyMeasure[] = [
   {

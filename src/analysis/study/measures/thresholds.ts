@@ -1,18 +1,17 @@
 /**
  * Measures of learning against a threshold: in which round it was reached, and in how many runs.
  *
- * `{ measure: rounds-to, with: { of: accuracy, atLeast: 0.9 } }` gives the first round whose value meets the threshold, over all
- * honest nodes that report one, and nothing for a run that never reached it.
+ * `{ measure: rounds-to, with: { of: accuracy, atLeast: 0.9 } }` gives the first round whose value meets the threshold,
+ * over all honest nodes that report one, and nothing for a run that never reached it.
  */
 import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import { present } from '../../../kernel/assert.ts';
-import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import type { Measure } from '../../../protocols/define.ts';
-import type { Registry } from '../../../scenario/registry.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
+import type { Registry } from '../../../scenario/registry.ts';
 import type { Counters } from '../../../simulator/recorder.ts';
 import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
 import { refuseUnknownKind } from './counts.ts';
@@ -28,7 +27,9 @@ const Threshold = Schema.Struct(thresholdWords);
 
 function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullable<StudyMeasure['refuse']>> {
   const of = String(parameters['of']);
-  const byRound = [...registry.measures.values()].filter(({ roundField }) => roundField !== undefined).map(({ name }) => name);
+  const byRound = [...registry.measures.values()]
+    .filter(({ roundField }) => roundField !== undefined)
+    .map(({ name }) => name);
   if (!byRound.includes(of)) {
     const nearest = nearestWord(of, byRound);
     return { message: `no measure "${of}" is reported per round`, ...(nearest === undefined ? {} : { nearest }) };
@@ -89,7 +90,8 @@ function starting(give: (reached: Reached | null) => number | null): StudyMeasur
 export const thresholdMeasures: readonly StudyMeasure[] = [
   {
     name: 'rounds-to',
-    about: 'The first round in which a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
+    about:
+      'The first round in which a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
     unit: 'rounds',
     isShare: false,
     parameters: Threshold,
@@ -98,7 +100,8 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
   },
   {
     name: 'seconds-to',
-    about: 'Virtual time until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }. ' +
+    about:
+      'Virtual time until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }. ' +
       'It counts from the beginning, or from the latest observation of the kind { after }.',
     unit: 's',
     isShare: false,
@@ -109,7 +112,8 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
   },
   {
     name: 'bytes-to',
-    about: 'Bytes that links were charged until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
+    about:
+      'Bytes that links were charged until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
     unit: 'B',
     isShare: false,
     parameters: Schema.Struct({ ...thresholdWords, ...bytesWords }),

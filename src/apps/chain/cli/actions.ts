@@ -1,9 +1,7 @@
 /** The verbs that send one transaction. Each checks its arguments before it asks a node. */
-import { choices } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../protocols/chain/ledger/transactions.ts';
+import { choices, type Action } from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { amountOf, idOf, motionOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { amountOf, idOf, motionOf, type Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
 import type { Shown } from './outcomes.ts';
 import { send } from './sending.ts';

@@ -1,8 +1,6 @@
 /** Declares `orrery chain`. The implementations are imported when they are needed. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { examples } from '../../../terminal/examples.ts';
-import type { Example } from '../../../terminal/examples.ts';
+import { Option, type Command } from 'commander';
+import { examples, type Example } from '../../../terminal/examples.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
 import type { Call, ChainFlags } from './flags.ts';
 import type { Shown } from './outcomes.ts';
@@ -11,20 +9,36 @@ type End = (exitCode: number) => void;
 type Implementation = (call: Call, ...parameters: never[]) => Shown | Promise<Shown>;
 
 /** `example` has the words after the verb's name. */
-type Verb = readonly [usage: string, about: string, example: string, flags: () => Option[], load: () => Promise<Implementation>];
+type Verb = readonly [
+  usage: string,
+  about: string,
+  example: string,
+  flags: () => Option[],
+  load: () => Promise<Implementation>,
+];
 
 const repeated = (usage: string, about: string): Option =>
-  new Option(usage, `${about}; may be repeated`).argParser((value: string, values: readonly string[] = []) => [...values, value]);
-const from = (): Option => new Option('--from <wallet>', 'the wallet that signs: a name or a file').makeOptionMandatory();
+  new Option(usage, `${about}; may be repeated`).argParser((value: string, values: readonly string[] = []) => [
+    ...values,
+    value,
+  ]);
+const from = (): Option =>
+  new Option('--from <wallet>', 'the wallet that signs: a name or a file').makeOptionMandatory();
 
-const local = (): Option[] => [new Option('--net <dir>', 'the folder of the network (default: $ORRERY_CHAIN or chain)')];
+const local = (): Option[] => [
+  new Option('--net <dir>', 'the folder of the network (default: $ORRERY_CHAIN or chain)'),
+];
 const asking = (): Option[] => [
   ...local(),
   new Option('--node <node>', 'ask only this validator: its id, or the address of its control server'),
   new Option('--token-file <file>', "the token of the control server (default: that of the network's folder)"),
 ];
 const reading = (): Option[] => [
-  ...asking(), new Option('--checkpoint <file>', "verify against this checkpoint (default: the asked validator's own word for the set)"),
+  ...asking(),
+  new Option(
+    '--checkpoint <file>',
+    "verify against this checkpoint (default: the asked validator's own word for the set)",
+  ),
 ];
 const sending = (): Option[] => [
   from(),
@@ -41,15 +55,24 @@ const founding = (): Option[] => [
   ...local(),
 ];
 const running = (): Option[] => [
-  new Option('--log-level <level>', 'what the nodes log; info shows each vote').choices(['debug', 'info', 'warn', 'error']).default('warn'),
+  new Option('--log-level <level>', 'what the nodes log; info shows each vote')
+    .choices(['debug', 'info', 'warn', 'error'])
+    .default('warn'),
   ...local(),
 ];
-const withRound = (): Option[] => [new Option('--round <n>', 'the round to show (default: the last closed one)'), ...reading()];
+const withRound = (): Option[] => [
+  new Option('--round <n>', 'the round to show (default: the last closed one)'),
+  ...reading(),
+];
 const signing = (): Option[] => [from(), ...local()];
-const offline = (): Option[] => [new Option('--checkpoint <file>', 'the checkpoint that you trust').makeOptionMandatory()];
+const offline = (): Option[] => [
+  new Option('--checkpoint <file>', 'the checkpoint that you trust').makeOptionMandatory(),
+];
 
-const of = <Name extends string>(load: () => Promise<Record<NoInfer<Name>, Implementation>>, name: Name) =>
-  async (): Promise<Implementation> => (await load())[name];
+const of =
+  <Name extends string>(load: () => Promise<Record<NoInfer<Name>, Implementation>>, name: Name) =>
+  async (): Promise<Implementation> =>
+    (await load())[name];
 const reads = () => import('./reading.ts');
 const markets = () => import('./market.ts');
 const actions = () => import('./actions.ts');
@@ -58,27 +81,87 @@ const wallets = () => import('./wallets.ts');
 const council = () => import('./council.ts');
 
 const verbs = (): readonly Verb[] => [
-  ['init [scenario]', 'make the keys and the genesis of a network', '--account alice', founding, of(() => import('./init.ts'), 'init')],
-  ['start [nodes...]', 'run the deployed nodes of this machine until interrupted', '', running, of(() => import('./start.ts'), 'start')],
+  [
+    'init [scenario]',
+    'make the keys and the genesis of a network',
+    '--account alice',
+    founding,
+    of(() => import('./init.ts'), 'init'),
+  ],
+  [
+    'start [nodes...]',
+    'run the deployed nodes of this machine until interrupted',
+    '',
+    running,
+    of(() => import('./start.ts'), 'start'),
+  ],
   ['status', 'show where each validator stands', '', asking, of(reads, 'status')],
   ['block [height]', 'show a final block, by default the newest', '7', reading, of(reads, 'block')],
   ['account <account>', 'show the balance and stake of an account', 'alice', reading, of(reads, 'account')],
   ['validators', 'show the validator set and the candidates', '', reading, of(reads, 'validators')],
   ['parameters', 'show the parameters of the ledger', '', reading, of(reads, 'parameters')],
   ['model <job>', 'show the current model of a training job, and who earned it', 'JOB', withRound, of(reads, 'model')],
-  ['market [name]', 'show the market for training, or one member, sponsor or job of it', '', reading, of(markets, 'market')],
+  [
+    'market [name]',
+    'show the market for training, or one member, sponsor or job of it',
+    '',
+    reading,
+    of(markets, 'market'),
+  ],
   ['transfer <to> <amount>', 'send tokens to an account', 'bob 100 --from alice', sending, of(actions, 'transfer')],
   ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, of(actions, 'stake')],
   ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, of(actions, 'unstake')],
-  ['register <node>', "let a node vote with the sender's stake", 'validator-04 --from alice', sending, of(actions, 'register')],
+  [
+    'register <node>',
+    "let a node vote with the sender's stake",
+    'validator-04 --from alice',
+    sending,
+    of(actions, 'register'),
+  ],
   ['unjail', 'let a jailed validator stand for election again', '--from validator-02', sending, of(actions, 'unjail')],
-  ['propose <title> <changes...>', 'propose new parameters', 'Fees minimumFee=2 --from validator-00', sending, of(actions, 'propose')],
-  ['vote <proposal> <choice>', 'vote for, against or abstain', 'PROPOSAL for --from validator-01', sending, of(actions, 'vote')],
+  [
+    'propose <title> <changes...>',
+    'propose new parameters',
+    'Fees minimumFee=2 --from validator-00',
+    sending,
+    of(actions, 'propose'),
+  ],
+  [
+    'vote <proposal> <choice>',
+    'vote for, against or abstain',
+    'PROPOSAL for --from validator-01',
+    sending,
+    of(actions, 'vote'),
+  ],
   ['proposal [proposal]', 'show a proposal, by default all open ones', '', reading, of(reads, 'proposal')],
-  ['checkpoint <file>', 'write the newest final block as a checkpoint', 'today.json', reading, of(trusting, 'checkpoint')],
-  ['trust <file>', 'have validators sync from a checkpoint', 'today.json --node validator-03', asking, of(trusting, 'trust')],
-  ['prove <key> <file>', 'write an entry of the state with its proof', 'account/alice proof.json', reading, of(trusting, 'prove')],
-  ['verify <file>', 'verify a proof without a network', 'proof.json --checkpoint chain/genesis.json', offline, of(trusting, 'verify')],
+  [
+    'checkpoint <file>',
+    'write the newest final block as a checkpoint',
+    'today.json',
+    reading,
+    of(trusting, 'checkpoint'),
+  ],
+  [
+    'trust <file>',
+    'have validators sync from a checkpoint',
+    'today.json --node validator-03',
+    asking,
+    of(trusting, 'trust'),
+  ],
+  [
+    'prove <key> <file>',
+    'write an entry of the state with its proof',
+    'account/alice proof.json',
+    reading,
+    of(trusting, 'prove'),
+  ],
+  [
+    'verify <file>',
+    'verify a proof without a network',
+    'proof.json --checkpoint chain/genesis.json',
+    offline,
+    of(trusting, 'verify'),
+  ],
 ];
 
 const keyVerbs = (): readonly Verb[] => [
@@ -89,30 +172,61 @@ const keyVerbs = (): readonly Verb[] => [
 const councilVerbs = (): readonly Verb[] => [
   ['show [file]', 'show the council, or the order in a file', '', reading, of(council, 'show')],
   [
-    'schedule <file> <title> <changes...>', 'write an order that queues new parameters without a vote', 'order.json Fees minimumFee=2',
-    reading, of(council, 'schedule'),
+    'schedule <file> <title> <changes...>',
+    'write an order that queues new parameters without a vote',
+    'order.json Fees minimumFee=2',
+    reading,
+    of(council, 'schedule'),
   ],
-  ['cancel <file> <proposal>', 'write an order that cancels a queued proposal', 'order.json PROPOSAL', reading, of(council, 'cancel')],
   [
-    'members <file> <threshold> <accounts...>', 'write an order that replaces the council', 'order.json 2 alice bob',
-    reading, of(council, 'members'),
+    'cancel <file> <proposal>',
+    'write an order that cancels a queued proposal',
+    'order.json PROPOSAL',
+    reading,
+    of(council, 'cancel'),
   ],
-  ['sign <file>', 'add a signature to an order, without a network', 'order.json --from council-a', signing, of(council, 'sign')],
-  ['send <files...>', 'send an order with the signatures of all its copies', 'order.json --from alice', sending, of(council, 'sendOrder')],
+  [
+    'members <file> <threshold> <accounts...>',
+    'write an order that replaces the council',
+    'order.json 2 alice bob',
+    reading,
+    of(council, 'members'),
+  ],
+  [
+    'sign <file>',
+    'add a signature to an order, without a network',
+    'order.json --from council-a',
+    signing,
+    of(council, 'sign'),
+  ],
+  [
+    'send <files...>',
+    'send an order with the signatures of all its copies',
+    'order.json --from alice',
+    sending,
+    of(council, 'sendOrder'),
+  ],
 ];
 
 /** Returns the example of each verb. */
-function addVerbs(parent: Command, path: string, listed: readonly Verb[], surroundings: Surroundings, end: End): Example[] {
+function addVerbs(
+  parent: Command,
+  path: string,
+  listed: readonly Verb[],
+  surroundings: Surroundings,
+  end: End,
+): Example[] {
   return listed.map(([usage, about, words, flagsOf, load]) => {
     const command = parent.command(usage).description(about);
     for (const option of flagsOf()) command.addOption(option);
     const line = `orrery ${`${path} ${command.name()} ${words}`.trim()}` as const;
-    command.option('--json', 'print the result as JSON')
+    command
+      .option('--json', 'print the result as JSON')
       .addHelpText('after', examples([about, line], ['the same, with the result as JSON', `${line} --json`]))
       .action(async () => {
         const flags = command.opts<ChainFlags>();
         const [{ show }, verb] = await Promise.all([import('./outcomes.ts'), load()]);
-        const called = () => verb({ ...surroundings, flags }, ...command.processedArgs as never[]);
+        const called = () => verb({ ...surroundings, flags }, ...(command.processedArgs as never[]));
         end(await show(called, flags.json === true, surroundings.terminal));
       });
     return [about, line];
@@ -120,16 +234,22 @@ function addVerbs(parent: Command, path: string, listed: readonly Verb[], surrou
 }
 
 export function addChain(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
-  const chain = program.command('chain').description('start and operate a live ledger: accounts, stake, governance, proofs')
+  const chain = program
+    .command('chain')
+    .description('start and operate a live ledger: accounts, stake, governance, proofs')
     .helpCommand(false)
-    .addHelpText('after', examples(
-      ['make a network of four validators with two wallets', 'orrery chain init --account alice --account bob'],
-      ['send tokens, and wait until that is final', 'orrery chain transfer bob 100 --from alice'],
-    ));
+    .addHelpText(
+      'after',
+      examples(
+        ['make a network of four validators with two wallets', 'orrery chain init --account alice --account bob'],
+        ['send tokens, and wait until that is final', 'orrery chain transfer bob 100 --from alice'],
+      ),
+    );
   if (!inFull) return;
   addVerbs(chain, 'chain', verbs(), surroundings, end);
   const groups = [
-    ['key', 'make and show wallets', keyVerbs()], ['council', 'write, sign and send orders of the council', councilVerbs()],
+    ['key', 'make and show wallets', keyVerbs()],
+    ['council', 'write, sign and send orders of the council', councilVerbs()],
   ] as const;
   for (const [name, about, listed] of groups) {
     const group = chain.command(name).description(about).helpCommand(false);

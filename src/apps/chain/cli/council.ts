@@ -1,18 +1,22 @@
-/** `orrery chain council`: an order is written to a file, which members sign without a network, and which any account then sends. */
+/**
+ * `orrery chain council`: an order is written to a file, which members sign without a network, and which any account
+ * then sends.
+ */
 import { equalBytes, fromHex } from '../../../kernel/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { councilKey } from '../../../protocols/chain/ledger/entries.ts';
-import { councilBytes, councilMax } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Approval, CouncilOrder } from '../../../protocols/chain/ledger/transactions.ts';
+import {
+  councilBytes,
+  councilMax,
+  type Approval,
+  type CouncilOrder,
+} from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { readFile, replaceFile, writeNewFile } from './files.ts';
-import type { Files } from './files.ts';
-import { changeWords, countOf, idOf, motionOf, walletFileOf } from './flags.ts';
-import type { Call } from './flags.ts';
-import { ChainFailed, tableLines } from './outcomes.ts';
-import type { Shown } from './outcomes.ts';
+import { readFile, replaceFile, writeNewFile, type Files } from './files.ts';
+import { changeWords, countOf, idOf, motionOf, walletFileOf, type Call } from './flags.ts';
+import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
 import { send } from './sending.ts';
 import { notVerified } from './verifier.ts';
@@ -22,20 +26,30 @@ const bytesOf = ({ chain, nonce, order }: Files['order']): Uint8Array => council
 
 function rowsOf(order: CouncilOrder): string[][] {
   if (order.type === 'cancel') return [['order', `cancel the proposal ${order.proposal}`]];
-  if (order.type === 'schedule') return [['order', `schedule ${changeWords(order.changes)}`], ['title', order.title]];
-  return [['order', `replace the council; ${order.threshold} of these must then sign`], ...order.members.map((one) => ['member', one])];
+  if (order.type === 'schedule')
+    return [
+      ['order', `schedule ${changeWords(order.changes)}`],
+      ['title', order.title],
+    ];
+  return [
+    ['order', `replace the council; ${order.threshold} of these must then sign`],
+    ...order.members.map((one) => ['member', one]),
+  ];
 }
 
 function shownOrder(file: string, { chain, nonce, order, approvals }: Files['order']): Shown {
   const signers = approvals.map(({ signer }) => signer);
-  const signed = signers.length === 0 ? [['signed by', 'no member yet']] : signers.map((signer) => ['signed by', signer]);
+  const signed =
+    signers.length === 0 ? [['signed by', 'no member yet']] : signers.map((signer) => ['signed by', signer]);
   const lines = tableLines([['file', file], ['chain', chain], ['nonce', nonce], ...rowsOf(order), ...signed]);
   return { json: { file, chain, nonce, order, signers }, lines };
 }
 
 async function readOrder(file: string): Promise<Files['order']> {
   const read = await readFile('order', file);
-  const wrong = read.approvals.find(({ signer, signature }) => !primitivesNode.verify(fromHex(signer), bytesOf(read), signature));
+  const wrong = read.approvals.find(
+    ({ signer, signature }) => !primitivesNode.verify(fromHex(signer), bytesOf(read), signature),
+  );
   if (wrong === undefined) return read;
   throw notVerified('badApproval', `${wrong.signer} has not signed the order of ${file}, so the file was changed`);
 }
@@ -46,7 +60,9 @@ const merged = (approvals: readonly Approval[]): Approval[] =>
 
 async function draft(call: Call, file: string, order: CouncilOrder): Promise<Shown> {
   const reader = await readerOf(call);
-  const { entry: { nonce, threshold } } = await reader.need(councilKey);
+  const {
+    entry: { nonce, threshold },
+  } = await reader.need(councilKey);
   const content = { chain: reader.chain, nonce, order, approvals: [] };
   writeNewFile('order', file, content);
   call.terminal.words(`It needs ${counted(threshold, 'signature')}: orrery chain council sign ${file} --from WALLET`);
@@ -62,9 +78,14 @@ export const cancel = (call: Call, file: string, proposal: string): Promise<Show
 
 export function members(call: Call, file: string, threshold: string, names: readonly string[]): Promise<Shown> {
   const accounts = names.map((name) => accountOf(name, call));
-  if (new Set(accounts).size < accounts.length) throw new CommandRefused('an account is named twice: name each member once');
+  if (new Set(accounts).size < accounts.length)
+    throw new CommandRefused('an account is named twice: name each member once');
   if (accounts.length > councilMax) throw new CommandRefused(`a council has ${councilMax} members at most`);
-  return draft(call, file, { type: 'set-members', members: accounts, threshold: countOf(threshold, 'the threshold', 1, accounts.length) });
+  return draft(call, file, {
+    type: 'set-members',
+    members: accounts,
+    threshold: countOf(threshold, 'the threshold', 1, accounts.length),
+  });
 }
 
 export async function show(call: Call, file: string | undefined): Promise<Shown> {
@@ -78,7 +99,8 @@ export async function show(call: Call, file: string | undefined): Promise<Shown>
 export async function sign(call: Call, file: string): Promise<Shown> {
   const [read, wallet] = [await readOrder(file), readWallet(walletFileOf(call.flags.from!, call))];
   const approvals = merged([...read.approvals, { signer: wallet.account, signature: wallet.sign(bytesOf(read)) }]);
-  if (approvals.length > councilMax) throw new CommandRefused(`${file} has ${councilMax} signatures, the most that an order takes`);
+  if (approvals.length > councilMax)
+    throw new CommandRefused(`${file} has ${councilMax} signatures, the most that an order takes`);
   await replaceFile('order', file, { ...read, approvals });
   return shownOrder(file, { ...read, approvals });
 }
@@ -89,14 +111,17 @@ export async function sendOrder(call: Call, files: readonly string[]): Promise<S
   const other = copies.findIndex((copy) => !equalBytes(bytesOf(copy), bytesOf(copies[0]!)));
   if (other >= 0) throw new CommandRefused(`${files[0]} and ${files[other]} hold different orders: send copies of one`);
   const approvals = merged(copies.flatMap((copy) => copy.approvals));
-  if (approvals.length > councilMax) throw new CommandRefused(`the files have more than ${councilMax} signers: leave out some copies`);
+  if (approvals.length > councilMax)
+    throw new CommandRefused(`the files have more than ${councilMax} signers: leave out some copies`);
   return send(call, async (_, reader) => {
-    if (reader.chain !== chain) throw new ChainFailed('declined', 'otherChain', `${files[0]} is an order for the chain ${chain}`);
+    if (reader.chain !== chain)
+      throw new ChainFailed('declined', 'otherChain', `${files[0]} is an order for the chain ${chain}`);
     const { entry: council } = await reader.need(councilKey);
     // With another nonce this may be a repetition, after the order has changed the council.
     if (council.nonce !== nonce) return { type: 'council', nonce, order, approvals };
     const valid = approvals.filter(({ signer }) => council.members.includes(signer));
-    for (const one of approvals) if (!valid.includes(one)) call.terminal.words(`${one.signer} is no member: its signature is left out`);
+    for (const one of approvals)
+      if (!valid.includes(one)) call.terminal.words(`${one.signer} is no member: its signature is left out`);
     if (valid.length < council.threshold) {
       const words = `the order has ${counted(valid.length, 'signature')} of members, and needs ${council.threshold}`;
       throw new ChainFailed('declined', 'tooFewApprovals', words);

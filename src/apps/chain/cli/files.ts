@@ -1,4 +1,7 @@
-/** The files of `orrery chain`. Each is a JSON object that names its `format` and `version`, with bytes as `{"$bytes": hex}`. */
+/**
+ * The files of `orrery chain`. Each is a JSON object that names its `format` and `version`, with bytes as
+ * `{"$bytes": hex}`.
+ */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as Schema from 'effect/Schema';
@@ -9,18 +12,26 @@ import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
 import { jsonOf, jsonToValue } from '../../../platform/json-value.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { createFile, replaceFile as replaceWholeFile } from '../../../platform/whole-file.ts';
-import { CheckpointSchema, handoversMax, HeadSchema } from '../../../protocols/chain/heads.ts';
-import type { Checkpoint, Head } from '../../../protocols/chain/heads.ts';
-import { StateKeySchema } from '../../../protocols/chain/messages.ts';
-import type { OperationResults } from '../../../protocols/chain/operations.ts';
-import { CountSchema, DigestSchema, listOf } from '../../../protocols/define.ts';
+import {
+  CheckpointSchema,
+  handoversMax,
+  HeadSchema,
+  type Checkpoint,
+  type Head,
+} from '../../../protocols/chain/heads.ts';
 import { HeaderSchema } from '../../../protocols/chain/ledger/blocks.ts';
 import { StateProofSchema } from '../../../protocols/chain/ledger/state-tree.ts';
-import { councilMax, CouncilOrderSchema } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Approval, CouncilOrder } from '../../../protocols/chain/ledger/transactions.ts';
-import { schemeNames } from '../../../protocols/chain/simplex/signatures.ts';
-import type { SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
+import {
+  councilMax,
+  CouncilOrderSchema,
+  type Approval,
+  type CouncilOrder,
+} from '../../../protocols/chain/ledger/transactions.ts';
+import { StateKeySchema } from '../../../protocols/chain/messages.ts';
+import type { OperationResults } from '../../../protocols/chain/operations.ts';
+import { schemeNames, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { CertificateSchema, SignatureSchema } from '../../../protocols/chain/simplex/votes.ts';
+import { CountSchema, DigestSchema, listOf } from '../../../protocols/define.ts';
 import { readText } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../scenario/schema-problems.ts';
@@ -30,23 +41,43 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 export interface Files {
   wallet: { readonly account: string; readonly secret: string };
   /** `written` is the time of writing, in ISO 8601. */
-  checkpoint: Checkpoint & { readonly signatures: SchemeName; readonly unbondingBlocks: number; readonly written: string };
+  checkpoint: Checkpoint & {
+    readonly signatures: SchemeName;
+    readonly unbondingBlocks: number;
+    readonly written: string;
+  };
   proof: OperationResults['chain.prove'] & { readonly chain: string; readonly handovers: readonly Head[] };
-  order: { readonly chain: string; readonly nonce: number; readonly order: CouncilOrder; readonly approvals: readonly Approval[] };
+  order: {
+    readonly chain: string;
+    readonly nonce: number;
+    readonly order: CouncilOrder;
+    readonly approvals: readonly Approval[];
+  };
 }
 
 type Public = Exclude<keyof Files, 'wallet'>;
 
 const provedFields = {
-  header: HeaderSchema, certificate: CertificateSchema, key: StateKeySchema, value: Schema.Unknown, proof: StateProofSchema,
+  header: HeaderSchema,
+  certificate: CertificateSchema,
+  key: StateKeySchema,
+  value: Schema.Unknown,
+  proof: StateProofSchema,
 };
 
-const Time = Schema.String.check(Schema.isPattern(/^\d{4}-\d\d-\d\dT[\d:.]{8,12}Z$/u, { expected: 'a time such as 2026-01-31T12:00:00Z' }));
+const Time = Schema.String.check(
+  Schema.isPattern(/^\d{4}-\d\d-\d\dT[\d:.]{8,12}Z$/u, { expected: 'a time such as 2026-01-31T12:00:00Z' }),
+);
 const approvals = listOf(Schema.Struct({ signer: DigestSchema, signature: SignatureSchema }), councilMax);
 
 const fields: Readonly<Record<keyof Files, Schema.Struct.Fields>> = {
   wallet: { account: DigestSchema, secret: DigestSchema },
-  checkpoint: { ...CheckpointSchema.fields, signatures: Schema.Literals(schemeNames), unbondingBlocks: CountSchema, written: Time },
+  checkpoint: {
+    ...CheckpointSchema.fields,
+    signatures: Schema.Literals(schemeNames),
+    unbondingBlocks: CountSchema,
+    written: Time,
+  },
   proof: { chain: DigestSchema, ...provedFields, handovers: listOf(HeadSchema, handoversMax) },
   order: { chain: DigestSchema, nonce: CountSchema, order: CouncilOrderSchema, approvals },
 };
@@ -60,8 +91,13 @@ const fileBytesMax = 64 * 1_048_576;
 /** Throws `CommandRefused`, whose message quotes nothing of a wallet. */
 export function parseFile<Kind extends keyof Files>(kind: Kind, file: string, text: string): Files[Kind] {
   const value = jsonToValue(text);
-  if (value === undefined) throw new CommandRefused(`${file} is not valid JSON, or has malformed bytes: get an unchanged copy`);
-  const { format, version: given, ...content } = (typeof value === 'object' && !Array.isArray(value) ? value ?? {} : {}) as ValueMap;
+  if (value === undefined)
+    throw new CommandRefused(`${file} is not valid JSON, or has malformed bytes: get an unchanged copy`);
+  const {
+    format,
+    version: given,
+    ...content
+  } = (typeof value === 'object' && !Array.isArray(value) ? (value ?? {}) : {}) as ValueMap;
   if (format !== formatOf(kind)) {
     const other = (Object.keys(fields) as (keyof Files)[]).find((one) => formatOf(one) === format);
     const found = other === undefined ? 'must be' : `is "${formatOf(other)}", not`;
@@ -105,6 +141,7 @@ export async function replaceFile<Kind extends Public>(kind: Kind, file: string,
     if (error instanceof CommandRefused) return undefined;
     throw error;
   });
-  if (before?.chain !== content.chain) throw new CommandRefused(`${file} exists, and is no ${kind} of this chain: name a new file`);
+  if (before?.chain !== content.chain)
+    throw new CommandRefused(`${file} exists, and is no ${kind} of this chain: name a new file`);
   replaceWholeFile(file, textOfFile(kind, content), { flush: true });
 }

@@ -1,10 +1,14 @@
 /** The flags that the verbs of `orrery chain` share, and the values that their arguments stand for. */
 import { join } from 'node:path';
-import { fromBigInt, toBigInt } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import { changeRefusal, parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
-import type { ParameterChange, ParameterName } from '../../../protocols/chain/ledger/parameters.ts';
+import {
+  changeRefusal,
+  parameterNames,
+  parameterRules,
+  type ParameterChange,
+  type ParameterName,
+} from '../../../protocols/chain/ledger/parameters.ts';
 import { changesMax } from '../../../protocols/chain/ledger/transactions.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -33,13 +37,14 @@ export interface Call extends Surroundings {
   readonly flags: ChainFlags;
 }
 
-export const folderOf = ({ flags, terminal }: Call): string => flags.net ?? (terminal.environment['ORRERY_CHAIN'] || 'chain');
+export const folderOf = ({ flags, terminal }: Call): string =>
+  flags.net ?? (terminal.environment['ORRERY_CHAIN'] || 'chain');
 
 export const isName = (text: string): boolean => /^[a-z][a-z0-9-]{0,47}$/u.test(text);
 
 /** A name stands for a wallet in the network's folder. */
 export const walletFileOf = (wallet: string, call: Call): string =>
-  (isName(wallet) ? join(folderOf(call), 'wallets', `${wallet}.wallet`) : wallet);
+  isName(wallet) ? join(folderOf(call), 'wallets', `${wallet}.wallet`) : wallet;
 
 const quoted = (text: string): string => `"${printable(text.slice(0, 80))}"`;
 
@@ -62,12 +67,15 @@ export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/iu.test(text)
 
 export function idOf(text: string, what: string): string {
   if (isDigest(text)) return text.toLowerCase();
-  throw new CommandRefused(`${quoted(text)} is not the id of a ${what}: that is the id of the transaction that made it, 64 hex digits`);
+  throw new CommandRefused(
+    `${quoted(text)} is not the id of a ${what}: that is the id of the transaction that made it, 64 hex digits`,
+  );
 }
 
 function changeOf(text: string): ParameterChange {
   const [, parameter, written] = /^([^=]*)=(.*)$/u.exec(text) ?? [];
-  if (parameter === undefined) throw new CommandRefused(`${quoted(text)} is not a change: write PARAMETER=VALUE, such as minimumFee=2`);
+  if (parameter === undefined)
+    throw new CommandRefused(`${quoted(text)} is not a change: write PARAMETER=VALUE, such as minimumFee=2`);
   const change = { parameter, value: amountOf(written!, `the value of ${quoted(parameter)}`) };
   const refusal = changeRefusal(change);
   if (refusal === undefined) return change;
@@ -76,14 +84,17 @@ function changeOf(text: string): ParameterChange {
     const advice = nearest === undefined ? '`orrery chain parameters` lists them' : `did you mean ${nearest}?`;
     throw new CommandRefused(`${quoted(parameter)} is not a parameter: ${advice}`);
   }
-  if (refusal === 'fixedParameter') throw new CommandRefused(`${parameter} keeps the value of the genesis, and cannot be changed`);
+  if (refusal === 'fixedParameter')
+    throw new CommandRefused(`${parameter} keeps the value of the genesis, and cannot be changed`);
   const { min, max } = parameterRules[parameter as ParameterName];
   throw new CommandRefused(`${text} is out of range: write ${max === null ? `at least ${min}` : `${min} to ${max}`}`);
 }
 
 export function motionOf(title: string, changes: readonly string[]): { title: string; changes: ParameterChange[] } {
-  if (!/^[ -~]{0,200}$/u.test(title)) throw new CommandRefused('a title has at most 200 characters, all of them printable ASCII');
-  if (changes.length > changesMax) throw new CommandRefused(`a proposal changes ${changesMax} parameters at most: split it`);
+  if (!/^[ -~]{0,200}$/u.test(title))
+    throw new CommandRefused('a title has at most 200 characters, all of them printable ASCII');
+  if (changes.length > changesMax)
+    throw new CommandRefused(`a proposal changes ${changesMax} parameters at most: split it`);
   return { title, changes: changes.map(changeOf) };
 }
 

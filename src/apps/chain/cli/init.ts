@@ -1,5 +1,6 @@
 /**
- * `orrery chain init`: makes the identities and wallets of a new network, and writes its scenario with their public keys.
+ * `orrery chain init`: makes the identities and wallets of a new network, and writes its scenario with their public
+ * keys.
  *
  * The scenario lists each validator and balance of the genesis, so nodes that are added later do not change the chain.
  */
@@ -12,35 +13,36 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { counted, shellWord } from '../../../kernel/plain-words.ts';
 import { signaturesOf } from '../../../live/node/host/node-vault.ts';
+import { keyFileOf, makeKeyFiles } from '../../../live/service/key-files.ts';
+import { nodeIdsOf } from '../../../live/service/roster.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
-import { deployedSecret } from '../../../protocols/chain/acts.ts';
-import type { KeyUse } from '../../../protocols/chain/acts.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
+import { deployedSecret, type KeyUse } from '../../../protocols/chain/acts.ts';
 import { genesisOf } from '../../../protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf, withNodeAccounts } from '../../../protocols/chain/ledger/options.ts';
-import { checkGenesis, namesIn, planOf } from '../../../protocols/chain/ledger/plan.ts';
-import type { GenesisPlan, NamedKeys } from '../../../protocols/chain/ledger/plan.ts';
-import { checkMarket } from '../../../protocols/market/options.ts';
+import {
+  checkGenesis,
+  namesIn,
+  planOf,
+  type GenesisPlan,
+  type NamedKeys,
+} from '../../../protocols/chain/ledger/plan.ts';
 import { simplexOptionsOf } from '../../../protocols/chain/simplex/options.ts';
-import { schemeOf } from '../../../protocols/chain/simplex/signatures.ts';
-import type { SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
+import { schemeOf, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
-import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
-import type { Loaded } from '../../../scenario/load.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import { checkMarket } from '../../../protocols/market/options.ts';
+import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { yamlText } from '../../../scenario/yaml-text.ts';
-import { keyFileOf, makeKeyFiles } from '../../../live/service/key-files.ts';
-import { nodeIdsOf } from '../../../live/service/roster.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { scenarioFile } from '../../../terminal/scenario-names.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../../../terminal/deployment-folder.ts';
 import { contentOf, keepCopy } from '../../../terminal/deployment-record.ts';
+import { scenarioFile } from '../../../terminal/scenario-names.ts';
 import { readFile, writeNewFile } from './files.ts';
-import { amountOf, countOf, decimal, folderOf, isName, walletFileOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { amountOf, countOf, decimal, folderOf, isName, walletFileOf, type Call } from './flags.ts';
 import type { Shown } from './outcomes.ts';
 import { timeNow } from './trusting.ts';
 import { makeWallet, readWallet } from './wallets.ts';
@@ -48,30 +50,38 @@ import { makeWallet, readWallet } from './wallets.ts';
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
 /** An idle chain then makes at most two blocks a second, and a checkpoint lasts for five days or more. */
-const usualScenario = (validators: number): string => yamlText({
-  name: 'chain',
-  about: 'Validators keep a ledger.',
-  draws: 2,
-  nodes: { validator: validators },
-  simplex: { delta: '1s', emptyBlockAfter: '500ms' },
-  chain: { keepBlocks: 2_048 },
-  ledger: { unbondingBlocks: 300_000 },
-  expect: [{ sometimes: 'a transfer was finalized' }],
-});
+const usualScenario = (validators: number): string =>
+  yamlText({
+    name: 'chain',
+    about: 'Validators keep a ledger.',
+    draws: 2,
+    nodes: { validator: validators },
+    simplex: { delta: '1s', emptyBlockAfter: '500ms' },
+    chain: { keepBlocks: 2_048 },
+    ledger: { unbondingBlocks: 300_000 },
+    expect: [{ sometimes: 'a transfer was finalized' }],
+  });
 
 const usualBalance = 1_000_000;
 
 function balanceOverride(account: string): string {
   const [name = '', ...amount] = account.split('=');
-  if (!isName(name)) throw new CommandRefused(`--account ${account}: a name has lower-case letters, digits and dashes, such as alice`);
+  if (!isName(name))
+    throw new CommandRefused(`--account ${account}: a name has lower-case letters, digits and dashes, such as alice`);
   return `ledger.balances.${name}="${decimal(amount.length === 0 ? usualBalance : amountOf(amount.join('='), `the balance of ${name}`))}"`;
 }
 
-async function load({ flags, terminal, engine }: Call, given: string | undefined): Promise<{ loaded: LoadedScenario; file: string }> {
-  const count = flags.validators === undefined ? undefined : countOf(flags.validators, '--validators', 1, validatorsMax);
+async function load(
+  { flags, terminal, engine }: Call,
+  given: string | undefined,
+): Promise<{ loaded: LoadedScenario; file: string }> {
+  const count =
+    flags.validators === undefined ? undefined : countOf(flags.validators, '--validators', 1, validatorsMax);
   const file = given === undefined ? 'the new scenario' : await scenarioFile(given);
   const overrides = [
-    ...(count === undefined ? [] : [`nodes.validator=${count}`]), ...(flags.account ?? []).map(balanceOverride), ...flags.set ?? [],
+    ...(count === undefined ? [] : [`nodes.validator=${count}`]),
+    ...(flags.account ?? []).map(balanceOverride),
+    ...(flags.set ?? []),
   ];
   const text = given === undefined ? { text: usualScenario(4) } : {};
   const orExpects = 'a transfer was finalized';
@@ -87,7 +97,9 @@ async function load({ flags, terminal, engine }: Call, given: string | undefined
 
 /** Also checks that the genesis adds up. */
 function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisPlan {
-  const cast = Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeIdsOf({ [role]: indices })]));
+  const cast = Object.fromEntries(
+    Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeIdsOf({ [role]: indices })]),
+  );
   const ledger = withNodeAccounts(scenario.sections['ledger']!, cast);
   const options = { ...ledgerOptionsOf({ ledger }), ...(keys === undefined ? {} : { keys }) };
   try {
@@ -109,18 +121,24 @@ function derivedKey(keysFolder: string, node: string, use: KeyUse, scheme: Schem
 }
 
 /**
- * Other nodes sign their own transactions, but a validator's stake belongs to a wallet, which need not be on its machine.
- * A wallet is made only for a name whose account the scenario does not give.
+ * Other nodes sign their own transactions, but a validator's stake belongs to a wallet, which need not be on its
+ * machine. A wallet is made only for a name whose account the scenario does not give.
  */
 function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
   const keysFolder = join(folderOf(call), 'keys');
-  return Object.fromEntries(namesIn(plan).map((name) => {
-    const [role, wallet] = [parseNodeId(name)?.role, walletFileOf(name, call)];
-    if (role !== undefined && role !== 'validator') return [name, { account: derivedKey(keysFolder, name, 'account', 'ed25519') }];
-    const given = Object.hasOwn(plan.keys, name) ? plan.keys[name]!.account : undefined;
-    const account = given ?? (existsSync(wallet) ? readWallet(wallet).account : makeWallet(wallet));
-    return [name, role === undefined ? { account } : { account, vote: derivedKey(keysFolder, name, 'vote', plan.signatures) }];
-  }));
+  return Object.fromEntries(
+    namesIn(plan).map((name) => {
+      const [role, wallet] = [parseNodeId(name)?.role, walletFileOf(name, call)];
+      if (role !== undefined && role !== 'validator')
+        return [name, { account: derivedKey(keysFolder, name, 'account', 'ed25519') }];
+      const given = Object.hasOwn(plan.keys, name) ? plan.keys[name]!.account : undefined;
+      const account = given ?? (existsSync(wallet) ? readWallet(wallet).account : makeWallet(wallet));
+      return [
+        name,
+        role === undefined ? { account } : { account, vote: derivedKey(keysFolder, name, 'vote', plan.signatures) },
+      ];
+    }),
+  );
 }
 
 const written = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
@@ -133,7 +151,8 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): 'added' | 're
 }
 
 const steadinessNotes = {
-  added: 'The scenario now has `simplex.steadyBlocks: true`, so that no sender can shorten the deadlines of the market.',
+  added:
+    'The scenario now has `simplex.steadyBlocks: true`, so that no sender can shorten the deadlines of the market.',
   refused: 'The scenario has `simplex.steadyBlocks: false`, so any sender can shorten the deadlines of the market.',
 };
 
@@ -141,9 +160,12 @@ const heading = '# Written by orrery chain init. `ledger` is the genesis: any ch
 
 function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
   const { scenario, words } = loaded;
-  const steady = steadinessOf(loaded) === 'added' ? { simplex: { ...words['simplex'] as ValueMap | undefined, steadyBlocks: true } } : {};
+  const steady =
+    steadinessOf(loaded) === 'added'
+      ? { simplex: { ...(words['simplex'] as ValueMap | undefined), steadyBlocks: true } }
+      : {};
   const ledger = {
-    ...words['ledger'] as ValueMap | undefined,
+    ...(words['ledger'] as ValueMap | undefined),
     validators: plan.validators.map(({ node }) => node),
     balance: 0,
     balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, written(balance)])),
@@ -163,35 +185,50 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
   const found = contentOf(scenarioPath)?.toString();
   if (before === undefined && found?.includes(heading.trim()) === false) {
-    throw new CommandRefused(`${scenarioPath} was not written by orrery chain init: rename it, or name another folder with --net`);
+    throw new CommandRefused(
+      `${scenarioPath} was not written by orrery chain init: rename it, or name another folder with --net`,
+    );
   }
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
   const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
   const keys = keysOf(unkeyed, call);
   const plan = planIn(loaded, keys);
-  const { digest: chain, set } = genesisOf(plan, { account: (name) => keys[name]!.account, vote: (name) => keys[name]!.vote! });
+  const { digest: chain, set } = genesisOf(plan, {
+    account: (name) => keys[name]!.account,
+    vote: (name) => keys[name]!.vote!,
+  });
   if (before !== undefined && before.chain !== chain) {
     throw new CommandRefused(`${folder} holds another chain, which stays as it is: name a new folder with --net`);
   }
   // The owner may have edited the scenario of a chain that exists.
   if (before === undefined || found === undefined) {
     const text = scenarioText(loaded, file, folder, plan);
-    if (found !== undefined && found !== text) call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
+    if (found !== undefined && found !== text)
+      call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadinessNotes[steadiness]);
   }
-  const { signatures, parameters: { unbondingBlocks } } = plan;
+  const {
+    signatures,
+    parameters: { unbondingBlocks },
+  } = plan;
   const genesis = { chain, height: 0, digest: chain, signatures, unbondingBlocks, written: timeNow(), set };
   if (before === undefined) writeNewFile('checkpoint', genesisPath, genesis);
   return shownNetwork(call, plan, { chain, scenario: scenarioPath, checkpoint: genesisPath });
 }
 
-function shownNetwork(call: Call, plan: GenesisPlan, made: { chain: string; scenario: string; checkpoint: string }): Shown {
+function shownNetwork(
+  call: Call,
+  plan: GenesisPlan,
+  made: { chain: string; scenario: string; checkpoint: string },
+): Shown {
   const folder = folderOf(call);
   const wallets = Object.keys(plan.keys).filter((name) => existsSync(walletFileOf(name, call)));
-  const funded = plan.accounts.filter(({ name, balance }) => balance !== 0 && wallets.includes(name)).map(({ name }) => name);
+  const funded = plan.accounts
+    .filter(({ name, balance }) => balance !== 0 && wallets.includes(name))
+    .map(({ name }) => name);
   const [from] = [...funded.filter((name) => parseNodeId(name) === undefined), ...funded];
   const to = [...funded, ...wallets].find((name) => name !== from);
   const net = call.flags.net === undefined ? '' : ` --net ${shellWord(folder)}`;

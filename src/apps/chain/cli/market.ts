@@ -2,21 +2,32 @@
 import { counted } from '../../../kernel/plain-words.ts';
 import { jobKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
-  beaconKey, hasEnded, jobIdOf, marketJobKey, marketKey, memberKey, pricesKey, rosterKey, sponsorKey, sweepKey,
+  beaconKey,
+  hasEnded,
+  jobIdOf,
+  marketJobKey,
+  marketKey,
+  memberKey,
+  pricesKey,
+  rosterKey,
+  sponsorKey,
+  sweepKey,
+  type MarketJob,
+  type Member,
+  type Sponsor,
 } from '../../../protocols/market/entries.ts';
-import type { MarketJob, Member, Sponsor } from '../../../protocols/market/entries.ts';
-import { decimal } from './flags.ts';
-import type { Call } from './flags.ts';
-import { ChainFailed, tableLines } from './outcomes.ts';
-import type { Shown } from './outcomes.ts';
-import { readerOf } from './reader.ts';
-import type { Reader } from './reader.ts';
+import { decimal, type Call } from './flags.ts';
+import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
+import { readerOf, type Reader } from './reader.ts';
 import { accountToRead } from './wallets.ts';
 
 /** How many of a sponsor's newest jobs are looked up, besides its open ones. */
 const newestJobs = 64;
 
-function memberJson(account: string, { role, node, standing, stake, locked, freeAt, jobs, slots, priceMin, speed, paid }: Member) {
+function memberJson(
+  account: string,
+  { role, node, standing, stake, locked, freeAt, jobs, slots, priceMin, speed, paid }: Member,
+) {
   const work = role === 'worker' ? { speed, paid, slots, priceMin: decimal(priceMin) } : null;
   return { account, role, node, standing, stake: decimal(stake), locked: decimal(locked), freeAt, jobs, work };
 }
@@ -25,20 +36,41 @@ function jobJson(job: MarketJob) {
   const { id, sponsor, status, done, steps, deadline, artifact, holder, leases, failures, offer, lease, dispute } = job;
   const held = lease ?? offer;
   return {
-    job: id, sponsor, status, done, steps, deadline, model: artifact, holder, leases, failures,
-    reward: decimal(job.reward), escrow: decimal(job.escrow), spent: decimal(job.spent),
-    work: held && { worker: held.worker, isAccepted: lease !== null, first: held.first, steps: held.steps, pay: decimal(held.pay) },
+    job: id,
+    sponsor,
+    status,
+    done,
+    steps,
+    deadline,
+    model: artifact,
+    holder,
+    leases,
+    failures,
+    reward: decimal(job.reward),
+    escrow: decimal(job.escrow),
+    spent: decimal(job.spent),
+    work: held && {
+      worker: held.worker,
+      isAccepted: lease !== null,
+      first: held.first,
+      steps: held.steps,
+      pay: decimal(held.pay),
+    },
     seats: (lease?.seats ?? []).map(({ account, node, finding }) => ({ account, node, finding })),
     dispute: dispute && { challenger: dispute.challenger, subject: dispute.subject },
   };
 }
 
-const deadlineWords = ({ status, deadline }: MarketJob): string => `${hasEnded(status) ? 'ended in ' : ''}block ${deadline}`;
+const deadlineWords = ({ status, deadline }: MarketJob): string =>
+  `${hasEnded(status) ? 'ended in ' : ''}block ${deadline}`;
 
-const jobLines = (jobs: readonly MarketJob[]): string[] => (jobs.length === 0 ? [] : tableLines([
-  ['job', 'status', 'steps done', 'deadline'],
-  ...jobs.map((job) => [job.id, job.status, `${job.done} of ${job.steps}`, deadlineWords(job)]),
-]));
+const jobLines = (jobs: readonly MarketJob[]): string[] =>
+  jobs.length === 0
+    ? []
+    : tableLines([
+        ['job', 'status', 'steps done', 'deadline'],
+        ...jobs.map((job) => [job.id, job.status, `${job.done} of ${job.steps}`, deadlineWords(job)]),
+      ]);
 
 const deletionWords = (sweepBlocks: number): string =>
   `The ledger deletes a job ${sweepBlocks} to ${2 * sweepBlocks} blocks after its end.`;
@@ -52,7 +84,7 @@ async function jobsIn(reader: Reader, ids: Iterable<string>): Promise<MarketJob[
 
 async function membersIn(reader: Reader, role: Member['role']) {
   const members = [];
-  for (const account of await reader.entry(rosterKey(role)) ?? []) {
+  for (const account of (await reader.entry(rosterKey(role))) ?? []) {
     members.push(memberJson(account, (await reader.need(memberKey(account))).entry));
   }
   return members;
@@ -60,38 +92,70 @@ async function membersIn(reader: Reader, role: Member['role']) {
 
 async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
   const baseFee = decimal((await reader.need(pricesKey)).entry.baseFee);
-  const { entry: { round, open } } = await reader.need(beaconKey);
+  const {
+    entry: { round, open },
+  } = await reader.need(beaconKey);
   const [workers, auditors] = [await membersIn(reader, 'worker'), await membersIn(reader, 'auditor')];
   const jobs = [];
   for (let remainder = 0; remainder < sweepBlocks; remainder += 1) {
-    jobs.push(...await jobsIn(reader, await reader.entry(sweepKey(remainder)) ?? []));
+    jobs.push(...(await jobsIn(reader, (await reader.entry(sweepKey(remainder))) ?? [])));
   }
-  const members = [...workers, ...auditors].map(({ node, role, standing, stake, work, account }) =>
-    [node, role, standing, stake, work?.speed ?? '', work?.paid ?? '', account]);
-  const heads = ['node', 'role', 'standing', 'stake', 'gas per block', 'paid leases', 'account'];
-  const beacon = round === 0 ? 'no round yet' : `round ${round}, ${open === null ? 'closed' : `open until block ${open.deadline}`}`;
-  return reader.shown({ baseFee, beacon: { round, deadline: open?.deadline ?? null }, workers, auditors, jobs: jobs.map(jobJson) }, [
-    ...tableLines([['base fee', `${baseFee} for a unit of work`], ['beacon', beacon]]),
-    '', `The market has ${counted(workers.length, 'worker')} and ${counted(auditors.length, 'auditor')}.`,
-    ...(members.length === 0 ? [] : tableLines([heads, ...members])),
-    '', `The state holds ${counted(jobs.length, 'job')}. ${deletionWords(sweepBlocks)}`, ...jobLines(jobs),
+  const members = [...workers, ...auditors].map(({ node, role, standing, stake, work, account }) => [
+    node,
+    role,
+    standing,
+    stake,
+    work?.speed ?? '',
+    work?.paid ?? '',
+    account,
   ]);
+  const heads = ['node', 'role', 'standing', 'stake', 'gas per block', 'paid leases', 'account'];
+  const beacon =
+    round === 0 ? 'no round yet' : `round ${round}, ${open === null ? 'closed' : `open until block ${open.deadline}`}`;
+  return reader.shown(
+    { baseFee, beacon: { round, deadline: open?.deadline ?? null }, workers, auditors, jobs: jobs.map(jobJson) },
+    [
+      ...tableLines([
+        ['base fee', `${baseFee} for a unit of work`],
+        ['beacon', beacon],
+      ]),
+      '',
+      `The market has ${counted(workers.length, 'worker')} and ${counted(auditors.length, 'auditor')}.`,
+      ...(members.length === 0 ? [] : tableLines([heads, ...members])),
+      '',
+      `The state holds ${counted(jobs.length, 'job')}. ${deletionWords(sweepBlocks)}`,
+      ...jobLines(jobs),
+    ],
+  );
 }
 
 function shownJob(reader: Reader, job: MarketJob): Shown {
   const json = jobJson(job);
   const { work, dispute } = json;
-  return reader.shown(json, tableLines([
-    ['job', job.id], ['sponsor', job.sponsor], ['status', job.status], ['steps done', `${job.done} of ${job.steps}`],
-    ['deadline', deadlineWords(job)], ['current model', `${job.artifact}, made by ${job.holder}`],
-    ['reward', json.reward], ['escrow', `${json.escrow} left, ${json.spent} spent`],
-    ['leases', `${job.leases}, ${job.failures} of them unpaid`],
-    ...(work === null ? [] : [
-      [work.isAccepted ? 'leased to' : 'offered to', `${work.worker}: ${counted(work.steps, 'step')} for ${work.pay}`],
+  return reader.shown(
+    json,
+    tableLines([
+      ['job', job.id],
+      ['sponsor', job.sponsor],
+      ['status', job.status],
+      ['steps done', `${job.done} of ${job.steps}`],
+      ['deadline', deadlineWords(job)],
+      ['current model', `${job.artifact}, made by ${job.holder}`],
+      ['reward', json.reward],
+      ['escrow', `${json.escrow} left, ${json.spent} spent`],
+      ['leases', `${job.leases}, ${job.failures} of them unpaid`],
+      ...(work === null
+        ? []
+        : [
+            [
+              work.isAccepted ? 'leased to' : 'offered to',
+              `${work.worker}: ${counted(work.steps, 'step')} for ${work.pay}`,
+            ],
+          ]),
+      ...json.seats.map(({ node, finding }) => ['auditor', `${node}: ${finding ?? 'no finding yet'}`]),
+      ...(dispute === null ? [] : [['dispute', `about the ${dispute.subject}, by ${dispute.challenger}`]]),
     ]),
-    ...json.seats.map(({ node, finding }) => ['auditor', `${node}: ${finding ?? 'no finding yet'}`]),
-    ...(dispute === null ? [] : [['dispute', `about the ${dispute.subject}, by ${dispute.challenger}`]]),
-  ]));
+  );
 }
 
 /** `orrery chain model` for an id that is no job of the ledger itself. */
@@ -107,13 +171,27 @@ export async function marketModel(reader: Reader, id: string, round: number | un
   throw new ChainFailed('declined', 'unknownRound', message);
 }
 
-function memberRows({ role, node, standing, stake, locked, freeAt, work }: ReturnType<typeof memberJson>): (string | number)[][] {
+function memberRows({
+  role,
+  node,
+  standing,
+  stake,
+  locked,
+  freeAt,
+  work,
+}: ReturnType<typeof memberJson>): (string | number)[][] {
   return [
-    [role, `${node}, ${standing}`], ['stake', `${stake}, of which ${locked} is locked`],
+    [role, `${node}, ${standing}`],
+    ['stake', `${stake}, of which ${locked} is locked`],
     ...(freeAt === null ? [] : [['may withdraw', `from block ${freeAt}`]]),
-    ...(work === null ? [] : [
-      ['gas per block', work.speed], ['paid leases', work.paid], ['slots', work.slots], ['least price', work.priceMin],
-    ]),
+    ...(work === null
+      ? []
+      : [
+          ['gas per block', work.speed],
+          ['paid leases', work.paid],
+          ['slots', work.slots],
+          ['least price', work.priceMin],
+        ]),
   ];
 }
 
@@ -125,21 +203,30 @@ function jobIdsOf(account: string, { drafted, jobs }: Sponsor): string[] {
 async function shownParty(reader: Reader, account: string, sweepBlocks: number): Promise<Shown> {
   const [entry, sponsor] = [await reader.entry(memberKey(account)), await reader.entry(sponsorKey(account))];
   if (entry === null && sponsor === null) {
-    if (await reader.entry(jobKey(account)) !== null) {
+    if ((await reader.entry(jobKey(account))) !== null) {
       const message = `this training job is outside the market: "orrery chain model ${account}" shows it`;
       throw new ChainFailed('declined', 'notInMarket', message);
     }
-    throw new ChainFailed('declined', 'notInMarket', `the market has no member, sponsor or job ${account}. ${deletionWords(sweepBlocks)}`);
+    throw new ChainFailed(
+      'declined',
+      'notInMarket',
+      `the market has no member, sponsor or job ${account}. ${deletionWords(sweepBlocks)}`,
+    );
   }
   const member = entry && memberJson(account, entry);
-  const jobs = await jobsIn(reader, new Set([...(sponsor === null ? [] : jobIdsOf(account, sponsor)), ...entry?.jobs ?? []]));
+  const jobs = await jobsIn(
+    reader,
+    new Set([...(sponsor === null ? [] : jobIdsOf(account, sponsor)), ...(entry?.jobs ?? [])]),
+  );
   const counts = sponsor && { drafted: sponsor.drafted, open: sponsor.jobs.length };
   return reader.shown({ account, member, sponsor: counts, jobs: jobs.map(jobJson) }, [
     ...tableLines([
-      ['account', account], ...(member === null ? [] : memberRows(member)),
+      ['account', account],
+      ...(member === null ? [] : memberRows(member)),
       ...(counts === null ? [] : [['sponsor', `${counted(counts.drafted, 'job')} drafted, ${counts.open} open`]]),
     ]),
-    ...jobLines(jobs), ...(counts === null ? [] : [deletionWords(sweepBlocks)]),
+    ...jobLines(jobs),
+    ...(counts === null ? [] : [deletionWords(sweepBlocks)]),
   ]);
 }
 
@@ -148,7 +235,11 @@ export async function market(call: Call, name: string | undefined): Promise<Show
   const reader = await readerOf(call);
   const parameters = await reader.entry(marketKey);
   if (parameters === null) {
-    throw new ChainFailed('declined', 'noMarket', 'this chain has no market: give `chain init` a scenario with `ledger.market`');
+    throw new ChainFailed(
+      'declined',
+      'noMarket',
+      'this chain has no market: give `chain init` a scenario with `ledger.market`',
+    );
   }
   if (id === undefined) return overview(reader, parameters.sweepBlocks);
   const job = await reader.entry(marketJobKey(id));

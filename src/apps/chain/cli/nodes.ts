@@ -1,18 +1,15 @@
 /** The validators that a verb asks: where their control servers are, and their answers after a check of their form. */
 import { existsSync } from 'node:fs';
-import { ControlClient } from '../../../live/client/control-client.ts';
-import { Declined, NoAnswer, NodeApiError, Refused, TryLater, Unauthorized } from '../../../live/client/errors.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { chainOperations } from '../../../protocols/chain/operations.ts';
-import type { OperationResults } from '../../../protocols/chain/operations.ts';
-import { problemText } from '../../../scenario/problems.ts';
-import { readControlAddresses } from '../../../live/service/control-addresses.ts';
-import type { ControlledPlace } from '../../../live/service/control-addresses.ts';
+import { ControlClient } from '../../../live/client/control-client.ts';
+import { Declined, NoAnswer, NodeApiError, Refused, TryLater, Unauthorized } from '../../../live/client/errors.ts';
+import { readControlAddresses, type ControlledPlace } from '../../../live/service/control-addresses.ts';
 import { readToken } from '../../../live/service/secret-file.ts';
+import { chainOperations, type OperationResults } from '../../../protocols/chain/operations.ts';
+import { problemText } from '../../../scenario/problems.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { folderOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { folderOf, type Call } from './flags.ts';
 import { ChainFailed } from './outcomes.ts';
 
 type Name = keyof OperationResults;
@@ -35,13 +32,18 @@ export class Validator {
   }
 
   /** Throws `ChainFailed`, and `CommandRefused` if the token is missing or wrong. */
-  async ask<Asked extends Name>(name: Asked, input: ValueMap = {}, cancel?: AbortSignal): Promise<OperationResults[Asked]> {
+  async ask<Asked extends Name>(
+    name: Asked,
+    input: ValueMap = {},
+    cancel?: AbortSignal,
+  ): Promise<OperationResults[Asked]> {
     const { changes } = chainOperations[name];
     const signal = cancel === undefined ? this.#signal : AbortSignal.any([this.#signal, cancel]);
     try {
       return await this.#call(name, input, changes, signal).catch((error: unknown) => {
         // A read shows the token only to a server that asks for it, or that limits callers without it.
-        if ((error instanceof Unauthorized || error instanceof TryLater) && !changes) return this.#call(name, input, true, signal);
+        if ((error instanceof Unauthorized || error instanceof TryLater) && !changes)
+          return this.#call(name, input, true, signal);
         throw error;
       });
     } catch (error) {
@@ -49,36 +51,53 @@ export class Validator {
     }
   }
 
-  async #call<Asked extends Name>(name: Asked, input: ValueMap, withToken: boolean, signal: AbortSignal): Promise<OperationResults[Asked]> {
+  async #call<Asked extends Name>(
+    name: Asked,
+    input: ValueMap,
+    withToken: boolean,
+    signal: AbortSignal,
+  ): Promise<OperationResults[Asked]> {
     const { address, tokenFile } = this.#place;
-    if (!URL.canParse(address)) throw new ChainFailed('unavailable', 'unreachable', `${this.name} has a malformed address`);
+    if (!URL.canParse(address))
+      throw new ChainFailed('unavailable', 'unreachable', `${this.name} has a malformed address`);
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
     const patience = { ...(name === 'chain.status' && statusPatience), ...(!withToken && { waitMsMax: 0 }) };
     const options = { token: token?.text, operations: chainOperations, ...patience };
-    return await new ControlClient(address, options).call<Name>(name, input, { signal }) as OperationResults[Asked];
+    return (await new ControlClient(address, options).call<Name>(name, input, { signal })) as OperationResults[Asked];
   }
 
   #failureOf(name: Name, error: NodeApiError): Error {
-    if (error instanceof NoAnswer) return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}`);
+    if (error instanceof NoAnswer)
+      return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}`);
     if (error instanceof Unauthorized) {
       return new CommandRefused(`${this.name} refused: ${error.words}. Give the token's file with --token-file`);
     }
     const declined = error instanceof Declined ? (error.declined ?? '') : '';
     if (declined === 'starting') return new ChainFailed('unavailable', declined, `${this.name} is starting`);
-    if (declined === 'noFinalBlock') return new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
-    if (/^[A-Za-z]{1,64}$/u.test(declined)) return new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
+    if (declined === 'noFinalBlock')
+      return new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
+    if (/^[A-Za-z]{1,64}$/u.test(declined))
+      return new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
     if (error instanceof TryLater || (error instanceof Refused && [503, 504].includes(error.status))) {
       return new ChainFailed('unavailable', 'busy', `${this.name} is not ready: ${error.words}`);
     }
-    return new ChainFailed('unavailable', 'notValidator', `${this.name} does not answer ${name} as a validator of this version does`);
+    return new ChainFailed(
+      'unavailable',
+      'notValidator',
+      `${this.name} does not answer ${name} as a validator of this version does`,
+    );
   }
 
   /** The nodes of several machines have the same addresses on loopback, so the name is checked. */
   async status(cancel?: AbortSignal): Promise<Status> {
     const status = await this.ask('chain.status', {}, cancel);
     if (status.node === (this.#place.node ?? status.node)) return status;
-    throw new ChainFailed('unavailable', 'otherNode', `${this.name} is not on this machine: ${status.node} answers there`);
+    throw new ChainFailed(
+      'unavailable',
+      'otherNode',
+      `${this.name} is not on this machine: ${status.node} answers there`,
+    );
   }
 }
 
@@ -90,24 +109,37 @@ export function placesIn(place: string): ControlledPlace[] {
 
 export function placesInFolder(call: Call, otherwise: string): ControlledPlace[] {
   const folder = folderOf(call);
-  if (!existsSync(folder)) throw new CommandRefused(`the folder ${folder} does not exist: name a network's folder with --net${otherwise}`);
+  if (!existsSync(folder))
+    throw new CommandRefused(`the folder ${folder} does not exist: name a network's folder with --net${otherwise}`);
   const deploy = `orrery deploy ${folder}/chain.yaml --target systemd --out ${folder}`;
-  if (existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`)) throw new CommandRefused(`first run \`${deploy}\``);
+  if (existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`))
+    throw new CommandRefused(`first run \`${deploy}\``);
   return placesIn(folder);
 }
 
 /** The validators of the network's folder, or the one that `only` names by its id or address. */
 export function validatorsOf(call: Call, only: string | undefined = call.flags.node): Validator[] {
-  const { flags: { tokenFile }, terminal } = call;
+  const {
+    flags: { tokenFile },
+    terminal,
+  } = call;
   const isAsked = ({ node }: ControlledPlace): boolean =>
-    (only === undefined ? node === undefined || parseNodeId(node)?.role === 'validator' : node === only);
-  const places = only !== undefined && parseNodeId(only) === undefined ? placesIn(only)
-    : placesInFolder(call, ', or an address with --node').filter(isAsked);
-  if (places.length === 0) throw new CommandRefused(`${folderOf(call)} has no ${only ?? 'validator'} that can be reached from here`);
-  return places.map((place) => new Validator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted));
+    only === undefined ? node === undefined || parseNodeId(node)?.role === 'validator' : node === only;
+  const places =
+    only !== undefined && parseNodeId(only) === undefined
+      ? placesIn(only)
+      : placesInFolder(call, ', or an address with --node').filter(isAsked);
+  if (places.length === 0)
+    throw new CommandRefused(`${folderOf(call)} has no ${only ?? 'validator'} that can be reached from here`);
+  return places.map(
+    (place) => new Validator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted),
+  );
 }
 
-export type Standing = { readonly validator: Validator } & ({ readonly status: Status } | { readonly failure: ChainFailed });
+export type Standing = { readonly validator: Validator } & (
+  | { readonly status: Status }
+  | { readonly failure: ChainFailed }
+);
 
 export async function standingOf(validator: Validator, cancel?: AbortSignal): Promise<Standing> {
   try {
@@ -119,13 +151,18 @@ export async function standingOf(validator: Validator, cancel?: AbortSignal): Pr
 }
 
 /** The validator that claims the highest final block, of `chain` if that is given. */
-export async function furthestOf(validators: readonly Validator[], chain?: string): Promise<{ validator: Validator; status: Status }> {
+export async function furthestOf(
+  validators: readonly Validator[],
+  chain?: string,
+): Promise<{ validator: Validator; status: Status }> {
   const enough = new AbortController();
-  const standings = await Promise.all(validators.map(async (validator) => {
-    const standing = await standingOf(validator, enough.signal);
-    if ('status' in standing && standing.status.height > 0) setTimeout(() => enough.abort(), stragglersMs).unref();
-    return standing;
-  }));
+  const standings = await Promise.all(
+    validators.map(async (validator) => {
+      const standing = await standingOf(validator, enough.signal);
+      if ('status' in standing && standing.status.height > 0) setTimeout(() => enough.abort(), stragglersMs).unref();
+      return standing;
+    }),
+  );
   const answered = standings.filter((one) => 'status' in one).sort((a, b) => b.status.height - a.status.height);
   const [first] = standings;
   if (answered.length === 0 && first !== undefined && 'failure' in first) {
@@ -135,5 +172,9 @@ export async function furthestOf(validators: readonly Validator[], chain?: strin
   const best = answered.find(({ status }) => status.chain === (chain ?? status.chain));
   if (best !== undefined) return best;
   const { validator, status } = answered[0]!;
-  throw new ChainFailed('notVerified', 'otherChain', `${validator.name} is on the chain ${status.chain}, not on ${chain}`);
+  throw new ChainFailed(
+    'notVerified',
+    'otherChain',
+    `${validator.name} is on the chain ${status.chain}, not on ${chain}`,
+  );
 }

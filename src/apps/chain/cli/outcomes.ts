@@ -37,7 +37,10 @@ export class ChainFailed extends Error {
   }
 }
 
-/** Prints the outcome of a verb, and returns its exit code. A `CommandRefused` passes through to the command line's own handling. */
+/**
+ * Prints the outcome of a verb, and returns its exit code. A `CommandRefused` passes through to the command line's own
+ * handling.
+ */
 export async function show(verb: () => Shown | Promise<Shown>, asJson: boolean, terminal: Terminal): Promise<number> {
   try {
     const { json, lines, exitCode = exitCodes.pass } = await verb();
@@ -57,5 +60,10 @@ export function tableLines(rows: readonly (readonly (string | number)[])[]): str
   const texts = rows.map((row) => row.map(String));
   const widthOf = (column: number): number => Math.max(...texts.map((row) => row[column]?.length ?? 0));
   const widths = (texts[0] ?? []).map((_, column) => widthOf(column));
-  return texts.map((row) => row.map((text, column) => text.padEnd(widths[column] ?? 0)).join('  ').trimEnd());
+  return texts.map((row) =>
+    row
+      .map((text, column) => text.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
 }

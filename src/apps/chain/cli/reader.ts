@@ -2,38 +2,39 @@
 import * as Schema from 'effect/Schema';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
-import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Block, Header } from '../../../protocols/chain/ledger/blocks.ts';
-import { parametersKey } from '../../../protocols/chain/ledger/entries.ts';
-import type { Key } from '../../../protocols/chain/ledger/entries.ts';
+import { blockDigest, type Block, type Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { parametersKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
 import type { Call } from './flags.ts';
-import { furthestOf, validatorsOf } from './nodes.ts';
-import type { Status, Validator } from './nodes.ts';
-import { ChainFailed } from './outcomes.ts';
-import type { Shown } from './outcomes.ts';
-import { notVerified, trustOf, Verifier } from './verifier.ts';
-import type { Proved } from './verifier.ts';
+import { furthestOf, validatorsOf, type Status, type Validator } from './nodes.ts';
+import { ChainFailed, type Shown } from './outcomes.ts';
+import { notVerified, trustOf, Verifier, type Proved } from './verifier.ts';
 
 /** More than a validator keeps. */
 const walkMax = 4_096;
 
 /** The verifier of `--checkpoint`, if that is given. */
 export async function ownVerifier({ flags: { checkpoint: file } }: Call): Promise<Verifier | undefined> {
-  return file === undefined ? undefined : new Verifier({ ...await readFile('checkpoint', file), file });
+  return file === undefined ? undefined : new Verifier({ ...(await readFile('checkpoint', file)), file });
 }
 
 /**
- * Takes the validator that claims the highest block, or the next one if it cannot prove that. Without a verifier, the chosen validator
- * names the set itself.
+ * Takes the validator that claims the highest block, or the next one if it cannot prove that. Without a verifier, the
+ * chosen validator names the set itself.
  */
-export async function openReader(validators: readonly Validator[], own: Verifier | undefined, chain = own?.anchor.chain): Promise<Reader> {
+export async function openReader(
+  validators: readonly Validator[],
+  own: Verifier | undefined,
+  chain = own?.anchor.chain,
+): Promise<Reader> {
   const { validator, status } = await furthestOf(validators, chain);
   const others = validators.filter((other) => other !== validator);
   try {
-    const verifier = own ?? new Verifier({ ...await validator.ask('chain.checkpoint'), signatures: status.signatures, node: status.node });
+    const verifier =
+      own ??
+      new Verifier({ ...(await validator.ask('chain.checkpoint')), signatures: status.signatures, node: status.node });
     if (others.length > 0) await new Reader(validator, status, verifier).proved(parametersKey);
     return new Reader(validator, status, verifier);
   } catch (error) {
@@ -67,7 +68,10 @@ export class Reader {
       return await this.validator.ask('chain.handover', { epoch });
     } catch (error) {
       if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
-      throw notVerified('noHandover', `${this.validator.name} lacks the handover of epoch ${epoch}: get a newer checkpoint`);
+      throw notVerified(
+        'noHandover',
+        `${this.validator.name} lacks the handover of epoch ${epoch}: get a newer checkpoint`,
+      );
     }
   };
 
@@ -76,11 +80,19 @@ export class Reader {
     const { height } = proved.header;
     if (proved.key !== key) throw notVerified('otherKey', `${this.validator.name} proved another entry than ${key}`);
     if (height < this.verifier.anchor.height) {
-      throw new ChainFailed('unavailable', 'behind', `${this.validator.name} is at block ${height}, behind the checkpoint`);
+      throw new ChainFailed(
+        'unavailable',
+        'behind',
+        `${this.validator.name} is at block ${height}, behind the checkpoint`,
+      );
     }
     // Otherwise a validator could have itself chosen by a high claim, and then show an old nonce.
     if (height < this.status.height) {
-      throw new ChainFailed('unavailable', 'behind', `${this.validator.name} claims block ${this.status.height}, and proves ${height}`);
+      throw new ChainFailed(
+        'unavailable',
+        'behind',
+        `${this.validator.name} claims block ${this.status.height}, and proves ${height}`,
+      );
     }
     await this.verifier.checkProof(proved, this.#handoverOf);
     const [lowest, highest] = this.#heights ?? [height, height];
@@ -110,7 +122,8 @@ export class Reader {
   async unverifiedBlock(height: number): Promise<{ block: Block; digest: string; certificate: Certificate | null }> {
     const { block, certificate } = await this.validator.ask('chain.block', { height });
     const digest = blockDigest(block);
-    if (digest === null || block.header.height !== height) throw notVerified('badBlock', `the block ${height} that was shown is not whole`);
+    if (digest === null || block.header.height !== height)
+      throw notVerified('badBlock', `the block ${height} that was shown is not whole`);
     return { block, digest, certificate };
   }
 
@@ -123,7 +136,8 @@ export class Reader {
       const { header } = last.block;
       if (header.height === anchor.height || (last.certificate !== null && header.epoch >= anchor.set.epoch)) break;
       const child = await this.unverifiedBlock(header.height + 1);
-      if (child.block.header.parent !== last.digest) throw notVerified('badBlock', `block ${header.height + 1} has another parent`);
+      if (child.block.header.parent !== last.digest)
+        throw notVerified('badBlock', `block ${header.height + 1} has another parent`);
       last = child;
     }
     await this.verifier.checkFinal(last.block.header, last.certificate, this.#handoverOf);

@@ -1,33 +1,45 @@
 /** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
 import { counted, printable } from '../../../kernel/plain-words.ts';
 import {
-  accountKey, candidatesKey, jobKey, openProposalsKey, parametersKey, proposalKey, reputationKey, roundKey, setKey, stakeKey, validatorKey,
+  accountKey,
+  candidatesKey,
+  jobKey,
+  openProposalsKey,
+  parametersKey,
+  proposalKey,
+  reputationKey,
+  roundKey,
+  setKey,
+  stakeKey,
+  validatorKey,
+  type ProposalEntry,
+  type ValidatorEntry,
 } from '../../../protocols/chain/ledger/entries.ts';
-import type { ProposalEntry, ValidatorEntry } from '../../../protocols/chain/ledger/entries.ts';
 import { roundsKept } from '../../../protocols/chain/ledger/jobs.ts';
 import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
-import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
-import { changeWords, countOf, decimal, idOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { changeWords, countOf, decimal, idOf, type Call } from './flags.ts';
 import { marketModel } from './market.ts';
-import { standingOf, validatorsOf } from './nodes.ts';
-import type { Standing } from './nodes.ts';
-import { ChainFailed, tableLines } from './outcomes.ts';
-import type { Shown } from './outcomes.ts';
+import { standingOf, validatorsOf, type Standing } from './nodes.ts';
+import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
 import { accountToRead } from './wallets.ts';
 
 /** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
 async function keyProblems(standing: Standing): Promise<string[]> {
   if (!('status' in standing) || standing.status.standing !== 'following') return [];
-  const { validator, status: { node, epoch } } = standing;
+  const {
+    validator,
+    status: { node, epoch },
+  } = standing;
   const { set } = await validator.ask('chain.checkpoint');
   if (set.epoch !== epoch || !set.members.some((member) => member.node === node)) return [];
-  return [`${node} is in the set under another vote key, and cannot vote: deploy it with the identity from which that key was made`];
+  return [
+    `${node} is in the set under another vote key, and cannot vote: deploy it with the identity from which that key was made`,
+  ];
 }
 
 export async function status(call: Call): Promise<Shown> {
@@ -35,28 +47,44 @@ export async function status(call: Call): Promise<Shown> {
   const answers = standings.flatMap((one) => ('status' in one ? [one.status] : []));
   const silent = standings.flatMap((one) => ('failure' in one ? [one.failure.message] : []));
   const conflicts = answers.flatMap((one, index) => {
-    const other = answers.slice(0, index).find(({ chain, height, digest }) =>
-      chain !== one.chain || (height === one.height && digest !== one.digest));
+    const other = answers
+      .slice(0, index)
+      .find(({ chain, height, digest }) => chain !== one.chain || (height === one.height && digest !== one.digest));
     if (other === undefined) return [];
-    return [`${other.node} and ${one.node} have different ${other.chain === one.chain ? `blocks at height ${one.height}` : 'geneses'}`];
+    return [
+      `${other.node} and ${one.node} have different ${other.chain === one.chain ? `blocks at height ${one.height}` : 'geneses'}`,
+    ];
   });
   const stuck = answers.filter(({ standing }) => standing === 'halted' || standing === 'expired');
   const warnings = (await Promise.all(standings.map(keyProblems))).flat();
   for (const words of [...silent, ...conflicts, ...warnings]) call.terminal.words(words);
-  const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) =>
-    [node, standing, height, digest.slice(0, 12), epoch, view, leader, mempool]);
-  const lines = answers.length === 0 ? [] : [
-    ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
-    `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
-  ];
-  const exitCode = conflicts.length + stuck.length > 0 ? exitCodes.fail : silent.length > 0 ? exitCodes.stalled : exitCodes.pass;
+  const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) => [
+    node,
+    standing,
+    height,
+    digest.slice(0, 12),
+    epoch,
+    view,
+    leader,
+    mempool,
+  ]);
+  const lines =
+    answers.length === 0
+      ? []
+      : [
+          ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
+          `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
+        ];
+  const exitCode =
+    conflicts.length + stuck.length > 0 ? exitCodes.fail : silent.length > 0 ? exitCodes.stalled : exitCodes.pass;
   return { json: { validators: answers, silent, conflicts, warnings }, lines, exitCode };
 }
 
 function shownTransaction(transaction: Transaction) {
   const { from, nonce, fee, action } = transaction;
   const amounts = {
-    ...('amount' in action ? { amount: decimal(action.amount) } : {}), ...('reward' in action ? { reward: decimal(action.reward) } : {}),
+    ...('amount' in action ? { amount: decimal(action.amount) } : {}),
+    ...('reward' in action ? { reward: decimal(action.reward) } : {}),
   };
   return { id: transactionId(transaction), from, nonce, fee: decimal(fee), action: { ...action, ...amounts } };
 }
@@ -66,7 +94,10 @@ export async function block(call: Call, written: string | undefined): Promise<Sh
   const reader = await readerOf(call);
   const { node, height: newest, oldestBlock } = reader.status;
   const height = asked ?? Math.max(newest, 1);
-  const { block: { header, transactions, evidence }, digest } = await reader.block(height).catch((error: unknown) => {
+  const {
+    block: { header, transactions, evidence },
+    digest,
+  } = await reader.block(height).catch((error: unknown) => {
     if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
     const has = oldestBlock === null ? 'no block' : `the blocks ${oldestBlock} to ${newest}`;
     throw new ChainFailed('declined', error.reason, `${node} has ${has}, and not block ${height}`);
@@ -76,7 +107,10 @@ export async function block(call: Call, written: string | undefined): Promise<Sh
   return reader.shown({ digest, header, transactions: shown, evidence }, [
     ...tableLines([
       ['block', `${height}, of epoch ${epoch} and view ${view}${next === null ? '' : '; it ends its epoch'}`],
-      ['digest', digest], ['parent', parent], ['state', state], ['transactions', shown.length],
+      ['digest', digest],
+      ['parent', parent],
+      ['state', state],
+      ['transactions', shown.length],
       ...evidence.map(({ key }) => ['double vote', `of the key ${key}`]),
     ]),
     ...shown.map(({ id, from, nonce, fee, action }) => {
@@ -95,36 +129,72 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const reader = await readerOf(call);
   const { entry, header } = await reader.read(accountKey(id));
   const [stake, registered, earned] = [
-    await reader.entry(stakeKey(id)), await reader.entry(validatorKey(id)), await reader.entry(reputationKey(id)),
+    await reader.entry(stakeKey(id)),
+    await reader.entry(validatorKey(id)),
+    await reader.entry(reputationKey(id)),
   ];
-  const reputation = earned && decayed(earned, Math.max(header.height, earned.at), (await reader.need(parametersKey)).entry).score;
+  const reputation =
+    earned && decayed(earned, Math.max(header.height, earned.at), (await reader.need(parametersKey)).entry).score;
   const [balance, nonce, bonded] = [decimal(entry?.balance ?? 0), entry?.nonce ?? 0, decimal(stake?.bonded ?? 0)];
   const unbonding = (stake?.unbonding ?? []).map(({ amount, until }) => ({ amount: decimal(amount), until }));
-  const validator = registered
-    && { node: registered.node, key: registered.key, jailedUntil: registered.jailedUntil, isTombstoned: registered.isTombstoned };
+  const validator = registered && {
+    node: registered.node,
+    key: registered.key,
+    jailedUntil: registered.jailedUntil,
+    isTombstoned: registered.isTombstoned,
+  };
   const last = nonce === 0 ? null : entry!.last;
   const member = await reader.entry(memberKey(id));
-  const inMarket = member && { role: member.role, standing: member.standing, stake: decimal(member.stake), locked: decimal(member.locked) };
+  const inMarket = member && {
+    role: member.role,
+    standing: member.standing,
+    stake: decimal(member.stake),
+    locked: decimal(member.locked),
+  };
   const json = {
-    account: id, exists: entry !== null, balance, nonce, last, bonded, unbonding, validator, reputation,
+    account: id,
+    exists: entry !== null,
+    balance,
+    nonce,
+    last,
+    bonded,
+    unbonding,
+    validator,
+    reputation,
     ...(inMarket && { market: inMarket }),
   };
-  return reader.shown(json, tableLines([
-    ['account', id], ['balance', entry === null ? '0 (the chain has no such account)' : balance], ['next nonce', nonce],
-    ...(stake === null ? [] : [['bonded', bonded]]),
-    ...unbonding.map(({ amount, until }) =>
-      ['unbonding', `${amount} ${until === null ? 'from the next election on' : `until block ${until}`}`]),
-    ...(registered === null ? [] : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
-    ...(inMarket === null ? [] : [
-      ['market stake', `${inMarket.stake}, of which ${inMarket.locked} is locked; ${inMarket.role}, ${inMarket.standing}`],
+  return reader.shown(
+    json,
+    tableLines([
+      ['account', id],
+      ['balance', entry === null ? '0 (the chain has no such account)' : balance],
+      ['next nonce', nonce],
+      ...(stake === null ? [] : [['bonded', bonded]]),
+      ...unbonding.map(({ amount, until }) => [
+        'unbonding',
+        `${amount} ${until === null ? 'from the next election on' : `until block ${until}`}`,
+      ]),
+      ...(registered === null
+        ? []
+        : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
+      ...(inMarket === null
+        ? []
+        : [
+            [
+              'market stake',
+              `${inMarket.stake}, of which ${inMarket.locked} is locked; ${inMarket.role}, ${inMarket.standing}`,
+            ],
+          ]),
+      ...(reputation === null ? [] : [['reputation', reputation]]),
     ]),
-    ...(reputation === null ? [] : [['reputation', reputation]]),
-  ]));
+  );
 }
 
 export async function validators(call: Call): Promise<Shown> {
   const reader = await readerOf(call);
-  const { entry: { epoch, members } } = await reader.need(setKey);
+  const {
+    entry: { epoch, members },
+  } = await reader.need(setKey);
   const { entry: candidates } = await reader.need(candidatesKey);
   const listed = [];
   for (const id of new Set([...members.map((member) => member.account), ...candidates])) {
@@ -132,7 +202,15 @@ export async function validators(call: Call): Promise<Shown> {
     const power = members.find((member) => member.account === id)?.power ?? 0;
     const bonded = decimal((await reader.entry(stakeKey(id)))?.bonded ?? 0);
     const standing = sanctionOf(entry) ?? (power === 0 ? 'candidate' : candidates.includes(id) ? 'member' : 'leaving');
-    listed.push({ node: entry.node, standing, power, bonded, missed: entry.turns.replaceAll('.', '').length, account: id, key: entry.key });
+    listed.push({
+      node: entry.node,
+      standing,
+      power,
+      bonded,
+      missed: entry.turns.replaceAll('.', '').length,
+      account: id,
+      key: entry.key,
+    });
   }
   const rows = listed.map((one) => [one.node, one.standing, one.power, one.bonded, one.missed, one.account]);
   return reader.shown({ epoch, validators: listed }, [
@@ -150,16 +228,29 @@ export async function parameters(call: Call): Promise<Shown> {
 
 function shownProposal(id: string, { title, proposer, changes, status: stage, poll, executesAt }: ProposalEntry) {
   const votes = poll && {
-    for: decimal(poll.for), against: decimal(poll.against), abstain: decimal(poll.abstain), quorum: decimal(poll.quorum),
-    snapshot: poll.snapshot, deadline: poll.deadline,
+    for: decimal(poll.for),
+    against: decimal(poll.against),
+    abstain: decimal(poll.abstain),
+    quorum: decimal(poll.quorum),
+    snapshot: poll.snapshot,
+    deadline: poll.deadline,
   };
   const values = Object.fromEntries(changes.map(({ parameter, value }) => [parameter, decimal(value)]));
   const lines = tableLines([
-    ['proposal', id], ['title', printable(title)], ['changes', changeWords(changes)], ['status', stage], ['proposer', proposer],
-    ...(votes === null ? [['votes', 'none: the council scheduled it']] : [
-      ['votes', `${votes.for} for, ${votes.against} against, ${votes.abstain} abstaining; the quorum is ${votes.quorum}`],
-      ['deadline', `block ${votes.deadline}`],
-    ]),
+    ['proposal', id],
+    ['title', printable(title)],
+    ['changes', changeWords(changes)],
+    ['status', stage],
+    ['proposer', proposer],
+    ...(votes === null
+      ? [['votes', 'none: the council scheduled it']]
+      : [
+          [
+            'votes',
+            `${votes.for} for, ${votes.against} against, ${votes.abstain} abstaining; the quorum is ${votes.quorum}`,
+          ],
+          ['deadline', `block ${votes.deadline}`],
+        ]),
     ...(executesAt === null || stage === 'cancelled' ? [] : [['takes effect', `after block ${executesAt}`]]),
   ]);
   return { json: { id, title, proposer, changes: values, status: stage, poll: votes, executesAt }, lines };
@@ -193,13 +284,30 @@ export async function model(call: Call, written: string): Promise<Shown> {
   const contributors = (round?.contributors ?? []).map((one) => ({ ...one, pay: decimal(one.pay) }));
   const { sponsor, status: stage, model: current, round: closed, rounds, deadline } = job;
   const json = {
-    job: id, sponsor, status: stage, model: current, closed, rounds, deadline, reward: decimal(job.reward), escrow: decimal(job.escrow),
+    job: id,
+    sponsor,
+    status: stage,
+    model: current,
+    closed,
+    rounds,
+    deadline,
+    reward: decimal(job.reward),
+    escrow: decimal(job.escrow),
     round: round && { ...round, number, contributors },
   };
   const progress = `${stage}; ${closed} of ${counted(rounds, 'round')} closed`;
-  const rows = [['job', id], ['sponsor', sponsor], ['status', progress], ['current model', current]];
+  const rows = [
+    ['job', id],
+    ['sponsor', sponsor],
+    ['status', progress],
+    ['current model', current],
+  ];
   if (round === null) return reader.shown(json, tableLines(rows));
-  rows.push(['round', `${number}, closed in block ${round.height}`], ['its model', round.model], ['evidence', round.evidence]);
+  rows.push(
+    ['round', `${number}, closed in block ${round.height}`],
+    ['its model', round.model],
+    ['evidence', round.evidence],
+  );
   const earners = contributors.map((one) => [one.account, one.samples, one.pay]);
   return reader.shown(json, [...tableLines(rows), ...tableLines([['contributor', 'samples', 'pay'], ...earners])]);
 }

@@ -1,27 +1,30 @@
 /**
  * Signs a transaction, and sends it until a proof shows that it is final.
  *
- * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command with `--nonce` can be repeated.
+ * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command with `--nonce` can
+ * be repeated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { headerDigest } from '../../../protocols/chain/ledger/blocks.ts';
-import type { Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../protocols/chain/ledger/entries.ts';
-import { bytesToSign, transactionId } from '../../../protocols/chain/ledger/transactions.ts';
-import type { Action, Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import {
+  bytesToSign,
+  transactionId,
+  type Action,
+  type Transaction,
+} from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { amountOf, countOf, decimal, walletFileOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { amountOf, countOf, decimal, walletFileOf, type Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
-import { ChainFailed } from './outcomes.ts';
-import type { Shown } from './outcomes.ts';
-import { openReader, ownVerifier } from './reader.ts';
-import type { Reader } from './reader.ts';
+import { ChainFailed, type Shown } from './outcomes.ts';
+import { openReader, ownVerifier, type Reader } from './reader.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { readWallet } from './wallets.ts';
 
 const pollMs = 200;
-/** Polls between two submissions. Each goes to another validator than the one before, which may have kept it to itself. */
+/**
+ * Polls between two submissions. Each goes to another validator than the one before, which may have kept it to itself.
+ */
 const pollsPerSubmission = 10;
 
 /** Refusals that later submissions or proofs decide. */
@@ -32,8 +35,9 @@ const advice: Readonly<Record<string, string>> = {
   insufficientFunds: 'the balance does not cover the amount and the fee',
   feeUnaffordable: 'the balance does not cover the fee',
   feeTooLow: 'raise --fee, or leave it out',
-  underpriced: 'another transaction with this nonce is waiting. Wait for it, or replace it with a --fee that is a tenth higher',
-  nonceTooFar: 'the nonce is too far ahead of the account\'s next one',
+  underpriced:
+    'another transaction with this nonce is waiting. Wait for it, or replace it with a --fee that is a tenth higher',
+  nonceTooFar: "the nonce is too far ahead of the account's next one",
   insufficientStake: 'the account has less bonded stake, as `orrery chain account` shows',
   stakeTooSmall: 'first bond minimumStake with `orrery chain stake`',
   keyTaken: 'an account has registered the key of this node already',
@@ -44,9 +48,13 @@ const advice: Readonly<Record<string, string>> = {
     'the council has acted since the order was written, perhaps by this very order. Look at `orrery chain proposal` first',
 };
 
-/** Tries `attempt` until it gives a result. After the time limit it throws the last `unavailable`, or gives undefined. */
+/**
+ * Tries `attempt` until it gives a result. After the time limit it throws the last `unavailable`, or gives undefined.
+ */
 async function persisting<Result>(
-  { terminal }: Call, untilMs: number, attempt: () => Promise<Result | undefined>,
+  { terminal }: Call,
+  untilMs: number,
+  attempt: () => Promise<Result | undefined>,
 ): Promise<Result | undefined> {
   for (;;) {
     const isLast = terminal.nowMs() >= untilMs || terminal.interrupted.aborted;
@@ -60,7 +68,9 @@ async function persisting<Result>(
   }
 }
 
-/** The id of the transaction that used a nonce, from the ancestors of a verified header; undefined if they are pruned. */
+/**
+ * The id of the transaction that used a nonce, from the ancestors of a verified header; undefined if they are pruned.
+ */
 async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader): Promise<string | undefined> {
   let expected = headerDigest(head);
   for (let height = head.height; height >= Math.max(reader.status.oldestBlock ?? Infinity, 1); height -= 1) {
@@ -69,7 +79,8 @@ async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader
       throw error;
     });
     if (found === undefined) break;
-    if (found.digest !== expected) throw notVerified('badBlock', `the block ${height} that was shown is not in the chain`);
+    if (found.digest !== expected)
+      throw notVerified('badBlock', `the block ${height} that was shown is not in the chain`);
     const used = found.block.transactions.find((one) => one.from === from && one.nonce === nonce);
     if (used !== undefined) return transactionId(used);
     expected = found.block.header.parent;
@@ -88,7 +99,11 @@ async function finalBy(transaction: Transaction, reader: Reader): Promise<number
     const words = `nonce ${nonce} was used in a block that ${reader.status.node} has pruned, perhaps by this transaction`;
     throw new ChainFailed('pending', 'pruned', `${words}. Nothing was sent now; the balances show what happened`);
   }
-  throw new ChainFailed('declined', 'nonceUsed', `the transaction ${used} has used nonce ${nonce}, so this one can never be executed`);
+  throw new ChainFailed(
+    'declined',
+    'nonceUsed',
+    `the transaction ${used} has used nonce ${nonce}, so this one can never be executed`,
+  );
 }
 
 async function submit(transaction: Transaction, { validator }: Reader, mayReturn: ReadonlySet<string>): Promise<void> {
@@ -105,7 +120,13 @@ async function submit(transaction: Transaction, { validator }: Reader, mayReturn
 
 type OpenNext = (before: Reader) => Promise<Reader>;
 
-async function deliver(call: Call, untilMs: number, transaction: Transaction, first: Reader, open: OpenNext): Promise<Shown> {
+async function deliver(
+  call: Call,
+  untilMs: number,
+  transaction: Transaction,
+  first: Reader,
+  open: OpenNext,
+): Promise<Shown> {
   const { from, nonce, action } = transaction;
   const [id, fee, waits] = [transactionId(transaction), decimal(transaction.fee), call.flags.wait !== false];
   const facts = { id, from, nonce, fee, type: action.type };
@@ -131,26 +152,44 @@ async function deliver(call: Call, untilMs: number, transaction: Transaction, fi
       return waits ? undefined : 'submitted';
     });
     if (outcome === undefined) throw new ChainFailed('unavailable', 'timeout', 'the time is up');
-    if (outcome === 'submitted') return { json: { ...facts, status: 'submitted' }, lines: [`${action.type} ${id} is submitted.`] };
+    if (outcome === 'submitted')
+      return { json: { ...facts, status: 'submitted' }, lines: [`${action.type} ${id} is submitted.`] };
     const { json: verified, words } = trustOf(reader.verifier.anchor);
-    const lines = [`${action.type} ${id} ${mayBeWaiting ? 'is' : 'was already'} final, by a proof of block ${outcome}.`, words];
+    const lines = [
+      `${action.type} ${id} ${mayBeWaiting ? 'is' : 'was already'} final, by a proof of block ${outcome}.`,
+      words,
+    ];
     return { json: { ...facts, status: 'final', height: outcome, verified }, lines };
   } catch (error) {
     if (mayBeWaiting && error instanceof CommandRefused) {
-      throw new ChainFailed('pending', 'unauthorized', `the transaction may still become final (${error.message}). ${again}`, facts);
+      throw new ChainFailed(
+        'pending',
+        'unauthorized',
+        `the transaction may still become final (${error.message}). ${again}`,
+        facts,
+      );
     }
     if (!(error instanceof ChainFailed)) throw error;
     const { kind, reason, message } = error;
     // Another validator may hold a transaction that this one now refuses, so only a used nonce settles it.
     const isOpen = kind === 'unavailable' || mayBeWaiting;
     if (reason === 'nonceUsed' || reason === 'pruned') throw new ChainFailed(kind, reason, message, facts);
-    if (!isOpen) throw new ChainFailed(kind, reason, `${message}. That is its word alone: if you try again, give --nonce ${nonce}`, facts);
+    if (!isOpen)
+      throw new ChainFailed(
+        kind,
+        reason,
+        `${message}. That is its word alone: if you try again, give --nonce ${nonce}`,
+        facts,
+      );
     throw new ChainFailed('pending', reason, `the transaction may still become final (${message}). ${again}`, facts);
   }
 }
 
 /** `actionOf` gets the sender's account. */
-export async function send(call: Call, actionOf: (from: string, reader: Reader) => Action | Promise<Action>): Promise<Shown> {
+export async function send(
+  call: Call,
+  actionOf: (from: string, reader: Reader) => Action | Promise<Action>,
+): Promise<Shown> {
   const { flags, terminal } = call;
   const { account: from, sign } = readWallet(walletFileOf(flags.from!, call));
   const givenFee = flags.fee === undefined ? undefined : amountOf(flags.fee, '--fee');
@@ -165,7 +204,8 @@ export async function send(call: Call, actionOf: (from: string, reader: Reader) 
       const fee = givenFee ?? (await opened.need(parametersKey)).entry.minimumFee;
       return { reader: opened, unsigned: { from, nonce, fee, action: await actionOf(from, opened) } };
     } catch (error) {
-      if (!hasWaited && error instanceof ChainFailed && error.kind === 'unavailable') terminal.words(`Waiting: ${error.message}`);
+      if (!hasWaited && error instanceof ChainFailed && error.kind === 'unavailable')
+        terminal.words(`Waiting: ${error.message}`);
       hasWaited = true;
       throw error;
     }

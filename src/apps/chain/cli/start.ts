@@ -1,4 +1,6 @@
-/** `orrery chain start`: runs the deployed nodes of this machine in the foreground, each as an `orrery node` process. */
+/**
+ * `orrery chain start`: runs the deployed nodes of this machine in the foreground, each as an `orrery node` process.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname } from 'node:path';
@@ -8,8 +10,7 @@ import { printableJson } from '../../../kernel/plain-words.ts';
 import { nodeEnvironment } from '../../../live/service/node-environment.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
-import { folderOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { folderOf, type Call } from './flags.ts';
 import { placesInFolder } from './nodes.ts';
 import type { Shown } from './outcomes.ts';
 
@@ -17,35 +18,48 @@ const launcher = fileURLToPath(new URL('../../../../bin/orrery.mjs', import.meta
 
 function nodesOf(call: Call, named: readonly string[]): { node: string; address: string; configuration: string }[] {
   const folder = folderOf(call);
-  const all = placesInFolder(call, '')
-    .flatMap(({ node, address, configuration }) => (node && configuration ? [{ node, address, configuration }] : []));
-  if (all.length === 0) throw new CommandRefused(`${folder} is no deployment with --target systemd: start it as its README.txt says`);
+  const all = placesInFolder(call, '').flatMap(({ node, address, configuration }) =>
+    node && configuration ? [{ node, address, configuration }] : [],
+  );
+  if (all.length === 0)
+    throw new CommandRefused(`${folder} is no deployment with --target systemd: start it as its README.txt says`);
   const unknown = named.find((id) => !all.some(({ node }) => node === id));
   if (unknown !== undefined) throw new CommandRefused(`${folder} has no node ${unknown}`);
   const chosen = all.filter(({ node }) => named.length === 0 || named.includes(node));
   const machines = [...new Set(chosen.map(({ configuration }) => dirname(dirname(configuration))))];
-  if (machines.length > 1) throw new CommandRefused(`${folder} has the nodes of several machines: name one, as in --net ${machines[0]}`);
+  if (machines.length > 1)
+    throw new CommandRefused(`${folder} has the nodes of several machines: name one, as in --net ${machines[0]}`);
   return chosen;
 }
 
 /** A node that ends is not restarted, and the others go on. */
 export async function start(call: Call, named: readonly string[]): Promise<Shown> {
   const { flags, terminal } = call;
-  const ends = await Promise.all(nodesOf(call, named).map(async ({ node, address, configuration }) => {
-    const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
-    const parameters = [launcher, 'node', '--config', configuration, ...logging];
-    const env = { ...nodeEnvironment, ...terminal.environment };
-    const child = spawn(process.execPath, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
-    const stop = (): void => void child.kill('SIGTERM');
-    terminal.interrupted.addEventListener('abort', stop, { once: true });
-    if (terminal.interrupted.aborted) stop();
-    createInterface({ input: child.stderr }).on('line', terminal.words);
-    const { pid } = child;
-    terminal.result(flags.json === true ? printableJson({ node, pid, control: address }) : `${node} is process ${pid} at ${address}`);
-    const [exitCode, signal] = await once(child, 'close') as [number | null, string | null];
-    if (!terminal.interrupted.aborted) terminal.words(`${node} has ended with ${signal ?? `exit code ${exitCode}`}`);
-    return { node, exitCode, signal };
-  }));
+  const ends = await Promise.all(
+    nodesOf(call, named).map(async ({ node, address, configuration }) => {
+      const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
+      const parameters = [launcher, 'node', '--config', configuration, ...logging];
+      const env = { ...nodeEnvironment, ...terminal.environment };
+      const child = spawn(process.execPath, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+      const stop = (): void => void child.kill('SIGTERM');
+      terminal.interrupted.addEventListener('abort', stop, { once: true });
+      if (terminal.interrupted.aborted) stop();
+      createInterface({ input: child.stderr }).on('line', terminal.words);
+      const { pid } = child;
+      terminal.result(
+        flags.json === true
+          ? printableJson({ node, pid, control: address })
+          : `${node} is process ${pid} at ${address}`,
+      );
+      const [exitCode, signal] = (await once(child, 'close')) as [number | null, string | null];
+      if (!terminal.interrupted.aborted) terminal.words(`${node} has ended with ${signal ?? `exit code ${exitCode}`}`);
+      return { node, exitCode, signal };
+    }),
+  );
   const failed = ends.find(({ exitCode, signal }) => exitCode !== 0 && signal !== 'SIGTERM' && signal !== 'SIGINT');
-  return { json: { ended: ends }, lines: [], exitCode: failed === undefined ? exitCodes.pass : failed.exitCode ?? exitCodes.fail };
+  return {
+    json: { ended: ends },
+    lines: [],
+    exitCode: failed === undefined ? exitCodes.pass : (failed.exitCode ?? exitCodes.fail),
+  };
 }

@@ -4,15 +4,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import { printable } from '../../../kernel/plain-words.ts';
+import { readSecret } from '../../../live/service/secret-file.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { nodeAt, parseSource, plainValue } from '../../../scenario/source.ts';
-import { readSecret } from '../../../live/service/secret-file.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { parseFile, writeNewFile } from './files.ts';
-import { folderOf, isDigest, isName, walletFileOf } from './flags.ts';
-import type { Call } from './flags.ts';
+import { folderOf, isDigest, isName, walletFileOf, type Call } from './flags.ts';
 import type { Shown } from './outcomes.ts';
 
 export interface Wallet {
@@ -25,7 +24,8 @@ export function readWallet(file: string): Wallet {
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
   const { account, secret } = parseFile('wallet', file, read.text);
   const signer = ed25519Node.signerOf(fromHex(secret));
-  if (toHex(signer.publicKey) !== account) throw new CommandRefused(`${file} is damaged: its secret is not its account's. Restore it`);
+  if (toHex(signer.publicKey) !== account)
+    throw new CommandRefused(`${file} is damaged: its secret is not its account's. Restore it`);
   return { account, sign: (bytes) => signer.sign(bytes) };
 }
 
@@ -42,19 +42,29 @@ export function accountOf(text: string, call: Call): string {
   if (isDigest(text)) return text.toLowerCase();
   const file = walletFileOf(text, call);
   if (existsSync(file)) return readWallet(file).account;
-  throw new CommandRefused(`${printable(text)} is not an account of 64 hex digits, and the wallet ${printable(file)} does not exist`);
+  throw new CommandRefused(
+    `${printable(text)} is not an account of 64 hex digits, and the wallet ${printable(file)} does not exist`,
+  );
 }
 
-/** A verb that only reads also takes a name of `ledger.keys` in the network's scenario, such as that of a node without a wallet. */
+/**
+ * A verb that only reads also takes a name of `ledger.keys` in the network's scenario, such as that of a node without a
+ * wallet.
+ */
 export function accountToRead(text: string, call: Call): string {
   const [file, wallet] = [join(folderOf(call), 'chain.yaml'), walletFileOf(text, call)];
   if (!isName(text) || existsSync(wallet) || !existsSync(file)) return accountOf(text, call);
-  const parsed = parseSource(orRefuse('read', file, () => readFileSync(file, 'utf8')), file);
+  const parsed = parseSource(
+    orRefuse('read', file, () => readFileSync(file, 'utf8')),
+    file,
+  );
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
   const given = nodeAt(parsed.root, ['ledger', 'keys', text, 'account']);
   const account = given && plainValue(given);
   if (typeof account === 'string' && isDigest(account)) return account.toLowerCase();
-  throw new CommandRefused(`${text} is not a name of \`ledger.keys\` in ${file}, and the wallet ${wallet} does not exist`);
+  throw new CommandRefused(
+    `${text} is not a name of \`ledger.keys\` in ${file}, and the wallet ${wallet} does not exist`,
+  );
 }
 
 export function newKey(call: Call, wallet: string): Shown {

@@ -1,12 +1,13 @@
-/** `orrery chat`: connects the terminal to a conversation. It uses the peer that runs in the folder, or runs one itself. */
-import { createInterface } from 'node:readline';
-import type { Interface } from 'node:readline';
+/**
+ * `orrery chat`: connects the terminal to a conversation. It uses the peer that runs in the folder, or runs one itself.
+ */
+import { createInterface, type Interface } from 'node:readline';
 import { Readable, Writable } from 'node:stream';
+import type { Screen, Terminal } from '../../../terminal/terminal.ts';
 import { clientOf } from '../client.ts';
 import { peerFolder } from '../folder.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';
-import type { Screen, Terminal } from '../../../terminal/terminal.ts';
 import type { StartFlags } from './commands.ts';
 import { Conversation } from './conversation.ts';
 import { reporting } from './operate.ts';
@@ -32,12 +33,17 @@ async function converse(call: Call, peers: readonly string[], terminal: Terminal
   const reader = createInterface({ input, crlfDelay: Infinity, ...editing });
   const left = new AbortController();
   let prompting = screen;
-  reader.on('SIGINT', () => left.abort()).on('line', () => prompting && reader.prompt()).on('close', () => {
-    prompting?.write('\r\u001B[K');
-    prompting = undefined;
-  });
-  const above = (write: (line: string) => void) => (line: string): void =>
-    (prompting === undefined ? write(line) : abovePrompt(reader, prompting, () => write(line)));
+  reader
+    .on('SIGINT', () => left.abort())
+    .on('line', () => prompting && reader.prompt())
+    .on('close', () => {
+      prompting?.write('\r\u001B[K');
+      prompting = undefined;
+    });
+  const above =
+    (write: (line: string) => void) =>
+    (line: string): void =>
+      prompting === undefined ? write(line) : abovePrompt(reader, prompting, () => write(line));
   const conversation = new Conversation(call, { message: above(terminal.result), notice: above(terminal.words) });
   try {
     await conversation.run(peers, reader[Symbol.asyncIterator](), AbortSignal.any([terminal.interrupted, left.signal]));

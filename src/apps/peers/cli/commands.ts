@@ -1,14 +1,11 @@
 /** Declares `orrery peer` and `orrery chat`. Their implementations are imported when they are needed. */
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { HttpSettings } from '../../../platform/http/limits.ts';
-import { examples } from '../../../terminal/examples.ts';
+import { examples, type Example } from '../../../terminal/examples.ts';
 import { httpLimitsOption } from '../../../terminal/http-limits-option.ts';
-import type { Example } from '../../../terminal/examples.ts';
 import { parsePort } from '../../../terminal/port-option.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
-import { areas } from './operation-table.ts';
-import type { Flag, Verb } from './operation-table.ts';
+import { areas, type Flag, type Verb } from './operation-table.ts';
 
 export interface PeerFlags {
   readonly data?: string;
@@ -31,7 +28,8 @@ const jsonFlag = ['--json', 'print the result as one line of JSON'] as const;
 
 function parseListen(text: string): StartFlags['listen'] {
   const [, inBrackets, name, port] = /^(?:(?:\[([\da-f:.]+)\]|([\w.-]*)):)?(\d+)$/iu.exec(text) ?? [];
-  if (port === undefined) throw new InvalidArgumentError('expected PORT or HOST:PORT, such as 0.0.0.0:4100 or [::1]:4100.');
+  if (port === undefined)
+    throw new InvalidArgumentError('expected PORT or HOST:PORT, such as 0.0.0.0:4100 or [::1]:4100.');
   return { host: inBrackets || name || '0.0.0.0', port: parsePort(port) };
 }
 
@@ -43,15 +41,24 @@ function parseAnnounce(text: string): string {
 }
 
 function parseNumber(text: string): number {
-  if (text.trim() === '' || !Number.isFinite(Number(text))) throw new InvalidArgumentError('expected a number, such as 10 or 0.5.');
+  if (text.trim() === '' || !Number.isFinite(Number(text)))
+    throw new InvalidArgumentError('expected a number, such as 10 or 0.5.');
   return Number(text);
 }
 
 function withStartFlags(command: Command): Command {
   return command
     .option(...dataFlag)
-    .option('--listen <host:port>', 'where peers connect (default: as last time; at first, all interfaces and a free port)', parseListen)
-    .option('--announce <host:port>', 'the address in the invitation, behind a router or an onion service', parseAnnounce)
+    .option(
+      '--listen <host:port>',
+      'where peers connect (default: as last time; at first, all interfaces and a free port)',
+      parseListen,
+    )
+    .option(
+      '--announce <host:port>',
+      'the address in the invitation, behind a router or an onion service',
+      parseAnnounce,
+    )
     .option('--proxy <url>', 'dial only through this SOCKS5 proxy from now on, or "off"')
     .option('--journal', "record the actor's inputs for debugging; they show who talked to whom")
     .option('--control-port <n>', 'port of the page and the HTTP API on 127.0.0.1 (default: a free one)', parsePort)
@@ -61,25 +68,39 @@ function withStartFlags(command: Command): Command {
 export function addChat(program: Command, { terminal }: Surroundings, end: End): void {
   withStartFlags(program.command('chat').description('talk to peers in private, in the terminal'))
     .argument('[peers...]', 'invitations, or names of known peers (default: print an invitation and wait)')
-    .addHelpText('after', examples(
-      ['print an invitation, and talk to the first peer that calls', 'orrery chat'],
-      ['start a group with two known peers', 'orrery chat bob carol'],
-    ))
-    .action(async (peers: string[], flags: StartFlags) => end(await (await import('./chat.ts')).chat(peers, flags, terminal)));
+    .addHelpText(
+      'after',
+      examples(
+        ['print an invitation, and talk to the first peer that calls', 'orrery chat'],
+        ['start a group with two known peers', 'orrery chat bob carol'],
+      ),
+    )
+    .action(async (peers: string[], flags: StartFlags) =>
+      end(await (await import('./chat.ts')).chat(peers, flags, terminal)),
+    );
 }
 
 export function addPeer(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const { terminal } = surroundings;
   const first: Example = ['start a peer, and print its invitation', 'orrery peer start'];
-  const peer = program.command('peer').description('run and operate a peer: key exchange, chat, training, proxy').helpCommand(false)
+  const peer = program
+    .command('peer')
+    .description('run and operate a peer: key exchange, chat, training, proxy')
+    .helpCommand(false)
     .addHelpText('after', examples(first, ['list the peers that it knows', 'orrery peer list']));
   if (!inFull) return;
   withStartFlags(peer.command('start').description('run a peer until it is interrupted'))
     .option(...jsonFlag)
     .addHelpText('after', examples(first, ['dial through Tor', 'orrery peer start --proxy socks5://127.0.0.1:9050']))
     .action(async (flags: StartFlags) => end(await (await import('./start.ts')).start(flags, terminal)));
-  peer.command('page').description('print the address of the page; it contains the token').option(...dataFlag)
-    .addHelpText('after', examples(['print the address', 'orrery peer page'], ['the same for another peer', 'orrery peer page --data bob']))
+  peer
+    .command('page')
+    .description('print the address of the page; it contains the token')
+    .option(...dataFlag)
+    .addHelpText(
+      'after',
+      examples(['print the address', 'orrery peer page'], ['the same for another peer', 'orrery peer page --data bob']),
+    )
     .action(async (flags: PeerFlags) => end(await (await import('./operate.ts')).printPage(flags, terminal)));
   for (const [area, about, verbs] of areas) {
     const parent = area === '' ? peer : peer.command(area).description(about).helpCommand(false);
@@ -102,7 +123,10 @@ function addOperation(parent: Command, path: string, verb: Verb, { terminal }: S
   const command = parent.command(usage).description(about);
   const example: Example = [about, `orrery ${`${path} ${command.name()} ${words}`.trim()}`];
   for (const flag of flags) command.addOption(optionOf(flag));
-  command.option(...dataFlag).option(...jsonFlag).addHelpText('after', examples(example, asJson(example)))
+  command
+    .option(...dataFlag)
+    .option(...jsonFlag)
+    .addHelpText('after', examples(example, asJson(example)))
     .action(async () => end(await (await import('./operate.ts')).operate(operation, command, terminal)));
   return example;
 }

@@ -1,11 +1,23 @@
-/** One chat in a terminal, from the invitation to its close. Typed lines never go to another chat than the one announced. */
+/**
+ * One chat in a terminal, from the invitation to its close. Typed lines never go to another chat than the one
+ * announced.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { counted, printable } from '../../../kernel/plain-words.ts';
+import { interruption } from '../../../terminal/interruption.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';
-import { handshakeWords, membersOf, modeWords, shortName } from '../views.ts';
-import type { Chat, History, Line, NodeStatus, PeerList } from '../views.ts';
-import { interruption } from '../../../terminal/interruption.ts';
+import {
+  handshakeWords,
+  membersOf,
+  modeWords,
+  shortName,
+  type Chat,
+  type History,
+  type Line,
+  type NodeStatus,
+  type PeerList,
+} from '../views.ts';
 
 export interface ChatOutput {
   readonly message: (line: string) => void;
@@ -42,7 +54,9 @@ const graceMs = 5_000;
 /** These pauses keep reading and sending within the rate limit of the API. */
 const pauseMs = { reading: 50, sending: 10 };
 
-/** Every line begins with its sender, so that a peer's text can pass neither for a notice nor for another member's text. */
+/**
+ * Every line begins with its sender, so that a peer's text can pass neither for a notice nor for another member's text.
+ */
 export function messageLines(from: string, text: string): string[] {
   return text.split(/\r?\n/u).map((line) => printable(`${shortName(from)}> ${line.replaceAll('\t', '  ')}`));
 }
@@ -83,15 +97,19 @@ export class Conversation {
     };
     await Promise.race([talk(), interruption(interrupted)]).finally(() => this.#ended.abort());
     if (this.#id === undefined) return;
-    const { undelivered } = await this.#call<{ undelivered: number }>('chat.close', { chat: this.#id }).catch((error: unknown) => {
-      if (error instanceof OperationRefused && error.kind === 'declined') return { undelivered: 0 }; // The page has closed it.
-      throw error;
-    });
+    const { undelivered } = await this.#call<{ undelivered: number }>('chat.close', { chat: this.#id }).catch(
+      (error: unknown) => {
+        if (error instanceof OperationRefused && error.kind === 'declined') return { undelivered: 0 }; // The page has closed it.
+        throw error;
+      },
+    );
     this.#notice('The keys and messages of this chat are erased.');
     // The node may stop next. A session keeps the order, so a member that answers a ping has also received the close.
     const ping = (peer: string): Promise<unknown> => this.#call('peers.ping', { peer }, AbortSignal.timeout(graceMs));
     if (this.#chat?.state === 'open') await Promise.allSettled(this.#connected.map(ping));
-    const unconfirmed = this.#chat?.members.some(({ state }) => state === 'joined') ? undelivered : this.#outstanding(Math.max);
+    const unconfirmed = this.#chat?.members.some(({ state }) => state === 'joined')
+      ? undelivered
+      : this.#outstanding(Math.max);
     const lost = unconfirmed + this.#untaken;
     if (lost > 0) throw new OperationRefused('declined', `${counted(lost, 'message')} may not have been delivered`);
   }
@@ -115,7 +133,8 @@ export class Conversation {
       this.#acceptsNext = true;
       this.#notice('Waiting. The first peer that calls is accepted. The other person runs:');
       this.#output.notice(`  orrery chat '${invitation}'`);
-      for (const chat of chats.filter(isOpen)) this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
+      for (const chat of chats.filter(isOpen))
+        this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
       return;
     }
     const peers: string[] = [];
@@ -126,7 +145,11 @@ export class Conversation {
 
   /** Returns the name of the peer. */
   async #dial(invitation: string): Promise<string> {
-    const { peer, status } = await this.#call<{ peer: string; status: string }>('keyExchange.start', { invitation }, this.#ended.signal);
+    const { peer, status } = await this.#call<{ peer: string; status: string }>(
+      'keyExchange.start',
+      { invitation },
+      this.#ended.signal,
+    );
     if (status === 'awaitingAcceptance') this.#notice(`Reached ${shortName(peer)}, which has yet to accept you.`);
     return peer;
   }
@@ -143,16 +166,21 @@ export class Conversation {
   }
 
   async #resume(id: string | undefined): Promise<void> {
-    const chats = (await this.#call<History>('chat.history')).chats.filter((one) => isOpen(one) && one.chat === (id ?? one.chat));
+    const chats = (await this.#call<History>('chat.history')).chats.filter(
+      (one) => isOpen(one) && one.chat === (id ?? one.chat),
+    );
     if (this.#id !== undefined) return this.#notice('You are in a chat already.');
-    if (chats.length !== 1) return this.#notice(chats.length === 0 ? 'No such chat is open.' : 'Several chats are open: /resume CHAT');
+    if (chats.length !== 1)
+      return this.#notice(chats.length === 0 ? 'No such chat is open.' : 'Several chats are open: /resume CHAT');
     this.#id = chats[0]!.chat;
     this.#resumed.resolve(undefined);
     void this.#reach(chats[0]!.members.filter(isPresent).map(({ peer }) => peer));
   }
 
   async #name(peer: string | undefined, name: string): Promise<void> {
-    const members = (this.#chat?.members ?? []).filter((one) => peer === undefined || shortName(one.peer) === shortName(peer));
+    const members = (this.#chat?.members ?? []).filter(
+      (one) => peer === undefined || shortName(one.peer) === shortName(peer),
+    );
     if (members.length !== 1) return this.#notice('Name one of the members that /who shows: /name PEER NAME');
     await this.#call('keyExchange.accept', { peer: members[0]!.peer, name });
     this.#notice(`${shortName(members[0]!.peer)} is now your contact ${name}.`);
@@ -196,14 +224,20 @@ export class Conversation {
   }
 
   async #accept(peer: string, name?: string): Promise<void> {
-    const { fingerprint } = await this.#call<{ fingerprint: string }>('keyExchange.accept', { peer, ...(name && { name }) });
+    const { fingerprint } = await this.#call<{ fingerprint: string }>('keyExchange.accept', {
+      peer,
+      ...(name && { name }),
+    });
     this.#notice(`Accepted the peer with the fingerprint ${fingerprint}`);
   }
 
   #show(chat: Chat, lines: readonly Line[], { peers }: PeerList): void {
     this.#chat = chat;
     this.#connected = [];
-    this.#tell('chat', `Chat with ${membersOf(chat)}, mode ${chat.mode}. ${modeWords[chat.mode]} /help lists the commands.`);
+    this.#tell(
+      'chat',
+      `Chat with ${membersOf(chat)}, mode ${chat.mode}. ${modeWords[chat.mode]} /help lists the commands.`,
+    );
     for (const { peer, fingerprint, state } of chat.members) {
       const name = shortName(peer);
       const { status, handshake } = peers.find((one) => one.name === peer) ?? {};
@@ -211,7 +245,8 @@ export class Conversation {
       this.#tell(`fingerprint ${peer}`, `Compare by phone or in person. ${name} has the fingerprint ${fingerprint}`);
       if (handshake === 'compatible') this.#tell('handshake', handshakeWords.compatible);
       if (state === 'invited') this.#tell(`state ${peer}`, `Waiting for ${name} to join.`);
-      if (state === 'joined') this.#tell(`state ${peer}`, `${name} is ${status === 'connected' ? 'here' : 'offline; messages wait'}.`);
+      if (state === 'joined')
+        this.#tell(`state ${peer}`, `${name} is ${status === 'connected' ? 'here' : 'offline; messages wait'}.`);
     }
     for (const { line, from, text } of lines.filter((one) => one.chat === chat.chat)) {
       if (from !== null) for (const shown of messageLines(from, text)) this.#output.message(shown);
@@ -222,19 +257,26 @@ export class Conversation {
     }
   }
 
-  /** The number of sent messages that the slowest (`Math.min`) or the fastest (`Math.max`) of the members has not acknowledged. */
+  /**
+   * The number of sent messages that the slowest (`Math.min`) or the fastest (`Math.max`) of the members has not
+   * acknowledged.
+   */
   #outstanding(pick: typeof Math.min, members: Chat['members'] = this.#chat?.members ?? []): number {
-    return members.length === 0 ? 0 : Math.max(0, this.#lastSent - pick(...members.map(({ acknowledged }) => acknowledged)));
+    return members.length === 0
+      ? 0
+      : Math.max(0, this.#lastSent - pick(...members.map(({ acknowledged }) => acknowledged)));
   }
 
   /** Commands take effect at once. Messages wait for the chat, and the end of the input waits for their delivery. */
   async #type(typed: AsyncIterable<string>): Promise<void> {
     let sending = Promise.resolve();
     for await (const line of typed) {
-      if (line.trim() === '/quit') return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
+      if (line.trim() === '/quit')
+        return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
       if (/^\/(?!\/)/u.test(line)) await this.#obey(wordsOf(line)).catch((error: Error) => this.#notice(error.message));
       else if (line.trim() !== '') {
-        if (this.#id === undefined) this.#tell('early', 'No chat has begun. What you type goes to the first peer that calls.');
+        if (this.#id === undefined)
+          this.#tell('early', 'No chat has begun. What you type goes to the first peer that calls.');
         this.#untaken += 1;
         sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
       }
@@ -251,7 +293,9 @@ export class Conversation {
     if (this.#chat === undefined) await this.#refreshed.promise;
     while (this.#outstanding(Math.max) >= unsentMax) await this.#refreshed.promise;
     try {
-      this.#lastSent = (await this.#call<{ number: number }>('chat.send', { chat: this.#id, text }, this.#ended.signal)).number;
+      this.#lastSent = (
+        await this.#call<{ number: number }>('chat.send', { chat: this.#id, text }, this.#ended.signal)
+      ).number;
       this.#untaken -= 1;
     } catch (error) {
       if (!this.#ended.signal.aborted) this.#notice(`Not sent: ${(error as Error).message}`);
@@ -262,7 +306,8 @@ export class Conversation {
 
   async #obey([command, peer, name]: readonly string[]): Promise<void> {
     if (command === '/accept' && peer !== undefined) return this.#accept(peer, name);
-    if (command === '/name' && peer !== undefined) return name === undefined ? this.#name(undefined, peer) : this.#name(peer, name);
+    if (command === '/name' && peer !== undefined)
+      return name === undefined ? this.#name(undefined, peer) : this.#name(peer, name);
     if (command === '/resume') return this.#resume(peer);
     if (command !== '/who') return help.forEach((line) => this.#notice(line));
     if (this.#chat === undefined) return this.#notice('No peer has called yet.');

@@ -2,25 +2,26 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { printable, printableJson, shellWord } from '../../../kernel/plain-words.ts';
-import { clientOf } from '../client.ts';
-import type { PeerClient } from '../client.ts';
-import { peerFolder } from '../folder.ts';
-import { OperationRefused } from '../refused.ts';
-import type { RefusalKind } from '../refused.ts';
-import { bodyBytesMax } from '../routes.ts';
-import type { Json } from '../routes.ts';
-import { keepEarlierContent, refuseForeignFile } from '../../../platform/own-files.ts';
-import type { FileKind } from '../../../platform/own-files.ts';
+import { keepEarlierContent, refuseForeignFile, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
+import { clientOf, type PeerClient } from '../client.ts';
+import { peerFolder } from '../folder.ts';
+import { OperationRefused, type RefusalKind } from '../refused.ts';
+import { bodyBytesMax, type Json } from '../routes.ts';
 import type { PeerFlags } from './commands.ts';
 import { areas } from './operation-table.ts';
 import { resultLines } from './result-lines.ts';
 
 /** The other kinds are errors of the command. */
-const exitCodeByKind: Partial<Record<RefusalKind, number>> = { broken: exitCodes.broken, declined: 3, unavailable: 4, busy: 4 };
+const exitCodeByKind: Partial<Record<RefusalKind, number>> = {
+  broken: exitCodes.broken,
+  declined: 3,
+  unavailable: 4,
+  busy: 4,
+};
 
 /** Fields that `-` reads from standard input, because other users of the machine can see arguments. */
 const pipedFields = ['text', 'url', 'gradient'];
@@ -28,11 +29,15 @@ const pipedFields = ['text', 'url', 'gradient'];
 /** Fields of results that hold a file. */
 const fileFields = ['safetensors', 'tar'];
 
-const commands: ReadonlyMap<string, string> = new Map(areas.flatMap(([area, , verbs]) =>
-  verbs.map(([operation, usage]) => [operation, `"orrery peer ${`${area} ${usage.split(' ')[0]}`.trim()}"`] as const)));
+const commands: ReadonlyMap<string, string> = new Map(
+  areas.flatMap(([area, , verbs]) =>
+    verbs.map(([operation, usage]) => [operation, `"orrery peer ${`${area} ${usage.split(' ')[0]}`.trim()}"`] as const),
+  ),
+);
 
 /** The role's advice names operations, but the user types commands. */
-const withCommands = (message: string): string => message.replaceAll(/(?<= )\w+\.\w+/gu, (word) => commands.get(word) ?? word);
+const withCommands = (message: string): string =>
+  message.replaceAll(/(?<= )\w+\.\w+/gu, (word) => commands.get(word) ?? word);
 
 /** Runs a verb, and turns a refusal into a message and an exit code. */
 export async function reporting({ json }: PeerFlags, terminal: Terminal, verb: () => Promise<void>): Promise<number> {
@@ -54,7 +59,10 @@ function runningPeer(flags: PeerFlags, { environment }: Terminal): PeerClient {
   const folder = peerFolder(flags.data, environment);
   const client = clientOf(folder);
   if (client !== undefined) return client;
-  throw new OperationRefused('unavailable', `no peer is running in ${folder}: start it with "orrery peer start${dataWords(flags)}"`);
+  throw new OperationRefused(
+    'unavailable',
+    `no peer is running in ${folder}: start it with "orrery peer start${dataWords(flags)}"`,
+  );
 }
 
 export function printPage(flags: PeerFlags, terminal: Terminal): Promise<number> {
@@ -70,7 +78,8 @@ export function operate(operation: string, command: Command, terminal: Terminal)
     for (const field of fileFields.filter((name) => name in result)) {
       const bytes = Buffer.from(result[field] as string, 'base64');
       if (out !== undefined) save(out, field, bytes, terminal);
-      if (json !== true) result[field] = `${bytes.length} bytes, ${out === undefined ? 'which --out FILE saves' : `written to ${out}`}`;
+      if (json !== true)
+        result[field] = `${bytes.length} bytes, ${out === undefined ? 'which --out FILE saves' : `written to ${out}`}`;
       else if (out !== undefined) delete result[field];
     }
     for (const line of json === true ? [printableJson(result)] : resultLines(result)) terminal.result(line);
@@ -105,7 +114,9 @@ async function bytesOf(source: AsyncIterable<string | Buffer> | readonly never[]
       chunks.push(Buffer.from(chunk));
     }
   } catch (error) {
-    orRefuse('read', name, () => { throw error; });
+    orRefuse('read', name, () => {
+      throw error;
+    });
   }
   return Buffer.concat(chunks);
 }

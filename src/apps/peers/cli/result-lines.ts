@@ -2,13 +2,19 @@
 import { printable } from '../../../kernel/plain-words.ts';
 import type { Json } from '../routes.ts';
 
-const isRecord = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value);
+const isRecord = (value: unknown): value is Json =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** One line, so that a peer's text cannot pass for a further row. */
 function cell(value: unknown): string {
   if (typeof value === 'number') return String(Number.isInteger(value) ? value : +value.toPrecision(4));
   if (Array.isArray(value)) return value.map(cell).join('; ') || '-';
-  if (isRecord(value)) return Object.entries(value).map(([key, inner]) => `${printable(key)}=${cell(inner)}`).join(' ') || '-';
+  if (isRecord(value))
+    return (
+      Object.entries(value)
+        .map(([key, inner]) => `${printable(key)}=${cell(inner)}`)
+        .join(' ') || '-'
+    );
   return printable(String(value ?? '-').replaceAll(/\r?\n/gu, '↵'));
 }
 
@@ -18,7 +24,12 @@ function table(records: readonly Json[]): string[] {
   const columns = [...all].filter((column) => column !== 'key' || !all.has('fingerprint'));
   const rows = [columns.map(printable), ...records.map((record) => columns.map((column) => cell(record[column])))];
   const widths = columns.map((_, index) => Math.max(...rows.map((row) => row[index]!.length)));
-  return rows.map((row) => row.map((text, index) => text.padEnd(widths[index]!)).join('  ').trimEnd());
+  return rows.map((row) =>
+    row
+      .map((text, index) => text.padEnd(widths[index]!))
+      .join('  ')
+      .trimEnd(),
+  );
 }
 
 export function resultLines(result: Json): string[] {

@@ -1,13 +1,12 @@
+import { pageFiles } from '../../../explorer/page-files.ts';
 /** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
 import { printable, printableJson } from '../../../kernel/plain-words.ts';
-import { peerFolder } from '../folder.ts';
-import { OperationRefused } from '../refused.ts';
-import { servePeer } from '../serve-peer.ts';
-import type { ServedPeer } from '../serve-peer.ts';
-import type { NodeStatus, ProxyState } from '../views.ts';
-import { pageFiles } from '../../../explorer/page-files.ts';
 import { interruption } from '../../../terminal/interruption.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
+import { peerFolder } from '../folder.ts';
+import { OperationRefused } from '../refused.ts';
+import { servePeer, type ServedPeer } from '../serve-peer.ts';
+import type { NodeStatus, ProxyState } from '../views.ts';
 import type { StartFlags } from './commands.ts';
 import { dataWords, reporting } from './operate.ts';
 
@@ -15,8 +14,12 @@ const journalBytesMax = 64 * 1_024 * 1_024;
 
 export function startPeer({ data, journal, proxy, ...flags }: StartFlags, terminal: Terminal): Promise<ServedPeer> {
   if (proxy?.includes('@') === true) {
-    const advice = 'leave them out here, and then give the whole address to "orrery peer proxy set -" on standard input';
-    throw new OperationRefused('invalid', `--proxy holds credentials, which other users could read while the peer runs: ${advice}`);
+    const advice =
+      'leave them out here, and then give the whole address to "orrery peer proxy set -" on standard input';
+    throw new OperationRefused(
+      'invalid',
+      `--proxy holds credentials, which other users could read while the peer runs: ${advice}`,
+    );
   }
   return servePeer({
     ...flags,
@@ -38,9 +41,13 @@ export function start(flags: StartFlags, terminal: Terminal): Promise<number> {
       terminal.words(`Fingerprint: ${fingerprint}`);
       if (url !== null) terminal.words(`Proxy: ${url}`);
       // The token in the address must not reach a log file.
-      terminal.words(`Page: ${terminal.screen === undefined ? `"orrery peer page${dataWords(flags)}" prints its address` : peer.page}`);
+      terminal.words(
+        `Page: ${terminal.screen === undefined ? `"orrery peer page${dataWords(flags)}" prints its address` : peer.page}`,
+      );
       const api = new URL(peer.page).origin;
-      terminal.result(flags.json === true ? printableJson({ invitation, fingerprint, api }) : `invitation=${invitation}`);
+      terminal.result(
+        flags.json === true ? printableJson({ invitation, fingerprint, api }) : `invitation=${invitation}`,
+      );
       await Promise.race([interruption(terminal.interrupted), peer.failure]);
     } finally {
       await peer.close();

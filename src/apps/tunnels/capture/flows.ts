@@ -3,8 +3,7 @@ import { counted } from '../../../kernel/plain-words.ts';
 import { readFrames } from './capture-file.ts';
 import { Malformed } from './cursor.ts';
 import type { Hello } from './hello.ts';
-import { decodePacket, endpointText, tcpFlags } from './packets.ts';
-import type { Endpoint, Packet } from './packets.ts';
+import { decodePacket, endpointText, tcpFlags, type Endpoint, type Packet } from './packets.ts';
 import { QuicHandshake, beginsQuic } from './quic-initial.ts';
 import { TcpHandshake } from './reassembly.ts';
 
@@ -29,7 +28,10 @@ export interface CaptureSummary {
   readonly gaps: readonly string[];
 }
 
-/** Two generations of flows are kept. When the younger reaches a limit, the flows that were silent during it are forgotten. */
+/**
+ * Two generations of flows are kept. When the younger reaches a limit, the flows that were silent during it are
+ * forgotten.
+ */
 const generationFlowsMax = 32_768;
 const generationBytesMax = 32 * 1_048_576;
 const gapKindsMax = 20;
@@ -43,7 +45,8 @@ interface Tracked {
   readonly handshakes: (TcpHandshake | QuicHandshake)[];
 }
 
-const heldBytes = ({ handshakes }: Tracked): number => handshakes.reduce((sum, handshake) => sum + handshake.heldBytes, 0);
+const heldBytes = ({ handshakes }: Tracked): number =>
+  handshakes.reduce((sum, handshake) => sum + handshake.heldBytes, 0);
 const isSyn = ({ flags }: Packet): boolean => (flags & (tcpFlags.syn | tcpFlags.ack)) === tcpFlags.syn;
 
 function track(packet: Packet): Tracked {
@@ -51,7 +54,8 @@ function track(packet: Packet): Tracked {
   const isFromServer = flags & tcpFlags.syn ? !isSyn(packet) : source.port < 1024 && destination.port >= 1024;
   return {
     flow: { protocol, client: isFromServer ? destination : source, server: isFromServer ? source : destination },
-    firstPacket: packet.number, syn: isSyn(packet) ? packet.sequence : undefined,
+    firstPacket: packet.number,
+    syn: isSyn(packet) ? packet.sequence : undefined,
     handshakes: protocol === 'tcp' ? [new TcpHandshake(), new TcpHandshake()] : [],
   };
 }
@@ -79,7 +83,8 @@ export class FlowTable {
     try {
       const hellos = handshake instanceof TcpHandshake ? handshake.add(packet) : handshake.add(packet.payload);
       const over = packet.protocol === 'tcp' ? 'tcp' : 'quic';
-      for (const hello of hellos) this.#listener.hello?.(flow, packet, hello.kind === 'client' ? { ...hello, over } : hello);
+      for (const hello of hellos)
+        this.#listener.hello?.(flow, packet, hello.kind === 'client' ? { ...hello, over } : hello);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
       this.noteGap(`a handshake that cannot be read: ${error.message}`, packet.number);
@@ -125,7 +130,8 @@ export class FlowTable {
   }
 
   #forget({ handshakes, firstPacket }: Tracked): void {
-    if (handshakes.some(({ isIncomplete }) => isIncomplete)) this.noteGap('only a part of the hello', firstPacket, 'flow');
+    if (handshakes.some(({ isIncomplete }) => isIncomplete))
+      this.noteGap('only a part of the hello', firstPacket, 'flow');
   }
 }
 

@@ -1,8 +1,9 @@
-/** Finds the hellos at the start of one direction of a connection, however its bytes are cut into records and segments. */
+/**
+ * Finds the hellos at the start of one direction of a connection, however its bytes are cut into records and segments.
+ */
 import { ByteQueue } from './byte-queue.ts';
 import { Malformed } from './cursor.ts';
-import { parseClientHello, parseServerHello } from './hello.ts';
-import type { ClientHello, Hello } from './hello.ts';
+import { parseClientHello, parseServerHello, type ClientHello, type Hello } from './hello.ts';
 
 /** A hello with post-quantum key shares has about 2,000 bytes. */
 export const helloBytesMax = 65_536;
@@ -52,7 +53,8 @@ export class HandshakeReader {
       const length = header.readUIntBE(1, 3);
       this.isOver = header[0] !== 1 && header[0] !== 2;
       if (this.isOver) return;
-      if (length > helloBytesMax) throw new Malformed(`the hello claims ${length} bytes, and the limit is ${helloBytesMax}`);
+      if (length > helloBytesMax)
+        throw new Malformed(`the hello claims ${length} bytes, and the limit is ${helloBytesMax}`);
       if (this.#messages.length < 4 + length) return;
       const body = this.#messages.take(4 + length).subarray(4);
       yield header[0] === 1 ? parseClientHello(body) : parseServerHello(body);
@@ -60,7 +62,9 @@ export class HandshakeReader {
   }
 }
 
-/** The hello in the first bytes that a client sent over TCP, or undefined while it is incomplete. Throws `Malformed`. */
+/**
+ * The hello in the first bytes that a client sent over TCP, or undefined while it is incomplete. Throws `Malformed`.
+ */
 export function clientHelloOf(bytes: Uint8Array): ClientHello | undefined {
   if (bytes.length > 0 && !beginsHello(bytes)) throw new Malformed('the bytes do not begin with a TLS hello');
   const [hello] = new HandshakeReader('records').push(bytes);

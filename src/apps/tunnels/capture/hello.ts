@@ -3,13 +3,24 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { Cursor, Malformed } from './cursor.ts';
 
 export const extensionTypes = {
-  serverName: 0, groups: 10, pointFormats: 11, signatureAlgorithms: 13, alpn: 16, padding: 21, preSharedKey: 41, earlyData: 42,
-  versions: 43, quicParameters: 57,
+  serverName: 0,
+  groups: 10,
+  pointFormats: 11,
+  signatureAlgorithms: 13,
+  alpn: 16,
+  padding: 21,
+  preSharedKey: 41,
+  earlyData: 42,
+  versions: 43,
+  quicParameters: 57,
 } as const;
 
 export const tls13 = 0x0304;
 
-/** Lists are in the order of the wire, and include GREASE. Names hold one character for each byte: show them with `escapedName`. */
+/**
+ * Lists are in the order of the wire, and include GREASE. Names hold one character for each byte: show them with
+ * `escapedName`.
+ */
 export interface ClientHello {
   readonly kind: 'client';
   /** QUIC if the hello has its transport parameters, which TLS over TCP must not send (RFC 9001 §8.2). */
@@ -64,7 +75,10 @@ const uint16 = (cursor: Cursor): number => cursor.uint(2);
 /** Before TLS 1.3 a hello may end without extensions. */
 function extensionsOf(hello: Cursor): { type: number; data: Uint8Array }[] {
   if (hello.left === 0) return [];
-  const extensions = listOf(hello.vector(2), 'the extensions', (cursor) => ({ type: cursor.uint(2), data: cursor.vector(2) }));
+  const extensions = listOf(hello.vector(2), 'the extensions', (cursor) => ({
+    type: cursor.uint(2),
+    data: cursor.vector(2),
+  }));
   if (hello.left > 0) throw new Malformed('bytes follow the extensions of the hello');
   return extensions;
 }
@@ -81,12 +95,22 @@ export function parseClientHello(body: Uint8Array): ClientHello {
   const list = <Item>(type: number, lengthBytes: number, item: (cursor: Cursor) => Item): Item[] => {
     const data = found.find((extension) => extension.type === type)?.data;
     const what = `extension ${type}`;
-    return data === undefined || data.length === 0 ? [] : listOf(new Cursor(data, what).vector(lengthBytes), what, item);
+    return data === undefined || data.length === 0
+      ? []
+      : listOf(new Cursor(data, what).vector(lengthBytes), what, item);
   };
   const extensions = found.map(({ type }) => type);
-  const names = list(extensionTypes.serverName, 2, (cursor) => ({ type: cursor.uint(1), name: nameOf(cursor.vector(2)) }));
+  const names = list(extensionTypes.serverName, 2, (cursor) => ({
+    type: cursor.uint(1),
+    name: nameOf(cursor.vector(2)),
+  }));
   return {
-    kind: 'client', over: extensions.includes(extensionTypes.quicParameters) ? 'quic' : 'tcp', legacyVersion, random, ciphers, extensions,
+    kind: 'client',
+    over: extensions.includes(extensionTypes.quicParameters) ? 'quic' : 'tcp',
+    legacyVersion,
+    random,
+    ciphers,
+    extensions,
     versions: list(extensionTypes.versions, 1, uint16),
     groups: list(extensionTypes.groups, 2, uint16),
     pointFormats: list(extensionTypes.pointFormats, 1, (cursor) => cursor.uint(1)),
@@ -104,5 +128,8 @@ export function parseServerHello(body: Uint8Array): ServerHello {
   hello.vector(1);
   hello.take(3);
   const selected = extensionsOf(hello).find(({ type }) => type === extensionTypes.versions);
-  return { kind: 'server', version: selected === undefined ? legacyVersion : uint16(new Cursor(selected.data, 'the selected version')) };
+  return {
+    kind: 'server',
+    version: selected === undefined ? legacyVersion : uint16(new Cursor(selected.data, 'the selected version')),
+  };
 }

@@ -21,7 +21,10 @@ function dumpedDigits(rest: string): string {
   return digits;
 }
 
-/** Reads plain digits, bytes with separators or the prefixes `0x` and `\x`, and dumps with offsets. `#` begins a comment. */
+/**
+ * Reads plain digits, bytes with separators or the prefixes `0x` and `\x`, and dumps with offsets. `#` begins a
+ * comment.
+ */
 export function bytesOfHex(text: string): Buffer {
   const lines = text.split(/\r\n|\r|\n/u).map((line) => line.trim());
   const isContent = (line: string): boolean => line !== '' && !line.startsWith('#');
@@ -29,12 +32,17 @@ export function bytesOfHex(text: string): Buffer {
   const isDump = /^0+$/u.test(firstOffset) && firstBytes !== '';
   const parts = lines.map((line, index) => {
     if (!isContent(line)) return '';
-    if (isDump && line === '*') throw new Malformed(`line ${index + 1} stands for repeated lines, which hexdump -Cv prints`);
+    if (isDump && line === '*')
+      throw new Malformed(`line ${index + 1} stands for repeated lines, which hexdump -Cv prints`);
     const dumped = isDump ? dumpLine.exec(line)?.[2] : undefined;
     if (dumped !== undefined) return dumpedDigits(dumped);
-    const words = line.split('#')[0]!.replaceAll(/0x([\da-f])\b/giu, ' 0$1').split(/0x|\\x|[\s,:;"'-]/iu);
+    const words = line
+      .split('#')[0]!
+      .replaceAll(/0x([\da-f])\b/giu, ' 0$1')
+      .split(/0x|\\x|[\s,:;"'-]/iu);
     const wrong = words.find((word) => !/^[\da-f]*$/iu.test(word));
-    if (wrong !== undefined) throw new Malformed(`line ${index + 1} has "${truncated(wrong, 20)}", which is not hexadecimal`);
+    if (wrong !== undefined)
+      throw new Malformed(`line ${index + 1} has "${truncated(wrong, 20)}", which is not hexadecimal`);
     return words.join('');
   });
   const digits = parts.join('');
@@ -47,15 +55,22 @@ function hellosIn(bytes: Buffer): Iterable<Hello> | undefined {
   if (beginsHello(bytes)) return new HandshakeReader('records').push(bytes);
   if (bytes[0] === 1 && bytes[4] === 3) return new HandshakeReader('messages').push(bytes);
   if (!beginsQuic(bytes)) return undefined;
-  return Array.from(new QuicHandshake().add(bytes), (hello) => (hello.kind === 'client' ? { ...hello, over: 'quic' } : hello));
+  return Array.from(new QuicHandshake().add(bytes), (hello) =>
+    hello.kind === 'client' ? { ...hello, over: 'quic' } : hello,
+  );
 }
 
-/** The hellos in TLS records, a bare handshake message, QUIC datagrams, or one Ethernet frame or IP packet. Throws `Malformed`. */
+/**
+ * The hellos in TLS records, a bare handshake message, QUIC datagrams, or one Ethernet frame or IP packet. Throws
+ * `Malformed`.
+ */
 export function looseHellos(bytes: Buffer): ClientHello[] {
-  const payloads = [linkTypes.ethernet, linkTypes.raw].map((linkType) => decodePacket({ number: 1, timeMs: 0, linkType, bytes }))
+  const payloads = [linkTypes.ethernet, linkTypes.raw]
+    .map((linkType) => decodePacket({ number: 1, timeMs: 0, linkType, bytes }))
     .flatMap((packet) => (typeof packet === 'object' ? [packet.payload] : []));
   const found = [bytes, ...payloads].map(hellosIn).find((hellos) => hellos !== undefined);
-  if (found === undefined) throw new Malformed('it is not pcap, pcapng, a TLS record, a ClientHello or a QUIC Initial packet');
+  if (found === undefined)
+    throw new Malformed('it is not pcap, pcapng, a TLS record, a ClientHello or a QUIC Initial packet');
   const hellos: Hello[] = [];
   try {
     for (const hello of found) hellos.push(hello);

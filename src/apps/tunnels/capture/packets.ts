@@ -1,4 +1,7 @@
-/** From a frame of a link to its TCP segment or UDP datagram. Checksums are not verified: senders leave them to the hardware. */
+/**
+ * From a frame of a link to its TCP segment or UDP datagram. Checksums are not verified: senders leave them to the
+ * hardware.
+ */
 import type { Frame } from './capture-file.ts';
 
 export interface Endpoint {
@@ -26,15 +29,38 @@ export interface Packet {
 /** Why a packet that may be TCP or UDP was not read. */
 export type Skipped = 'an IP fragment' | 'cut or malformed headers' | `the unknown link type ${number}`;
 
-export const endpointText = ({ address, port }: Endpoint): string => `${address.includes(':') ? `[${address}]` : address}:${port}`;
+export const endpointText = ({ address, port }: Endpoint): string =>
+  `${address.includes(':') ? `[${address}]` : address}:${port}`;
 
-export const linkTypes = { null: 0, ethernet: 1, raw: 101, loop: 108, cooked: 113, ipv4: 228, ipv6: 229, cooked2: 276 } as const;
+export const linkTypes = {
+  null: 0,
+  ethernet: 1,
+  raw: 101,
+  loop: 108,
+  cooked: 113,
+  ipv4: 228,
+  ipv6: 229,
+  cooked2: 276,
+} as const;
 
-/** Of each link type (tcpdump.org/linktypes.html): the size of its header, and the place of the EtherType if it has one. */
-const links: ReadonlyMap<number, readonly [headerBytes: number, typeAt?: number]> = new Map<number, readonly [number, number?]>([
-  [linkTypes.ethernet, [14, 12]], [linkTypes.cooked, [16, 14]], [linkTypes.cooked2, [20, 0]], [linkTypes.null, [4]], [linkTypes.loop, [4]],
+/**
+ * Of each link type (tcpdump.org/linktypes.html): the size of its header, and the place of the EtherType if it has one.
+ */
+const links: ReadonlyMap<number, readonly [headerBytes: number, typeAt?: number]> = new Map<
+  number,
+  readonly [number, number?]
+>([
+  [linkTypes.ethernet, [14, 12]],
+  [linkTypes.cooked, [16, 14]],
+  [linkTypes.cooked2, [20, 0]],
+  [linkTypes.null, [4]],
+  [linkTypes.loop, [4]],
   // 12 and 14 are raw IP in files of older systems.
-  [linkTypes.raw, [0]], [linkTypes.ipv4, [0]], [linkTypes.ipv6, [0]], [12, [0]], [14, [0]],
+  [linkTypes.raw, [0]],
+  [linkTypes.ipv4, [0]],
+  [linkTypes.ipv6, [0]],
+  [12, [0]],
+  [14, [0]],
 ]);
 
 const etherTypes = { ipv4: 0x0800, ipv6: 0x86dd, pppoe: 0x8864 };
@@ -81,7 +107,10 @@ function fromIpv4(ip: Buffer): Carried | Skipped {
 /** RFC 5952 §4. */
 function ipv6Text(ip: Buffer, at: number): string {
   const text = [0, 2, 4, 6, 8, 10, 12, 14].map((offset) => ip.readUInt16BE(at + offset).toString(16)).join(':');
-  const zeros = (text.match(/\b0(?::0)+\b/gu) ?? []).reduce((longest, run) => (run.length > longest.length ? run : longest), '');
+  const zeros = (text.match(/\b0(?::0)+\b/gu) ?? []).reduce(
+    (longest, run) => (run.length > longest.length ? run : longest),
+    '',
+  );
   return zeros === '' ? text : `:${text}:`.replace(`:${zeros}:`, '~').replaceAll(/^:|:$/gu, '').replace('~', '::');
 }
 
@@ -100,16 +129,25 @@ function fromIpv6(ip: Buffer): Carried | Skipped {
   return { from: ipv6Text(ip, 8), to: ipv6Text(ip, 24), protocol, start, end: length === 0 ? ip.length : 40 + length };
 }
 
-function fromTransport({ number, timeMs }: Frame, ip: Buffer, { from, to, protocol, start, end }: Carried): Packet | Skipped | undefined {
+function fromTransport(
+  { number, timeMs }: Frame,
+  ip: Buffer,
+  { from, to, protocol, start, end }: Carried,
+): Packet | Skipped | undefined {
   if (protocol !== 6 && protocol !== 17) return undefined;
   const isTcp = protocol === 6;
   const bytes = ip.subarray(start, end);
   const headerBytes = isTcp ? ((bytes[12] ?? 0) >> 4) * 4 : 8;
   if (bytes.length < (isTcp ? 20 : 8) || (isTcp && headerBytes < 20) || end - start < headerBytes) return malformed;
   return {
-    number, timeMs, protocol: isTcp ? 'tcp' : 'udp',
-    source: { address: from, port: bytes.readUInt16BE(0) }, destination: { address: to, port: bytes.readUInt16BE(2) },
-    sequence: isTcp ? bytes.readUInt32BE(4) : 0, flags: isTcp ? bytes[13]! : 0,
-    payload: bytes.subarray(headerBytes), payloadBytes: end - start - headerBytes,
+    number,
+    timeMs,
+    protocol: isTcp ? 'tcp' : 'udp',
+    source: { address: from, port: bytes.readUInt16BE(0) },
+    destination: { address: to, port: bytes.readUInt16BE(2) },
+    sequence: isTcp ? bytes.readUInt32BE(4) : 0,
+    flags: isTcp ? bytes[13]! : 0,
+    payload: bytes.subarray(headerBytes),
+    payloadBytes: end - start - headerBytes,
   };
 }

@@ -1,4 +1,6 @@
-/** Opens the Initial packets of QUIC versions 1 (RFC 9001 §5) and 2 (RFC 9369 §3), whose keys follow from public values. */
+/**
+ * Opens the Initial packets of QUIC versions 1 (RFC 9001 §5) and 2 (RFC 9369 §3), whose keys follow from public values.
+ */
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
 import { fromHex } from '../../../kernel/bytes.ts';
 import { Cursor, Malformed } from './cursor.ts';
@@ -7,19 +9,30 @@ import { OrderedHandshake } from './reassembly.ts';
 
 const versions = new Map([
   [1, { salt: fromHex('38762cf7f55934b34d179ae6a4c80cadccbb7f0a'), label: 'quic', initialType: 0, retryType: 3 }],
-  [0x6b3343cf, { salt: fromHex('0dede3def700a6db819381be6e269dcbf9bd2ed9'), label: 'quicv2', initialType: 1, retryType: 0 }],
+  [
+    0x6b3343cf,
+    { salt: fromHex('0dede3def700a6db819381be6e269dcbf9bd2ed9'), label: 'quicv2', initialType: 1, retryType: 0 },
+  ],
 ]);
 
 /** Whether the bytes begin with a long header of a known version. */
-export const beginsQuic = (bytes: Buffer): boolean => bytes.length >= 7 && bytes[0]! >= 0x80 && versions.has(bytes.readUInt32BE(1));
+export const beginsQuic = (bytes: Buffer): boolean =>
+  bytes.length >= 7 && bytes[0]! >= 0x80 && versions.has(bytes.readUInt32BE(1));
 
 /** HKDF-Expand-Label (RFC 8446 §7.1) for at most one block, without a context. */
 function expandLabel(secret: Uint8Array, label: string, length: number): Buffer {
   const name = Buffer.from(`tls13 ${label}`);
-  return createHmac('sha256', secret).update(Uint8Array.of(0, length, name.length, ...name, 0, 1)).digest().subarray(0, length);
+  return createHmac('sha256', secret)
+    .update(Uint8Array.of(0, length, name.length, ...name, 0, 1))
+    .digest()
+    .subarray(0, length);
 }
 
-export function initialKeys(version: number, connectionId: Uint8Array, side: 'client' | 'server'): Record<'key' | 'iv' | 'hp', Buffer> {
+export function initialKeys(
+  version: number,
+  connectionId: Uint8Array,
+  side: 'client' | 'server',
+): Record<'key' | 'iv' | 'hp', Buffer> {
   const { salt, label } = versions.get(version)!;
   const secret = expandLabel(createHmac('sha256', salt).update(connectionId).digest(), `${side} in`, 32);
   const derive = (name: string, length: number): Buffer => expandLabel(secret, `${label} ${name}`, length);
@@ -54,15 +67,24 @@ function* initialsIn(datagram: Buffer): Generator<Initial> {
   }
 }
 
-/** The frames, or undefined if the keys are not the packet's. Initial packet numbers are small, so the truncated one is whole. */
-function open({ version, header, sealed }: Initial, connectionId: Uint8Array, side: 'client' | 'server'): Buffer | undefined {
+/**
+ * The frames, or undefined if the keys are not the packet's. Initial packet numbers are small, so the truncated one is
+ * whole.
+ */
+function open(
+  { version, header, sealed }: Initial,
+  connectionId: Uint8Array,
+  side: 'client' | 'server',
+): Buffer | undefined {
   if (sealed.length < 20) return undefined;
   const { key, iv, hp } = initialKeys(version, connectionId, side);
   const mask = createCipheriv('aes-128-ecb', hp, null).update(sealed.subarray(4, 20));
   const first = header[0]! ^ (mask[0]! & 15);
   const number = Uint8Array.from(sealed.subarray(0, (first & 3) + 1), (byte, index) => byte ^ mask[index + 1]!);
   const nonce = iv.map((byte, index) => byte ^ (number[index - iv.length + number.length] ?? 0));
-  const decipher = createDecipheriv('aes-128-gcm', key, nonce).setAAD(Buffer.concat([Uint8Array.of(first), header.subarray(1), number]));
+  const decipher = createDecipheriv('aes-128-gcm', key, nonce).setAAD(
+    Buffer.concat([Uint8Array.of(first), header.subarray(1), number]),
+  );
   const frames = decipher.setAuthTag(sealed.subarray(-16)).update(sealed.subarray(number.length, -16));
   try {
     decipher.final();
@@ -97,8 +119,12 @@ function* cryptoFramesIn(frames: Buffer): Generator<readonly [offset: number, by
 
 /** Both directions of the QUIC connections between two ports. */
 export class QuicHandshake {
-  /** `id` is the destination of the client's first packet. A Retry or a new connection from the same port replaces it. */
-  #connection: { readonly id: Uint8Array; readonly client: OrderedHandshake; readonly server: OrderedHandshake } | undefined;
+  /**
+   * `id` is the destination of the client's first packet. A Retry or a new connection from the same port replaces it.
+   */
+  #connection:
+    | { readonly id: Uint8Array; readonly client: OrderedHandshake; readonly server: OrderedHandshake }
+    | undefined;
   #hasFailed = false;
 
   get isIncomplete(): boolean {

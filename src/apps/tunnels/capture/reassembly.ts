@@ -1,9 +1,10 @@
-/** Puts the pieces of a handshake in order: TCP segments or QUIC CRYPTO frames that were split, reordered or sent twice. */
+/**
+ * Puts the pieces of a handshake in order: TCP segments or QUIC CRYPTO frames that were split, reordered or sent twice.
+ */
 import { Malformed } from './cursor.ts';
 import { HandshakeReader, beginsHello, helloBytesMax } from './handshake.ts';
 import type { Hello } from './hello.ts';
-import { tcpFlags } from './packets.ts';
-import type { Packet } from './packets.ts';
+import { tcpFlags, type Packet } from './packets.ts';
 
 /** Limits of what waits behind a gap. */
 const waitingPiecesMax = 256;
@@ -38,11 +39,17 @@ export class OrderedHandshake {
     return this.#reader.heldBytes + this.#waitingBytes + this.#waiting.length * pieceOverheadBytes;
   }
 
-  /** Yields the hellos that this piece completes. Throws `Malformed`, unless a hello came before: what follows it may be encrypted. */
+  /**
+   * Yields the hellos that this piece completes. Throws `Malformed`, unless a hello came before: what follows it may be
+   * encrypted.
+   */
   *add(offset: number, bytes: Uint8Array): Generator<Hello> {
     if (this.isOver || bytes.length === 0 || offset + bytes.length <= this.#next) return;
     try {
-      this.#waiting.splice(this.#waiting.findLastIndex((piece) => piece.offset <= offset) + 1, 0, { offset, bytes: new Uint8Array(bytes) });
+      this.#waiting.splice(this.#waiting.findLastIndex((piece) => piece.offset <= offset) + 1, 0, {
+        offset,
+        bytes: new Uint8Array(bytes),
+      });
       this.#waitingBytes += bytes.length;
       yield* this.#drain();
       if (this.#waiting.length > waitingPiecesMax || this.#waitingBytes > waitingBytesMax) {

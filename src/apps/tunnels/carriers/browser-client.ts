@@ -2,13 +2,11 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { connect } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
-import { authorityOf, CarrierFailure } from './carrier.ts';
-import type { CarrierAddress } from './carrier.ts';
+import { authorityOf, CarrierFailure, type CarrierAddress } from './carrier.ts';
 import type { HttpClient } from './http-clients.ts';
 
 /** The newest browsers that impit has; its plain `chrome` and `firefox` are older. */
@@ -22,12 +20,13 @@ const connectionsMax = 8;
 const firstTrusts = new Map<string, string | undefined>();
 
 /**
- * impit has no option for a certificate: it reads the machine's from the environment when a look's first client is made. So the
- * environment is changed for that moment, in which no other JavaScript of this thread runs.
+ * impit has no option for a certificate: it reads the machine's from the environment when a look's first client is
+ * made. So the environment is changed for that moment, in which no other JavaScript of this thread runs.
  */
 export function trusting<Made>(trust: string | undefined, make: () => Made): Made {
   if (trust === undefined) return make();
-  if (!isMainThread) throw new CarrierFailure('bad-options', 'With a browser\'s look, only the main thread can trust a certificate.');
+  if (!isMainThread)
+    throw new CarrierFailure('bad-options', "With a browser's look, only the main thread can trust a certificate.");
   const before = ['SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const);
   const folder = mkdtempSync(join(tmpdir(), 'orrery-trust-'));
   try {
@@ -45,27 +44,32 @@ export function trusting<Made>(trust: string | undefined, make: () => Made): Mad
 }
 
 /**
- * A proxy on loopback that leads only to the server. impit cannot close its connections or cancel a request, so this side owns the
- * sockets. Naming a proxy also keeps impit from using those of the environment.
+ * A proxy on loopback that leads only to the server. impit cannot close its connections or cancel a request, so this
+ * side owns the sockets. Naming a proxy also keeps impit from using those of the environment.
  */
-async function startProxy({ host, port }: CarrierAddress, failed: (error: Error) => void): Promise<{ url: string; close(): void }> {
+async function startProxy(
+  { host, port }: CarrierAddress,
+  failed: (error: Error) => void,
+): Promise<{ url: string; close(): void }> {
   const sockets = new Set<Socket>();
   const keep = (socket: Socket): Socket => {
     sockets.add(socket);
     return socket.once('close', () => sockets.delete(socket));
   };
-  const proxy = createServer((_, response) => response.destroy()).on('connection', keep).on('connect', (_, inner: Socket) => {
-    const outer = keep(connect({ host, port, noDelay: true }));
-    outer.once('connect', () => {
-      inner.write('HTTP/1.1 200 OK\r\n\r\n');
-      inner.pipe(outer).pipe(inner);
+  const proxy = createServer((_, response) => response.destroy())
+    .on('connection', keep)
+    .on('connect', (_, inner: Socket) => {
+      const outer = keep(connect({ host, port, noDelay: true }));
+      outer.once('connect', () => {
+        inner.write('HTTP/1.1 200 OK\r\n\r\n');
+        inner.pipe(outer).pipe(inner);
+      });
+      inner.on('error', () => outer.destroy());
+      outer.on('error', (error) => {
+        failed(error);
+        inner.destroy();
+      });
     });
-    inner.on('error', () => outer.destroy());
-    outer.on('error', (error) => {
-      failed(error);
-      inner.destroy();
-    });
-  });
   proxy.maxConnections = connectionsMax;
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   proxy.on('error', failed);
@@ -76,24 +80,44 @@ async function startProxy({ host, port }: CarrierAddress, failed: (error: Error)
   return { url: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, close };
 }
 
-export async function browserClient(address: CarrierAddress, look: keyof typeof browserVersions, trust?: string): Promise<HttpClient> {
+export async function browserClient(
+  address: CarrierAddress,
+  look: keyof typeof browserVersions,
+  trust?: string,
+): Promise<HttpClient> {
   const { Impit } = await import('impit').catch(() => {
-    throw new CarrierFailure('bad-options', `To look like ${look}, a carrier needs the optional package impit. Run: npm install impit`);
+    throw new CarrierFailure(
+      'bad-options',
+      `To look like ${look}, a carrier needs the optional package impit. Run: npm install impit`,
+    );
   });
   let failure: Error | undefined;
-  const { url: proxyUrl, close } = await startProxy(address, (error) => { failure = error; });
+  const { url: proxyUrl, close } = await startProxy(address, (error) => {
+    failure = error;
+  });
   try {
     if (firstTrusts.has(look) && firstTrusts.get(look) !== trust) {
       const advice = 'Give every dial the same certificates, joined in one text, or start the process again.';
-      throw new CarrierFailure('bad-options', `A process can look like ${look} with only one set of trusted certificates. ${advice}`);
+      throw new CarrierFailure(
+        'bad-options',
+        `A process can look like ${look} with only one set of trusted certificates. ${advice}`,
+      );
     }
-    const options = { browser: browserVersions[look], proxyUrl, followRedirects: false, vanillaFallback: false, timeout: responseMsMax };
+    const options = {
+      browser: browserVersions[look],
+      proxyUrl,
+      followRedirects: false,
+      vanillaFallback: false,
+      timeout: responseMsMax,
+    };
     const impit = trusting(trust, () => new Impit(options));
     firstTrusts.set(look, trust);
     const request: HttpClient['request'] = async ({ target, ...rest }) => {
-      const { status, body } = await impit.fetch(`https://${authorityOf(address)}${target}`, rest).catch((error: Error) => {
-        throw failure ?? error;
-      });
+      const { status, body } = await impit
+        .fetch(`https://${authorityOf(address)}${target}`, rest)
+        .catch((error: Error) => {
+          throw failure ?? error;
+        });
       return { status, body };
     };
     return { request, close };

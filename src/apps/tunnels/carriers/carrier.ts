@@ -1,6 +1,6 @@
 /**
- * What all carriers share: addresses, options, limits and failures. A carrier is an ordered, reliable byte pipe with back-pressure.
- * `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
+ * What all carriers share: addresses, options, limits and failures. A carrier is an ordered, reliable byte pipe with
+ * back-pressure. `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
  */
 import type { Duplex } from 'node:stream';
 import type { Rate } from '../../../kernel/token-bucket.ts';
@@ -35,8 +35,9 @@ export interface Shaper {
   /** A cookie pads the head of a WebSocket's opening request to this size, unless it is larger already. */
   readonly openingBytes?: number | undefined;
   /**
-   * Plans the next emission, or none. The pipe asks at its start, after each emission and, while nothing is planned, whenever it
-   * has written or received something. It keeps to a plan: when the time comes, it takes the data that waits and pads the rest.
+   * Plans the next emission, or none. The pipe asks at its start, after each emission and, while nothing is planned,
+   * whenever it has written or received something. It keeps to a plan: when the time comes, it takes the data that
+   * waits and pads the rest.
    */
   next(waitingBytes: number, nowMs: number): Emission | undefined;
   /** The other end's emission of `bytes` has arrived whole. */
@@ -47,7 +48,10 @@ export interface DialOptions {
   readonly ticket: Uint8Array;
   /** By default a cookie. `websocket` has no body; `dns` ignores the place. */
   readonly ticketPlace?: TicketPlace | undefined;
-  /** The certificate to trust, in PEM: the server's own or its authority's. Without it, the usual authorities are trusted. */
+  /**
+   * The certificate to trust, in PEM: the server's own or its authority's. Without it, the usual authorities are
+   * trusted.
+   */
   readonly trust?: string | undefined;
   readonly looksLike?: Look | undefined;
   readonly shaper?: Shaper | undefined;
@@ -80,8 +84,16 @@ export interface Listener {
 }
 
 export type Refusal =
-  | 'no-ticket' | 'bad-ticket' | 'unknown-session' | 'malformed' | 'too-large' | 'too-slow' | 'idle'
-  | 'too-many-attempts' | 'too-many-sessions' | 'too-many-connections';
+  | 'no-ticket'
+  | 'bad-ticket'
+  | 'unknown-session'
+  | 'malformed'
+  | 'too-large'
+  | 'too-slow'
+  | 'idle'
+  | 'too-many-attempts'
+  | 'too-many-sessions'
+  | 'too-many-connections';
 
 export interface CarrierLimits {
   /** Open pipes and tickets being judged. A network is a /24 or a /56; loopback has no limits of its own. */
@@ -109,12 +121,23 @@ export const defaultCarrierLimits: CarrierLimits = {
 /** Options with every limit filled in. */
 export type Limited<Options> = Omit<Options, 'limits'> & { readonly limits: CarrierLimits };
 
-/** What one carrier's client gets. `signal` aborts when the dial has failed for any reason, and must release its sockets. */
+/**
+ * What one carrier's client gets. `signal` aborts when the dial has failed for any reason, and must release its
+ * sockets.
+ */
 export type Dialing = Limited<DialOptions> & { readonly signal: AbortSignal };
 
 export type FailureReason =
-  | 'bad-options' | 'unreachable' | 'wrong-certificate' | 'captive-portal' | 'refused' | 'timed-out' | 'aborted'
-  | 'lost' | 'idle' | 'malformed';
+  | 'bad-options'
+  | 'unreachable'
+  | 'wrong-certificate'
+  | 'captive-portal'
+  | 'refused'
+  | 'timed-out'
+  | 'aborted'
+  | 'lost'
+  | 'idle'
+  | 'malformed';
 
 /** What `dial` and `listen` reject with, and what a pipe is destroyed with. */
 export class CarrierFailure extends Error {
@@ -142,21 +165,31 @@ const zonePath = /^\/(?=.{1,100}$)[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63})*$/u;
 
 /** Reads `h2://host:port/path` or `dns://resolver:port/zone`; throws a `CarrierFailure` that says what is wrong. */
 export function parseAddress(text: string): CarrierAddress {
-  const wrong = (advice: string): CarrierFailure => new CarrierFailure('bad-options', `"${text}" is not a carrier's address: ${advice}.`);
+  const wrong = (advice: string): CarrierFailure =>
+    new CarrierFailure('bad-options', `"${text}" is not a carrier's address: ${advice}.`);
   if (!URL.canParse(text)) throw wrong('write it like h2://example.org:443/feed');
   const url = new URL(text);
   const carrier = carrierNames.find((name) => `${name}:` === url.protocol);
   if (carrier === undefined) throw wrong(`begin it with one of ${carrierNames.map((name) => `${name}://`).join(', ')}`);
-  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '') throw wrong('give only a host, a port and a path');
+  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '')
+    throw wrong('give only a host, a port and a path');
   const path = carrier === 'dns' ? url.pathname.toLowerCase() : url.pathname || '/';
-  if (carrier === 'dns' && !zonePath.test(path)) throw wrong('end it with a zone of at most 100 characters, like /t.example.org');
+  if (carrier === 'dns' && !zonePath.test(path))
+    throw wrong('end it with a zone of at most 100 characters, like /t.example.org');
   const usualPort = carrier === 'dns' ? 53 : 443;
-  return { carrier, host: url.hostname.replace(/^\[|\]$/gu, ''), port: url.port === '' ? usualPort : Number(url.port), path };
+  return {
+    carrier,
+    host: url.hostname.replace(/^\[|\]$/gu, ''),
+    port: url.port === '' ? usualPort : Number(url.port),
+    path,
+  };
 }
 
-export const authorityOf = ({ host, port }: CarrierAddress): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+export const authorityOf = ({ host, port }: CarrierAddress): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-export const formatAddress = (address: CarrierAddress): string => `${address.carrier}://${authorityOf(address)}${address.path}`;
+export const formatAddress = (address: CarrierAddress): string =>
+  `${address.carrier}://${authorityOf(address)}${address.path}`;
 
 /** Throws if the carrier cannot do what the options ask for. */
 export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<DialOptions>): void {
@@ -165,12 +198,21 @@ export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<D
     throw new CarrierFailure('bad-options', `A ticket has 1 to ${ticketBytesMax} bytes, not ${ticket.length}.`);
   }
   if (looksLike !== 'node' && !['http1', 'h2', 'sse'].includes(carrier)) {
-    throw new CarrierFailure('bad-options', `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`);
+    throw new CarrierFailure(
+      'bad-options',
+      `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`,
+    );
   }
   if (ticketPlace === 'header' && ticket !== undefined && ticket.length !== 120) {
-    throw new CarrierFailure('bad-options', `The header BN-Ticket takes the 120 bytes of a ticket of HTX 1.2, not ${ticket.length}.`);
+    throw new CarrierFailure(
+      'bad-options',
+      `The header BN-Ticket takes the 120 bytes of a ticket of HTX 1.2, not ${ticket.length}.`,
+    );
   }
   if (carrier === 'websocket' && ticketPlace === 'body') {
-    throw new CarrierFailure('bad-options', 'A WebSocket handshake has no body. Put the ticket into the cookie or the query.');
+    throw new CarrierFailure(
+      'bad-options',
+      'A WebSocket handshake has no body. Put the ticket into the cookie or the query.',
+    );
   }
 }

@@ -1,4 +1,7 @@
-/** The site that every request without a valid ticket sees. It is read once, so no request ever names a file of the machine. */
+/**
+ * The site that every request without a valid ticket sees. It is read once, so no request ever names a file of the
+ * machine.
+ */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { CarrierFailure } from './carrier.ts';
@@ -18,13 +21,28 @@ export class DecoyFailure extends CarrierFailure {}
 export type Decoy = (method: string, path: string) => Page;
 
 const types: Readonly<Record<string, string>> = {
-  '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.json': 'application/json',
-  '.txt': 'text/plain; charset=utf-8', '.xml': 'application/xml', '.svg': 'image/svg+xml', '.png': 'image/png', '.jpg': 'image/jpeg',
-  '.jpeg': 'image/jpeg', '.gif': 'image/gif', '.webp': 'image/webp', '.ico': 'image/x-icon', '.woff2': 'font/woff2',
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css',
+  '.js': 'text/javascript',
+  '.json': 'application/json',
+  '.txt': 'text/plain; charset=utf-8',
+  '.xml': 'application/xml',
+  '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+  '.jpg': 'image/jpeg',
+  '.jpeg': 'image/jpeg',
+  '.gif': 'image/gif',
+  '.webp': 'image/webp',
+  '.ico': 'image/x-icon',
+  '.woff2': 'font/woff2',
 };
 
 function pageOf(status: number, extension: string, body: Buffer): Page {
-  return { status, headers: { 'content-type': types[extension] ?? 'application/octet-stream', 'content-length': `${body.length}` }, body };
+  return {
+    status,
+    headers: { 'content-type': types[extension] ?? 'application/octet-stream', 'content-length': `${body.length}` },
+    body,
+  };
 }
 
 function notice(status: number, title: string): Page {
@@ -44,7 +62,8 @@ async function readSite(folder: string): Promise<Map<string, Page>> {
       if (!entry.isFile()) continue;
       const file = join(folder, directory, entry.name);
       bytes += (await stat(file)).size;
-      if (pages.size >= filesMax || bytes > mebibytesMax << 20) throw new Error(`it exceeds ${filesMax} files or ${mebibytesMax} MiB`);
+      if (pages.size >= filesMax || bytes > mebibytesMax << 20)
+        throw new Error(`it exceeds ${filesMax} files or ${mebibytesMax} MiB`);
       pages.set(directory + entry.name, pageOf(200, extname(file).toLowerCase(), await readFile(file)));
     }
   }
@@ -61,10 +80,16 @@ function decoded(path: string): string {
 
 export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
   const plainSite = new Map([['/index.html', notice(200, 'It works!')]]);
-  const pages = folder === undefined ? plainSite : await readSite(folder).catch((error: Error) => {
-    throw new DecoyFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`);
-  });
-  const missing = { ...pages.get('/404.html') ?? notice(404, 'Not Found'), status: 404 };
+  const pages =
+    folder === undefined
+      ? plainSite
+      : await readSite(folder).catch((error: Error) => {
+          throw new DecoyFailure(
+            'bad-options',
+            `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`,
+          );
+        });
+  const missing = { ...(pages.get('/404.html') ?? notice(404, 'Not Found')), status: 404 };
   const refusal = notice(405, 'Method Not Allowed');
   const notAllowed = { ...refusal, headers: { ...refusal.headers, allow: 'GET, HEAD' } };
   return (method, path) => {

@@ -1,12 +1,19 @@
 /** Opens the client's end of any carrier. The native libraries are loaded when a carrier first needs them. */
 import type { Duplex } from 'node:stream';
-import { CarrierFailure, checkDialOptions, defaultCarrierLimits, parseAddress, portalAdvice } from './carrier.ts';
-import type { CarrierAddress, Dialing, DialOptions } from './carrier.ts';
 import { browserClient } from './browser-client.ts';
+import {
+  CarrierFailure,
+  checkDialOptions,
+  defaultCarrierLimits,
+  parseAddress,
+  portalAdvice,
+  type CarrierAddress,
+  type Dialing,
+  type DialOptions,
+} from './carrier.ts';
 import { dialDns } from './dns-dial.ts';
 import { http3Client } from './h3.ts';
-import { http1Client, http2Client } from './http-clients.ts';
-import type { HttpClient } from './http-clients.ts';
+import { http1Client, http2Client, type HttpClient } from './http-clients.ts';
 import { dialOverHttp } from './http-dial.ts';
 import { dialWebSocket } from './websocket.ts';
 
@@ -28,15 +35,23 @@ function failureOf(address: string, error: unknown): CarrierFailure {
   if (error instanceof CarrierFailure) return error;
   const { code = '', message = '' } = error as NodeJS.ErrnoException;
   if (/CERT|UNABLE_TO_VERIFY|InvalidCertificate/u.test(`${code} ${message}`)) {
-    const advice = 'A captive portal or a censor may be in the way; if the server has a new certificate, trust that one.';
+    const advice =
+      'A captive portal or a censor may be in the way; if the server has a new certificate, trust that one.';
     return new CarrierFailure('wrong-certificate', `${address} showed a certificate that is not trusted. ${advice}`);
   }
   if (/wrong.version.number|packet.length.too.long|InvalidContentType/iu.test(`${code} ${message}`)) {
     return new CarrierFailure('captive-portal', `${address} answered without TLS. ${portalAdvice}`);
   }
   // impit's messages quote the URL, which may hold the ticket.
-  const cause = message.replace(/bn1=[\w-]*/gu, 'bn1=…').replace(/\s+/gu, ' ').slice(0, 200) || code;
-  return new CarrierFailure('unreachable', `${address} cannot be reached: ${cause}. Check the address and that the server runs.`);
+  const cause =
+    message
+      .replace(/bn1=[\w-]*/gu, 'bn1=…')
+      .replace(/\s+/gu, ' ')
+      .slice(0, 200) || code;
+  return new CarrierFailure(
+    'unreachable',
+    `${address} cannot be reached: ${cause}. Check the address and that the server runs.`,
+  );
 }
 
 /** Resolves when the server has admitted the ticket; rejects with a `CarrierFailure`. */
@@ -49,7 +64,8 @@ export async function dial(address: string, options: DialOptions): Promise<Duple
   const failed = new AbortController();
   const { promise, resolve, reject } = Promise.withResolvers<Duplex>();
   const abort = (): void => reject(aborted());
-  const timeOut = (): void => reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`));
+  const timeOut = (): void =>
+    reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`));
   const timer = setTimeout(timeOut, limits.openMs);
   options.signal?.addEventListener('abort', abort);
   const opening = open(parsed, { ...options, limits, signal: failed.signal });
@@ -58,7 +74,10 @@ export async function dial(address: string, options: DialOptions): Promise<Duple
     return await promise;
   } catch (error) {
     failed.abort();
-    opening.then((pipe) => pipe.destroy(), () => undefined);
+    opening.then(
+      (pipe) => pipe.destroy(),
+      () => undefined,
+    );
     throw failureOf(address, error);
   } finally {
     clearTimeout(timer);

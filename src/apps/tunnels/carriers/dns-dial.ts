@@ -1,14 +1,22 @@
 /** The client of the carrier `dns`: selective repeat over queries that may be lost, doubled or reordered. */
 import { randomBytes, randomInt } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { encode, RECURSION_DESIRED } from 'dns-packet';
-import { CarrierFailure, portalAdvice } from './carrier.ts';
-import type { CarrierAddress, Dialing } from './carrier.ts';
-import { ednsRecord, nameOf, questionDataBytes, readPacket, replyOf, responseCodes, slicesOf, windowChunks } from './dns-messages.ts';
-import type { Question, Reply } from './dns-messages.ts';
+import { CarrierFailure, portalAdvice, type CarrierAddress, type Dialing } from './carrier.ts';
+import {
+  ednsRecord,
+  nameOf,
+  questionDataBytes,
+  readPacket,
+  replyOf,
+  responseCodes,
+  slicesOf,
+  windowChunks,
+  type Question,
+  type Reply,
+} from './dns-messages.ts';
 import { readGreeting, sessionBytes } from './opening.ts';
 import { Pipe } from './pipe.ts';
 
@@ -17,7 +25,8 @@ const repeatMs = { min: 30, max: 1_000 } as const;
 const queriesOfQuestionMax = 8;
 const nothing = Buffer.alloc(0);
 
-const portal = (): CarrierFailure => new CarrierFailure('captive-portal', `The resolver made up an answer. ${portalAdvice}`);
+const portal = (): CarrierFailure =>
+  new CarrierFailure('captive-portal', `The resolver made up an answer. ${portalAdvice}`);
 
 /** Asks questions until they are answered. */
 class Asker {
@@ -35,8 +44,8 @@ class Asker {
   }
 
   /**
-   * Resolves with `undefined` if the zone has no such record. The server holds a query until it can answer, so the repetition of a
-   * poll is also what keeps one long poll open.
+   * Resolves with `undefined` if the zone has no such record. The server holds a query until it can answer, so the
+   * repetition of a poll is also what keeps one long poll open.
    */
   ask(question: Question): Promise<Reply | undefined> {
     const { promise, resolve, reject } = Promise.withResolvers<Reply | undefined>();
@@ -51,7 +60,8 @@ class Asker {
         clearTimeout(timer);
         for (const each of keys) this.#queries.delete(each);
         // The server may have held the query, so a long time says little: the estimate falls at once and rises slowly.
-        if (question.kind !== 'poll') this.#roundTripMs = Math.min(performance.now() - sentAt, this.#roundTripMs * 1.125 + 1);
+        if (question.kind !== 'poll')
+          this.#roundTripMs = Math.min(performance.now() - sentAt, this.#roundTripMs * 1.125 + 1);
         if (result instanceof Error) reject(result);
         else resolve(result);
       });
@@ -76,7 +86,13 @@ class Asker {
 
   #send(question: Question, sent?: () => void): string {
     const [id, name] = [randomInt(0x1_00_00), nameOf(question, this.zone)];
-    const query = encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type: 'TXT', name }], additionals: [ednsRecord] });
+    const query = encode({
+      type: 'query',
+      id,
+      flags: RECURSION_DESIRED,
+      questions: [{ type: 'TXT', name }],
+      additionals: [ednsRecord],
+    });
     this.#socket.send(query, sent);
     return `${id} ${name}`;
   }
@@ -88,7 +104,8 @@ class Asker {
     const code = (packet.flags ?? 0) & 0xf;
     // A resolver that has lost patience says so; the question is repeated.
     if (packet.flag_tc || code === responseCodes.serverFailure) return;
-    if (code !== responseCodes.noError) return settle(new Error(`the resolver answered with code ${code} for the zone ${this.zone}`));
+    if (code !== responseCodes.noError)
+      return settle(new Error(`the resolver answered with code ${code} for the zone ${this.zone}`));
     const [record] = packet.answers ?? [];
     if (record === undefined) return settle(undefined);
     const reply = record.type === 'TXT' ? replyOf(record.data) : undefined;
@@ -100,7 +117,9 @@ class Asker {
 async function openSession(asker: Asker, ticket: Uint8Array): Promise<Buffer> {
   const parts = slicesOf(Buffer.from(ticket), questionDataBytes(asker.zone));
   const id = randomBytes(sessionBytes);
-  const asking = parts.map((data, index) => asker.ask({ kind: 'open', session: id, number: index * 256 + parts.length, data }));
+  const asking = parts.map((data, index) =>
+    asker.ask({ kind: 'open', session: id, number: index * 256 + parts.length, data }),
+  );
   const reply = (await Promise.all(asking)).find((each) => each !== undefined);
   if (reply === undefined) {
     throw new CarrierFailure('refused', `${asker.zone} opened no carrier. The ticket is wrong, or the server is full.`);
@@ -138,7 +157,7 @@ export async function dialDns(address: CarrierAddress, { ticket, signal, limits,
   const send = async (message: Buffer): Promise<void> => {
     const pushes: Promise<Reply | undefined>[] = [];
     const awaitOldest = async (): Promise<void> => {
-      if (await pushes.shift() === undefined) throw new Error('the server has ended the session');
+      if ((await pushes.shift()) === undefined) throw new Error('the server has ended the session');
     };
     for (const data of slicesOf(message, questionDataBytes(asker.zone))) {
       if (pushes.length === windowChunks) await awaitOldest();
@@ -146,7 +165,8 @@ export async function dialDns(address: CarrierAddress, { ticket, signal, limits,
     }
     while (pushes.length > 0) await awaitOldest();
   };
-  const close = (): void => asker.close(new Error('the pipe has closed'), { kind: 'close', session, number: 0, data: nothing });
+  const close = (): void =>
+    asker.close(new Error('the pipe has closed'), { kind: 'close', session, number: 0, data: nothing });
   const pipe = new Pipe({ mergesWrites: true, send, close }, limits.idleMs, shaper);
   void pipe.receiveAll(download(asker, session));
   return pipe;

@@ -1,16 +1,26 @@
 /**
- * The messages of the carrier `dns`. A question travels in the name of a TXT query, in base32, which survives resolvers that change
- * the case of letters. Its answer travels in the TXT record, in base64.
+ * The messages of the carrier `dns`. A question travels in the name of a TXT query, in base32, which survives resolvers
+ * that change the case of letters. Its answer travels in the TXT record, in base64.
  */
 import { randomBytes } from 'node:crypto';
-import { decode, encode, encodingLength } from 'dns-packet';
-import type { DecodedPacket, OptAnswer, Packet, TxtData } from 'dns-packet';
+import {
+  decode,
+  encode,
+  encodingLength,
+  type DecodedPacket,
+  type OptAnswer,
+  type Packet,
+  type TxtData,
+} from 'dns-packet';
 import { sessionBytes } from './opening.ts';
 
 /** `open` brings a part of a ticket, `push` a numbered chunk of the client's; `poll` asks for one of the server's. */
 const kinds = ['open', 'push', 'poll', 'close'] as const;
 
-/** Chunks of one direction that may be under way. A poll for chunk n therefore acknowledges those up to n − `windowChunks`. */
+/**
+ * Chunks of one direction that may be under way. A poll for chunk n therefore acknowledges those up to n −
+ * `windowChunks`.
+ */
 export const windowChunks = 8;
 
 export interface Question {
@@ -55,7 +65,9 @@ function regroup(values: Iterable<number>, fromBits: number, toBits: number): nu
 }
 
 export function slicesOf(bytes: Buffer, size: number): Buffer[] {
-  return Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size));
+  return Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
+    bytes.subarray(index * size, (index + 1) * size),
+  );
 }
 
 /** The data that one question can carry in this zone. */
@@ -65,7 +77,13 @@ export function questionDataBytes(zone: string): number {
 }
 
 export function nameOf({ kind, session, number, data }: Question, zone: string): string {
-  const bytes = Buffer.concat([randomBytes(nonceBytes), Buffer.of(kinds.indexOf(kind)), session, Buffer.alloc(4), data]);
+  const bytes = Buffer.concat([
+    randomBytes(nonceBytes),
+    Buffer.of(kinds.indexOf(kind)),
+    session,
+    Buffer.alloc(4),
+    data,
+  ]);
   bytes.writeUInt32BE(number, numberAt);
   const letters = Buffer.from(regroup(bytes, 8, 5).map((digit) => alphabet.charCodeAt(digit)));
   return [...slicesOf(letters, labelLengthMax), zone].join('.');
@@ -97,7 +115,10 @@ function textOf({ isFinal, made, data }: Reply): Buffer[] {
   return slicesOf(Buffer.from(bytes.toString('base64')), 255);
 }
 
-/** The record's name points to the question's (RFC 1035, section 4.1.4); the library would write it out, and overflow 512 bytes. */
+/**
+ * The record's name points to the question's (RFC 1035, section 4.1.4); the library would write it out, and overflow
+ * 512 bytes.
+ */
 export function encodeWithReply(response: Packet, reply: Reply): Buffer {
   const nameAt = encodingLength({ questions: response.questions });
   const bytes = encode({ ...response, answers: [{ type: 'TXT', name: '.', ttl: 0, data: textOf(reply) }] });
@@ -113,7 +134,14 @@ export function replyOf(strings: TxtData): Reply | undefined {
 
 /** The record by which each side announces EDNS (RFC 6891). */
 export const ednsRecord: OptAnswer = {
-  type: 'OPT', name: '.', udpPayloadSize: packetBytesMax, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [],
+  type: 'OPT',
+  name: '.',
+  udpPayloadSize: packetBytesMax,
+  extendedRcode: 0,
+  ednsVersion: 0,
+  flags: 0,
+  flag_do: false,
+  options: [],
 };
 
 export const responseCodes = { noError: 0, serverFailure: 2, refused: 5 } as const;

@@ -1,14 +1,24 @@
-/** The server of the carrier `dns`: the authority for one zone, which seems empty to every query without a valid ticket. */
-import { createSocket } from 'node:dgram';
-import type { RemoteInfo } from 'node:dgram';
+/**
+ * The server of the carrier `dns`: the authority for one zone, which seems empty to every query without a valid ticket.
+ */
+import { createSocket, type RemoteInfo } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { AUTHORITATIVE_ANSWER, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
 import type { CarrierAddress } from './carrier.ts';
 import {
-  ednsRecord, encodeWithReply, packetBytesMax, questionOf, readPacket, replyDataBytes, responseCodes, slicesOf, windowChunks,
+  ednsRecord,
+  encodeWithReply,
+  packetBytesMax,
+  questionOf,
+  readPacket,
+  replyDataBytes,
+  responseCodes,
+  slicesOf,
+  windowChunks,
+  type Question,
+  type Reply,
 } from './dns-messages.ts';
-import type { Question, Reply } from './dns-messages.ts';
 import type { Bound, Entry, Gate } from './gate.ts';
 import { makeGreeting } from './opening.ts';
 import type { Pipe } from './pipe.ts';
@@ -58,7 +68,10 @@ class Session {
 
   async #send(message: Buffer): Promise<void> {
     for (const chunk of slicesOf(message, this.#chunkBytes)) {
-      while (this.#chunks.length >= 2 * windowChunks) await new Promise<void>((resolve) => { this.#resumeSending = resolve; });
+      while (this.#chunks.length >= 2 * windowChunks)
+        await new Promise<void>((resolve) => {
+          this.#resumeSending = resolve;
+        });
       this.#chunks.push(chunk);
       this.#made += 1;
       this.#heldPoll?.(this.#reply(true, chunk));
@@ -111,7 +124,10 @@ class Zone {
   readonly #gate: Gate;
   readonly #openings = new Map<string, Opening>();
   readonly #sessions = new Map<string, Session>();
-  /** Sessions that have closed cleanly stay a while, since their last chunks may have to be repeated. The oldest is first. */
+  /**
+   * Sessions that have closed cleanly stay a while, since their last chunks may have to be repeated. The oldest is
+   * first.
+   */
   readonly #finished: string[] = [];
 
   constructor(name: string, gate: Gate) {
@@ -129,7 +145,13 @@ class Zone {
     const name = asked.name.toLowerCase();
     const isInZone = `.${name}`.endsWith(`.${this.#name}`);
     const flags = (isInZone ? AUTHORITATIVE_ANSWER : responseCodes.refused) | ((packet.flags ?? 0) & RECURSION_DESIRED);
-    const response = { type: 'response' as const, id: packet.id, flags, questions: [asked], additionals: edns ? [ednsRecord] : [] };
+    const response = {
+      type: 'response' as const,
+      id: packet.id,
+      flags,
+      questions: [asked],
+      additionals: edns ? [ednsRecord] : [],
+    };
     // Never "no such name": a resolver that asks label by label would then give up on all names below (RFC 8020).
     const respond: Respond = (reply) => {
       const whole = reply === undefined ? encode(response) : encodeWithReply(response, reply);
@@ -143,7 +165,11 @@ class Zone {
     return respond(question.kind === 'close' ? undefined : this.#gate.refuse('unknown-session'));
   }
 
-  async #open({ session, number, data }: Question, remoteAddress: string, packetBytes: number): Promise<Reply | undefined> {
+  async #open(
+    { session, number, data }: Question,
+    remoteAddress: string,
+    packetBytes: number,
+  ): Promise<Reply | undefined> {
     const [index, count, now] = [number >>> 8, number & 0xff, performance.now()];
     if (count > partsOfTicketMax || index >= count) return this.#gate.refuse('malformed');
     const id = `${session.toString('hex')} ${count}`;
@@ -151,7 +177,10 @@ class Zone {
       if (expiresAt > now && this.#openings.size < openingsMax) break;
       this.#openings.delete(oldId);
     }
-    const opening = this.#openings.get(id) ?? { parts: Array.from({ length: count }), expiresAt: now + this.#gate.options.limits.openMs };
+    const opening = this.#openings.get(id) ?? {
+      parts: Array.from({ length: count }),
+      expiresAt: now + this.#gate.options.limits.openMs,
+    };
     this.#openings.set(id, opening);
     opening.parts[index] ??= Buffer.from(data);
     const parts = opening.parts.filter((part) => part !== undefined);
@@ -165,10 +194,12 @@ class Zone {
     const { greeting, session } = makeGreeting(ticket);
     const id = session.toString('hex');
     // The owner may destroy the pipe before the session is stored.
-    const closed = (isClean: boolean): void => queueMicrotask(() => {
-      if (!isClean) this.#sessions.delete(id);
-      else if (this.#finished.push(id) > this.#gate.options.limits.sessionsMax) this.#sessions.delete(this.#finished.shift()!);
-    });
+    const closed = (isClean: boolean): void =>
+      queueMicrotask(() => {
+        if (!isClean) this.#sessions.delete(id);
+        else if (this.#finished.push(id) > this.#gate.options.limits.sessionsMax)
+          this.#sessions.delete(this.#finished.shift()!);
+      });
     this.#sessions.set(id, new Session(entry, replyDataBytes(this.#name, packetBytes), closed));
     return { isFinal: true, made: 0, data: greeting };
   }
@@ -179,10 +210,12 @@ export async function listenOverDns(address: CarrierAddress, gate: Gate): Promis
   const socket = createSocket(local.family === 6 ? 'udp6' : 'udp4');
   const zone = new Zone(address.path.slice(1), gate);
   let isOpen = true;
-  socket.on('message', (bytes, from: RemoteInfo) => zone.answer(bytes, from.address, (packet) => {
-    // A datagram that cannot be sent is one more that is lost.
-    if (isOpen && from.port !== 0) socket.send(packet, from.port, from.address, () => undefined);
-  }));
+  socket.on('message', (bytes, from: RemoteInfo) =>
+    zone.answer(bytes, from.address, (packet) => {
+      // A datagram that cannot be sent is one more that is lost.
+      if (isOpen && from.port !== 0) socket.send(packet, from.port, from.address, () => undefined);
+    }),
+  );
   await once(socket.bind(address.port, local.address), 'listening').catch((error: Error) => {
     socket.close();
     throw error;

@@ -1,12 +1,10 @@
 /** What every listener admits: connections and sessions, within limits in all and for each network. */
 import { mostCrowded } from '../../../kernel/crowding.ts';
-import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { TokenBuckets } from '../../../kernel/token-bucket.ts';
+import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { sourcePrefix } from '../../../protocols/tunnels/htx/admission.ts';
-import { CarrierFailure, ticketBytesMax } from './carrier.ts';
-import type { Limited, ListenOptions, Refusal } from './carrier.ts';
-import { Pipe } from './pipe.ts';
-import type { Wire } from './pipe.ts';
+import { CarrierFailure, ticketBytesMax, type Limited, type ListenOptions, type Refusal } from './carrier.ts';
+import { Pipe, type Wire } from './pipe.ts';
 
 /** The /24 or /56 of an address; nothing for loopback, which all processes of a machine and its reverse proxy share. */
 function limitedNetworkOf(address: string): string | undefined {
@@ -141,7 +139,12 @@ export class Gate {
 
   /** Frees a place for a caller, unless its own network is the most crowded one. */
   #evict(prefix: string): void {
-    const [evict, network] = mostCrowded([...this.#idle], ([, one]) => one, ([, one]) => this.#served.has(one)) ?? [];
+    const [evict, network] =
+      mostCrowded(
+        [...this.#idle],
+        ([, one]) => one,
+        ([, one]) => this.#served.has(one),
+      ) ?? [];
     if (evict === undefined || network === prefix) return;
     evict();
     this.refuse('too-many-connections');

@@ -1,7 +1,6 @@
 /** The frames and streams of HTTP/3 (RFC 9114), over any source of bytes. */
 import { quicVarint, quicVarintAt } from '../../../protocols/tunnels/htx/fields.ts';
-import { decodeFields, encodeFields, Http3Error } from './qpack.ts';
-import type { Field } from './qpack.ts';
+import { decodeFields, encodeFields, Http3Error, type Field } from './qpack.ts';
 
 const frameTypes = { data: 0, headers: 1, cancelPush: 3, settings: 4, goAway: 7, maxPushId: 13 } as const;
 /** These, PUSH_PROMISE and the types reserved from HTTP/2. Frames of all other types are skipped. */
@@ -12,8 +11,16 @@ const fieldSectionSetting = 6;
 const sectionBytesMax = 16_384;
 
 export const errorCodes = {
-  none: 0x1_00, streamCreation: 0x1_03, closedCriticalStream: 0x1_04, frameUnexpected: 0x1_05, frame: 0x1_06, excessiveLoad: 0x1_07,
-  settings: 0x1_09, missingSettings: 0x1_0a, requestCancelled: 0x1_0c, message: 0x1_0e,
+  none: 0x1_00,
+  streamCreation: 0x1_03,
+  closedCriticalStream: 0x1_04,
+  frameUnexpected: 0x1_05,
+  frame: 0x1_06,
+  excessiveLoad: 0x1_07,
+  settings: 0x1_09,
+  missingSettings: 0x1_0a,
+  requestCancelled: 0x1_0c,
+  message: 0x1_0e,
 } as const;
 
 const frame = (type: number, payload: Uint8Array): Buffer =>
@@ -24,11 +31,13 @@ export const headersFrame = (fields: readonly Field[]): Buffer => frame(frameTyp
 
 /** The first bytes of a control stream. The defaults of the other settings allow no dynamic table. */
 export const controlPreface = Buffer.concat([
-  Buffer.of(controlStreamType), frame(frameTypes.settings, Buffer.of(fieldSectionSetting, ...quicVarint(sectionBytesMax))),
+  Buffer.of(controlStreamType),
+  frame(frameTypes.settings, Buffer.of(fieldSectionSetting, ...quicVarint(sectionBytesMax))),
 ]);
 
 const cutOff = (): Http3Error => new Http3Error(errorCodes.frame, 'The stream ends inside a frame.');
-const unexpected = (type: number): Http3Error => new Http3Error(errorCodes.frameUnexpected, `A frame of type ${type} is out of place.`);
+const unexpected = (type: number): Http3Error =>
+  new Http3Error(errorCodes.frameUnexpected, `A frame of type ${type} is out of place.`);
 
 /** Reads one stream. Its methods throw an `Http3Error` if the other end breaks the protocol. */
 export class FrameReader {
@@ -48,7 +57,7 @@ export class FrameReader {
   }
 
   /** What follows the head; trailers are dropped. */
-  async* body(): AsyncGenerator<Uint8Array> {
+  async *body(): AsyncGenerator<Uint8Array> {
     let hasTrailers = false;
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
       if (hasTrailers || next.type > frameTypes.headers) throw unexpected(next.type);
@@ -58,15 +67,19 @@ export class FrameReader {
     }
   }
 
-  /** Reads a unidirectional stream to its end. `claimControl` says whether this is the connection's first control stream. */
+  /**
+   * Reads a unidirectional stream to its end. `claimControl` says whether this is the connection's first control
+   * stream.
+   */
   async followUnidirectional(claimControl: () => boolean): Promise<void> {
-    if (await this.#varint() !== controlStreamType) {
+    if ((await this.#varint()) !== controlStreamType) {
       while (await this.#fill()) this.#unread = new Uint8Array();
       return;
     }
     if (!claimControl()) throw new Http3Error(errorCodes.streamCreation, 'There is a second control stream.');
     const first = await this.#next();
-    if (first?.type !== frameTypes.settings) throw new Http3Error(errorCodes.missingSettings, 'SETTINGS must come first.');
+    if (first?.type !== frameTypes.settings)
+      throw new Http3Error(errorCodes.missingSettings, 'SETTINGS must come first.');
     checkSettings(await this.#whole(first.length));
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
       if (!controlTypes.has(next.type)) throw unexpected(next.type);
@@ -85,9 +98,9 @@ export class FrameReader {
     return true;
   }
 
-  async* #pieces(length: number): AsyncGenerator<Uint8Array> {
+  async *#pieces(length: number): AsyncGenerator<Uint8Array> {
     for (let left = length; left > 0;) {
-      if (!await this.#fill()) throw cutOff();
+      if (!(await this.#fill())) throw cutOff();
       const piece = this.#unread.subarray(0, left);
       this.#unread = this.#unread.subarray(piece.length);
       left -= piece.length;
@@ -101,14 +114,15 @@ export class FrameReader {
   }
 
   async #whole(length: number): Promise<Buffer> {
-    if (length > sectionBytesMax) throw new Http3Error(errorCodes.excessiveLoad, `A frame of ${length} bytes is too large.`);
+    if (length > sectionBytesMax)
+      throw new Http3Error(errorCodes.excessiveLoad, `A frame of ${length} bytes is too large.`);
     const pieces: Uint8Array[] = [];
     for await (const piece of this.#pieces(length)) pieces.push(piece);
     return Buffer.concat(pieces);
   }
 
   async #varint(): Promise<number | undefined> {
-    return await this.#fill() ? quicVarintAt(await this.#whole(1 << (this.#unread[0]! >> 6)), 0)!.value : undefined;
+    return (await this.#fill()) ? quicVarintAt(await this.#whole(1 << (this.#unread[0]! >> 6)), 0)!.value : undefined;
   }
 
   async #next(): Promise<{ type: number; length: number } | undefined> {
@@ -134,7 +148,8 @@ function checkSettings(payload: Uint8Array): void {
     const id = quicVarintAt(payload, at);
     const value = id && quicVarintAt(payload, id.end);
     if (id === undefined || value === undefined) throw cutOff();
-    if (id.value <= 5 && id.value !== 1) throw new Http3Error(errorCodes.settings, `The setting ${id.value} belongs to HTTP/2.`);
+    if (id.value <= 5 && id.value !== 1)
+      throw new Http3Error(errorCodes.settings, `The setting ${id.value} belongs to HTTP/2.`);
     at = value.end;
   }
 }

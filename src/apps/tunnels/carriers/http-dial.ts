@@ -1,7 +1,6 @@
 /** The client of the carriers over HTTP; http-site.ts describes the exchange. */
 import { createParser } from 'eventsource-parser';
-import { CarrierFailure } from './carrier.ts';
-import type { CarrierAddress, Dialing } from './carrier.ts';
+import { CarrierFailure, type CarrierAddress, type Dialing } from './carrier.ts';
 import type { HttpClient } from './http-clients.ts';
 import { failureOfAnswer, greetingBytes, openingRequest, readGreeting, sessionCookie } from './opening.ts';
 import { messageBytesMax, Pipe } from './pipe.ts';
@@ -14,7 +13,8 @@ async function* bytesOfEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<U
   for await (const chunk of body) {
     parser.feed(Buffer.from(chunk).toString('latin1'));
     bytesSinceEvent = events.length > 0 ? 0 : bytesSinceEvent + chunk.length;
-    if (bytesSinceEvent > 2 * messageBytesMax) throw new CarrierFailure('malformed', 'The server sent an event that is too long.');
+    if (bytesSinceEvent > 2 * messageBytesMax)
+      throw new CarrierFailure('malformed', 'The server sent an event that is too long.');
     for (const data of events.splice(0)) yield Buffer.from(data, 'base64');
   }
 }
@@ -46,12 +46,21 @@ export async function dialOverHttp(address: CarrierAddress, dialing: Dialing, cl
   const cookie = `${sessionCookie}=${session.toString('base64url')}`;
   const uploadHeaders = { accept: '*/*', 'content-type': 'application/octet-stream', cookie };
   const send = async (message: Buffer): Promise<void> => {
-    const answer = await client.request({ method: 'POST', target: address.path, headers: uploadHeaders, body: message });
+    const answer = await client.request({
+      method: 'POST',
+      target: address.path,
+      headers: uploadHeaders,
+      body: message,
+    });
     if (answer.status !== 204) throw failureOfAnswer(address, answer.status);
     // Reading to the end frees the connection for the next request.
     for await (const chunk of answer.body) if (chunk.length > 0) throw failureOfAnswer(address, answer.status);
   };
-  const pipe = new Pipe({ mergesWrites: true, send, close: () => client.close() }, dialing.limits.idleMs, dialing.shaper);
+  const pipe = new Pipe(
+    { mergesWrites: true, send, close: () => client.close() },
+    dialing.limits.idleMs,
+    dialing.shaper,
+  );
   void pipe.receiveAll(unread(first.subarray(greetingBytes), download));
   return pipe;
 }

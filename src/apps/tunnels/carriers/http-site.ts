@@ -1,15 +1,14 @@
 /**
- * The server of the carriers over HTTP, for any version of it. The response to the request with the ticket stays open and carries the
- * server's bytes. The client's bytes come in POST requests, one at a time, each answered when the pipe has room for the next.
+ * The server of the carriers over HTTP, for any version of it. The response to the request with the ticket stays open
+ * and carries the server's bytes. The client's bytes come in POST requests, one at a time, each answered when the pipe
+ * has room for the next.
  */
 import { parseTicketHeader } from '../../../protocols/tunnels/htx/ticket-text.ts';
-import { CarrierFailure } from './carrier.ts';
-import type { CarrierAddress } from './carrier.ts';
+import { CarrierFailure, type CarrierAddress } from './carrier.ts';
 import type { Decoy } from './decoy.ts';
 import type { Connection, Entry, Gate } from './gate.ts';
 import { makeGreeting, sessionCookie, ticketCookie, ticketField, ticketHeaderName } from './opening.ts';
-import { messageBytesMax } from './pipe.ts';
-import type { Pipe } from './pipe.ts';
+import { messageBytesMax, type Pipe } from './pipe.ts';
 
 /** What is kept of a body that may hold a ticket. */
 const formBytesMax = 1_024;
@@ -46,7 +45,9 @@ const cookieOf = (request: RequestHead, name: string): string | undefined =>
 /** The ticket of a request for the carrier's path. */
 export function ticketOf(request: RequestHead, { path }: CarrierAddress, form = ''): Uint8Array | undefined {
   if (pathOf(request) !== path) return undefined;
-  const text = cookieOf(request, ticketCookie) ?? new URLSearchParams(`${request.target.slice(path.length + 1)}&${form}`).get(ticketField);
+  const text =
+    cookieOf(request, ticketCookie) ??
+    new URLSearchParams(`${request.target.slice(path.length + 1)}&${form}`).get(ticketField);
   return text === null ? parseTicketHeader(request.header(ticketHeaderName)) : Buffer.from(text, 'base64url');
 }
 
@@ -72,25 +73,31 @@ export class HttpSite {
   async showDecoy(exchange: Exchange): Promise<void> {
     const { status, headers, body } = this.#decoy(exchange.method, pathOf(exchange));
     exchange.respond(status, headers);
-    for (let at = 0; at < body.length; at += pageSliceBytes) await exchange.write(body.subarray(at, at + pageSliceBytes));
+    for (let at = 0; at < body.length; at += pageSliceBytes)
+      await exchange.write(body.subarray(at, at + pageSliceBytes));
     exchange.end();
   }
 
-  /** Every body is read to its end first, on any path: a server that waited for it only on one would show that path to a prober. */
+  /**
+   * Every body is read to its end first, on any path: a server that waited for it only on one would show that path to a
+   * prober.
+   */
   async #visit(exchange: Exchange): Promise<void> {
     const form = await this.#readBody(exchange, formBytesMax);
     const mayOpen = this.#address.carrier !== 'websocket' && ['GET', 'POST'].includes(exchange.method);
     const ticket = mayOpen ? ticketOf(exchange, this.#address, form.toString('latin1')) : undefined;
-    const entry = ticket === undefined && cookieOf(exchange, sessionCookie) !== undefined
-      ? this.#gate.refuse('unknown-session')
-      : await this.#gate.judge(ticket, exchange.connection.remoteAddress);
+    const entry =
+      ticket === undefined && cookieOf(exchange, sessionCookie) !== undefined
+        ? this.#gate.refuse('unknown-session')
+        : await this.#gate.judge(ticket, exchange.connection.remoteAddress);
     if (ticket === undefined || entry === undefined) await this.showDecoy(exchange);
     else this.#open(exchange, ticket, entry);
   }
 
   #open(exchange: Exchange, ticket: Uint8Array, entry: Entry): void {
     const isEvents = this.#address.carrier === 'sse';
-    const send = (bytes: Buffer): Promise<void> => exchange.write(isEvents ? Buffer.from(`data: ${bytes.toString('base64')}\n\n`) : bytes);
+    const send = (bytes: Buffer): Promise<void> =>
+      exchange.write(isEvents ? Buffer.from(`data: ${bytes.toString('base64')}\n\n`) : bytes);
     const { greeting, session } = makeGreeting(ticket);
     const id = session.toString('base64url');
     const release = exchange.connection.hold();
@@ -112,7 +119,8 @@ export class HttpSite {
     const { pipe } = session;
     const release = exchange.connection.hold();
     try {
-      if (session.isReceiving) throw new CarrierFailure('malformed', 'The client sent two requests of one pipe at once.');
+      if (session.isReceiving)
+        throw new CarrierFailure('malformed', 'The client sent two requests of one pipe at once.');
       session.isReceiving = true;
       await pipe.receive(await this.#readBody(exchange, messageBytesMax));
       session.isReceiving = false;

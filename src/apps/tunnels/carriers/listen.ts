@@ -1,10 +1,16 @@
 /** Opens the server of any carrier. */
-import { CarrierFailure, defaultCarrierLimits, formatAddress, parseAddress } from './carrier.ts';
-import type { CarrierAddress, Listener, ListenOptions } from './carrier.ts';
+import {
+  CarrierFailure,
+  defaultCarrierLimits,
+  formatAddress,
+  parseAddress,
+  type CarrierAddress,
+  type Listener,
+  type ListenOptions,
+} from './carrier.ts';
 import { loadDecoy } from './decoy.ts';
 import { listenOverDns } from './dns-server.ts';
-import { Gate } from './gate.ts';
-import type { Bound } from './gate.ts';
+import { Gate, type Bound } from './gate.ts';
 import { listenOverQuic } from './h3.ts';
 import { HttpSite } from './http-site.ts';
 import { listenOverTls } from './tls-server.ts';
@@ -12,7 +18,8 @@ import { listenOverTls } from './tls-server.ts';
 async function bind(address: CarrierAddress, gate: Gate): Promise<Bound> {
   if (address.carrier === 'dns') return listenOverDns(address, gate);
   const { certificate, decoyFolder } = gate.options;
-  if (certificate === undefined) throw new CarrierFailure('bad-options', `The carrier ${address.carrier} needs a certificate and its key.`);
+  if (certificate === undefined)
+    throw new CarrierFailure('bad-options', `The carrier ${address.carrier} needs a certificate and its key.`);
   const site = new HttpSite(address, gate, await loadDecoy(decoyFolder));
   return (address.carrier === 'h3' ? listenOverQuic : listenOverTls)(address, certificate, gate, site);
 }
@@ -23,7 +30,10 @@ export async function listen(address: string, options: ListenOptions): Promise<L
   const gate = new Gate({ ...options, limits: { ...defaultCarrierLimits, ...options.limits } });
   const bound = await bind(parsed, gate).catch((error: Error) => {
     if (error instanceof CarrierFailure) throw error;
-    throw new CarrierFailure('bad-options', `Cannot listen at ${address}: ${error.message}. Check the host, the port and the certificate.`);
+    throw new CarrierFailure(
+      'bad-options',
+      `Cannot listen at ${address}: ${error.message}. Check the host, the port and the certificate.`,
+    );
   });
   let closing: Promise<void> | undefined;
   return {

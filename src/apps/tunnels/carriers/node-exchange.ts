@@ -8,7 +8,10 @@ import type { Exchange, RequestHead } from './http-site.ts';
 export type Request = IncomingMessage | Http2ServerRequest;
 export type Response = ServerResponse | Http2ServerResponse;
 
-export const headOf = ({ url = '', headers }: Request): RequestHead => ({ target: url, header: (name) => String(headers[name] ?? '') });
+export const headOf = ({ url = '', headers }: Request): RequestHead => ({
+  target: url,
+  header: (name) => String(headers[name] ?? ''),
+});
 
 export function exchangeOf(connection: Connection, request: Request, response: Response): Exchange {
   const output: Writable & { writeHead(status: number, headers: Record<string, string>): unknown } = response;
@@ -18,9 +21,14 @@ export function exchangeOf(connection: Connection, request: Request, response: R
     method: request.method ?? '',
     ...headOf(request),
     body: request,
-    closed: new Promise((resolve) => { output.once('close', resolve); }),
+    closed: new Promise((resolve) => {
+      output.once('close', resolve);
+    }),
     respond: (status, headers) => void output.writeHead(status, headers),
-    write: (bytes) => new Promise((resolve, reject) => { output.write(bytes, (error) => (error ? reject(error) : resolve())); }),
+    write: (bytes) =>
+      new Promise((resolve, reject) => {
+        output.write(bytes, (error) => (error ? reject(error) : resolve()));
+      }),
     end: () => void output.end(),
     abort: () => void output.destroy(),
   };

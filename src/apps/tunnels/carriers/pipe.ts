@@ -1,11 +1,11 @@
 /**
- * One end of a carrier, as a Node stream. Every carrier moves the same records: a kind (1 byte), the lengths of data and of padding
- * (3 bytes each, big-endian), the data and the padding. A record ends each direction, so a cut connection never passes for a finished one.
+ * One end of a carrier, as a Node stream. Every carrier moves the same records: a kind (1 byte), the lengths of data
+ * and of padding (3 bytes each, big-endian), the data and the padding. A record ends each direction, so a cut
+ * connection never passes for a finished one.
  */
 import { randomFillSync } from 'node:crypto';
 import { Duplex } from 'node:stream';
-import { CarrierFailure } from './carrier.ts';
-import type { Shaper } from './carrier.ts';
+import { CarrierFailure, type Shaper } from './carrier.ts';
 import { ShapedSender } from './shaped-sender.ts';
 
 const kinds = { data: 0, keepAlive: 1, end: 2 } as const;
@@ -35,7 +35,8 @@ function record(kind: number, data: Uint8Array = new Uint8Array(), paddingBytes 
   return bytes;
 }
 
-const lost = (): CarrierFailure => new CarrierFailure('lost', 'The carrier\'s connection was lost before the other end had finished.');
+const lost = (): CarrierFailure =>
+  new CarrierFailure('lost', "The carrier's connection was lost before the other end had finished.");
 
 export class Pipe extends Duplex {
   readonly #wire: Wire;
@@ -57,14 +58,17 @@ export class Pipe extends Duplex {
     super({ allowHalfOpen: false, highWaterMark: bufferBytes });
     this.#wire = wire;
     this.#idleMs = idleMs;
-    this.#shaped = shaper && new ShapedSender(shaper, recordBytesMax, (data, paddingBytes) => this.#emit(data, paddingBytes));
+    this.#shaped =
+      shaper && new ShapedSender(shaper, recordBytesMax, (data, paddingBytes) => this.#emit(data, paddingBytes));
     this.#silence = setTimeout(() => this.#heardNothing(), idleMs).unref();
     this.#planKeepAlive();
     // The other end decides when a pipe fails, so a failure without a listener must not end the process.
     this.on('error', () => undefined);
   }
 
-  /** Takes the next bytes of the other end, cut in any way. The carrier must wait for the result before it brings more. */
+  /**
+   * Takes the next bytes of the other end, cut in any way. The carrier must wait for the result before it brings more.
+   */
   async receive(bytes: Uint8Array): Promise<void> {
     if (this.destroyed) return;
     this.#silence.refresh();
@@ -83,7 +87,9 @@ export class Pipe extends Duplex {
       this.#shaped?.received(body.bytes);
     }
     if (this.destroyed || this.#hasReceivedEnd || this.readableLength < this.readableHighWaterMark) return;
-    await new Promise<void>((resolve) => { this.#resumeReceiving = resolve; });
+    await new Promise<void>((resolve) => {
+      this.#resumeReceiving = resolve;
+    });
   }
 
   /** Receives all that a connection brings; its end is the end of the wire. */
@@ -111,14 +117,23 @@ export class Pipe extends Duplex {
   override _writev(writes: { chunk: Buffer }[], done: (error?: Error) => void): void {
     const chunks = writes.map(({ chunk }) => chunk);
     if (this.#isLost) done(lost());
-    else (this.#shaped?.write(chunks) ?? this.#sendData(chunks)).then(() => done(), () => done(lost()));
+    else
+      (this.#shaped?.write(chunks) ?? this.#sendData(chunks)).then(
+        () => done(),
+        () => done(lost()),
+      );
   }
 
   override _final(done: (error?: Error) => void): void {
-    void this.#sendEnd().then(() => true, () => this.#hasReceivedEnd).then((isDone) => {
-      this.#hasSentEnd = isDone;
-      done(isDone ? undefined : lost());
-    });
+    void this.#sendEnd()
+      .then(
+        () => true,
+        () => this.#hasReceivedEnd,
+      )
+      .then((isDone) => {
+        this.#hasSentEnd = isDone;
+        done(isDone ? undefined : lost());
+      });
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -150,7 +165,8 @@ export class Pipe extends Duplex {
 
   async #sendData(chunks: readonly Buffer[]): Promise<void> {
     for (const chunk of this.#wire.mergesWrites ? [Buffer.concat(chunks)] : chunks) {
-      for (let at = 0; at < chunk.length; at += bufferBytes) await this.#send(record(kinds.data, chunk.subarray(at, at + bufferBytes)));
+      for (let at = 0; at < chunk.length; at += bufferBytes)
+        await this.#send(record(kinds.data, chunk.subarray(at, at + bufferBytes)));
     }
   }
 
@@ -173,13 +189,18 @@ export class Pipe extends Duplex {
   /** Messages go one at a time, and none follows one that failed. */
   #send(message: Buffer): Promise<void> {
     clearTimeout(this.#keepAlive);
-    const sending = this.#sending.then(() => new Promise<void>((resolve, reject) => {
-      this.#interruptSend = () => reject(lost());
-      if (this.#isLost) reject(lost());
-      else this.#wire.send(message).then(resolve, reject);
-    })).then(() => {
-      if (this.#sending === sending && !this.destroyed) this.#planKeepAlive();
-    });
+    const sending = this.#sending
+      .then(
+        () =>
+          new Promise<void>((resolve, reject) => {
+            this.#interruptSend = () => reject(lost());
+            if (this.#isLost) reject(lost());
+            else this.#wire.send(message).then(resolve, reject);
+          }),
+      )
+      .then(() => {
+        if (this.#sending === sending && !this.destroyed) this.#planKeepAlive();
+      });
     this.#sending = sending;
     return sending;
   }

@@ -46,7 +46,9 @@ export class ShapedSender {
 
   #until(belowBytes: number): Promise<void> {
     if (this.#waiting.length < belowBytes || this.#isStopped) return Promise.resolve();
-    return new Promise((resume) => { this.#writer = { belowBytes, resume }; });
+    return new Promise((resume) => {
+      this.#writer = { belowBytes, resume };
+    });
   }
 
   #dropPlan(): void {
@@ -58,7 +60,8 @@ export class ShapedSender {
     if (this.#plan !== undefined || this.#isStopped) return;
     const emission = this.#shaper.next(this.#waiting.length, performance.now());
     if (emission === undefined) return;
-    if (emission.delayMs > 0) this.#plan = { emission, timer: setTimeout(() => this.#carryOut(emission), emission.delayMs) };
+    if (emission.delayMs > 0)
+      this.#plan = { emission, timer: setTimeout(() => this.#carryOut(emission), emission.delayMs) };
     else this.#carryOut(emission);
   }
 
@@ -67,10 +70,13 @@ export class ShapedSender {
     const bytes = Math.max(0, Math.min(Math.round(emission.bytes), this.#bytesMax));
     const data = this.#waiting.subarray(0, bytes);
     this.#waiting = this.#waiting.subarray(data.length);
-    this.#emit(data, bytes - data.length).then(() => {
-      this.#dropPlan();
-      this.#ask();
-    }, () => this.stop());
+    this.#emit(data, bytes - data.length).then(
+      () => {
+        this.#dropPlan();
+        this.#ask();
+      },
+      () => this.stop(),
+    );
     if (this.#writer === undefined || this.#waiting.length >= this.#writer.belowBytes) return;
     this.#writer.resume();
     this.#writer = undefined;

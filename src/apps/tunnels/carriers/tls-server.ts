@@ -7,8 +7,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { CarrierAddress, Certificate } from './carrier.ts';
 import type { Bound, Connection, Gate } from './gate.ts';
 import type { HttpSite } from './http-site.ts';
-import { exchangeOf } from './node-exchange.ts';
-import type { Request, Response } from './node-exchange.ts';
+import { exchangeOf, type Request, type Response } from './node-exchange.ts';
 import { upgrader } from './websocket.ts';
 
 const streamsOfConnectionMax = 100;
@@ -16,7 +15,12 @@ const streamsOfConnectionMax = 100;
 /** A TLS socket and the TCP socket under it have this in common. */
 const keyOf = (socket: Socket): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
 
-export async function listenOverTls(address: CarrierAddress, certificate: Certificate, gate: Gate, site: HttpSite): Promise<Bound> {
+export async function listenOverTls(
+  address: CarrierAddress,
+  certificate: Certificate,
+  gate: Gate,
+  site: HttpSite,
+): Promise<Bound> {
   const connections = new Map<string, Connection>();
   const serve = (request: Request, response: Response): void => {
     const connection = connections.get(keyOf(request.socket));
@@ -25,13 +29,18 @@ export async function listenOverTls(address: CarrierAddress, certificate: Certif
   };
   // Node accepts no early data, so no request can be replayed from 0-RTT. The gate closes idle connections.
   const tls = { ...certificate, minVersion: 'TLSv1.2', noDelay: true } as const;
-  const server = address.carrier === 'h2' || address.carrier === 'sse'
-    ? createSecureServer({ ...tls, allowHTTP1: true, settings: { maxConcurrentStreams: streamsOfConnectionMax } }, serve)
-    : createServer(tls, serve);
+  const server =
+    address.carrier === 'h2' || address.carrier === 'sse'
+      ? createSecureServer(
+          { ...tls, allowHTTP1: true, settings: { maxConcurrentStreams: streamsOfConnectionMax } },
+          serve,
+        )
+      : createServer(tls, serve);
   Object.assign(server, { keepAliveTimeout: 0 });
   server.on('connection', (socket: Socket) => {
     const key = keyOf(socket);
-    const connection = socket.remoteAddress === undefined ? undefined : gate.connect(socket.remoteAddress, () => socket.destroy());
+    const connection =
+      socket.remoteAddress === undefined ? undefined : gate.connect(socket.remoteAddress, () => socket.destroy());
     if (connection === undefined) return void socket.destroy();
     connections.set(key, connection);
     socket.once('close', () => {
@@ -62,5 +71,11 @@ export async function listenOverTls(address: CarrierAddress, certificate: Certif
   await once(server.listen(address.port, address.host), 'listening');
   // Running out of file descriptors fails one `accept`, not the listener.
   server.on('error', () => gate.refuse('too-many-connections'));
-  return { port: (server.address() as AddressInfo).port, close: () => new Promise((resolve) => { server.close(() => resolve()); }) };
+  return {
+    port: (server.address() as AddressInfo).port,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+      }),
+  };
 }

@@ -1,25 +1,26 @@
-/** The carrier `websocket` (RFC 6455): each record is one binary message. The handshake takes the place of a greeting. */
+/**
+ * The carrier `websocket` (RFC 6455): each record is one binary message. The handshake takes the place of a greeting.
+ */
 import { randomBytes } from 'node:crypto';
-import { ServerResponse } from 'node:http';
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import { ServerResponse, type ClientRequest, type IncomingMessage } from 'node:http';
 import { WebSocket, WebSocketServer } from 'ws';
-import { authorityOf, CarrierFailure } from './carrier.ts';
-import type { CarrierAddress, Dialing } from './carrier.ts';
+import { authorityOf, CarrierFailure, type CarrierAddress, type Dialing } from './carrier.ts';
 import type { Connection, Gate } from './gate.ts';
 import { tlsOptionsOf } from './http-clients.ts';
-import { ticketOf } from './http-site.ts';
-import type { HttpSite } from './http-site.ts';
+import { ticketOf, type HttpSite } from './http-site.ts';
 import { exchangeOf, headOf } from './node-exchange.ts';
 import { failureOfAnswer, openingRequest } from './opening.ts';
-import { messageBytesMax, Pipe } from './pipe.ts';
-import type { Wire } from './pipe.ts';
+import { messageBytesMax, Pipe, type Wire } from './pipe.ts';
 
 const socketOptions = { perMessageDeflate: false, maxPayload: messageBytesMax, autoPong: false } as const;
 
 function wireOf(socket: WebSocket): Wire {
   return {
     mergesWrites: false,
-    send: (message) => new Promise((resolve, reject) => { socket.send(message, (error) => (error ? reject(error) : resolve())); }),
+    send: (message) =>
+      new Promise((resolve, reject) => {
+        socket.send(message, (error) => (error ? reject(error) : resolve()));
+      }),
     close: (isClean) => (isClean ? socket.close(1_000) : socket.terminate()),
   };
 }
@@ -31,10 +32,12 @@ function feed(pipe: Pipe, socket: WebSocket): void {
   socket.on('message', (message: Buffer) => {
     waiting += 1;
     if (waiting > 1 || pipe.readableLength + message.length >= pipe.readableHighWaterMark) socket.pause();
-    receiving = receiving.then(() => pipe.receive(message)).then(() => {
-      waiting -= 1;
-      if (waiting === 0 && socket.isPaused) socket.resume();
-    });
+    receiving = receiving
+      .then(() => pipe.receive(message))
+      .then(() => {
+        waiting -= 1;
+        if (waiting === 0 && socket.isPaused) socket.resume();
+      });
   });
   // Proxies send pings. An end that sends them and reads nothing must not fill the memory with pongs.
   socket.on('ping', (data) => {
@@ -49,7 +52,9 @@ function feed(pipe: Pipe, socket: WebSocket): void {
 /** Adds a cookie that makes the head of the request `bytes` long, if there is room for one. */
 function pad(request: ClientRequest, bytes: number): void {
   const cookie = request.hasHeader('cookie') ? `${String(request.getHeader('cookie'))}; prefs=` : 'prefs=';
-  const lines = Object.entries({ ...request.getHeaders(), cookie }).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+  const lines = Object.entries({ ...request.getHeaders(), cookie }).map(
+    ([name, value]) => `${name}: ${String(value)}\r\n`,
+  );
   const missing = bytes - `GET ${request.path} HTTP/1.1\r\n${lines.join('')}\r\n`.length;
   if (missing >= 0) request.setHeader('cookie', cookie + randomBytes(missing).toString('base64url').slice(0, missing));
 }
@@ -61,7 +66,12 @@ export function dialWebSocket(address: CarrierAddress, dialing: Dialing): Promis
     request.end();
   };
   const url = `wss://${authorityOf(address)}${opening.target}`;
-  const socket = new WebSocket(url, { ...socketOptions, ...tlsOptionsOf(address, dialing), headers: opening.headers, finishRequest });
+  const socket = new WebSocket(url, {
+    ...socketOptions,
+    ...tlsOptionsOf(address, dialing),
+    headers: opening.headers,
+    finishRequest,
+  });
   dialing.signal.addEventListener('abort', () => socket.terminate());
   return new Promise((resolve, reject) => {
     socket.on('error', reject);
@@ -76,7 +86,10 @@ export function dialWebSocket(address: CarrierAddress, dialing: Dialing): Promis
 
 type Upgrade = (connection: Connection, request: IncomingMessage, head: Buffer) => Promise<void>;
 
-/** Answers requests for an upgrade. Without a valid ticket they get the decoy site, as from a server that knows no WebSocket. */
+/**
+ * Answers requests for an upgrade. Without a valid ticket they get the decoy site, as from a server that knows no
+ * WebSocket.
+ */
 export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): Upgrade {
   const server = new WebSocketServer({ ...socketOptions, noServer: true, clientTracking: false });
   return async (connection, request, head) => {
@@ -96,6 +109,7 @@ export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): U
       feed(pipe, socket);
     });
     // The library calls back at once, or never if the handshake is wrong or the client has left.
-    if (pipe === undefined) entry({ mergesWrites: false, send: () => Promise.resolve(), close: () => undefined }).lose();
+    if (pipe === undefined)
+      entry({ mergesWrites: false, send: () => Promise.resolve(), close: () => undefined }).lose();
   };
 }

@@ -1,9 +1,7 @@
 /** Gathers the packets of capture files into sessions. */
-import { readFlows } from '../capture/flows.ts';
-import type { Flow } from '../capture/flows.ts';
+import { readFlows, type Flow } from '../capture/flows.ts';
 import { endpointText } from '../capture/packets.ts';
-import { observed } from './features.ts';
-import type { SeenPacket, SeenSession } from './features.ts';
+import { observed, type SeenPacket, type SeenSession } from './features.ts';
 
 /** Bounds the memory, and the time of training. */
 export const sessionsMax = 2_000;
@@ -21,10 +19,13 @@ export interface CapturedSessions {
 }
 
 /**
- * A flow begins a session, unless its client's address began one with the same server and port within the observed time.
- * Throws `Malformed` if the bytes are no capture.
+ * A flow begins a session, unless its client's address began one with the same server and port within the observed
+ * time. Throws `Malformed` if the bytes are no capture.
  */
-export async function readSessions(chunks: AsyncIterable<Uint8Array>, wantedMax = sessionsMax): Promise<CapturedSessions> {
+export async function readSessions(
+  chunks: AsyncIterable<Uint8Array>,
+  wantedMax = sessionsMax,
+): Promise<CapturedSessions> {
   const durationMs = observed.durationUs / 1_000;
   const all: Gathered[] = [];
   const latestOfPair = new Map<string, Gathered>();
@@ -45,8 +46,13 @@ export async function readSessions(chunks: AsyncIterable<Uint8Array>, wantedMax 
   };
   const { gaps } = await readFlows(chunks, {
     packet(flow, { timeMs, payloadBytes }, isFromClient) {
-      const session = payloadBytes === 0 ? undefined : ofFlow.get(flow) ?? begin(flow, timeMs);
-      if (session === undefined || session.packets.length === observed.packetsMax || timeMs - session.startMs > durationMs) return;
+      const session = payloadBytes === 0 ? undefined : (ofFlow.get(flow) ?? begin(flow, timeMs));
+      if (
+        session === undefined ||
+        session.packets.length === observed.packetsMax ||
+        timeMs - session.startMs > durationMs
+      )
+        return;
       // The times of a capture may step back.
       const atMs = Math.max(timeMs, session.lastMs);
       session.packets.push([isFromClient ? payloadBytes : -payloadBytes, Math.round((atMs - session.lastMs) * 1_000)]);

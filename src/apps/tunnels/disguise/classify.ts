@@ -1,10 +1,11 @@
-/** Measures how well sizes and times tell one set of sessions from another. The same sessions always give the same result. */
+/**
+ * Measures how well sizes and times tell one set of sessions from another. The same sessions always give the same
+ * result.
+ */
 import { assert } from '../../../kernel/assert.ts';
 import { drawUniform, seedKey } from '../../../kernel/draws.ts';
-import { featuresOf } from './features.ts';
-import type { SeenSession } from './features.ts';
-import { logisticRegression, randomForest } from './learners.ts';
-import type { Example, Learner } from './learners.ts';
+import { featuresOf, type SeenSession } from './features.ts';
+import { logisticRegression, randomForest, type Example, type Learner } from './learners.ts';
 
 /** Traffic that is told apart with a higher balanced accuracy than this is recognisable. Guessing reaches 0.5. */
 export const accuracyMax = 0.6;
@@ -31,7 +32,8 @@ function guessedRight(classes: readonly (readonly Example[])[], learner: Learner
   let draws = 0;
   const right = [0, 0];
   for (let fold = 0; fold < folds; fold++) {
-    const part = (isUnseen: boolean): Example[] => classes.flatMap((all) => all.filter((_, at) => (at % folds === fold) === isUnseen));
+    const part = (isUnseen: boolean): Example[] =>
+      classes.flatMap((all) => all.filter((_, at) => (at % folds === fold) === isUnseen));
     const guess = learner(part(false), () => drawUniform(key, 0, draws++));
     for (const { features, label } of part(true)) if (guess(features) === label) right[label]! += 1;
   }
@@ -50,7 +52,9 @@ export function classify(ordinary: readonly SeenSession[], suspect: readonly See
       (term(right[0]!, ordinary.length) + term(right[1]!, suspect.length)) / 2;
     // Agresti and Caffo (The American Statistician 54, 2000): one more hit and one more miss in each class.
     const adjusted = (hits: number, count: number): number => (hits + 1) / (count + 2);
-    const half = 1.96 * Math.sqrt(meanOver((hits, count) => (adjusted(hits, count) * (1 - adjusted(hits, count))) / (count + 2)) / 2);
+    const half =
+      1.96 *
+      Math.sqrt(meanOver((hits, count) => (adjusted(hits, count) * (1 - adjusted(hits, count))) / (count + 2)) / 2);
     const [balancedAccuracy, centre] = [meanOver((hits, count) => hits / count), meanOver(adjusted)];
     return { balancedAccuracy, low: Math.max(0, centre - half), high: Math.min(1, centre + half), learner: name };
   });

@@ -1,12 +1,16 @@
 /**
  * What an observer on the path notes of a session, and the numbers that a classifier reads from it.
  *
- * The features are those of website fingerprinting: counts, first packets, inter-arrival times and packets per interval (Hayes,
- * Danezis: "k-fingerprinting", USENIX Security 2016), the cumulative sum of sizes (Panchenko et al.: "Website Fingerprinting at
- * Internet Scale", NDSS 2016), and bursts and size histograms (Dyer et al.: "Peek-a-Boo, I Still See You", IEEE S&P 2012).
+ * The features are those of website fingerprinting: counts, first packets, inter-arrival times and packets per interval
+ * (Hayes, Danezis: "k-fingerprinting", USENIX Security 2016), the cumulative sum of sizes (Panchenko et al.: "Website
+ * Fingerprinting at Internet Scale", NDSS 2016), and bursts and size histograms (Dyer et al.: "Peek-a-Boo, I Still See
+ * You", IEEE S&P 2012).
  */
 
-/** A packet with payload. `bytes` is positive from the client and negative from the server; `gapUs` is the time since the one before. */
+/**
+ * A packet with payload. `bytes` is positive from the client and negative from the server; `gapUs` is the time since
+ * the one before.
+ */
 export type SeenPacket = readonly [bytes: number, gapUs: number];
 
 /** All that one client and one server exchanged, over any number of connections. */
@@ -22,7 +26,8 @@ export function beginningOf(session: SeenSession): SeenSession {
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
-const first = (values: readonly number[], count: number): number[] => Array.from({ length: count }, (_, index) => values[index] ?? 0);
+const first = (values: readonly number[], count: number): number[] =>
+  Array.from({ length: count }, (_, index) => values[index] ?? 0);
 
 /** Count, sum, mean, standard deviation and seven quantiles. */
 function summary(values: readonly number[]): number[] {

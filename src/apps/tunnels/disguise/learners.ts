@@ -10,7 +10,9 @@ export interface Example {
 export type Learner = (examples: readonly Example[], random: () => number) => (features: readonly number[]) => 0 | 1;
 
 /** A leaf is the share of class 1 among its examples. */
-type Tree = number | { readonly feature: number; readonly threshold: number; readonly below: Tree; readonly above: Tree };
+type Tree =
+  | number
+  | { readonly feature: number; readonly threshold: number; readonly below: Tree; readonly above: Tree };
 
 const trees = 100;
 
@@ -19,7 +21,8 @@ function bestCut(examples: readonly Example[], feature: number, ones: number): {
   const count = examples.length;
   // The label is the lowest bit of the key, so that one numeric sort orders both.
   const keys = new Float64Array(count);
-  for (let index = 0; index < count; index++) keys[index] = examples[index]!.features[feature]! * 2 + examples[index]!.label;
+  for (let index = 0; index < count; index++)
+    keys[index] = examples[index]!.features[feature]! * 2 + examples[index]!.label;
   keys.sort();
   const best = { impurity: Infinity, threshold: 0 };
   let onesBelow = 0;
@@ -47,19 +50,33 @@ function grow(examples: readonly Example[], random: () => number): Tree {
   }
   if (best.impurity === Infinity) return ones / examples.length;
   const { feature, threshold } = best;
-  const below = grow(examples.filter(({ features }) => features[feature]! <= threshold), random);
-  return { feature, threshold, below, above: grow(examples.filter(({ features }) => features[feature]! > threshold), random) };
+  const below = grow(
+    examples.filter(({ features }) => features[feature]! <= threshold),
+    random,
+  );
+  return {
+    feature,
+    threshold,
+    below,
+    above: grow(
+      examples.filter(({ features }) => features[feature]! > threshold),
+      random,
+    ),
+  };
 }
 
 function leafOf(tree: Tree, features: readonly number[]): number {
-  return typeof tree === 'number' ? tree : leafOf(features[tree.feature]! <= tree.threshold ? tree.below : tree.above, features);
+  return typeof tree === 'number'
+    ? tree
+    : leafOf(features[tree.feature]! <= tree.threshold ? tree.below : tree.above, features);
 }
 
 /** Breiman: "Random Forests", Machine Learning 45, 2001. Each tree draws equally many examples of both classes. */
 export const randomForest: Learner = (examples, random) => {
   const classes = [0, 1].map((wanted) => examples.filter(({ label }) => label === wanted));
   const count = Math.min(...classes.map(({ length }) => length));
-  const drawn = (): Example[] => classes.flatMap((all) => Array.from({ length: count }, () => all[Math.floor(random() * all.length)]!));
+  const drawn = (): Example[] =>
+    classes.flatMap((all) => Array.from({ length: count }, () => all[Math.floor(random() * all.length)]!));
   const forest = Array.from({ length: trees }, () => grow(drawn(), random));
   return (features) => (forest.reduce<number>((votes, tree) => votes + leafOf(tree, features), 0) > trees / 2 ? 1 : 0);
 };
@@ -68,12 +85,15 @@ const descent = { steps: 100, rate: 0.2, decay: 0.02 };
 
 /** Logistic regression with weight decay on the standardised logarithms of the features, by gradient descent. */
 export const logisticRegression: Learner = (examples) => {
-  const logarithms = (features: readonly number[]): number[] => features.map((value) => Math.sign(value) * Math.log1p(Math.abs(value)));
+  const logarithms = (features: readonly number[]): number[] =>
+    features.map((value) => Math.sign(value) * Math.log1p(Math.abs(value)));
   const raw = examples.map(({ features }) => logarithms(features));
-  const meanOf = (term: (row: number[]) => number): number => raw.reduce((total, row) => total + term(row), 0) / raw.length;
+  const meanOf = (term: (row: number[]) => number): number =>
+    raw.reduce((total, row) => total + term(row), 0) / raw.length;
   const means = raw[0]!.map((_, column) => meanOf((row) => row[column]!));
   const scales = means.map((mean, column) => Math.max(1e-6, Math.sqrt(meanOf((row) => (row[column]! - mean) ** 2))));
-  const standard = (row: number[]): Float64Array => new Float64Array([...row.map((value, at) => (value - means[at]!) / scales[at]!), 1]);
+  const standard = (row: number[]): Float64Array =>
+    new Float64Array([...row.map((value, at) => (value - means[at]!) / scales[at]!), 1]);
   const rows = raw.map(standard);
   const ones = examples.filter(({ label }) => label === 1).length;
   const shares = [0.5 / (examples.length - ones), 0.5 / ones];
@@ -84,7 +104,9 @@ export const logisticRegression: Learner = (examples) => {
     return total;
   };
   for (let step = 0; step < descent.steps; step++) {
-    const errors = examples.map(({ label }, index) => shares[label]! * (1 / (1 + Math.exp(-score(rows[index]!))) - label));
+    const errors = examples.map(
+      ({ label }, index) => shares[label]! * (1 / (1 + Math.exp(-score(rows[index]!))) - label),
+    );
     for (let column = 0; column < weights.length; column++) weights[column]! *= 1 - descent.rate * descent.decay;
     rows.forEach((row, index) => {
       const change = descent.rate * errors[index]!;

@@ -1,10 +1,10 @@
 /**
- * The shaping `mimic`: a pipe sends messages of the sizes and at the times of recorded ordinary sessions, and fills them with the
- * data that waits. Sizes and times therefore do not depend on the data.
+ * The shaping `mimic`: a pipe sends messages of the sizes and at the times of recorded ordinary sessions, and fills
+ * them with the data that waits. Sizes and times therefore do not depend on the data.
  *
- * A classifier would learn sessions that were replayed whole. So the shaper joins short runs from many sessions (Politis, Romano:
- * "The Stationary Bootstrap", JASA 89, 1994) and varies sizes and delays a little. Both ends draw the same steps from the ticket.
- * Each sends its own by its own clock, but the server's answers wait for their requests.
+ * A classifier would learn sessions that were replayed whole. So the shaper joins short runs from many sessions
+ * (Politis, Romano: "The Stationary Bootstrap", JASA 89, 1994) and varies sizes and delays a little. Both ends draw the
+ * same steps from the ticket. Each sends its own by its own clock, but the server's answers wait for their requests.
  */
 import { createHash } from 'node:crypto';
 import type { CarrierName, Shaper } from '../carriers/carrier.ts';
@@ -27,7 +27,12 @@ interface Script {
 
 /** The scripts that each carrier follows, and the share of a message that its encoding leaves. */
 const followed = {
-  http1: ['pages', 1], h2: ['pages', 1], h3: ['pages', 1], websocket: ['editor', 1], sse: ['feed', 3 / 4], dns: ['look-ups', 5 / 8],
+  http1: ['pages', 1],
+  h2: ['pages', 1],
+  h3: ['pages', 1],
+  websocket: ['editor', 1],
+  sse: ['feed', 3 / 4],
+  dns: ['look-ups', 5 / 8],
 } as const;
 
 /** A step after a shorter delay is an answer, and stays with the step before it. */
@@ -57,12 +62,19 @@ function parseScript(text: string): Script {
 
 const parsed = new Map<string, Script[]>();
 
-const vary = (value: number, share: number, uniform: number): number => Math.round(value * (1 + share * (2 * uniform - 1)));
+const vary = (value: number, share: number, uniform: number): number =>
+  Math.round(value * (1 + share * (2 * uniform - 1)));
 
-/** Numbers in [0, 1) that only the holders of the ticket can predict. They are made in batches, so that no answer waits for a hash. */
+/**
+ * Numbers in [0, 1) that only the holders of the ticket can predict. They are made in batches, so that no answer waits
+ * for a hash.
+ */
 function* drawsOf(ticket: Uint8Array): Generator<number, never> {
   for (let batch = 0; ; batch++) {
-    const bytes = createHash('shake256', { outputLength: 1_024 }).update(ticket).update(`orrery mimic ${batch}`).digest();
+    const bytes = createHash('shake256', { outputLength: 1_024 })
+      .update(ticket)
+      .update(`orrery mimic ${batch}`)
+      .digest();
     for (let at = 0; at < bytes.length; at += 4) yield bytes.readUInt32BE(at) / 2 ** 32;
   }
 }
@@ -71,19 +83,29 @@ function* drawsOf(ticket: Uint8Array): Generator<number, never> {
 function* stepsOf(scripts: readonly Script[], random: () => number): Generator<Step, never> {
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)]!;
   const { traits } = pick(scripts);
-  const distance = (other: Script): number => other.traits.reduce((sum, value, at) => sum + Math.abs(value - traits[at]!), 0);
-  const exchanges = scripts.toSorted((a, b) => distance(a) - distance(b)).slice(0, neighbours).flatMap((near) => near.exchanges.slice(1));
+  const distance = (other: Script): number =>
+    other.traits.reduce((sum, value, at) => sum + Math.abs(value - traits[at]!), 0);
+  const exchanges = scripts
+    .toSorted((a, b) => distance(a) - distance(b))
+    .slice(0, neighbours)
+    .flatMap((near) => near.exchanges.slice(1));
   let exchange = pick(scripts).exchanges[0]!;
   for (let at = 0, isJump = true; ; isJump = random() < jumpShare) {
     for (const [bytes, delayMs] of exchange) {
-      yield [Math.abs(bytes) < variedBytesMin ? bytes : vary(bytes, spread.bytes, random()), vary(delayMs, spread.delay, random())];
+      yield [
+        Math.abs(bytes) < variedBytesMin ? bytes : vary(bytes, spread.bytes, random()),
+        vary(delayMs, spread.delay, random()),
+      ];
     }
     at = isJump ? Math.floor(random() * exchanges.length) : (at + 1) % exchanges.length;
     exchange = exchanges[at]!;
   }
 }
 
-/** A step of one end. `atMs` counts from the first step. The server answers `afterMs` after the client's message number `count`. */
+/**
+ * A step of one end. `atMs` counts from the first step. The server answers `afterMs` after the client's message number
+ * `count`.
+ */
 interface Turn {
   readonly bytes: number;
   readonly atMs: number;
@@ -98,7 +120,8 @@ function* turnsOf(steps: Generator<Step, never>, side: Side): Generator<Turn, ne
     followsClient = bytes > 0;
     if (bytes > 0) count += 1;
     if (bytes > 0 && side === 'client') yield { bytes, atMs };
-    if (bytes < 0 && side === 'server') yield { bytes: -bytes, atMs, ...(isAnswer && { answers: { count, afterMs: delayMs } }) };
+    if (bytes < 0 && side === 'server')
+      yield { bytes: -bytes, atMs, ...(isAnswer && { answers: { count, afterMs: delayMs } }) };
   }
 }
 
@@ -120,8 +143,9 @@ export function mimicShaper(carrier: CarrierName, side: Side, ticket: Uint8Array
     next(_, nowMs) {
       const { bytes, atMs, answers } = turn;
       if (received.count < (answers?.count ?? 0)) return undefined;
-      startMs = answers === undefined ? startMs ?? nowMs : received.lastMs + answers.afterMs - atMs;
-      // An overdue step waits as long as it is late, at most its recorded time. Sent at once, it would make a telling burst.
+      startMs = answers === undefined ? (startMs ?? nowMs) : received.lastMs + answers.afterMs - atMs;
+      // An overdue step waits as long as it is late, at most its recorded time. Sent at once, it would make a telling
+      // burst.
       const earlyMs = Math.round(startMs + atMs - nowMs);
       const delayMs = Math.min(Math.abs(earlyMs), earlyMs < 0 ? atMs - previousAtMs : Infinity);
       [turn, previousAtMs] = [turns.next().value, atMs];

@@ -1,8 +1,7 @@
 /** Shapers, which decide the sizes and times of what a carrier sends. */
 import { randomInt } from 'node:crypto';
 import type { CarrierName, Shaper } from '../carriers/carrier.ts';
-import { mimicShaper } from './mimic.ts';
-import type { Side } from './mimic.ts';
+import { mimicShaper, type Side } from './mimic.ts';
 
 export const shapings = ['none', 'cover', 'mimic'] as const;
 export type Shaping = (typeof shapings)[number];
@@ -14,9 +13,10 @@ const within = ([least, most]: readonly [number, number]): number => randomInt(l
 
 /** Pads and delays data a little, and sends a dummy when the pipe has been idle. */
 const coverShaper: Shaper = {
-  next: (waitingBytes) => (waitingBytes === 0
-    ? { delayMs: within(cover.idleMs), bytes: within(cover.dummyBytes), yieldsToData: true }
-    : { delayMs: within(cover.jitterMs), bytes: waitingBytes + within(cover.paddingBytes) }),
+  next: (waitingBytes) =>
+    waitingBytes === 0
+      ? { delayMs: within(cover.idleMs), bytes: within(cover.dummyBytes), yieldsToData: true }
+      : { delayMs: within(cover.jitterMs), bytes: waitingBytes + within(cover.paddingBytes) },
 };
 
 /** The shaper of one end of the pipe that `ticket` opens. It shapes only what that end sends. */

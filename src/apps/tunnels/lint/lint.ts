@@ -3,8 +3,16 @@ import { parseAddress } from '../carriers/carrier.ts';
 import type { TunnelConfiguration } from '../configuration.ts';
 import { innerRules } from './inner-rules.ts';
 import { outerRules } from './outer-rules.ts';
-import { inapplicable, strongest, textOf } from './rule.ts';
-import type { Finding, LintedRoute, Outcome, Rule, Subject } from './rule.ts';
+import {
+  inapplicable,
+  strongest,
+  textOf,
+  type Finding,
+  type LintedRoute,
+  type Outcome,
+  type Rule,
+  type Subject,
+} from './rule.ts';
 import { timingRules } from './timing-rules.ts';
 
 export const rules: readonly Rule[] = [...outerRules, ...innerRules, ...timingRules];
@@ -18,7 +26,10 @@ export interface RuleResult extends Pick<Rule, 'id' | 'demands'> {
 
 export function lintedRoutes({ routes }: TunnelConfiguration): LintedRoute[] {
   return routes.map((route, index) => ({
-    index, name: route.name, address: parseAddress(route.address), shaping: route.shaping,
+    index,
+    name: route.name,
+    address: parseAddress(route.address),
+    shaping: route.shaping,
     looksLike: 'looksLike' in route ? route.looksLike : undefined,
   }));
 }

@@ -1,11 +1,31 @@
+import { counted } from '../../../kernel/plain-words.ts';
 /** The rules on the outer TLS or QUIC connection, which an observer sees directly. */
 import { hexList } from '../capture/fingerprints.ts';
-import { escapedName, extensionTypes, isGrease, offeredVersion, tls13, withoutGrease } from '../capture/hello.ts';
-import type { ClientHello } from '../capture/hello.ts';
+import {
+  escapedName,
+  extensionTypes,
+  isGrease,
+  offeredVersion,
+  tls13,
+  withoutGrease,
+  type ClientHello,
+} from '../capture/hello.ts';
 import { ja4WithName, knownClientOf } from '../capture/known-clients.ts';
-import { counted } from '../../../kernel/plain-words.ts';
-import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, strongest, unobserved, unseen } from './rule.ts';
-import type { Finding, LintedRoute, Rule, Subject } from './rule.ts';
+import {
+  eachRoute,
+  fail,
+  inapplicable,
+  keyOf,
+  noRemedy,
+  pass,
+  strongest,
+  unobserved,
+  unseen,
+  type Finding,
+  type LintedRoute,
+  type Rule,
+  type Subject,
+} from './rule.ts';
 import { connectionsOf } from './traffic.ts';
 
 interface Sent {
@@ -19,10 +39,16 @@ const lastResort = 'remove the route, or keep it as a last resort with --except'
 export const resumes = (hello: ClientHello): boolean => hello.extensions.includes(extensionTypes.preSharedKey);
 
 /** A check of the client hellos of each route. */
-function eachRoutesHellos(check: (hellos: readonly Sent[], route: LintedRoute, subject: Subject) => Finding): Rule['check'] {
+function eachRoutesHellos(
+  check: (hellos: readonly Sent[], route: LintedRoute, subject: Subject) => Finding,
+): Rule['check'] {
   return eachRoute((route, subject) => {
     if (isDns(route)) return inapplicable('dns has no TLS');
-    return check(connectionsOf(subject.traffic, route).flatMap(({ client }) => client ?? []), route, subject);
+    return check(
+      connectionsOf(subject.traffic, route).flatMap(({ client }) => client ?? []),
+      route,
+      subject,
+    );
   });
 }
 
@@ -55,37 +81,60 @@ function templateOf(route: LintedRoute, { references }: Subject, first: ClientHe
     const ja4s = new Set(samples.map(ja4WithName));
     const orders = new Set(samples.map((hello) => hexList(orderOf(hello))));
     const known = knownClientOf(sample);
-    const shuffles = orders.size > ja4s.size || (known !== undefined && (known.browser === 'chrome' || sample.over === 'quic'));
+    const shuffles =
+      orders.size > ja4s.size || (known !== undefined && (known.browser === 'chrome' || sample.over === 'quic'));
     return {
-      name: 'the reference', hasJa4: (hello) => ja4s.has(ja4WithName(hello)), alpns: [...new Set(samples.map(alpnText))],
-      hasGrease: hasGrease(sample), orders: shuffles ? undefined : [...orders],
+      name: 'the reference',
+      hasJa4: (hello) => ja4s.has(ja4WithName(hello)),
+      alpns: [...new Set(samples.map(alpnText))],
+      hasGrease: hasGrease(sample),
+      orders: shuffles ? undefined : [...orders],
     };
   }
   const browser = claimOf(route, first);
   if (browser === undefined || browser === 'node') return undefined;
   const isTcp = first.over === 'tcp';
   return {
-    name: browser, hasJa4: (hello) => knownClientOf(hello)?.browser === browser, alpns: [isTcp ? 'h2,http/1.1' : 'h3'],
-    hasGrease: isTcp && browser === 'chrome', orders: isTcp && browser === 'firefox' ? [firefoxOrder] : undefined,
+    name: browser,
+    hasJa4: (hello) => knownClientOf(hello)?.browser === browser,
+    alpns: [isTcp ? 'h2,http/1.1' : 'h3'],
+    hasGrease: isTcp && browser === 'chrome',
+    orders: isTcp && browser === 'firefox' ? [firefoxOrder] : undefined,
   };
 }
 
 /** Resumed sessions are left out: their hellos have other extensions. */
-function againstTemplate(check: (hellos: readonly Sent[], template: Template) => Finding, isJa4 = false): Rule['check'] {
+function againstTemplate(
+  check: (hellos: readonly Sent[], template: Template) => Finding,
+  isJa4 = false,
+): Rule['check'] {
   return eachRoutesHellos((all, route, subject) => {
     if (isJa4 && route.looksLike === 'node' && subject.references.length === 0) {
-      const advice = 'set looksLike to chrome or firefox on an h2, http1 or sse route; if the origin serves Node.js, give --reference';
+      const advice =
+        'set looksLike to chrome or firefox on an h2, http1 or sse route; if the origin serves Node.js, give --reference';
       return fail('its hello imitates no browser', advice, keyOf(route, 'looksLike'));
     }
     // The clients of a server may claim different browsers.
-    const byClaim = Map.groupBy(all.filter(({ hello }) => !resumes(hello)), ({ hello }) => claimOf(route, hello));
-    return strongest(Array.from(byClaim.values(), (hellos) => {
-      const { hello, packet } = hellos[0]!;
-      const template = templateOf(route, subject, hello);
-      if (template !== undefined) return check(hellos, template);
-      if (!isJa4 || route.looksLike === 'node') return unobserved(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
-      return fail(`${ja4WithName(hello)} is of no known browser`, 'set looksLike on the client, or give --reference', packet);
-    })) ?? unseen(subject, 'hello of a new session');
+    const byClaim = Map.groupBy(
+      all.filter(({ hello }) => !resumes(hello)),
+      ({ hello }) => claimOf(route, hello),
+    );
+    return (
+      strongest(
+        Array.from(byClaim.values(), (hellos) => {
+          const { hello, packet } = hellos[0]!;
+          const template = templateOf(route, subject, hello);
+          if (template !== undefined) return check(hellos, template);
+          if (!isJa4 || route.looksLike === 'node')
+            return unobserved(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
+          return fail(
+            `${ja4WithName(hello)} is of no known browser`,
+            'set looksLike on the client, or give --reference',
+            packet,
+          );
+        }),
+      ) ?? unseen(subject, 'hello of a new session')
+    );
   });
 }
 
@@ -94,14 +143,20 @@ const hellosText = (hellos: readonly Sent[]): string => counted(hellos.length, '
 function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGreased }: Template): Finding {
   const advice = `the TLS library decides this; ${noRemedy}`;
   const odd = hellos.find(({ hello }) => hasGrease(hello) !== isGreased);
-  if (odd !== undefined) return fail(`${name} sends ${isGreased ? '' : 'no '}GREASE extensions, unlike this hello`, advice, odd.packet);
+  if (odd !== undefined)
+    return fail(`${name} sends ${isGreased ? '' : 'no '}GREASE extensions, unlike this hello`, advice, odd.packet);
   if (orders !== undefined) {
     const wrong = hellos.find(({ hello }) => !orders.includes(hexList(orderOf(hello))));
     if (wrong === undefined) return pass(`${hellosText(hellos)} in the order of ${name}`);
-    return fail(`the order is ${hexList(orderOf(wrong.hello))}, and that of ${name} is ${orders[0]}`, advice, wrong.packet);
+    return fail(
+      `the order is ${hexList(orderOf(wrong.hello))}, and that of ${name} is ${orders[0]}`,
+      advice,
+      wrong.packet,
+    );
   }
   const [first = [], ...others] = hellos.map(({ hello }) => orderOf(hello));
-  if (others.length === 0) return unobserved(`${name} shuffles its extensions, and one hello cannot show whether this client does`);
+  if (others.length === 0)
+    return unobserved(`${name} shuffles its extensions, and one hello cannot show whether this client does`);
   // Two shuffles of 15 extensions agree in 8 places about once in 100,000 times.
   const fixed = first.filter((type, place) => others.every((order) => order[place] === type)).length;
   if (fixed * 2 <= first.length) return pass(`${hellosText(hellos)} shuffled, like those of ${name}`);
@@ -111,34 +166,52 @@ function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGrease
 
 export const outerRules: readonly Rule[] = [
   {
-    id: 'tls-1.3', sections: { '1.1': '5.1', '1.2': '8.1' }, demands: 'the outer connection is TLS 1.3 or QUIC',
+    id: 'tls-1.3',
+    sections: { '1.1': '5.1', '1.2': '8.1' },
+    demands: 'the outer connection is TLS 1.3 or QUIC',
     check: eachRoute((route, subject) => {
       if (isDns(route)) return fail('dns has no TLS', lastResort, keyOf(route, 'address'));
       const connections = connectionsOf(subject.traffic, route);
-      const client = connections.find((seen) => seen.client !== undefined && offeredVersion(seen.client.hello) < tls13)?.client;
-      if (client !== undefined) return fail('the client does not offer TLS 1.3', 'look for a proxy that rewrites TLS', client.packet);
+      const client = connections.find(
+        (seen) => seen.client !== undefined && offeredVersion(seen.client.hello) < tls13,
+      )?.client;
+      if (client !== undefined)
+        return fail('the client does not offer TLS 1.3', 'look for a proxy that rewrites TLS', client.packet);
       const servers = connections.flatMap(({ server }) => server ?? []);
       const older = servers.find(({ version }) => version !== tls13);
-      if (older !== undefined) return fail('the server chose an older version', 'enable TLS 1.3 where TLS ends', older.packet);
-      return servers.length === 0 ? unseen(subject, 'ServerHello') : pass(`${counted(servers.length, 'handshake')} chose TLS 1.3`);
+      if (older !== undefined)
+        return fail('the server chose an older version', 'enable TLS 1.3 where TLS ends', older.packet);
+      return servers.length === 0
+        ? unseen(subject, 'ServerHello')
+        : pass(`${counted(servers.length, 'handshake')} chose TLS 1.3`);
     }),
   },
   {
-    id: 'port-443', sections: { '1.1': '6.2' }, demands: 'every route uses port 443',
+    id: 'port-443',
+    sections: { '1.1': '6.2' },
+    demands: 'every route uses port 443',
     check: eachRoute((route) => {
       const [{ port }, key] = [route.address, keyOf(route, 'address')];
-      return port === 443 ? pass('port 443', key) : fail(`port ${port}`, isDns(route) ? lastResort : 'use port 443', key);
+      return port === 443
+        ? pass('port 443', key)
+        : fail(`port ${port}`, isDns(route) ? lastResort : 'use port 443', key);
     }),
   },
   {
-    id: 'http-2-or-3', sections: { '1.2': '4' }, demands: 'the cover is HTTP/2 or HTTP/3',
+    id: 'http-2-or-3',
+    sections: { '1.2': '4' },
+    demands: 'the cover is HTTP/2 or HTTP/3',
     check: eachRoute((route) => {
       const [{ carrier }, key] = [route.address, keyOf(route, 'address')];
-      return carrier === 'h2' || carrier === 'h3' ? pass(`carrier ${carrier}`, key) : fail(`carrier ${carrier}`, 'use h2 or h3', key);
+      return carrier === 'h2' || carrier === 'h3'
+        ? pass(`carrier ${carrier}`, key)
+        : fail(`carrier ${carrier}`, 'use h2 or h3', key);
     }),
   },
   {
-    id: 'no-0-rtt', sections: { '1.1': '5.1', '1.2': '8.1.6' }, demands: 'no client sends early data',
+    id: 'no-0-rtt',
+    sections: { '1.1': '5.1', '1.2': '8.1.6' },
+    demands: 'no client sends early data',
     check: eachRoutesHellos((hellos, _route, subject) => {
       const early = hellos.find(({ hello }) => hello.extensions.includes(extensionTypes.earlyData));
       if (early !== undefined) return fail('the hello has early_data', 'turn off 0-RTT where TLS ends', early.packet);
@@ -146,7 +219,9 @@ export const outerRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'ja4', sections: { '1.1': '5.1', '1.2': '8.1.6' }, demands: 'the hello has the JA4 of the claimed browser, or of the reference',
+    id: 'ja4',
+    sections: { '1.1': '5.1', '1.2': '8.1.6' },
+    demands: 'the hello has the JA4 of the claimed browser, or of the reference',
     check: againstTemplate((hellos, { name, hasJa4 }) => {
       const wrong = hellos.find(({ hello }) => !hasJa4(hello));
       const names = new Set(hellos.map(({ hello }) => knownClientOf(hello)?.name ?? name));
@@ -156,22 +231,32 @@ export const outerRules: readonly Rule[] = [
     }, true),
   },
   {
-    id: 'alpn', sections: { '1.1': '5.1', '1.2': '8.5' }, demands: 'the ALPN list is that of the browser or reference, in its order',
+    id: 'alpn',
+    sections: { '1.1': '5.1', '1.2': '8.5' },
+    demands: 'the ALPN list is that of the browser or reference, in its order',
     check: againstTemplate((hellos, { name, alpns }) => {
       const wrong = hellos.find(({ hello }) => !alpns.includes(alpnText(hello)));
       if (wrong === undefined) return pass(`${hellosText(hellos)} with the ALPN of ${name}`);
-      return fail(`ALPN is ${alpnText(wrong.hello)}, and that of ${name} is ${alpns[0]}`, 'choose another carrier or look', wrong.packet);
+      return fail(
+        `ALPN is ${alpnText(wrong.hello)}, and that of ${name} is ${alpns[0]}`,
+        'choose another carrier or look',
+        wrong.packet,
+      );
     }),
   },
   {
-    id: 'extension-order', sections: { '1.1': '5.1', '1.2': '8.5' },
+    id: 'extension-order',
+    sections: { '1.1': '5.1', '1.2': '8.5' },
     demands: 'extension order and GREASE are those of the browser or reference',
     check: againstTemplate(checkOrder),
   },
   {
-    id: 'no-plaintext', sections: { '1.1': '5.3', '1.2': '4' }, demands: 'neither HTX nor a ticket travels outside TLS',
+    id: 'no-plaintext',
+    sections: { '1.1': '5.3', '1.2': '4' },
+    demands: 'neither HTX nor a ticket travels outside TLS',
     check: eachRoute((route, subject) => {
-      if (isDns(route)) return fail('DNS queries show the ticket and the headers of HTX frames', lastResort, keyOf(route, 'address'));
+      if (isDns(route))
+        return fail('DNS queries show the ticket and the headers of HTX frames', lastResort, keyOf(route, 'address'));
       const connections = connectionsOf(subject.traffic, route);
       const advice = 'end TLS at the tunnel, or capture in front of the proxy that ends it';
       const ticketPacket = connections.find((seen) => seen.ticketPacket !== undefined)?.ticketPacket;
@@ -184,14 +269,19 @@ export const outerRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'origin-settings', sections: { '1.1': '5.5', '1.2': '8.5' },
+    id: 'origin-settings',
+    sections: { '1.1': '5.5', '1.2': '8.5' },
     demands: 'HTTP/2 SETTINGS and other parameters are near those of the origin',
     check: () => [unobserved('they are encrypted, and the values of the origin are not known')],
   },
   {
-    id: 'calibration', sections: { '1.1': '5.1', '1.2': '8.1.1' }, demands: 'the client measures the origin before it connects',
+    id: 'calibration',
+    sections: { '1.1': '5.1', '1.2': '8.1.1' },
+    demands: 'the client measures the origin before it connects',
     check: ({ configuration }) => [
-      configuration.end === 'server' ? inapplicable('a rule for clients') : fail('Orrery imitates a fixed browser instead', noRemedy),
+      configuration.end === 'server'
+        ? inapplicable('a rule for clients')
+        : fail('Orrery imitates a fixed browser instead', noRemedy),
     ],
   },
 ];

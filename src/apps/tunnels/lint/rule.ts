@@ -1,7 +1,7 @@
-/** What a rule of `orrery lint-transport` is given, and what it finds. */
-import type { ClientHello } from '../capture/hello.ts';
 import type { ProfileName } from '../../../protocols/tunnels/htx/profiles.ts';
 import type { KeyPath } from '../../../scenario/problems.ts';
+/** What a rule of `orrery lint-transport` is given, and what it finds. */
+import type { ClientHello } from '../capture/hello.ts';
 import type { CarrierAddress, Look } from '../carriers/carrier.ts';
 import type { TunnelConfiguration } from '../configuration.ts';
 import type { Shaping } from '../disguise/shaping.ts';
@@ -54,7 +54,12 @@ export interface Rule {
 }
 
 export const pass = (evidence: string, place?: Place): Finding => ({ outcome: 'pass', evidence, place });
-export const fail = (evidence: string, advice: string, place?: Place): Finding => ({ outcome: 'fail', evidence, advice, place });
+export const fail = (evidence: string, advice: string, place?: Place): Finding => ({
+  outcome: 'fail',
+  evidence,
+  advice,
+  place,
+});
 export const unobserved = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
 export const inapplicable = (evidence: string): Finding => ({ outcome: 'not applicable', evidence });
 
@@ -68,10 +73,11 @@ export const keyOf = ({ index }: LintedRoute, key: string): KeyPath => ['routes'
 
 /** A check that judges each route. */
 export function eachRoute(check: (route: LintedRoute, subject: Subject) => Finding): Rule['check'] {
-  return (subject) => subject.routes.map((route) => {
-    const finding = check(route, subject);
-    return { ...finding, evidence: `route ${route.name}: ${finding.evidence}` };
-  });
+  return (subject) =>
+    subject.routes.map((route) => {
+      const finding = check(route, subject);
+      return { ...finding, evidence: `route ${route.name}: ${finding.evidence}` };
+    });
 }
 
 /** The finding for a route of which the capture, if there is one, lacks `what`. */

@@ -2,31 +2,50 @@
 import { counted } from '../../../kernel/plain-words.ts';
 import { carrierLabel } from '../disguise/labels.ts';
 import { resumes } from './outer-rules.ts';
-import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, strongest, unseen } from './rule.ts';
-import type { Finding, LintedRoute, Rule, Subject } from './rule.ts';
-import { connectionsOf } from './traffic.ts';
-import type { Connection, Silence } from './traffic.ts';
+import {
+  eachRoute,
+  fail,
+  inapplicable,
+  keyOf,
+  noRemedy,
+  pass,
+  strongest,
+  unseen,
+  type Finding,
+  type LintedRoute,
+  type Rule,
+  type Subject,
+} from './rule.ts';
+import { connectionsOf, type Connection, type Silence } from './traffic.ts';
 
 const minuteMs = 60_000;
 /** What timers and the network may add to a published time. */
 const slackMs = 100;
 
 const millis = (us: number): number => us / 1000;
-const timeText = (ms: number): string => (Math.abs(ms) < 2_000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`);
+const timeText = (ms: number): string =>
+  Math.abs(ms) < 2_000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 const forClients = inapplicable('a rule for clients');
 const isQuic = (route: LintedRoute | undefined): boolean => route?.address.carrier === 'h3';
-const isOverTcp = (route: LintedRoute | undefined): boolean => route !== undefined && !isQuic(route) && route.address.carrier !== 'dns';
+const isOverTcp = (route: LintedRoute | undefined): boolean =>
+  route !== undefined && !isQuic(route) && route.address.carrier !== 'dns';
 
-const silencesOf = ({ traffic }: Subject, route: LintedRoute): Silence[] => traffic?.silences.filter((seen) => seen.route === route) ?? [];
+const silencesOf = ({ traffic }: Subject, route: LintedRoute): Silence[] =>
+  traffic?.silences.filter((seen) => seen.route === route) ?? [];
 
 /** A ping shows as the end of a long silence. Five of them that agree within 2 % are a period. */
 function checkPings(route: LintedRoute, subject: Subject): Finding {
-  const waits = silencesOf(subject, route).filter(({ lengthMs }) => lengthMs >= 9_000).toSorted((a, b) => a.lengthMs - b.lengthMs);
+  const waits = silencesOf(subject, route)
+    .filter(({ lengthMs }) => lengthMs >= 9_000)
+    .toSorted((a, b) => a.lengthMs - b.lengthMs);
   const [shortest, longest] = [waits[0], waits.at(-1)];
-  if (shortest === undefined || longest === undefined || waits.length < 5) return fail('Orrery probes at a fixed period', noRemedy);
+  if (shortest === undefined || longest === undefined || waits.length < 5)
+    return fail('Orrery probes at a fixed period', noRemedy);
   const evidence = `${waits.length} silences of ${timeText(shortest.lengthMs)} to ${timeText(longest.lengthMs)}`;
   if (longest.lengthMs > 66_000) return fail(evidence, 'lower probeEvery and probeSpareEvery', longest.packet);
-  return longest.lengthMs < shortest.lengthMs * 1.02 ? fail(`${evidence} are periodic`, noRemedy, longest.packet) : pass(evidence);
+  return longest.lengthMs < shortest.lengthMs * 1.02
+    ? fail(`${evidence} are periodic`, noRemedy, longest.packet)
+    : pass(evidence);
 }
 
 /** An attempt over QUIC that got no answer, and the next connection of a route over TCP. */
@@ -35,7 +54,8 @@ interface Fallback {
   readonly retry: Connection;
 }
 
-const hasFailed = ({ route, client, isAnswered }: Connection): boolean => isQuic(route) && client !== undefined && !isAnswered;
+const hasFailed = ({ route, client, isAnswered }: Connection): boolean =>
+  isQuic(route) && client !== undefined && !isAnswered;
 
 function fallbacksIn(connections: readonly Connection[]): Fallback[] {
   const fallbacks: Fallback[] = [];
@@ -53,14 +73,18 @@ function fallbacksIn(connections: readonly Connection[]): Fallback[] {
 function ofFallingBack(check: (subject: Subject, connections: readonly Connection[]) => Finding): Rule['check'] {
   return (subject) => {
     if (subject.configuration.end === 'server') return [forClients];
-    if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp)) return [inapplicable('it needs an h3 route and one over TCP')];
+    if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp))
+      return [inapplicable('it needs an h3 route and one over TCP')];
     return [check(subject, subject.traffic?.connections ?? [])];
   };
 }
 
 const oneTransport = 'Orrery opens its next route without that wait; use either h3 or TCP routes';
 
-/** The client gave up between its last datagram and `giveUpAfter`; the text lets it wait up to 700 ms more before HTX begins. */
+/**
+ * The client gave up between its last datagram and `giveUpAfter`; the text lets it wait up to 700 ms more before HTX
+ * begins.
+ */
 function judgeBackOff({ attempt, retry }: Fallback, giveUpMs: number): Finding {
   const waitMs = retry.startMs - attempt.lastSentMs;
   const evidence = `TCP began ${timeText(Math.abs(waitMs))} ${waitMs < 0 ? 'before' : 'after'} the last datagram of QUIC`;
@@ -68,7 +92,11 @@ function judgeBackOff({ attempt, retry }: Fallback, giveUpMs: number): Finding {
   if (waitMs < 200 || retry.startMs > latestMs) return fail(evidence, oneTransport, retry.firstPacket);
   const { client } = retry;
   if (client !== undefined && (resumes(client.hello) || client.hello.random === attempt.client?.hello.random)) {
-    return fail('the hello over TCP resumes a session or repeats its random', 'use either h3 or TCP routes', client.packet);
+    return fail(
+      'the hello over TCP resumes a session or repeats its random',
+      'use either h3 or TCP routes',
+      client.packet,
+    );
   }
   return pass(evidence, retry.firstPacket);
 }
@@ -90,8 +118,13 @@ const noCover = 'Orrery opens none; use either h3 or TCP routes';
 /** HTX may begin up to 700 ms after the retry, so cover connections may precede its connection by as much. */
 function judgeCover({ retry }: Fallback, others: readonly Connection[]): Finding {
   const from = firstFrom(others, retry.startMs - 700 - slackMs);
-  const covers = others.slice(from, from + coversExaminedMax).filter(({ startMs }) => startMs <= retry.startMs + 1_000 + slackMs)
-    .filter(({ flow: { client, server } }) => client.address === retry.flow.client.address && server.address !== retry.flow.server.address);
+  const covers = others
+    .slice(from, from + coversExaminedMax)
+    .filter(({ startMs }) => startMs <= retry.startMs + 1_000 + slackMs)
+    .filter(
+      ({ flow: { client, server } }) =>
+        client.address === retry.flow.client.address && server.address !== retry.flow.server.address,
+    );
   const origins = new Set(covers.map(({ flow }) => flow.server.address)).size;
   const evidence = `TLS connections to ${counted(origins, 'other origin')} began around the retry`;
   return origins >= 2 ? pass(evidence, retry.firstPacket) : fail(evidence, noCover, retry.firstPacket);
@@ -109,7 +142,9 @@ function checkRetryRate({ configuration: { retryAfter } }: Subject, connections:
 
 export const timingRules: readonly Rule[] = [
   {
-    id: 'ping-cadence', sections: { '1.1': '5.5' }, demands: 'pings come at random, every 10 to 60 s',
+    id: 'ping-cadence',
+    sections: { '1.1': '5.5' },
+    demands: 'pings come at random, every 10 to 60 s',
     check: (subject) => {
       const { configuration } = subject;
       if (configuration.end === 'server') return [forClients];
@@ -121,39 +156,57 @@ export const timingRules: readonly Rule[] = [
     },
   },
   {
-    id: 'idle-padding', sections: { '1.1': '5.5' }, demands: 'after 200 to 1,200 ms without data an end sends 0 to 3 KiB of dummy data',
+    id: 'idle-padding',
+    sections: { '1.1': '5.5' },
+    demands: 'after 200 to 1,200 ms without data an end sends 0 to 3 KiB of dummy data',
     check: eachRoute((route, subject) => {
       const key = keyOf(route, 'shaping');
-      if (route.shaping !== 'cover') return fail(`shaping is ${route.shaping}`, 'write "shaping: cover" at both ends', key);
+      if (route.shaping !== 'cover')
+        return fail(`shaping is ${route.shaping}`, 'write "shaping: cover" at both ends', key);
       const silence = silencesOf(subject, route).find(({ lengthMs }) => lengthMs > 1_200 + slackMs);
-      if (silence !== undefined) return fail(`a silence of ${timeText(silence.lengthMs)}`, 'look for a stalled end', silence.packet);
+      if (silence !== undefined)
+        return fail(`a silence of ${timeText(silence.lengthMs)}`, 'look for a stalled end', silence.packet);
       const isSeen = connectionsOf(subject.traffic, route).length > 0;
       return pass(`shaping is cover${isSeen ? ', and the capture has no longer silence' : ''}`, key);
     }),
   },
   {
-    id: 'sizes-and-times', sections: { '1.1': '5.5', '1.2': '8.1' },
+    id: 'sizes-and-times',
+    sections: { '1.1': '5.5', '1.2': '8.1' },
     demands: "Orrery's classifier cannot tell the carrier from ordinary traffic",
     check: () => [fail(`every carrier is ${carrierLabel}`, noRemedy)],
   },
   {
-    id: 'switch-time', sections: { '1.1': '4.3' }, demands: 'a client leaves a dead path within 300 ms',
+    id: 'switch-time',
+    sections: { '1.1': '4.3' },
+    demands: 'a client leaves a dead path within 300 ms',
     check: ({ configuration: { end, probeEvery, silenceFloor }, routes }) => {
-      if (end === 'server' || routes.length < 2) return [end === 'server' ? forClients : inapplicable('there is only one route')];
+      if (end === 'server' || routes.length < 2)
+        return [end === 'server' ? forClients : inapplicable('there is only one route')];
       const totalMs = millis(probeEvery + silenceFloor);
       const evidence = `probeEvery and silenceFloor add up to ${timeText(totalMs)}; a slow path takes longer`;
-      return [totalMs <= 300 ? pass(evidence, ['probeEvery']) : fail(evidence, 'lower them to 300ms together', ['probeEvery'])];
+      return [
+        totalMs <= 300
+          ? pass(evidence, ['probeEvery'])
+          : fail(evidence, 'lower them to 300ms together', ['probeEvery']),
+      ];
     },
   },
   {
-    id: 'fallback-back-off', sections: { '1.1': '5.6' }, demands: 'when QUIC fails, a new session over TCP follows after 200 to 1,200 ms',
+    id: 'fallback-back-off',
+    sections: { '1.1': '5.6' },
+    demands: 'when QUIC fails, a new session over TCP follows after 200 to 1,200 ms',
     check: ofFallingBack((subject, connections) => {
-      const findings = fallbacksIn(connections).map((fallback) => judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)));
+      const findings = fallbacksIn(connections).map((fallback) =>
+        judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)),
+      );
       return strongest(findings) ?? unseen(subject, 'failure of QUIC');
     }),
   },
   {
-    id: 'cover-connections', sections: { '1.1': '5.6' }, demands: 'connections to two unrelated origins accompany that retry',
+    id: 'cover-connections',
+    sections: { '1.1': '5.6' },
+    demands: 'connections to two unrelated origins accompany that retry',
     check: ofFallingBack((_subject, connections) => {
       const others = connections.filter(({ route, client }) => route === undefined && client !== undefined);
       others.sort((a, b) => a.startMs - b.startMs);
@@ -162,7 +215,9 @@ export const timingRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'retry-rate', sections: { '1.1': '5.6' }, demands: 'there are at most two such retries in a minute',
+    id: 'retry-rate',
+    sections: { '1.1': '5.6' },
+    demands: 'there are at most two such retries in a minute',
     check: ofFallingBack(checkRetryRate),
   },
 ];

@@ -1,13 +1,11 @@
 /** What the rules need of a capture: its connections, each with the route that it belongs to. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
-import { readFlows } from '../capture/flows.ts';
-import type { CaptureSummary, Flow } from '../capture/flows.ts';
+import { isLoopback } from '../../../live/node/control/loopback.ts';
+import { readFlows, type CaptureSummary, type Flow } from '../capture/flows.ts';
 import { beginsHello } from '../capture/handshake.ts';
 import type { ClientHello, Hello } from '../capture/hello.ts';
-import { tcpFlags } from '../capture/packets.ts';
-import type { Packet } from '../capture/packets.ts';
+import { tcpFlags, type Packet } from '../capture/packets.ts';
 import { beginsQuic } from '../capture/quic-initial.ts';
-import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { ticketCookie, ticketField } from '../carriers/opening.ts';
 import type { LintedRoute } from './rule.ts';
 
@@ -80,7 +78,8 @@ class Observer {
   }
 
   packet(flow: Flow, packet: Packet, isFromClient: boolean): void {
-    if (this.connections.size + this.silences.length >= entriesMax || this.#hellosBytes > hellosBytesMax) this.fullAt ??= packet.number;
+    if (this.connections.size + this.silences.length >= entriesMax || this.#hellosBytes > hellosBytesMax)
+      this.fullAt ??= packet.number;
     if (this.fullAt !== undefined) return;
     const { number, timeMs, payload, flags } = packet;
     const connection = this.connections.get(flow) ?? this.#open(flow, packet, isFromClient);
@@ -108,17 +107,38 @@ class Observer {
 
   /** Both ends are tried, because a capture that begins within a connection does not show which one dialled. */
   #routeOf({ protocol, client, server }: Flow, serverName?: string): LintedRoute | undefined {
-    return this.#routes.find(({ route: { address: { carrier, host, port } }, isHost }) => {
-      const isOfCarrier = carrier === 'dns' || protocol === (carrier === 'h3' ? 'udp' : 'tcp');
-      return isOfCarrier && [server, client].some((end) => end.port === port && (isHost(end.address) || host.toLowerCase() === serverName));
-    })?.route;
+    return this.#routes.find(
+      ({
+        route: {
+          address: { carrier, host, port },
+        },
+        isHost,
+      }) => {
+        const isOfCarrier = carrier === 'dns' || protocol === (carrier === 'h3' ? 'udp' : 'tcp');
+        return (
+          isOfCarrier &&
+          [server, client].some(
+            (end) => end.port === port && (isHost(end.address) || host.toLowerCase() === serverName),
+          )
+        );
+      },
+    )?.route;
   }
 
   #open(flow: Flow, { number, timeMs, flags, sequence }: Packet, isFromClient: boolean): Connection {
     const connection: Connection = {
-      flow, route: this.#routeOf(flow), firstPacket: number, startMs: timeMs, lastSentMs: timeMs, closedMs: undefined, isAnswered: false,
+      flow,
+      route: this.#routeOf(flow),
+      firstPacket: number,
+      startMs: timeMs,
+      lastSentMs: timeMs,
+      closedMs: undefined,
+      isAnswered: false,
       firstSequence: isFromClient && flags & tcpFlags.syn ? (sequence + 1) >>> 0 : undefined,
-      opening: undefined, ticketPacket: undefined, client: undefined, server: undefined,
+      opening: undefined,
+      ticketPacket: undefined,
+      client: undefined,
+      server: undefined,
     };
     this.connections.set(flow, connection);
     return connection;
@@ -129,12 +149,16 @@ class Observer {
     const lastMs = this.#lastPayloadMs.get(key) ?? timeMs;
     this.#lastPayloadMs.set(key, timeMs);
     const wasOpen = startMs <= lastMs && closedMs === undefined;
-    if (wasOpen && timeMs - lastMs >= silenceMsMin) this.silences.push({ route, packet: number, lengthMs: timeMs - lastMs });
+    if (wasOpen && timeMs - lastMs >= silenceMsMin)
+      this.silences.push({ route, packet: number, lengthMs: timeMs - lastMs });
   }
 }
 
 /** A datagram that is not a first one of QUIC may be a later one, so UDP never counts as plaintext here. */
-function openingOf({ firstSequence }: Connection, { protocol, number, payload, sequence }: Packet): Connection['opening'] {
+function openingOf(
+  { firstSequence }: Connection,
+  { protocol, number, payload, sequence }: Packet,
+): Connection['opening'] {
   if (protocol === 'udp') return beginsQuic(payload) ? { packet: number, isEncrypted: true } : undefined;
   return sequence === firstSequence ? { packet: number, isEncrypted: beginsHello(payload) } : undefined;
 }
@@ -144,7 +168,10 @@ export async function readTraffic(chunks: AsyncIterable<Uint8Array>, routes: rea
   const observer = new Observer(routes);
   const { packets, gaps } = await readFlows(chunks, observer);
   const { connections, silences, fullAt } = observer;
-  const unread = fullAt === undefined ? [] : [`from packet ${fullAt} on it has too many connections to lint; filter it by host or port`];
+  const unread =
+    fullAt === undefined
+      ? []
+      : [`from packet ${fullAt} on it has too many connections to lint; filter it by host or port`];
   return { packets, gaps: [...gaps, ...unread], connections: [...connections.values()], silences };
 }
 

@@ -26,8 +26,12 @@ export const statusSchema = Schema.Struct({
   scenario: Schema.String,
   run: Schema.String.annotate(about('Names the network, by its scenario and roster: the same for all of its nodes.')),
   // Optional, because during an upgrade a client also meets nodes of earlier versions, which do not send it.
-  code: Schema.optionalKey(Schema.String.annotate(about('Names the code: the same for all nodes unless an upgrade is under way.'))),
-  phase: Schema.Literals(phases).annotate(about('A node that is started on demand is idle until it is asked to start.')),
+  code: Schema.optionalKey(
+    Schema.String.annotate(about('Names the code: the same for all nodes unless an upgrade is under way.')),
+  ),
+  phase: Schema.Literals(phases).annotate(
+    about('A node that is started on demand is idle until it is asked to start.'),
+  ),
   life: nullable(Schema.Int).annotate(about('The number of its life, from 0.')),
   states: Schema.Array(Schema.String).annotate(about('The states in which its chart is.')),
   round: nullable(Schema.Int).annotate(about('The newest round that it takes part in or follows.')),
@@ -36,39 +40,50 @@ export const statusSchema = Schema.Struct({
   lastStep: nullable(Schema.String).annotate(about('When it handled its last input (ISO 8601).')),
   addresses: Schema.Array(Schema.String).annotate(about('Where other nodes reach it.')),
   reachable: nullable(Schema.Boolean).annotate(about('Whether peers can dial it there; null before one has tried.')),
-  numerics: Schema.optionalKey(Schema.String.annotate(about('The numerics tag of this node, if it trains through WebGPU.'))),
+  numerics: Schema.optionalKey(
+    Schema.String.annotate(about('The numerics tag of this node, if it trains through WebGPU.')),
+  ),
   trainsOn: Schema.optionalKey(Schema.String.annotate(about('With `numerics`: its device, or why it has none now.'))),
 }).annotate({ identifier: 'Status' });
 export type NodeStatus = (typeof statusSchema)['Type'];
 
 export const peersSchema = Schema.Struct({
-  peers: Schema.Array(Schema.Struct({
-    id: Schema.String,
-    connected: Schema.Boolean,
-    relayed: Schema.Boolean.annotate(about('Whether a connection to it leads through a relay.')),
-  })),
+  peers: Schema.Array(
+    Schema.Struct({
+      id: Schema.String,
+      connected: Schema.Boolean,
+      relayed: Schema.Boolean.annotate(about('Whether a connection to it leads through a relay.')),
+    }),
+  ),
 }).annotate({ identifier: 'Peers' });
 export type NodePeers = (typeof peersSchema)['Type'];
 
 /** The body of every refusal. */
 export const problemSchema = Schema.Struct({
   message: Schema.String.annotate(about('For people; its wording may change.')),
-  code: Schema.optionalKey(Schema.String.annotate(about('RATE_LIMITED, QUOTA_EXCEEDED or BACKPRESSURE. Later versions may add codes.'))),
-  declined: Schema.optionalKey(Schema.String.annotate(about('The word with which the node or its actor declined an operation.'))),
+  code: Schema.optionalKey(
+    Schema.String.annotate(about('RATE_LIMITED, QUOTA_EXCEEDED or BACKPRESSURE. Later versions may add codes.')),
+  ),
+  declined: Schema.optionalKey(
+    Schema.String.annotate(about('The word with which the node or its actor declined an operation.')),
+  ),
   _tag: Schema.optionalKey(Schema.Literals(['Unauthorized', 'NotPossible'])),
 });
 export type Problem = (typeof problemSchema)['Type'];
 
 export const workFields = {
-  phase: Schema.Literals(['unknown', 'running', 'finished', 'stopped']).annotate(about('As far as this node has heard.')),
+  phase: Schema.Literals(['unknown', 'running', 'finished', 'stopped']).annotate(
+    about('As far as this node has heard.'),
+  ),
   round: nullable(Schema.Int),
 };
 
 /** The state of the network's work, in the terms of its system. */
-export const workSchema = ({ name, quality }: WorkDefinition) => Schema.Struct({
-  ...workFields,
-  [quality.name]: nullable(Schema.Finite).annotate(about(quality.about)),
-}).annotate({ identifier: capitalized(name) });
+export const workSchema = ({ name, quality }: WorkDefinition) =>
+  Schema.Struct({
+    ...workFields,
+    [quality.name]: nullable(Schema.Finite).annotate(about(quality.about)),
+  }).annotate({ identifier: capitalized(name) });
 
 /** Converts the state of the work to its API response. */
 export const workAnswer = ({ quality }: WorkDefinition, state: WorkState) =>

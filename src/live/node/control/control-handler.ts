@@ -1,15 +1,14 @@
 /** Answers requests to the control API from the state of a node. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import * as Effect from 'effect/Effect';
-import * as Layer from 'effect/Layer';
-import * as Redacted from 'effect/Redacted';
+import * as HttpApiBuilder from 'effect/http-api/HttpApiBuilder';
 import * as HttpRouter from 'effect/http/HttpRouter';
 import * as HttpServer from 'effect/http/HttpServer';
-import * as HttpApiBuilder from 'effect/http-api/HttpApiBuilder';
+import * as Layer from 'effect/Layer';
+import * as Redacted from 'effect/Redacted';
 import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';
-import { workAnswer } from './answers.ts';
-import type { ControlledNode, Health } from './answers.ts';
+import { workAnswer, type ControlledNode, type Health } from './answers.ts';
 import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
 import { controlDescription } from './description.ts';
 
@@ -27,16 +26,24 @@ export interface Guarding {
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
 
-/** Why a request with the token `shown` is refused. Digests have equal lengths, so their comparison reveals nothing about the token. */
+/**
+ * Why a request with the token `shown` is refused. Digests have equal lengths, so their comparison reveals nothing
+ * about the token.
+ */
 export function tokenRefusal(token: string | undefined, shown: string): string | undefined {
-  if (token === undefined) return 'this node has no token, and without one it refuses this request: start it with --token-file';
-  return timingSafeEqual(digestOf(shown), digestOf(token)) ? undefined : "send this node's token: Authorization: Bearer TOKEN";
+  if (token === undefined)
+    return 'this node has no token, and without one it refuses this request: start it with --token-file';
+  return timingSafeEqual(digestOf(shown), digestOf(token))
+    ? undefined
+    : "send this node's token: Authorization: Bearer TOKEN";
 }
 
-const tokenCheck = (token: string | undefined) => (shown: Redacted.Redacted): Effect.Effect<void, Unauthorized> => {
-  const message = tokenRefusal(token, Redacted.value(shown));
-  return message === undefined ? Effect.void : Effect.fail(new Unauthorized({ message }));
-};
+const tokenCheck =
+  (token: string | undefined) =>
+  (shown: Redacted.Redacted): Effect.Effect<void, Unauthorized> => {
+    const message = tokenRefusal(token, Redacted.value(shown));
+    return message === undefined ? Effect.void : Effect.fail(new Unauthorized({ message }));
+  };
 
 const orUnwell = (health: Health): Effect.Effect<Health, Unwell> =>
   health.checks.every(({ passes }) => passes) ? Effect.succeed(health) : Effect.fail(new Unwell(health));
@@ -46,28 +53,39 @@ const orNotPossible = (refusal: string | undefined): Effect.Effect<void, NotPoss
 
 /** Creates the request handler. Handlers are matched to the API's groups and endpoints by name. */
 export function controlHandler(
-  node: ControlledNode, work: WorkDefinition, { token, guardsReading }: Guarding, operations?: OperationDefinitions,
+  node: ControlledNode,
+  work: WorkDefinition,
+  { token, guardsReading }: Guarding,
+  operations?: OperationDefinitions,
 ): ControlHandler {
   const controlApi = controlApiOf(work);
   const standing = () => workAnswer(work, node.work());
   let description: object | undefined;
   const check = tokenCheck(token);
-  const owner = Layer.succeed(OwnerCheck, { bearer: (answer, { credential }) => Effect.andThen(check(credential), answer) });
+  const owner = Layer.succeed(OwnerCheck, {
+    bearer: (answer, { credential }) => Effect.andThen(check(credential), answer),
+  });
   const reader = Layer.succeed(ReaderCheck, {
     bearer: (answer, { credential }) => (guardsReading ? Effect.andThen(check(credential), answer) : answer),
   });
-  const probes = HttpApiBuilder.group(controlApi, 'probes', (handlers) => handlers
-    .handle('health', () => Effect.suspend(() => orUnwell(node.health())))
-    .handle('readiness', () => Effect.suspend(() => orUnwell(node.readiness()))));
-  const reading = HttpApiBuilder.group(controlApi, 'reading', (handlers) => handlers
-    .handle('metrics', () => Effect.sync(() => node.metrics()))
-    .handle('status', () => Effect.sync(() => node.status()))
-    .handle('peers', () => Effect.sync(() => node.peers()))
-    .handle('work', () => Effect.sync(standing))
-    .handle('description', () => Effect.sync(() => (description ??= controlDescription(work, operations)) as never)));
-  const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) => handlers
-    .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.startWork()), standing())))
-    .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.stopWork()), standing()))));
+  const probes = HttpApiBuilder.group(controlApi, 'probes', (handlers) =>
+    handlers
+      .handle('health', () => Effect.suspend(() => orUnwell(node.health())))
+      .handle('readiness', () => Effect.suspend(() => orUnwell(node.readiness()))),
+  );
+  const reading = HttpApiBuilder.group(controlApi, 'reading', (handlers) =>
+    handlers
+      .handle('metrics', () => Effect.sync(() => node.metrics()))
+      .handle('status', () => Effect.sync(() => node.status()))
+      .handle('peers', () => Effect.sync(() => node.peers()))
+      .handle('work', () => Effect.sync(standing))
+      .handle('description', () => Effect.sync(() => (description ??= controlDescription(work, operations)) as never)),
+  );
+  const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) =>
+    handlers
+      .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.startWork()), standing())))
+      .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.stopWork()), standing()))),
+  );
   const routes = HttpApiBuilder.layer(controlApi).pipe(
     Layer.provide([probes, reading, changing]),
     Layer.provide([owner, reader]),

@@ -7,15 +7,19 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WorkDefinition } from '../../../actors/system.ts';
-import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../../platform/http/gated-server.ts';
-import type { Caller, GatingOptions } from '../../../platform/http/gated-server.ts';
+import {
+  GatedServer,
+  bearerOf,
+  callerByToken,
+  challengeFor,
+  type Caller,
+  type GatingOptions,
+} from '../../../platform/http/gated-server.ts';
 import { valueToJson } from '../../../platform/json-value.ts';
-import { operationsPath } from './answers.ts';
-import type { ControlledNode } from './answers.ts';
+import { operationsPath, type ControlledNode } from './answers.ts';
 import { controlHandler, tokenRefusal } from './control-handler.ts';
 import { isAskedByLoopbackName, isLoopback } from './loopback.ts';
-import { answerOperation, bodyBytesMax } from './operation-requests.ts';
-import type { OperationAnswer, ServedOperations } from './operation-requests.ts';
+import { answerOperation, bodyBytesMax, type OperationAnswer, type ServedOperations } from './operation-requests.ts';
 
 export interface ControlOptions {
   readonly host: string;
@@ -42,25 +46,34 @@ export async function serveControl(node: ControlledNode, options: ControlOptions
   const { host, port, token, work, operations } = options;
   const isOpen = !isLoopback(host);
   const { handler, dispose } = controlHandler(node, work, { token, guardsReading: isOpen }, operations?.definitions);
-  const isJob = ({ method, url = '' }: IncomingMessage): boolean => (url.startsWith(operationsPath)
-    ? operations?.definitions[url.slice(operationsPath.length)]?.changes === true
-    : method !== 'GET' && method !== 'HEAD');
+  const isJob = ({ method, url = '' }: IncomingMessage): boolean =>
+    url.startsWith(operationsPath)
+      ? operations?.definitions[url.slice(operationsPath.length)]?.changes === true
+      : method !== 'GET' && method !== 'HEAD';
   const callerOf = (request: IncomingMessage): Caller => {
     if (probePaths.has(request.url?.split('?', 1)[0])) return 'probe';
     const caller = callerByToken(bearerOf(request), token);
     return caller === 'owner' || isOpen || isJob(request) ? caller : 'guest';
   };
   const route = (request: IncomingMessage, response: ServerResponse): void => {
-    if (!isOpen && !isAskedByLoopbackName(request)) return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
+    if (!isOpen && !isAskedByLoopbackName(request))
+      return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
     if (request.url?.startsWith(operationsPath) === true) {
       const shown = bearerOf(request);
-      const unauthorized = (changes: boolean): string | undefined => (changes || isOpen ? tokenRefusal(token, shown) : undefined);
-      return void send(response, answerOperation(request, request.url.slice(operationsPath.length), operations, unauthorized));
+      const unauthorized = (changes: boolean): string | undefined =>
+        changes || isOpen ? tokenRefusal(token, shown) : undefined;
+      return void send(
+        response,
+        answerOperation(request, request.url.slice(operationsPath.length), operations, unauthorized),
+      );
     }
     if (hasBody(request)) return refuse(response, 413, 'Requests must not have a body.');
     void answer(request, response, handler);
   };
-  const { server } = new GatedServer({ limits: { bodyBytes: bodyBytesMax }, callerOf, isJob, answer: route }, options.gating);
+  const { server } = new GatedServer(
+    { limits: { bodyBytes: bodyBytesMax }, callerOf, isJob, answer: route },
+    options.gating,
+  );
   await listening(server, host, port);
   const { address, family, port: taken } = server.address() as AddressInfo;
   return {
@@ -99,15 +112,27 @@ async function send(response: ServerResponse, answered: Promise<OperationAnswer>
   try {
     const { status, body } = await answered;
     if (status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(response.req)));
-    const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+    const headers = {
+      'Content-Type': 'application/json',
+      'Cache-Control': 'no-store',
+      'X-Content-Type-Options': 'nosniff',
+    };
     response.writeHead(status, status === 200 ? headers : { ...headers, Connection: 'close' }).end(valueToJson(body));
   } catch {
     response.destroy(); // The client went away in the middle of its body.
   }
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, handler: (request: Request) => Promise<Response>): Promise<void> {
-  const { method = 'GET', url = '/', headers: { authorization } } = request;
+async function answer(
+  request: IncomingMessage,
+  response: ServerResponse,
+  handler: (request: Request) => Promise<Response>,
+): Promise<void> {
+  const {
+    method = 'GET',
+    url = '/',
+    headers: { authorization },
+  } = request;
   try {
     const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
     // The API does not use the host, and the request's own host could be any text.

@@ -1,14 +1,15 @@
-/** Describes the control API in OpenAPI 3.1: the requests of every node, the operations of its role, and the refusals of its server. */
-import * as Schema from 'effect/Schema';
 import * as OpenApi from 'effect/http-api/OpenApi';
+/**
+ * Describes the control API in OpenAPI 3.1: the requests of every node, the operations of its role, and the refusals of
+ * its server.
+ */
+import * as Schema from 'effect/Schema';
 import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';
-import { refusalStatuses } from '../../../kernel/admission.ts';
-import type { RefusalCode } from '../../../kernel/admission.ts';
+import { refusalStatuses, type RefusalCode } from '../../../kernel/admission.ts';
 import { operationsPath, problemSchema } from './answers.ts';
 import { controlApiOf } from './control-api.ts';
-import { describeValues, objectOf, opened } from './json-schemas.ts';
-import type { JsonObject } from './json-schemas.ts';
+import { describeValues, objectOf, opened, type JsonObject } from './json-schemas.ts';
 
 export interface DescribedRequest {
   readonly tags: readonly string[];
@@ -23,7 +24,11 @@ export type Description = {
   readonly openapi: string;
   readonly info: JsonObject;
   readonly paths: Readonly<Record<string, Readonly<Record<string, DescribedRequest>>>>;
-  readonly components: { readonly schemas: JsonObject; readonly responses: JsonObject; readonly securitySchemes: JsonObject };
+  readonly components: {
+    readonly schemas: JsonObject;
+    readonly responses: JsonObject;
+    readonly securitySchemes: JsonObject;
+  };
 };
 
 const inJson = (schema: unknown): JsonObject => ({ content: { 'application/json': { schema } } });
@@ -34,19 +39,32 @@ interface Problem {
   readonly code?: RefusalCode;
 }
 
-const published = (code: RefusalCode, description: string): Problem => ({ status: refusalStatuses[code], code, description });
+const published = (code: RefusalCode, description: string): Problem => ({
+  status: refusalStatuses[code],
+  code,
+  description,
+});
 
 /** Each has a `Problem` as its body. */
 const problems = {
   Malformed: { status: 400, description: 'The request is malformed, or its input does not follow the schema.' },
   Unauthorized: { status: 401, description: 'The token is missing or wrong.' },
   NoSuchOperation: { status: 404, description: 'The role of this node has no such operation.' },
-  Conflict: published('QUOTA_EXCEEDED', 'The node declined. With the code, the caller has too many requests under way.'),
+  Conflict: published(
+    'QUOTA_EXCEEDED',
+    'The node declined. With the code, the caller has too many requests under way.',
+  ),
   TooLarge: { status: 413, description: 'The body is too large.' },
   NotJson: { status: 415, description: 'The input is not declared as JSON.' },
-  Misdirected: { status: 421, description: 'The server listens on loopback, and the header Host names another machine.' },
+  Misdirected: {
+    status: 421,
+    description: 'The server listens on loopback, and the header Host names another machine.',
+  },
   RateLimited: published('RATE_LIMITED', 'The caller has sent too many requests.'),
-  Unavailable: published('BACKPRESSURE', 'The node is starting, stopping or busy. With the code, it is short of processor or memory.'),
+  Unavailable: published(
+    'BACKPRESSURE',
+    'The node is starting, stopping or busy. With the code, it is short of processor or memory.',
+  ),
   TimedOut: { status: 504, description: 'The actor did not answer in time, and may still do the operation.' },
 } satisfies Record<string, Problem>;
 
@@ -61,7 +79,10 @@ const referencesTo = (names: readonly ProblemName[]): JsonObject =>
   Object.fromEntries(names.map((name) => [problems[name].status, { $ref: `#/components/responses/${name}` }]));
 
 function responseOf({ status, description, code }: Problem): JsonObject {
-  const retryAfter = { description: 'With the code: the seconds to wait. Nothing was done.', schema: { type: 'integer', minimum: 0 } };
+  const retryAfter = {
+    description: 'With the code: the seconds to wait. Nothing was done.',
+    schema: { type: 'integer', minimum: 0 },
+  };
   return {
     description,
     ...(code && { 'x-code': code, headers: { 'Retry-After': retryAfter } }),
@@ -85,15 +106,25 @@ const mapValues = <From, To>(record: Readonly<Record<string, From>>, change: (va
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
 
 /** `taken` are the components that exist already. */
-function describeOperations(definitions: OperationDefinitions, taken: JsonObject): Pick<Description, 'paths'> & { schemas: JsonObject } {
-  const inputs = describeValues(mapValues(definitions, ({ input }) => input), (name) => `${name}Input`);
+function describeOperations(
+  definitions: OperationDefinitions,
+  taken: JsonObject,
+): Pick<Description, 'paths'> & { schemas: JsonObject } {
+  const inputs = describeValues(
+    mapValues(definitions, ({ input }) => input),
+    (name) => `${name}Input`,
+  );
   const anyResult = mapValues(definitions, ({ result }) => result ?? Schema.Unknown);
   const results = opened(describeValues(anyResult, (name) => (Object.hasOwn(taken, name) ? `${name}Result` : name)));
   const paths = Object.entries(definitions).map(([name, { about, changes }]) => {
     const success = { description: 'The result.', ...inJson(objectOf({ result: results.schemas[name] })) };
     const post: DescribedRequest = {
-      tags: ['operations'], operationId: `operations.${name}`, summary: about, security: securityOf(changes),
-      requestBody: { required: true, ...inJson(inputs.schemas[name]) }, responses: { 200: success, ...referencesTo(ofOperations) },
+      tags: ['operations'],
+      operationId: `operations.${name}`,
+      summary: about,
+      security: securityOf(changes),
+      requestBody: { required: true, ...inJson(inputs.schemas[name]) },
+      responses: { 200: success, ...referencesTo(ofOperations) },
     };
     return [operationsPath + name, { post }] as const;
   });
@@ -108,7 +139,8 @@ export function controlDescription(work: WorkDefinition, operations: OperationDe
   const ofRole = describeOperations(operations, schemas);
   const responses = mapValues<Problem, JsonObject>(problems, responseOf);
   return {
-    openapi, info,
+    openapi,
+    info,
     paths: { ...mapValues(paths, (methods) => mapValues(methods, withProblems)), ...ofRole.paths },
     components: { ...components, schemas: { ...schemas, ...ofRole.schemas }, responses },
   };

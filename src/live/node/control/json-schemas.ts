@@ -5,9 +5,16 @@ import { filtersOf, representationOf } from '../../../protocols/acceptance.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-export const objectOf = (properties: JsonObject): JsonObject => ({ type: 'object', properties, required: Object.keys(properties) });
+export const objectOf = (properties: JsonObject): JsonObject => ({
+  type: 'object',
+  properties,
+  required: Object.keys(properties),
+});
 
-/** The checks of bytes, as keywords of their digits. A filter of a fixed length can give its own pattern as `hexPattern`. */
+/**
+ * The checks of bytes, as keywords of their digits. A filter of a fixed length can give its own pattern as
+ * `hexPattern`.
+ */
 function digitsOf({ checks }: SchemaAST.AST): JsonObject {
   const keywords: Record<string, unknown> = { pattern: '^(?:[0-9a-f]{2})*$' };
   for (const filter of filtersOf(checks)) {
@@ -29,16 +36,23 @@ const rewritten = new WeakMap<SchemaAST.AST, SchemaAST.AST>();
 function withHexBytes(ast: Mappable): SchemaAST.AST {
   const rewrite = (): SchemaAST.AST => {
     if (ast._tag !== 'Declaration' || ast.run !== Schema.Uint8Array.ast.run) return ast.recur?.(withHexBytes) ?? ast;
-    const bytes = Schema.Struct({ $bytes: Schema.String.check(Schema.makeFilter(() => true, { toJsonSchema: () => digitsOf(ast) })) });
+    const bytes = Schema.Struct({
+      $bytes: Schema.String.check(Schema.makeFilter(() => true, { toJsonSchema: () => digitsOf(ast) })),
+    });
     return SchemaAST.isOptional(ast) ? Schema.optionalKey(bytes).ast : bytes.ast;
   };
   if (!rewritten.has(ast)) rewritten.set(ast, rewrite());
   return rewritten.get(ast)!;
 }
 
-/** A copy whose objects take fields that they do not declare. Answers are described so, because later versions add fields. */
-export const opened = <Part>(part: Part): Part => JSON.parse(JSON.stringify(part), (key, value: unknown) =>
-  (key === 'additionalProperties' && typeof value === 'boolean' ? undefined : value)) as Part;
+/**
+ * A copy whose objects take fields that they do not declare. Answers are described so, because later versions add
+ * fields.
+ */
+export const opened = <Part>(part: Part): Part =>
+  JSON.parse(JSON.stringify(part), (key, value: unknown) =>
+    key === 'additionalProperties' && typeof value === 'boolean' ? undefined : value,
+  ) as Part;
 
 export interface Described {
   readonly schemas: Readonly<Record<string, JsonObject>>;
@@ -47,11 +61,15 @@ export interface Described {
 }
 
 /** The objects refuse undeclared fields. `nameOf` turns an identifier into the name of its component. */
-export function describeValues(sources: Readonly<Record<string, Schema.Top>>, nameOf = (name: string): string => name): Described {
+export function describeValues(
+  sources: Readonly<Record<string, Schema.Top>>,
+  nameOf = (name: string): string => name,
+): Described {
   const source = Schema.make<Schema.Codec<unknown>>(withHexBytes(Schema.Struct(sources).ast));
   const document = Schema.toJsonSchemaDocument(source, { onExcessProperty: 'error' });
   const { schema, definitions } = JSON.parse(JSON.stringify(document), (key, part: JsonObject | string | null) => {
-    if (key === '$ref' && typeof part === 'string') return `#/components/schemas/${nameOf(part.slice('#/$defs/'.length))}`;
+    if (key === '$ref' && typeof part === 'string')
+      return `#/components/schemas/${nameOf(part.slice('#/$defs/'.length))}`;
     if (typeof part !== 'object' || part === null) return part;
     // Effect describes a struct without fields as anything but null.
     return JSON.stringify(part) === '{"not":{"type":"null"}}' ? { type: 'object', additionalProperties: false } : part;

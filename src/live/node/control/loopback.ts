@@ -6,9 +6,14 @@ export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (host.startsWith('127.') && isIPv4(host));
 
 /**
- * Whether the Host of a request names this machine. A web page that uses DNS rebinding sends its own name. The port is ignored, because
- * it may be forwarded, and browsers omit port 80.
+ * Whether the Host of a request names this machine. A web page that uses DNS rebinding sends its own name. The port is
+ * ignored, because it may be forwarded, and browsers omit port 80.
  */
 export function isAskedByLoopbackName({ headers: { host = '' } }: Pick<IncomingMessage, 'headers'>): boolean {
-  return isLoopback(host.toLowerCase().replace(/:\d+$/u, '').replace(/^\[(.*)\]$/u, '$1'));
+  return isLoopback(
+    host
+      .toLowerCase()
+      .replace(/:\d+$/u, '')
+      .replace(/^\[(.*)\]$/u, '$1'),
+  );
 }

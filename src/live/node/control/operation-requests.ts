@@ -1,7 +1,8 @@
 /**
  * Passes `POST /v1/operations/NAME` to a node's actor.
  *
- * Inputs and results are values in JSON, with bytes as `{"$bytes": hex}`. The actor sees only inputs that its role's schemas accept.
+ * Inputs and results are values in JSON, with bytes as `{"$bytes": hex}`. The actor sees only inputs that its role's
+ * schemas accept.
  */
 import type { IncomingMessage } from 'node:http';
 import * as Result from 'effect/Result';
@@ -9,8 +10,7 @@ import * as Schema from 'effect/Schema';
 import type { OperationDefinition, OperationDefinitions } from '../../../actors/define.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import { InvariantViolation } from '../../../kernel/assert.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { printable } from '../../../kernel/plain-words.ts';
 import { jsonToValue } from '../../../platform/json-value.ts';
@@ -36,7 +36,10 @@ const refusal = (status: number, message: string): OperationAnswer => ({ status,
 
 /** `unauthorized` says why the request may not read, or change. The body is read only after that. */
 export async function answerOperation(
-  request: IncomingMessage, name: string, served: ServedOperations | undefined, unauthorized: (changes: boolean) => string | undefined,
+  request: IncomingMessage,
+  name: string,
+  served: ServedOperations | undefined,
+  unauthorized: (changes: boolean) => string | undefined,
 ): Promise<OperationAnswer> {
   const { definitions = {}, operate, timeoutMs = 10_000 } = served ?? {};
   const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
@@ -56,7 +59,8 @@ export async function answerOperation(
   const outcome = await operate(name, input, AbortSignal.timeout(timeoutMs));
   if ('result' in outcome) return { status: 200, body: outcome };
   const { declined } = outcome;
-  if (declined === 'aborted') return refusal(504, `The actor did not answer within ${timeoutMs / 1_000} s. It may still do the operation.`);
+  if (declined === 'aborted')
+    return refusal(504, `The actor did not answer within ${timeoutMs / 1_000} s. It may still do the operation.`);
   const isBusy = declined === 'nodeStopped' || declined === 'tooManyOperations';
   return { status: isBusy ? 503 : 409, body: { declined, message: `The node declined the operation: ${declined}.` } };
 }
@@ -87,7 +91,11 @@ function inputOf(body: Buffer, { input: schema }: OperationDefinition): ValueMap
     throw error;
   }
   if (acceptanceOf(schema, 'refused')(input)) return input as ValueMap;
-  const decoded = Schema.decodeUnknownResult(schema as unknown as Schema.Codec<unknown>, { onExcessProperty: 'error' })(input);
-  const why = Result.isFailure(decoded) ? decoded.failure.message.replaceAll(/\s+/gu, ' ') : 'it has a field that the operation lacks';
+  const decoded = Schema.decodeUnknownResult(schema as unknown as Schema.Codec<unknown>, { onExcessProperty: 'error' })(
+    input,
+  );
+  const why = Result.isFailure(decoded)
+    ? decoded.failure.message.replaceAll(/\s+/gu, ' ')
+    : 'it has a field that the operation lacks';
   return `The input does not follow the operation's schema: ${printable(why.slice(0, 300).toWellFormed())}`;
 }

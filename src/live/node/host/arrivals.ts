@@ -1,3 +1,4 @@
+import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 /**
  * Receives the frames of a live node: checks them, fetches the blobs that they name, and passes them on.
  *
@@ -6,10 +7,7 @@
  * is room for them.
  */
 import type { HostedNode } from '../../../host/node.ts';
-import { decodeMessage, messageEvent } from '../../../host/frames.ts';
-import type { ReceivedFrame } from '../../../host/frames.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -53,7 +51,8 @@ export class Arrivals {
     try {
       const refusal = hosted.refusalOf(frame) ?? (this.#missingIn(message).length > 0 ? 'missingBlob' : undefined);
       // No blob is fetched for a stranger: without its session the frame fails to open.
-      const isStranger = refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
+      const isStranger =
+        refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
       if (refusal === undefined || isStranger) await this.#deliver(frame);
       else if (refusal === 'missingBlob') await this.#complete(frame, gone);
       else await this.#blame({ ...arrived, kind: message.kind }, refusal, gone);
@@ -81,7 +80,9 @@ export class Arrivals {
     if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.
-      await transport()?.fetch(from, missing).catch(() => {});
+      await transport()
+        ?.fetch(from, missing)
+        .catch(() => {});
       // Only what has come counts: otherwise a peer could use up an allowance by naming blobs that it never sends.
       this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
       if (missing.every(hasBlob)) return await this.#deliver(frame);
@@ -100,7 +101,10 @@ export class Arrivals {
   /** Whether the number and sizes of these blobs are within the limits of the message's kind. */
   #isHonest({ kind }: Message, named: readonly BlobRef[]): boolean {
     const { blobsMax, bytesMax } = this.#parts.hosted.blobsOf(kind);
-    return named.length <= blobsMax && named.every(({ bytes }) => Number.isSafeInteger(bytes) && bytes >= 0 && bytes <= bytesMax);
+    return (
+      named.length <= blobsMax &&
+      named.every(({ bytes }) => Number.isSafeInteger(bytes) && bytes >= 0 && bytes <= bytesMax)
+    );
   }
 
   async #deliver(frame: ArrivedFrame & ReceivedFrame): Promise<void> {
@@ -127,7 +131,12 @@ export class Arrivals {
       return { kind: 'host', event, cause: null };
     }
     const message = event['message'] as Message;
-    return { kind: 'message', event, frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text }, cause };
+    return {
+      kind: 'message',
+      event,
+      frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text },
+      cause,
+    };
   }
 
   /** Refuses a frame, and lets the transport slow its sender down. */

@@ -1,9 +1,9 @@
 /**
  * Allots memory for blobs that messages have named and that this node has yet to fetch or to handle.
  *
- * Memory is reserved by the announced size, because a peer may send all of it, or send nothing and make others wait. One peer gets at
- * most half, so that the other half stays available for all others. If the budget is exhausted, a peer's messages wait; the least
- * recently served peer is served first.
+ * Memory is reserved by the announced size, because a peer may send all of it, or send nothing and make others wait.
+ * One peer gets at most half, so that the other half stays available for all others. If the budget is exhausted, a
+ * peer's messages wait; the least recently served peer is served first.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 
@@ -37,7 +37,8 @@ export class BlobBudget {
   enter(peer: NodeId, bytes: number, gone: AbortSignal): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const claim: Claim = {
-      peer, bytes,
+      peer,
+      bytes,
       begin: () => {
         gone.removeEventListener('abort', giveUp);
         resolve(true);
@@ -68,7 +69,11 @@ export class BlobBudget {
   }
 
   #deal(): void {
-    for (let next = this.#next(); next !== undefined && this.#bytes + next.bytes <= this.#bytesMax; next = this.#next()) {
+    for (
+      let next = this.#next();
+      next !== undefined && this.#bytes + next.bytes <= this.#bytesMax;
+      next = this.#next()
+    ) {
       const { peer, bytes, begin } = next;
       this.#waiting.splice(this.#waiting.indexOf(next), 1);
       const share = this.#shareOf(peer);

@@ -1,9 +1,9 @@
 /**
  * The entries in the journal of a live node: the inputs of its actor, the commands, and their effects.
  *
- * A replay (fold) needs only the inputs; the other entries are compared with its result, and read by the judge. Times are those of the
- * run, in µs, on a clock that all processes of one machine share; an input has the time of its stamp. An input is written before any of
- * its commands takes effect.
+ * A replay (fold) needs only the inputs; the other entries are compared with its result, and read by the judge. Times
+ * are those of the run, in µs, on a clock that all processes of one machine share; an input has the time of its stamp.
+ * An input is written before any of its commands takes effect.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input, Message } from '../../../kernel/contract.ts';

@@ -5,13 +5,11 @@
  * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
  * taken, and the effects of the step follow after it, in order.
  */
-import { usesVault } from '../../../crypto/vault.ts';
-import type { Vault } from '../../../crypto/vault.ts';
+import { usesVault, type Vault } from '../../../crypto/vault.ts';
 import { NodeClock } from '../../../faults/clocks.ts';
 import type { Environment } from '../../../faults/environment.ts';
 import type { Frame } from '../../../host/frames.ts';
-import { HostedNode } from '../../../host/node.ts';
-import type { NodeSpecification } from '../../../host/node.ts';
+import { HostedNode, type NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
@@ -20,21 +18,20 @@ import { installTripwires, withRunClock } from '../../../host/tripwires.ts';
 import { InvariantViolation, assert } from '../../../kernel/assert.ts';
 import type { BlobStore, Sha256 } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp } from '../../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../../kernel/draws.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { collectGarbage } from '../../../platform/memory.ts';
+import type { NodeFolder } from '../storage/node-folder.ts';
+import type { MayTalk, Transport, TransportEvents } from '../transport/transport.ts';
 import { Arrivals } from './arrivals.ts';
 import type { JournalEntry, StepName } from './journal-entry.ts';
 import { Mailbox } from './mailbox.ts';
-import { NodeDevice } from './node-device.ts';
-import type { LiveDevice } from './node-device.ts';
-import { NodeJournal } from './node-journal.ts';
-import type { NodeCounters } from './node-journal.ts';
+import { NodeDevice, type LiveDevice } from './node-device.ts';
+import { NodeJournal, type NodeCounters } from './node-journal.ts';
 import { NodeRecords } from './node-records.ts';
 import { NodeTasks } from './node-tasks.ts';
 import { NodeTimers } from './node-timers.ts';
@@ -42,12 +39,9 @@ import { NodeOperations, openLiveVault, signaturesOf } from './node-vault.ts';
 import type { NodeOrder, NodeReport, Standing } from './orders.ts';
 import { Outbox } from './outbox.ts';
 import type { Inform, Origin, Pending } from './pending.ts';
-import { SenderPort } from './sender-port.ts';
-import type { SenderWorld } from './sender-port.ts';
+import { SenderPort, type SenderWorld } from './sender-port.ts';
 import { ShownObservations } from './shown-observations.ts';
 import type { NodeWatcher } from './watcher.ts';
-import type { NodeFolder } from '../storage/node-folder.ts';
-import type { MayTalk, Transport, TransportEvents } from '../transport/transport.ts';
 
 export interface LiveNodeOptions {
   readonly specification: NodeSpecification;
@@ -60,7 +54,9 @@ export interface LiveNodeOptions {
   readonly runner: TaskRunner;
   readonly signer: SignerPort;
   readonly sha256: Sha256;
-  /** The root key for random draws. It is the scenario's key, so that faults affect the same frames as in the simulator. */
+  /**
+   * The root key for random draws. It is the scenario's key, so that faults affect the same frames as in the simulator.
+   */
   readonly root: DrawKey;
   /** µs since the run began, on a clock that all processes of a machine share. */
   readonly now: () => Micros;
@@ -109,7 +105,14 @@ export class LiveNode {
     const { specification, folder, now, blobs, environment, standing, root, isDeployed } = options;
     const fault = (): string | undefined => this.#records.faultOfVault((until) => this.#outbox.hold(until));
     this.#vault = usesVault(specification)
-      ? openLiveVault(specification.role, folder.path, blobs, fault, isDeployed, signaturesOf(specification.id, options.signer))
+      ? openLiveVault(
+          specification.role,
+          folder.path,
+          blobs,
+          fault,
+          isDeployed,
+          signaturesOf(specification.id, options.signer),
+        )
       : undefined;
     this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
     this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
@@ -118,13 +121,23 @@ export class LiveNode {
     this.#mailbox = new Mailbox((pending) => this.#handle(pending), failed);
     this.#timers = new NodeTimers(this.#clock, now, (timer) => void this.#mailbox.put(timer));
     const store = folder.records;
-    this.#records = new NodeRecords({ store, blobs, journal, inform: this.#inform, failed, root, saveMs: environment.disk.saveUs / 1_000 });
+    this.#records = new NodeRecords({
+      store,
+      blobs,
+      journal,
+      inform: this.#inform,
+      failed,
+      root,
+      saveMs: environment.disk.saveUs / 1_000,
+    });
     this.#tasks = new NodeTasks({ ...options, journal, inform: this.#inform, failed });
     this.#sender = new SenderPort(this.#senderWorld(), environment.network);
     this.#hosted = new HostedNode(specification, this.#ports(), root);
     this.#hosted.livedBefore(folder.lives - 1);
     this.#arrivals = new Arrivals({
-      hosted: this.#hosted, journal, mailbox: this.#mailbox,
+      hosted: this.#hosted,
+      journal,
+      mailbox: this.#mailbox,
       hasBlob: (ref) => blobs.isShared(ref),
       transport: () => this.#transport,
       received: (bytes) => this.#device?.count(bytes),
@@ -161,7 +174,13 @@ export class LiveNode {
   #ports(): HostPorts {
     const { blobs, signer, specification } = this.#options;
     const ports = livePorts({
-      outbox: this.#outbox, journal: this.#journal, timers: this.#timers, records: this.#records, tasks: this.#tasks, blobs, signer,
+      outbox: this.#outbox,
+      journal: this.#journal,
+      timers: this.#timers,
+      records: this.#records,
+      tasks: this.#tasks,
+      blobs,
+      signer,
       origin: () => this.#origin,
       step: () => ({ node: specification.id, incarnation: this.#hosted.incarnation, number: this.#journal.lastInput }),
       send: (frame) => this.#sender.send(frame),
@@ -170,15 +189,21 @@ export class LiveNode {
         if (this.#hosted.honest) this.#shown.observed(kind, data);
       },
     });
-    const answered = (id: string, outcome: OperationOutcome): void => this.#outbox.add(() => this.#operations.answered(id, outcome));
+    const answered = (id: string, outcome: OperationOutcome): void =>
+      this.#outbox.add(() => this.#operations.answered(id, outcome));
     return { ...ports, vault: this.#vault, owner: { answered } };
   }
 
   /**
-   * Gives the actor an operation of the node's owner, and waits for its outcome. The actor and the journal get references in place
-   * of the `privateFields` of the input. `signal` ends the wait, and not the operation.
+   * Gives the actor an operation of the node's owner, and waits for its outcome. The actor and the journal get
+   * references in place of the `privateFields` of the input. `signal` ends the wait, and not the operation.
    */
-  async operate(name: string, input: ValueMap, privateFields: readonly string[] = [], signal?: AbortSignal): Promise<OperationOutcome> {
+  async operate(
+    name: string,
+    input: ValueMap,
+    privateFields: readonly string[] = [],
+    signal?: AbortSignal,
+  ): Promise<OperationOutcome> {
     if (this.#ended || this.#transport === undefined) return { declined: 'nodeStopped' };
     return this.#operations.begin({ name, input, privateFields }, signal);
   }
@@ -198,14 +223,18 @@ export class LiveNode {
 
   /** Starts the transport, and lets the actor take its first step. */
   async start(): Promise<void> {
-    this.#transport = await this.#options.startTransport({
-      arrived: (frame, gone) => this.#arrivals.take(frame, gone),
-      isUrgent: (frame) => this.#arrivals.isUrgent(frame),
-      linkUp: (peer) => this.#inform({ type: 'linkUp', peer }, null),
-      linkDown: (peer, reason) => this.#inform({ type: 'linkDown', peer, reason }, null),
-      refused: (frame, reason) => this.#refuse(frame, reason),
-      turnedAway: (reason, peer) => (peer === undefined ? this.#journal.rejectedStranger(reason) : this.#journal.rejected(reason)),
-    }, this.#sender.mayTalk);
+    this.#transport = await this.#options.startTransport(
+      {
+        arrived: (frame, gone) => this.#arrivals.take(frame, gone),
+        isUrgent: (frame) => this.#arrivals.isUrgent(frame),
+        linkUp: (peer) => this.#inform({ type: 'linkUp', peer }, null),
+        linkDown: (peer, reason) => this.#inform({ type: 'linkDown', peer, reason }, null),
+        refused: (frame, reason) => this.#refuse(frame, reason),
+        turnedAway: (reason, peer) =>
+          peer === undefined ? this.#journal.rejectedStranger(reason) : this.#journal.rejected(reason),
+      },
+      this.#sender.mayTalk,
+    );
     const { folder, report, now } = this.#options;
     this.#clock.restart(now());
     const restored = this.#records.restore(this.#hosted.incarnation + 1, this.#options.standing.fromBackup);
@@ -222,7 +251,11 @@ export class LiveNode {
 
   /** Handles an input, and then the answers of the vault. */
   #handle(first: Pending | undefined): void | Promise<void> {
-    for (let next = first?.kind === 'message' ? this.#arrivals.opened(first) : first; next !== undefined; next = this.#nextAnswer()) {
+    for (
+      let next = first?.kind === 'message' ? this.#arrivals.opened(first) : first;
+      next !== undefined;
+      next = this.#nextAnswer()
+    ) {
       const held = this.#step(next);
       if (held !== undefined) return held.then(() => this.#handle(this.#nextAnswer()));
     }
@@ -347,7 +380,8 @@ export class LiveNode {
   #crashed(error: unknown): void {
     if (this.#ended) return;
     this.#ended = true;
-    const words = error instanceof InvariantViolation ? error.message : `${wordsOfThrown(error)}${placeOfThrown(error)}`;
+    const words =
+      error instanceof InvariantViolation ? error.message : `${wordsOfThrown(error)}${placeOfThrown(error)}`;
     this.#mailbox.close();
     this.#timers.close();
     void this.#transport?.abort();

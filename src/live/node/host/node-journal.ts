@@ -12,8 +12,7 @@ import type { JournalWriter } from '../storage/node-folder.ts';
 import { JournalRefused } from '../storage/refused.ts';
 import type { FrameName, JournalEntry, LifeBegun, LifeEnded } from './journal-entry.ts';
 import type { Origin } from './pending.ts';
-import { unwatched } from './watcher.ts';
-import type { NodeWatcher } from './watcher.ts';
+import { unwatched, type NodeWatcher } from './watcher.ts';
 
 type WithoutTime<Entry> = Entry extends unknown ? Omit<Entry, 'at'> : never;
 
@@ -28,7 +27,10 @@ export interface NodeCounters {
 /** Number of inputs between two snapshots: small enough to find where a replay diverged. */
 const inputsPerState = 64;
 
-/** Rejections of unknown peers are journaled up to this count per reason; after that, only when the count is a power of two. */
+/**
+ * Rejections of unknown peers are journaled up to this count per reason; after that, only when the count is a power of
+ * two.
+ */
 const strangersMax = 1_000;
 
 export class NodeJournal {
@@ -41,7 +43,10 @@ export class NodeJournal {
   #isOpen = true;
 
   constructor(
-    writer: JournalWriter, now: () => Micros, life: LifeBegun, watcher: NodeWatcher = unwatched,
+    writer: JournalWriter,
+    now: () => Micros,
+    life: LifeBegun,
+    watcher: NodeWatcher = unwatched,
     isKept: (entry: JournalEntry) => boolean = () => true,
   ) {
     this.#isKept = isKept;

@@ -9,8 +9,7 @@ import type { DiskFault } from '../../../faults/faults.ts';
 import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, SaveCommand } from '../../../kernel/contract.ts';
-import { childKey, drawUniform, purposes } from '../../../kernel/draws.ts';
-import type { DrawKey } from '../../../kernel/draws.ts';
+import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/draws.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
 import { isHostRecord } from '../storage/host-records.ts';
@@ -102,20 +101,23 @@ export class NodeRecords {
     else this.#removals.delete(key);
     this.#countHits();
     this.#saving.add(value);
-    this.#store.save(key, kept as unknown as Value, (ref) => blobs.get(ref)).then(
-      () => {
-        this.#saving.delete(value);
-        const data: ValueMap = { key, revision, ...(value === null ? { removed: true } : {}) };
-        journal.observed('world-save-acknowledged', data);
-        if (value === null) this.#acknowledged(key, revision);
-        inform({ type: 'saved', key, ticket }, cause);
-      },
-      (error: unknown) => {
-        this.#saving.delete(value);
-        if (error instanceof SaveFailed) inform({ type: 'saveFailed', key, ticket, reason: error.reason }, cause);
-        else failed(error);
-      },
-    ).catch(failed); // The journal may be full when the disk has acknowledged the save.
+    this.#store
+      .save(key, kept as unknown as Value, (ref) => blobs.get(ref))
+      .then(
+        () => {
+          this.#saving.delete(value);
+          const data: ValueMap = { key, revision, ...(value === null ? { removed: true } : {}) };
+          journal.observed('world-save-acknowledged', data);
+          if (value === null) this.#acknowledged(key, revision);
+          inform({ type: 'saved', key, ticket }, cause);
+        },
+        (error: unknown) => {
+          this.#saving.delete(value);
+          if (error instanceof SaveFailed) inform({ type: 'saveFailed', key, ticket, reason: error.reason }, cause);
+          else failed(error);
+        },
+      )
+      .catch(failed); // The journal may be full when the disk has acknowledged the save.
   }
 
   #countHits(): void {
@@ -127,7 +129,10 @@ export class NodeRecords {
     }
   }
 
-  /** Applies the disk faults to a write of the vault: returns why it fails, or gives `hold` the delay of a slow or stalled disk. */
+  /**
+   * Applies the disk faults to a write of the vault: returns why it fails, or gives `hold` the delay of a slow or
+   * stalled disk.
+   */
   faultOfVault(hold: (until: Promise<void>) => void): string | undefined {
     if (this.#faults.size === 0) return undefined;
     this.#countHits();
@@ -137,7 +142,9 @@ export class NodeRecords {
     return undefined;
   }
 
-  /** Called when a removal's acknowledgement is in the journal; queues its tombstone for the next batch of deletions. */
+  /**
+   * Called when a removal's acknowledgement is in the journal; queues its tombstone for the next batch of deletions.
+   */
   #acknowledged(removed: string, at: number): void {
     this.#needless.set(removed, at);
     if (this.#needless.size < marksAtOnce) return;

@@ -1,15 +1,12 @@
 /** The tasks of a live node: its runner computes them, and the node gets each result as an input. */
 import type { ComputeFault } from '../../../faults/faults.ts';
-import { taskAskedFor } from '../../../host/task-runner.ts';
-import type { TaskRunner } from '../../../host/task-runner.ts';
+import { taskAskedFor, type TaskRunner } from '../../../host/task-runner.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../kernel/contract.ts';
-import { childKey, drawUniform, purposes } from '../../../kernel/draws.ts';
-import type { DrawKey } from '../../../kernel/draws.ts';
+import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/draws.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
-import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import { deviceFailed, type TaskDefinition } from '../../../kernel/tasks.ts';
 import type { StepName } from './journal-entry.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { Inform } from './pending.ts';
@@ -42,15 +39,21 @@ export class NodeTasks {
     assert(task !== undefined, () => `${cause.node} asked for the task "${name}", which no role defines`);
     const id = `${name} ${key}`;
     assert(!this.#underWay.has(id), () => `${cause.node} asked for ${name} "${key}" while it was under way`);
-    assert(this.#underWay.size < limits.tasksPerNodeMax, () => `${cause.node} has more than ${limits.tasksPerNodeMax} tasks under way`);
+    assert(
+      this.#underWay.size < limits.tasksPerNodeMax,
+      () => `${cause.node} has more than ${limits.tasksPerNodeMax} tasks under way`,
+    );
     this.#underWay.set(id, input);
     const job = runner.begin(task, input);
-    job.ready().then(() => {
-      const answer = job.answer()!;
-      this.#underWay.delete(id);
-      if ('refused' in answer) inform({ type: 'computeFailed', task: name, key, reason: answer.refused }, cause);
-      else inform(this.#answerOf(name, key, answer.result, cause), cause);
-    }).catch(failed);
+    job
+      .ready()
+      .then(() => {
+        const answer = job.answer()!;
+        this.#underWay.delete(id);
+        if ('refused' in answer) inform({ type: 'computeFailed', task: name, key, reason: answer.refused }, cause);
+        else inform(this.#answerOf(name, key, answer.result, cause), cause);
+      })
+      .catch(failed);
   }
 
   /** The result, unless a fault of the device replaces it by a failure. */

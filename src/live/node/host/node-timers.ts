@@ -1,3 +1,4 @@
+import type { NodeClock } from '../../../faults/clocks.ts';
 /**
  * Fires the timers of a live node when they are due on its own monotonic clock.
  *
@@ -9,7 +10,6 @@ import type { HostedNode } from '../../../host/node.ts';
 import type { Timer } from '../../../host/timers.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { NodeClock } from '../../../faults/clocks.ts';
 import type { StepName } from './journal-entry.ts';
 import type { PendingTimer } from './pending.ts';
 
@@ -54,7 +54,10 @@ export class NodeTimers {
   #ringDue(): void {
     const mono = this.#clock.mono(this.#now());
     const due = [...this.#alarms.values()].filter(({ timer }) => timer.dueMono <= mono);
-    for (const { timer: { id, generation }, cause } of due.sort((a, b) => a.timer.dueMono - b.timer.dueMono)) {
+    for (const {
+      timer: { id, generation },
+      cause,
+    } of due.sort((a, b) => a.timer.dueMono - b.timer.dueMono)) {
       this.cancel(id);
       this.#ring({ kind: 'timer', id, generation, cause });
     }

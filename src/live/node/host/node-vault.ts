@@ -1,11 +1,8 @@
 /** The vault of a live node, and the operations that its owner waits for. */
 import { randomFillSync } from 'node:crypto';
-import { ActRefused } from '../../../crypto/acts.ts';
-import type { NodeSignatures } from '../../../crypto/acts.ts';
-import { Vault } from '../../../crypto/vault.ts';
-import type { VaultCode } from '../../../crypto/vault.ts';
-import { beginOperation } from '../../../host/operations.ts';
-import type { Operation, OperationOutcome } from '../../../host/operations.ts';
+import { ActRefused, type NodeSignatures } from '../../../crypto/acts.ts';
+import { Vault, type VaultCode } from '../../../crypto/vault.ts';
+import { beginOperation, type Operation, type OperationOutcome } from '../../../host/operations.ts';
 import type { SignerPort } from '../../../host/ports.ts';
 import { blobsForActs } from '../../../host/vault-ports.ts';
 import type { BlobStore } from '../../../kernel/blobs.ts';
@@ -18,11 +15,15 @@ import { primitivesSodium } from '../../../platform/sodium.ts';
 import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
 
 /**
- * Throws `VaultFileRefused`. Writes are synchronous, so nothing leaves the node before they are durable. `fault` is asked before
- * each, and may give a reason for it to fail.
+ * Throws `VaultFileRefused`. Writes are synchronous, so nothing leaves the node before they are durable. `fault` is
+ * asked before each, and may give a reason for it to fail.
  */
 export function openLiveVault(
-  code: VaultCode, folder: string, blobs: BlobStore, fault?: () => string | undefined, isDeployed: boolean = false,
+  code: VaultCode,
+  folder: string,
+  blobs: BlobStore,
+  fault?: () => string | undefined,
+  isDeployed: boolean = false,
   signatures?: NodeSignatures,
 ): Vault {
   const vault = new Vault(code, {

@@ -51,7 +51,13 @@ export const unconducted: Standing = { awaited: [], showsStates: false, orders: 
 export type NodeReport =
   | { readonly kind: 'started'; readonly incarnation: number; readonly addresses: readonly string[] }
   /** An observation of an honest node. With `awaits` the node stops until it gets `carryOn`. */
-  | { readonly kind: 'observed'; readonly at: Micros; readonly record: string; readonly data: ValueMap; readonly awaits: number | null }
+  | {
+      readonly kind: 'observed';
+      readonly at: Micros;
+      readonly record: string;
+      readonly data: ValueMap;
+      readonly awaits: number | null;
+    }
   /** Keys and tags of the states in which its chart is. */
   | { readonly kind: 'states'; readonly states: readonly string[] }
   /** Only of nodes that use WebGPU. */

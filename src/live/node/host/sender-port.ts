@@ -6,21 +6,18 @@
  * not simulated.
  */
 import { alter } from '../../../faults/alter.ts';
-import { judgeFrame, lossOf } from '../../../faults/rules.ts';
-import type { Judgement, NamedFrame } from '../../../faults/rules.ts';
 import type { NetworkEnvironment } from '../../../faults/environment.ts';
+import { judgeFrame, lossOf, type Judgement, type NamedFrame } from '../../../faults/rules.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { pow } from '../../../kernel/arithmetic.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { drawUniform, purposes, runLength } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { noFrameFaults } from './orders.ts';
-import type { FrameFaults } from './orders.ts';
 import { afterWorkingTime } from '../working-time.ts';
+import { noFrameFaults, type FrameFaults } from './orders.ts';
 
 /** What the port needs from its node. */
 export interface SenderWorld {
@@ -127,7 +124,8 @@ export class SenderPort {
   /** Applies the faults to a frame of a stream and sends it, or holds it back. */
   #offer(frame: Frame): void {
     const channel = this.#channelOf(frame);
-    if (channel.held.length + channel.late.length >= limits.sendQueueFramesMax) return this.#world.refuse(frame, 'queueFull');
+    if (channel.held.length + channel.late.length >= limits.sendQueueFramesMax)
+      return this.#world.refuse(frame, 'queueFull');
     const cut = this.#cuts.get(frame.to);
     // Without a connection no frame can stall: the transport fails to connect.
     const isCut = cut !== undefined && this.#world.isConnected(frame.to);
@@ -186,7 +184,8 @@ export class SenderPort {
     }
     const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#faults.rules, this.#named, frame);
     if (fault !== '') this.#world.hit(fault, verdict.kind);
-    if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break') return this.#world.fate(frame, 'dropped');
+    if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break')
+      return this.#world.fate(frame, 'dropped');
     const { loss, fault: losing } = lossOf(this.#faults.rules, frame, 0);
     if (!named && drawUniform(frame.drawKey, purposes.loss) < loss) {
       this.#world.hit(losing, 'loss');

@@ -1,10 +1,11 @@
-/** Opens TCP connections through a SOCKS5 proxy, and counts and explains its failures. It never contacts or resolves a target itself. */
+/**
+ * Opens TCP connections through a SOCKS5 proxy, and counts and explains its failures. It never contacts or resolves a
+ * target itself.
+ */
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { SocksClient } from 'socks';
-import { endpointText, isEndpoint } from './proxy.ts';
-import type { Endpoint, Proxy } from './proxy.ts';
+import { endpointText, isEndpoint, type Endpoint, type Proxy } from './proxy.ts';
 
 export type ProxyFailure = 'proxyUnreachable' | 'proxyRefused' | 'proxyTimeout' | 'proxyMalformed';
 
@@ -57,7 +58,8 @@ function explain({ message }: Error, target: Endpoint): [ProxyFailure, string] {
   if (/Authentication failed|no accepted authentication/u.test(message)) {
     return ['proxyRefused', 'refuses the login: check the user name and password'];
   }
-  if (/Socket closed|ECONNRESET|EPIPE/u.test(message)) return ['proxyRefused', 'closed the connection without an answer'];
+  if (/Socket closed|ECONNRESET|EPIPE/u.test(message))
+    return ['proxyRefused', 'closed the connection without an answer'];
   return ['proxyMalformed', 'does not answer in SOCKS5: check that this is its SOCKS port'];
 }
 
@@ -93,7 +95,10 @@ export class ProxyDialer {
       await once(socket, 'connect');
       isReached = true;
       await SocksClient.createConnection({
-        command: 'connect', destination: target, existing_socket: socket, timeout: 2 * timeoutMs,
+        command: 'connect',
+        destination: target,
+        existing_socket: socket,
+        timeout: 2 * timeoutMs,
         proxy: { host, port, type: 5, ...credentials?.() },
       });
       this.#status = { ...this.#status, connections: this.#status.connections + 1 };
@@ -102,9 +107,13 @@ export class ProxyDialer {
     } catch (error) {
       socket.destroy();
       cancelled.throwIfAborted();
-      if (socket.errored === interrupted) throw this.#failed('proxyTimeout', `did not answer within ${timeoutMs / 1_000} s`);
+      if (socket.errored === interrupted)
+        throw this.#failed('proxyTimeout', `did not answer within ${timeoutMs / 1_000} s`);
       if (isReached) throw this.#failed(...explain(error as Error, target));
-      throw this.#failed('proxyUnreachable', `cannot be reached (${(error as NodeJS.ErrnoException).code}): check that it is running`);
+      throw this.#failed(
+        'proxyUnreachable',
+        `cannot be reached (${(error as NodeJS.ErrnoException).code}): check that it is running`,
+      );
     } finally {
       clearTimeout(deadline);
       cancelled.removeEventListener('abort', interrupt);

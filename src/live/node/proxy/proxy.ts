@@ -31,13 +31,15 @@ export const endpointText = ({ host, port }: Endpoint): string => `${host.includ
 
 export const isOnion = (host: string): boolean => /\.onion\.*$/iu.test(host);
 
-export const isEndpoint = ({ host, port }: Endpoint): boolean => host.length <= fieldBytesMax && /^[\w.:-]+$/u.test(host) && port > 0;
+export const isEndpoint = ({ host, port }: Endpoint): boolean =>
+  host.length <= fieldBytesMax && /^[\w.:-]+$/u.test(host) && port > 0;
 
 /** Parses `socks5://[USER:PASSWORD@]HOST:PORT`. `socks5h` means the same, because the proxy always resolves names. */
 export function parseProxy(text: string): Proxy {
   const url = URL.parse(text);
   if (url === null) throw new InvalidProxy('is not a URL');
-  if (url.protocol !== 'socks5:' && url.protocol !== 'socks5h:') throw new InvalidProxy('does not begin with socks5://');
+  if (url.protocol !== 'socks5:' && url.protocol !== 'socks5h:')
+    throw new InvalidProxy('does not begin with socks5://');
   if (url.pathname.length > 1 || url.search !== '' || url.hash !== '') throw new InvalidProxy('goes on after the port');
   const endpoint = { host: hostOf(url), port: Number(url.port) };
   if (!isEndpoint(endpoint)) throw new InvalidProxy('lacks a valid host or port');
@@ -54,6 +56,7 @@ function credentialOf(encoded: string): string {
   } catch {
     throw new InvalidProxy('has a % in its credentials that is not written as %25');
   }
-  if (Buffer.byteLength(text) > fieldBytesMax) throw new InvalidProxy(`has a user name or password of more than ${fieldBytesMax} bytes`);
+  if (Buffer.byteLength(text) > fieldBytesMax)
+    throw new InvalidProxy(`has a user name or password of more than ${fieldBytesMax} bytes`);
   return text;
 }

@@ -13,15 +13,13 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, st
 import { basename, dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { decode, encode, type ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { gitIgnoreName, keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { draftOf, isDraft } from '../../../platform/whole-file.ts';
-import { decryptFor, passphraseFor } from './encryption.ts';
-import type { Passphrase } from './encryption.ts';
+import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
 import type { NodeCopy } from './node-copy.ts';
 import { BackupRefused, NodeFolderRefused } from './refused.ts';
 import { syncFolder } from './sync-folder.ts';
@@ -56,9 +54,14 @@ const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'hex');
 const blobPath = (folder: string, blob: string, secret: Uint8Array | undefined): string =>
   join(folder, 'blobs', secret === undefined ? blob : createHmac('sha256', secret).update(blob).digest('hex'));
 
-export type NodeToBackUp = Pick<BackedUpNode, 'node' | 'scenario' | 'publicKey' | 'takenAtMs'> & { readonly copy: NodeCopy };
+export type NodeToBackUp = Pick<BackedUpNode, 'node' | 'scenario' | 'publicKey' | 'takenAtMs'> & {
+  readonly copy: NodeCopy;
+};
 
-/** Writes a whole backup into a new or empty folder, or none. It holds one node in memory at a time. Throws `NodeFolderRefused`. */
+/**
+ * Writes a whole backup into a new or empty folder, or none. It holds one node in memory at a time. Throws
+ * `NodeFolderRefused`.
+ */
 export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>): void {
   const passphrase = passphraseFor('BACKUP');
   orRefuseAs(BackupRefused, 'write', folder, () => {
@@ -112,10 +115,14 @@ function removeBackup(folder: string): void {
 
 /** The manifest comes last, so a backup that was interrupted has none. */
 function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string, passphrase?: Passphrase): void {
-  const write = (path: string, bytes: Uint8Array | string): void => writeFileSync(path, bytes, { mode: 0o600, flush: true });
+  const write = (path: string, bytes: Uint8Array | string): void =>
+    writeFileSync(path, bytes, { mode: 0o600, flush: true });
   const asStored = (bytes: Uint8Array): Uint8Array => passphrase?.encrypt(bytes) ?? bytes;
   const [listed, written]: [BackedUpNode[], Set<string>] = [[], new Set()];
-  for (const { copy: { secret, lives, stored, blobs }, ...named } of nodes) {
+  for (const {
+    copy: { secret, lives, stored, blobs },
+    ...named
+  } of nodes) {
     const bytes = asStored(encode({ secret, ...stored }));
     write(join(folder, `${named.node}.cbor`), bytes);
     listed.push({ ...named, lives, sha256: sha256(bytes), ...(passphrase && { isEncrypted: true }) });
@@ -133,7 +140,8 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
   syncFolder(dirname(folder));
 }
 
-const damaged = (path: string, why: string): BackupRefused => new BackupRefused(`${path} is damaged (${why}): use another backup`, path);
+const damaged = (path: string, why: string): BackupRefused =>
+  new BackupRefused(`${path} is damaged (${why}): use another backup`, path);
 
 function readFile(path: string, bytesMax: number): Uint8Array {
   const stat = orRefuseAs(BackupRefused, 'read', path, () => statSync(path));
@@ -207,7 +215,12 @@ export function describeBackup(folder: string, nowMs: number = Date.now()): Back
     const nodes = nodesOfBackup(folder);
     for (const node of nodes) readBackedUp(folder, node);
     const ageMs = nowMs - nodes.reduce((oldest, { takenAtMs }) => Math.min(oldest, takenAtMs), Infinity);
-    return { kind: 'valid', nodes, ageMs, isPrivate: process.platform === 'win32' || (statSync(folder).mode & 0o077) === 0 };
+    return {
+      kind: 'valid',
+      nodes,
+      ageMs,
+      isPrivate: process.platform === 'win32' || (statSync(folder).mode & 0o077) === 0,
+    };
   } catch (error) {
     if (error instanceof NodeFolderRefused) return { kind: 'refused', words: error.message };
     throw error;

@@ -78,8 +78,10 @@ function readKeyFile(path: string): Uint8Array {
 
 export type Purpose = 'VAULT' | 'NEW_VAULT' | 'BACKUP';
 
-export const variablesOf = (purpose: Purpose): readonly [keyFile: string, passphrase: string] =>
-  [`ORRERY_${purpose}_KEY_FILE`, `ORRERY_${purpose}_PASSPHRASE`];
+export const variablesOf = (purpose: Purpose): readonly [keyFile: string, passphrase: string] => [
+  `ORRERY_${purpose}_KEY_FILE`,
+  `ORRERY_${purpose}_PASSPHRASE`,
+];
 
 /** A key file is read once, so that a running node does not follow a change of it. */
 const known = new Map<Purpose, { readonly file: string; readonly text: string; readonly passphrase: Passphrase }>();
@@ -92,9 +94,10 @@ export function passphraseFor(purpose: Purpose): Passphrase | undefined {
   if (file !== '' && text !== '') throw new NodeFolderRefused(`${ofFile} and ${ofText} are both set: unset one`, file);
   const last = known.get(purpose);
   if (last?.file === file && last.text === text) return last.passphrase;
-  const passphrase = file === ''
-    ? new Passphrase(Buffer.from(text.normalize('NFC')), ofText)
-    : new Passphrase(readKeyFile(file), ofFile);
+  const passphrase =
+    file === ''
+      ? new Passphrase(Buffer.from(text.normalize('NFC')), ofText)
+      : new Passphrase(readKeyFile(file), ofFile);
   known.set(purpose, { file, text, passphrase });
   return passphrase;
 }

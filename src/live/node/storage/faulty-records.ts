@@ -4,8 +4,7 @@
  * Saves reach the store in the order in which they were requested. A save that a stalled or slow disk delays
  * is not yet in the store: a process that is killed meanwhile loses it, as with a real disk.
  */
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Restored, RecordStore } from './node-folder.ts';
 import { SaveFailed } from './save-failed.ts';

@@ -2,10 +2,8 @@
  * Records that a live node's host keeps: its provenance and its best model.
  * Backups hold them; the actor never sees them.
  */
-import { BlobStore, isBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
+import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import type { RecordStore } from './node-folder.ts';
 
@@ -28,12 +26,19 @@ export interface AllRecords {
 export function readAllRecords(store: RecordStore): AllRecords {
   const blobs = new BlobStore(sha256Node);
   // host/node-records stores each value with its revision, and a removal without a value.
-  const values = Object.entries(store.restore((bytes) => void blobs.put(bytes)).records)
-    .map(([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const);
-  const { [provenanceKey]: ref = null, [bestModelKey]: best, ...records } =
-    Object.fromEntries(values.filter(([, value]) => value !== null));
+  const values = Object.entries(store.restore((bytes) => void blobs.put(bytes)).records).map(
+    ([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const,
+  );
+  const {
+    [provenanceKey]: ref = null,
+    [bestModelKey]: best,
+    ...records
+  } = Object.fromEntries(values.filter(([, value]) => value !== null));
   return {
-    records, blobs, stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined, best: best as BestModel | undefined,
+    records,
+    blobs,
+    stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined,
+    best: best as BestModel | undefined,
   };
 }
 

@@ -1,20 +1,21 @@
 /**
  * A node's Ed25519 key: a PKCS#8 PEM file that only its owner may read.
  *
- * A key is made once and never overwritten: peers would reject a node with a different key. The operator gets an error with an
- * explanation if the key file is missing although the node has run before, is readable by other users, or holds an unexpected key.
+ * A key is made once and never overwritten: peers would reject a node with a different key. The operator gets an error
+ * with an explanation if the key file is missing although the node has run before, is readable by other users, or holds
+ * an unexpected key.
  */
 import { createPrivateKey, randomBytes } from 'node:crypto';
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { secretBytes } from '../../../crypto/identity.ts';
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
+import { secretBytes } from '../../../crypto/identity.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
-import { IdentityRefused } from './refused.ts';
-import { syncFolder } from './sync-folder.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { createFile } from '../../../platform/whole-file.ts';
+import { IdentityRefused } from './refused.ts';
+import { syncFolder } from './sync-folder.ts';
 
 export const identityFileName = 'identity.pem';
 
@@ -55,8 +56,12 @@ export function openIdentity(folder: string, { secret, publicKey }: IdentityOpti
 /** Other nodes know the old key and would reject a new one. */
 function refuseLostKey(path: string, publicKey: Uint8Array | undefined, hasLived: boolean): void {
   if (publicKey === undefined && !hasLived) return;
-  const known = publicKey === undefined ? 'the node has run here before' : `others know the node by the public key ${toHex(publicKey)}`;
-  const advice = 'restore the file from a backup, or give its secret; for a new key begin with an empty folder and tell the others';
+  const known =
+    publicKey === undefined
+      ? 'the node has run here before'
+      : `others know the node by the public key ${toHex(publicKey)}`;
+  const advice =
+    'restore the file from a backup, or give its secret; for a new key begin with an empty folder and tell the others';
   throw new IdentityRefused(`${path} is missing, but ${known}: ${advice}`, path);
 }
 
@@ -73,11 +78,15 @@ function readKey(path: string): Uint8Array {
   const text = orRefuseAs(IdentityRefused, 'read', path, () => readPrivately(path));
   try {
     const key = createPrivateKey(text);
-    if (key.asymmetricKeyType === 'ed25519') return new Uint8Array(Buffer.from(key.export({ format: 'jwk' }).d!, 'base64url'));
+    if (key.asymmetricKeyType === 'ed25519')
+      return new Uint8Array(Buffer.from(key.export({ format: 'jwk' }).d!, 'base64url'));
   } catch {
     // OpenSSL's message for such a file does not help a user; the sentence below does.
   }
-  throw new IdentityRefused(`${path} holds no Ed25519 key as PKCS#8 PEM; it stays as it is: restore the file from a backup`, path);
+  throw new IdentityRefused(
+    `${path} holds no Ed25519 key as PKCS#8 PEM; it stays as it is: restore the file from a backup`,
+    path,
+  );
 }
 
 /**
@@ -92,7 +101,10 @@ function readPrivately(path: string): string {
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       const bits = (mode & 0o777).toString(8);
       const advice = `run chmod 600 ${path}, and make a new key if another user may have read this one`;
-      throw new IdentityRefused(`${path} holds a secret, but other users can access it (mode ${bits}): ${advice}`, path);
+      throw new IdentityRefused(
+        `${path} holds a secret, but other users can access it (mode ${bits}): ${advice}`,
+        path,
+      );
     }
     return size > fileBytesMax ? '' : readFileSync(file, 'utf8');
   } finally {

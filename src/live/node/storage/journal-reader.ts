@@ -6,13 +6,12 @@
  * bytes were changed, the reader stops and reports it: after that point the next entry cannot be found.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { decode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { limits } from '../../../kernel/limits.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
+import { decode, type Value } from '../../../kernel/codec.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { orRefuseAs } from '../../../platform/system-words.ts';
 import { fitsFrameHead, frameHeadBytes, journalHead } from './journal-format.ts';
 import { JournalRefused } from './refused.ts';
-import { orRefuseAs } from '../../../platform/system-words.ts';
 
 /** How the journal ended. */
 export interface JournalEnd {
@@ -26,14 +25,17 @@ export interface JournalEnd {
   readonly isDamaged?: true;
 }
 
-/** Yields the entries of a journal and returns how it ended. Throws `JournalRefused` for a file that is not a journal. */
+/**
+ * Yields the entries of a journal and returns how it ended. Throws `JournalRefused` for a file that is not a journal.
+ */
 export function* readJournal(path: string): Generator<Value, JournalEnd, undefined> {
   const file = orRefuseAs(JournalRefused, 'read', path, () => openSync(path, 'r'));
   const read = readerOf(file, path);
   try {
     const head = read(0, journalHead.length);
     if (!equalBytes(head, journalHead.subarray(0, head.length))) throw notOurs(path, head);
-    if (head.length < journalHead.length) return { entries: 0, bytes: 0, torn: `${path} was cut off before its first entry` };
+    if (head.length < journalHead.length)
+      return { entries: 0, bytes: 0, torn: `${path} was cut off before its first entry` };
     let entries = 0;
     let at = journalHead.length;
     for (;;) {
@@ -135,5 +137,8 @@ function notOurs(path: string, head: Buffer): JournalRefused {
   const version = /^orrery journal (\d+)/u.exec(head.toString('latin1'))?.[1];
   if (version === undefined) return new JournalRefused(`${path} is not a node journal`, path);
   const advice = 'read it with the Orrery that wrote it';
-  return new JournalRefused(`${path} is a journal of version ${version}, and this Orrery reads version 1: ${advice}`, path);
+  return new JournalRefused(
+    `${path} is a journal of version ${version}, and this Orrery reads version 1: ${advice}`,
+    path,
+  );
 }

@@ -6,13 +6,12 @@
  */
 import { closeSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { assert } from '../../../kernel/assert.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { orRefuseAs } from '../../../platform/system-words.ts';
 import { frameHeadBytes, journalHead, writeFrameHead } from './journal-format.ts';
 import type { JournalWriter } from './node-folder.ts';
 import { JournalRefused } from './refused.ts';
-import { orRefuseAs } from '../../../platform/system-words.ts';
 
 export class FileJournalWriter implements JournalWriter {
   readonly #path: string;
@@ -45,7 +44,10 @@ export class FileJournalWriter implements JournalWriter {
     assert(this.#isOpen, () => `${this.#path} is appended to after it was closed`);
     const bytes = encode(entry);
     const { journalEntryBytesMax } = limits;
-    assert(bytes.length <= journalEntryBytesMax, () => `an entry of ${bytes.length} bytes is larger than ${journalEntryBytesMax}`);
+    assert(
+      bytes.length <= journalEntryBytesMax,
+      () => `an entry of ${bytes.length} bytes is larger than ${journalEntryBytesMax}`,
+    );
     const length = frameHeadBytes + bytes.length;
     if (this.#used + length > limits.journalBytesBeforeWrite) this.flush();
     if (this.#used + length > this.#buffer.length) this.#buffer = Buffer.alloc(length);
@@ -60,7 +62,7 @@ export class FileJournalWriter implements JournalWriter {
     if (this.#used === 0) return;
     orRefuseAs(JournalRefused, 'write', this.#path, () => {
       // A write may be partial, so continue with the remaining bytes.
-      for (let offset = 0; offset < this.#used; ) {
+      for (let offset = 0; offset < this.#used;) {
         offset += writeSync(this.#file, this.#buffer, offset, this.#used - offset, this.#written + offset);
       }
       if (this.#syncs) fsyncSync(this.#file);
@@ -68,7 +70,8 @@ export class FileJournalWriter implements JournalWriter {
     this.#written += this.#used;
     this.#used = 0;
     // A buffer that grew for a large entry is replaced by a small one.
-    if (this.#buffer.length > limits.journalBytesBeforeWrite) this.#buffer = Buffer.alloc(limits.journalBytesBeforeWrite);
+    if (this.#buffer.length > limits.journalBytesBeforeWrite)
+      this.#buffer = Buffer.alloc(limits.journalBytesBeforeWrite);
   }
 
   close(): void {

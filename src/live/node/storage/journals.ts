@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from '../../../kernel/assert.ts';
+import { orRefuseAs } from '../../../platform/system-words.ts';
 import { FileJournalWriter } from './journal-writer.ts';
 import type { JournalWriter } from './node-folder.ts';
 import { JournalRefused } from './refused.ts';
 import { syncFolder } from './sync-folder.ts';
-import { orRefuseAs } from '../../../platform/system-words.ts';
 
 const pattern = /^(0|[1-9]\d{0,14})\.journal$/u;
 

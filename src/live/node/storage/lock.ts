@@ -33,7 +33,11 @@ function thisMachine(): string {
 
 /** Writes this process's lock into a folder without one. Throws the system's error, `EEXIST` where there is a lock. */
 export function writeLock(folder: string): void {
-  const owner: LockOwner = { pid: process.pid, started: processAt(process.pid)?.started ?? null, machine: thisMachine() };
+  const owner: LockOwner = {
+    pid: process.pid,
+    started: processAt(process.pid)?.started ?? null,
+    machine: thisMachine(),
+  };
   writeFileSync(join(folder, lockFileName), `${JSON.stringify(owner)}\n`, { flag: 'wx' });
 }
 
@@ -56,10 +60,16 @@ export function isOfOtherMachine(folder: string): boolean {
 
 function readLock(folder: string): LockOwner | undefined {
   try {
-    const { pid, started, machine } = JSON.parse(readFileSync(join(folder, lockFileName), 'utf8')) as Partial<LockOwner>;
+    const { pid, started, machine } = JSON.parse(
+      readFileSync(join(folder, lockFileName), 'utf8'),
+    ) as Partial<LockOwner>;
     // kill(2) treats PIDs below 1 as process groups.
     if (!Number.isSafeInteger(pid) || pid! < 1) return undefined;
-    return { pid: pid!, started: typeof started === 'string' ? started : null, ...(typeof machine === 'string' ? { machine } : {}) };
+    return {
+      pid: pid!,
+      started: typeof started === 'string' ? started : null,
+      ...(typeof machine === 'string' ? { machine } : {}),
+    };
   } catch {
     return undefined; // Without a readable lock there is no process to check.
   }
@@ -86,7 +96,10 @@ interface KnownProcess {
   readonly started: string;
 }
 
-/** Fields 3 and 22 of /proc/PID/stat (proc(5)); the name before them may hold spaces. Undefined where there is no such file. */
+/**
+ * Fields 3 and 22 of /proc/PID/stat (proc(5)); the name before them may hold spaces. Undefined where there is no such
+ * file.
+ */
 function processAt(pid: number): KnownProcess | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -6,12 +6,10 @@
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { readJournal } from './journal-reader.ts';
-import type { JournalEnd } from './journal-reader.ts';
-import { countLives, journalPath } from './journals.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { JournalEntry } from '../host/journal-entry.ts';
+import { readJournal, type JournalEnd } from './journal-reader.ts';
+import { countLives, journalPath } from './journals.ts';
 
 /** An entry with its node and life. */
 export interface PlacedEntry {
@@ -21,7 +19,11 @@ export interface PlacedEntry {
 }
 
 /** The entries of one life, in order; an incomplete last entry is omitted. Returns how the journal ended. */
-export function* entriesOf(folder: string, node: NodeId, incarnation: number): Generator<PlacedEntry, JournalEnd, undefined> {
+export function* entriesOf(
+  folder: string,
+  node: NodeId,
+  incarnation: number,
+): Generator<PlacedEntry, JournalEnd, undefined> {
   const journal = readJournal(journalPath(folder, incarnation));
   for (;;) {
     const next = journal.next();
@@ -32,7 +34,11 @@ export function* entriesOf(folder: string, node: NodeId, incarnation: number): G
 
 /** Nodes that have a folder under `folder`, in id order. */
 export function journaledNodes(folder: string): readonly NodeId[] {
-  return inIdOrder(readdirSync(folder, { withFileTypes: true }).filter((one) => one.isDirectory()).map(({ name }) => name));
+  return inIdOrder(
+    readdirSync(folder, { withFileTypes: true })
+      .filter((one) => one.isDirectory())
+      .map(({ name }) => name),
+  );
 }
 
 /** Called with the end of each life's journal. */

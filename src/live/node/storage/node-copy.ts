@@ -1,6 +1,17 @@
-/** Copies the storage of a node that may be running, and makes a node's folder from such a copy. */
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { hash } from 'node:crypto';
+/** Copies the storage of a node that may be running, and makes a node's folder from such a copy. */
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -39,8 +50,9 @@ const attemptsMax = 100;
 export const hasRecords = (folder: string): boolean => existsSync(recordsPath(folder));
 
 /**
- * Begins a read transaction, which fixes the records, and gives the vault of the same instant. Every write replaces the vault's file,
- * so the vault is unchanged while its name leads to the same inode. The open descriptor keeps that inode from being reused.
+ * Begins a read transaction, which fixes the records, and gives the vault of the same instant. Every write replaces the
+ * vault's file, so the vault is unchanged while its name leads to the same inode. The open descriptor keeps that inode
+ * from being reused.
  */
 function beginSnapshot(folder: string, database: DatabaseSync): ValueMap {
   const path = join(folder, 'vault');
@@ -48,7 +60,8 @@ function beginSnapshot(folder: string, database: DatabaseSync): ValueMap {
     const file = existsSync(path) ? orRefuseAs(NodeFolderRefused, 'read', path, () => openSync(path, 'r')) : undefined;
     try {
       database.exec('BEGIN; SELECT 1 FROM records LIMIT 1');
-      const isSame = statSync(path, { throwIfNoEntry: false })?.ino === (file === undefined ? undefined : fstatSync(file).ino);
+      const isSame =
+        statSync(path, { throwIfNoEntry: false })?.ino === (file === undefined ? undefined : fstatSync(file).ino);
       if (isSame && file === undefined) return {};
       if (isSame) return Object.fromEntries(peekVaultFile(folder, file).map(({ handle, value }) => [handle, value]));
       database.exec('ROLLBACK');
@@ -59,17 +72,26 @@ function beginSnapshot(folder: string, database: DatabaseSync): ValueMap {
   throw new NodeFolderRefused(`${path} changed during each of ${attemptsMax} attempts to copy it: try again`, path);
 }
 
-/** The records and the vault as a crash at one instant would have left them. It takes no lock. Throws `NodeFolderRefused`. */
+/**
+ * The records and the vault as a crash at one instant would have left them. It takes no lock. Throws
+ * `NodeFolderRefused`.
+ */
 export function copyStorage(folder: string): StorageCopy {
   const path = recordsPath(folder);
   return readRecordsFile(path, (database) => {
     const vault = beginSnapshot(folder, database);
     const blobs = new Map<string, Uint8Array>();
-    const { records: kept, damaged } = restoreRecords(database, (bytes) => blobs.set(hash('sha256', bytes, 'hex'), bytes));
-    if (damaged.length > 0) throw new RecordsRefused(`the record "${damaged[0]}" in ${path} is damaged: keep your earlier backups`, path);
+    const { records: kept, damaged } = restoreRecords(database, (bytes) =>
+      blobs.set(hash('sha256', bytes, 'hex'), bytes),
+    );
+    if (damaged.length > 0)
+      throw new RecordsRefused(`the record "${damaged[0]}" in ${path} is damaged: keep your earlier backups`, path);
     // host/node-records stores each value with its revision, and a removal without a value.
     const values = Object.entries(kept).map(([key, record]) => [key, (record as ValueMap)['value']] as const);
-    return { stored: { records: Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValueMap, vault }, blobs };
+    return {
+      stored: { records: Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValueMap, vault },
+      blobs,
+    };
   });
 }
 
@@ -78,21 +100,32 @@ export function copyNode(folder: string, publicKey: Uint8Array): NodeCopy {
   return { secret: openIdentity(folder, { publicKey }, true), ...copyStorage(folder), lives: countLives(folder) };
 }
 
-/** Replaces the records and the vault of a node that has run and is down. Until it is done, the node refuses to start. */
-export async function replaceStorage(folder: string, { stored: { records, vault }, blobs }: StorageCopy): Promise<void> {
+/**
+ * Replaces the records and the vault of a node that has run and is down. Until it is done, the node refuses to start.
+ */
+export async function replaceStorage(
+  folder: string,
+  { stored: { records, vault }, blobs }: StorageCopy,
+): Promise<void> {
   const [path, draft] = [recordsPath(folder), `${recordsPath(folder)}.new`];
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     writeFileSync(path, '', { mode: 0o600, flush: true });
-    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')]) rmSync(old, { force: true });
+    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')])
+      rmSync(old, { force: true });
     syncFolder(folder);
   });
   const entries = Object.entries(vault).map(([handle, value]) => ({ handle, value, keep: 'disk' as const }));
   const failure = entries.length === 0 ? undefined : writeVaultFile(folder, entries);
   const store = new SqliteRecords(draft, { bytesMax: limits.diskBytesMax, hasLived: false });
-  const saves = Object.entries(records).map(([key, value]) => store.save(key, { revision: 1, value }, ({ blob }) => blobs.get(blob)!));
+  const saves = Object.entries(records).map(([key, value]) =>
+    store.save(key, { revision: 1, value }, ({ blob }) => blobs.get(blob)!),
+  );
   store.close();
   if ((await Promise.allSettled(saves)).some(({ status }) => status === 'rejected') || failure !== undefined) {
-    throw new NodeFolderRefused(`the disk did not take all of the backup: make room, and restore ${folder} again`, folder);
+    throw new NodeFolderRefused(
+      `the disk did not take all of the backup: make room, and restore ${folder} again`,
+      folder,
+    );
   }
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     renameSync(draft, path);
@@ -102,7 +135,12 @@ export async function replaceStorage(folder: string, { stored: { records, vault 
 
 /** What a folder may have although no node has stored anything there. A container's key is mounted into it. */
 const harmless: ReadonlySet<string> = new Set([
-  identityFileName, 'prepared.cbor', 'node.lock', lockFileName, gitIgnoreName, 'lost+found',
+  identityFileName,
+  'prepared.cbor',
+  'node.lock',
+  lockFileName,
+  gitIgnoreName,
+  'lost+found',
 ]);
 
 /** The names of what a restore writes, but for the finished key. */
@@ -125,7 +163,10 @@ export function endRestore(folder: string): void {
   });
 }
 
-/** Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
+/**
+ * Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and
+ * empty.
+ */
 export function lockEmptyFolder(folder: string): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
@@ -135,7 +176,10 @@ export function lockEmptyFolder(folder: string): () => void {
   const found = stored.find((name) => !harmless.has(name) && !isDraft(name));
   if (found === undefined) return unlock;
   unlock();
-  throw new NodeFolderRefused(`${folder} is not empty (it has ${found}), and may be newer than the backup: move it away first`, folder);
+  throw new NodeFolderRefused(
+    `${folder} is not empty (it has ${found}), and may be newer than the backup: move it away first`,
+    folder,
+  );
 }
 
 /** Fills a folder that `lockEmptyFolder` has locked. `nextLife` is at least 1. */

@@ -12,9 +12,22 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 
 /** What a node or peer stores in its folder (assets/operator/inventory.yaml), as patterns of a .gitignore. */
 export const nodeFileNames: readonly string[] = [
-  'identity.pem*', 'records.sqlite*', 'vault', 'vault.new', 'journal', 'node.lock', 'run.lock', 'probe',
-  'prepared.cbor*', 'model.safetensors*', 'settings.json*', 'control.json*',
-  'vault.with-*', 'best-model.safetensors*', 'earlier-models', 'restore.unfinished',
+  'identity.pem*',
+  'records.sqlite*',
+  'vault',
+  'vault.new',
+  'journal',
+  'node.lock',
+  'run.lock',
+  'probe',
+  'prepared.cbor*',
+  'model.safetensors*',
+  'settings.json*',
+  'control.json*',
+  'vault.with-*',
+  'best-model.safetensors*',
+  'earlier-models',
+  'restore.unfinished',
 ];
 
 /** An empty file that marks a folder while `orrery restore` fills it. */
@@ -61,11 +74,16 @@ export interface JournalWriter {
   close(): void;
 }
 
-/** For a node whose journal would show who talked to whom. An empty one is still made, because the files count the lives. */
+/**
+ * For a node whose journal would show who talked to whom. An empty one is still made, because the files count the
+ * lives.
+ */
 export function withoutJournal(folder: NodeFolder): NodeFolder {
   const { path, secret, records } = folder;
   return {
-    path, secret, records,
+    path,
+    secret,
+    records,
     get lives() {
       return folder.lives;
     },

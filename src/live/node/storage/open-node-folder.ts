@@ -8,17 +8,15 @@ import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../../kernel/assert.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
-import { openIdentity } from './identity.ts';
-import type { IdentityOptions } from './identity.ts';
+import { orRefuseAs } from '../../../platform/system-words.ts';
+import { openIdentity, type IdentityOptions } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { livingOwner, lockFileName, writeLock } from './lock.ts';
-import { nodeFileNames, restoreMarkName, withoutJournal } from './node-folder.ts';
-import type { JournalWriter, NodeFolder } from './node-folder.ts';
+import { nodeFileNames, restoreMarkName, withoutJournal, type JournalWriter, type NodeFolder } from './node-folder.ts';
 import { SqliteRecords } from './records.ts';
 import { NodeFolderInUse, NodeFolderRefused } from './refused.ts';
 import { loadSqlite } from './sqlite-module.ts';
 import { syncFolder } from './sync-folder.ts';
-import { orRefuseAs } from '../../../platform/system-words.ts';
 
 export interface NodeFolderOptions extends IdentityOptions {
   /**
@@ -74,7 +72,10 @@ class OpenNodeFolder implements NodeFolder {
     this.#lives = countLives(path);
     const hasLived = this.#lives > 0;
     this.secret = openIdentity(path, options, hasLived);
-    this.records = new SqliteRecords(join(path, 'records.sqlite'), { bytesMax: options.diskBytesMax ?? limits.diskBytesMax, hasLived });
+    this.records = new SqliteRecords(join(path, 'records.sqlite'), {
+      bytesMax: options.diskBytesMax ?? limits.diskBytesMax,
+      hasLived,
+    });
   }
 
   get lives(): number {
@@ -139,7 +140,11 @@ export function lockFolder(folder: string): () => void {
     guard?.close();
     if ((error as { errcode?: number }).errcode === busy) throw inUse(folder);
     const advice = 'the node needs to write there';
-    throw new NodeFolderRefused(`cannot lock ${join(folder, guardName)}: ${(error as Error).message}; ${advice}`, folder, error);
+    throw new NodeFolderRefused(
+      `cannot lock ${join(folder, guardName)}: ${(error as Error).message}; ${advice}`,
+      folder,
+      error,
+    );
   }
 }
 

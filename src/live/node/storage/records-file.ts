@@ -8,15 +8,17 @@
 import { closeSync, openSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { orRefuseAs } from '../../../platform/system-words.ts';
 import { RecordsRefused } from './refused.ts';
 import { loadSqlite, pragmaOf } from './sqlite-module.ts';
 import { syncFolder } from './sync-folder.ts';
-import { orRefuseAs } from '../../../platform/system-words.ts';
 
 /** The version of the tables below. A later version must convert files of the earlier ones here. */
 export const recordsVersion = 1;
 
-/** "orrn" in ASCII: tells records of a node from other databases (https://sqlite.org/pragma.html#pragma_application_id). */
+/**
+ * "orrn" in ASCII: tells records of a node from other databases (https://sqlite.org/pragma.html#pragma_application_id).
+ */
 const applicationId = 0x6f_72_72_6e;
 
 /**
@@ -33,8 +35,8 @@ const tables = `
 `;
 
 /**
- * WAL and a sync at each commit make a commit survive a power loss (https://sqlite.org/pragma.html#pragma_synchronous); macOS needs
- * `fullfsync` for that. The size limit shrinks the WAL after a large blob.
+ * WAL and a sync at each commit make a commit survive a power loss (https://sqlite.org/pragma.html#pragma_synchronous);
+ * macOS needs `fullfsync` for that. The size limit shrinks the WAL after a large blob.
  */
 const settings = `
   PRAGMA journal_mode = WAL;
@@ -81,7 +83,9 @@ export function readRecordsFile<Result>(path: string, read: (database: DatabaseS
   try {
     return read(database);
   } catch (error) {
-    throw (error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR' ? damagedFile(path, (error as Error).message, error) : error;
+    throw (error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR'
+      ? damagedFile(path, (error as Error).message, error)
+      : error;
   } finally {
     database.close();
   }
@@ -103,12 +107,17 @@ function holdsRecords(path: string): boolean {
     }
     if (version > recordsVersion) {
       const words = `${path} holds records of version ${version}, and this Orrery reads them up to version ${recordsVersion}`;
-      throw new RecordsRefused(`${words}; it stays as it is: start the node with the Orrery that wrote it, or a later one`, path);
+      throw new RecordsRefused(
+        `${words}; it stays as it is: start the node with the Orrery that wrote it, or a later one`,
+        path,
+      );
     }
     const [fault] = Object.values(database.prepare('PRAGMA integrity_check(1)').get()!);
     if (fault !== 'ok') throw damagedFile(path, String(fault));
     // The file also stores the names of columns, which the integrity check does not cover.
-    database.prepare('SELECT records.key, value, checksum, name, bytes, mentions.key, blob FROM records, blobs, mentions');
+    database.prepare(
+      'SELECT records.key, value, checksum, name, bytes, mentions.key, blob FROM records, blobs, mentions',
+    );
     return true;
   } catch (error) {
     throw error instanceof RecordsRefused ? error : damagedFile(path, (error as Error).message, error);
@@ -130,5 +139,9 @@ export function damagedFile(path: string, why: string, cause?: unknown): Records
   // A leftover WAL file would corrupt a database that replaces this one.
   const choices = 'restore it from a backup, or move it away and let the node start without its stored state';
   const advice = `${choices}, each time together with ${basename(path)}-wal`;
-  return new RecordsRefused(`${path} is damaged (${why.replaceAll(/\s+/gu, ' ')}); it stays as it is: ${advice}`, path, cause);
+  return new RecordsRefused(
+    `${path} is damaged (${why.replaceAll(/\s+/gu, ' ')}); it stays as it is: ${advice}`,
+    path,
+    cause,
+  );
 }

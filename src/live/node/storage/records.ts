@@ -8,10 +8,8 @@
 import { hash } from 'node:crypto';
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../../kernel/assert.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { checksumOf } from './checksum.ts';
@@ -126,7 +124,9 @@ function writerOf(database: DatabaseSync): (save: WaitingSave) => void {
   const keepBlob = database.prepare(`
     INSERT INTO blobs (name, bytes) VALUES (?, ?) ON CONFLICT DO UPDATE SET bytes = excluded.bytes WHERE bytes <> excluded.bytes
   `);
-  const freeBlob = database.prepare('DELETE FROM blobs WHERE name = ?1 AND NOT EXISTS (SELECT 1 FROM mentions WHERE blob = ?1)');
+  const freeBlob = database.prepare(
+    'DELETE FROM blobs WHERE name = ?1 AND NOT EXISTS (SELECT 1 FROM mentions WHERE blob = ?1)',
+  );
   const remove = database.prepare('DELETE FROM records WHERE key = ?');
   const replace = database.prepare('INSERT OR REPLACE INTO records (key, value, checksum) VALUES (?, ?, ?)');
   const count = database.prepare('SELECT count(*) AS records FROM records');
@@ -140,7 +140,8 @@ function writerOf(database: DatabaseSync): (save: WaitingSave) => void {
     for (const name of before) if (!blobs.has(name)) freeBlob.run(name);
     if (value === null) remove.run(key);
     else replace.run(key, value, checksumOf(key, value));
-    if (value !== null && Number(count.get()!['records']) > limits.recordsPerNodeMax) throw new SaveFailed(key, 'tooManyRecords');
+    if (value !== null && Number(count.get()!['records']) > limits.recordsPerNodeMax)
+      throw new SaveFailed(key, 'tooManyRecords');
   };
 }
 

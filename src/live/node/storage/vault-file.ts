@@ -1,21 +1,28 @@
 /**
- * The file with the durable entries of a live node's vault: "orrvault", a u32 version, the CRC-32 of the rest, and the canonical
- * bytes of a list of [handle, value]. In version 2 those bytes are encrypted (encryption.ts).
+ * The file with the durable entries of a live node's vault: "orrvault", a u32 version, the CRC-32 of the rest, and the
+ * canonical bytes of a list of [handle, value]. In version 2 those bytes are encrypted (encryption.ts).
  *
  * Every write replaces the whole file by a rename. So it is atomic, and no log or free page keeps a forgotten entry.
  */
 import {
-  closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import type { VaultEntry } from '../../../crypto/vault.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { checksumOf } from './checksum.ts';
-import { decryptFor, passphraseFor } from './encryption.ts';
-import type { Passphrase } from './encryption.ts';
+import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
 import { readRecordsFile } from './records-file.ts';
 import { VaultFileRefused } from './refused.ts';
 import type { SaveFailure } from './save-failed.ts';
@@ -30,15 +37,21 @@ const offsets = { version: 8, checksum: 12, body: 16 } as const;
 /** The vault counts characters, of which each may take three bytes. */
 const fileBytesMax = 4 * limits.vaultBytesMax;
 
-const isPair = (item: Value): item is [string, Value] => Array.isArray(item) && item.length === 2 && typeof item[0] === 'string';
+const isPair = (item: Value): item is [string, Value] =>
+  Array.isArray(item) && item.length === 2 && typeof item[0] === 'string';
 
 /** The staged vault that a killed command has left, if any. */
 function stagedIn(folder: string): { readonly path: string; readonly isCommitted: boolean } | undefined {
   const name = (existsSync(folder) ? readdirSync(folder) : []).find((entry) => stagedPattern.test(entry));
   if (name === undefined) return undefined;
   const records = join(folder, 'records.sqlite');
-  const isCommitted = existsSync(records) && readRecordsFile(records, (database) =>
-    database.prepare('SELECT 1 FROM blobs WHERE name = ?').get(name.slice(stagedPrefix.length)) !== undefined);
+  const isCommitted =
+    existsSync(records) &&
+    readRecordsFile(
+      records,
+      (database) =>
+        database.prepare('SELECT 1 FROM blobs WHERE name = ?').get(name.slice(stagedPrefix.length)) !== undefined,
+    );
   return { path: join(folder, name), isCommitted };
 }
 
@@ -67,7 +80,10 @@ export function readVaultFile(folder: string): readonly VaultEntry[] {
   return found?.entries ?? [];
 }
 
-/** The same without a lock, while the node may be running: it changes no file. `opened` is a descriptor of the vault's file. */
+/**
+ * The same without a lock, while the node may be running: it changes no file. `opened` is a descriptor of the vault's
+ * file.
+ */
 export function peekVaultFile(folder: string, opened?: number): readonly VaultEntry[] {
   const staged = stagedIn(folder);
   const committed = staged?.isCommitted === true ? read(staged.path) : undefined;
@@ -77,14 +93,21 @@ export function peekVaultFile(folder: string, opened?: number): readonly VaultEn
 function read(path: string, opened?: number): { version: number; entries: readonly VaultEntry[] } | undefined {
   if (!existsSync(path)) return undefined;
   const damaged = (why: string): Error =>
-    new VaultFileRefused(`${path} is damaged (${why}): move it away to start with new keys, which peers will see as a new identity`, path);
+    new VaultFileRefused(
+      `${path} is damaged (${why}): move it away to start with new keys, which peers will see as a new identity`,
+      path,
+    );
   const stat = orRefuseAs(VaultFileRefused, 'read', path, () => statSync(path));
   if (!stat.isFile() || stat.size > fileBytesMax) throw damaged('it is not a vault');
   if (process.platform !== 'win32' && (stat.mode & 0o077) !== 0) {
-    throw new VaultFileRefused(`${path} holds secret keys, and other users have access to it: run chmod 600 ${path}`, path);
+    throw new VaultFileRefused(
+      `${path} holds secret keys, and other users have access to it: run chmod 600 ${path}`,
+      path,
+    );
   }
   const bytes = orRefuseAs(VaultFileRefused, 'read', path, () => readFileSync(opened ?? path));
-  if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic) throw damaged('it is not a vault');
+  if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic)
+    throw damaged('it is not a vault');
   const version = bytes.readUInt32LE(offsets.version);
   if (version !== versions.plain && version !== versions.encrypted) {
     const known = `this Orrery reads versions ${versions.plain} and ${versions.encrypted}`;
@@ -100,8 +123,8 @@ function read(path: string, opened?: number): { version: number; entries: readon
 }
 
 /**
- * Returns once the entries are durable, or returns why the file is unchanged. Throws `VaultFileRefused` if the last sync fails:
- * either file may then survive, so the node must not go on.
+ * Returns once the entries are durable, or returns why the file is unchanged. Throws `VaultFileRefused` if the last
+ * sync fails: either file may then survive, so the node must not go on.
  */
 export function writeVaultFile(folder: string, entries: readonly VaultEntry[]): SaveFailure | undefined {
   return replace(folder, fileName, bytesOf(entries, passphraseFor('VAULT')));

@@ -7,8 +7,10 @@ import type { Metrics } from './metrics.ts';
 
 /** The inputs that answer a command of the node. */
 const answers: Readonly<Record<string, MetricName>> = {
-  saved: 'orrery_save_duration_seconds', saveFailed: 'orrery_save_duration_seconds',
-  computed: 'orrery_task_duration_seconds', computeFailed: 'orrery_task_duration_seconds',
+  saved: 'orrery_save_duration_seconds',
+  saveFailed: 'orrery_save_duration_seconds',
+  computed: 'orrery_task_duration_seconds',
+  computeFailed: 'orrery_task_duration_seconds',
 };
 
 /** Host events by name; every other input that is not a message is a timer, and its name is defined by a chart. */

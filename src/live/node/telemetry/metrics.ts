@@ -2,8 +2,7 @@
 import * as Context from 'effect/Context';
 import * as Metric from 'effect/Metric';
 import * as PrometheusMetrics from 'effect/observability/PrometheusMetrics';
-import { metricTable } from './metric-table.ts';
-import type { MetricName, MetricRow } from './metric-table.ts';
+import { metricTable, type MetricName, type MetricRow } from './metric-table.ts';
 
 /** Histogram buckets in seconds, from 0.1 ms (a small step) to 10 s (too long for any operation). */
 const boundaries = [0.0001, 0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];

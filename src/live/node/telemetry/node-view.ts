@@ -1,8 +1,7 @@
 /** The current state of a live node, for its status page. */
 import type { WorkView } from '../../../actors/system.ts';
 import type { Message } from '../../../kernel/contract.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { JournalEntry } from '../host/journal-entry.ts';
 import type { NodeWatcher } from '../host/watcher.ts';
 

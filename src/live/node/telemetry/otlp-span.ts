@@ -17,15 +17,32 @@ const nanoseconds = (us: number): string => String(BigInt(Math.round(us)) * 1_00
 export const attributesOf = (attributes: Attributes): OtlpSpan['attributes'] =>
   OtlpResource.entriesToAttributes(Object.entries(attributes));
 
-export function otlpSpan({ traceId, spanId, parentSpanId, name, links, startUs, endUs, attributes, events }: StepSpan): OtlpSpan {
+export function otlpSpan({
+  traceId,
+  spanId,
+  parentSpanId,
+  name,
+  links,
+  startUs,
+  endUs,
+  attributes,
+  events,
+}: StepSpan): OtlpSpan {
   return {
-    traceId, spanId, parentSpanId, name,
+    traceId,
+    spanId,
+    parentSpanId,
+    name,
     kind: internalKind,
     startTimeUnixNano: nanoseconds(startUs),
     endTimeUnixNano: nanoseconds(endUs),
-    attributes: attributesOf(attributes), droppedAttributesCount: 0,
+    attributes: attributesOf(attributes),
+    droppedAttributesCount: 0,
     events: events.map((event) => ({
-      name: event.name, timeUnixNano: nanoseconds(event.atUs), attributes: attributesOf(event.attributes), droppedAttributesCount: 0,
+      name: event.name,
+      timeUnixNano: nanoseconds(event.atUs),
+      attributes: attributesOf(event.attributes),
+      droppedAttributesCount: 0,
     })),
     droppedEventsCount: 0,
     status: { code: unsetStatus },

@@ -25,7 +25,10 @@ export class ProcessMetrics {
     this.#metrics.count('process_cpu_seconds_total', '', seconds - this.#processorSeconds);
     this.#processorSeconds = seconds;
     this.#metrics.note('process_resident_memory_bytes', process.memoryUsage.rss());
-    this.#metrics.note('nodejs_eventloop_lag_seconds', Math.max(0, this.#loop.max / nanosecondsPerSecond - resolutionMs / 1_000));
+    this.#metrics.note(
+      'nodejs_eventloop_lag_seconds',
+      Math.max(0, this.#loop.max / nanosecondsPerSecond - resolutionMs / 1_000),
+    );
     this.#loop.reset();
   }
 

@@ -1,16 +1,16 @@
-/** Sends spans to a collector by OTLP over HTTP, in a batch every few seconds; spans that cannot be sent are dropped. */
+/**
+ * Sends spans to a collector by OTLP over HTTP, in a batch every few seconds; spans that cannot be sent are dropped.
+ */
 import * as Context from 'effect/Context';
-import * as Layer from 'effect/Layer';
-import * as ManagedRuntime from 'effect/ManagedRuntime';
 import * as Effect from 'effect/Effect';
 import * as FetchHttpClient from 'effect/http/FetchHttpClient';
+import * as Layer from 'effect/Layer';
+import * as ManagedRuntime from 'effect/ManagedRuntime';
 import * as OtlpExporter from 'effect/observability/OtlpExporter';
 import * as OtlpResource from 'effect/observability/OtlpResource';
 import * as OtlpSerialization from 'effect/observability/OtlpSerialization';
-import { fetchOutside } from '../../../platform/outgoing-http.ts';
-import type { OutsideRequest } from '../../../platform/outgoing-http.ts';
-import { otlpSpan, scope } from './otlp-span.ts';
-import type { OtlpSpan } from './otlp-span.ts';
+import { fetchOutside, type OutsideRequest } from '../../../platform/outgoing-http.ts';
+import { otlpSpan, scope, type OtlpSpan } from './otlp-span.ts';
 import type { Attributes, StepSpan } from './step-spans.ts';
 
 export interface SpanExporterOptions {
@@ -41,8 +41,12 @@ const closeTimeoutMs = 3_000;
 
 class Sender extends Context.Service<Sender, { readonly push: (span: unknown) => void }>()('orrery/SpanSender') {}
 
-/** Decides by the lower 64 bits of the id, as OpenTelemetry's SDK for Python does, so that a trace is sent whole or not at all. */
-const isSampled = (traceId: string, share: number): boolean => share === 1 || Number.parseInt(traceId.slice(16), 16) < share * 2 ** 64;
+/**
+ * Decides by the lower 64 bits of the id, as OpenTelemetry's SDK for Python does, so that a trace is sent whole or not
+ * at all.
+ */
+const isSampled = (traceId: string, share: number): boolean =>
+  share === 1 || Number.parseInt(traceId.slice(16), 16) < share * 2 ** 64;
 
 /** The library drops spans silently, so each new kind of failure is told here. */
 function collectorFetch({ timeoutMs, warn }: SpanExporterOptions): typeof fetch {
@@ -70,22 +74,29 @@ function collectorFetch({ timeoutMs, warn }: SpanExporterOptions): typeof fetch 
 export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanExporter> {
   const { url, headers, resource, protocol, compression, sendEveryMs, spansPerRequestMax, sampledShare } = options;
   const described = OtlpResource.make({ attributes: resource });
-  const sender = Layer.effect(Sender, Effect.gen(function* () {
-    const serialization = yield* OtlpSerialization.OtlpSerialization;
-    return yield* OtlpExporter.make({
-      url, headers, compression,
-      label: 'orrery-node',
-      exportInterval: sendEveryMs,
-      maxBatchSize: spansPerRequestMax,
-      shutdownTimeout: closeTimeoutMs,
-      body: (spans: OtlpSpan[]) => {
-        const data = { resourceSpans: [{ resource: described, scopeSpans: [{ scope, spans }] }] };
-        return [serialization.traces(data), Effect.void];
-      },
-    });
-  }));
+  const sender = Layer.effect(
+    Sender,
+    Effect.gen(function* () {
+      const serialization = yield* OtlpSerialization.OtlpSerialization;
+      return yield* OtlpExporter.make({
+        url,
+        headers,
+        compression,
+        label: 'orrery-node',
+        exportInterval: sendEveryMs,
+        maxBatchSize: spansPerRequestMax,
+        shutdownTimeout: closeTimeoutMs,
+        body: (spans: OtlpSpan[]) => {
+          const data = { resourceSpans: [{ resource: described, scopeSpans: [{ scope, spans }] }] };
+          return [serialization.traces(data), Effect.void];
+        },
+      });
+    }),
+  );
   const format = protocol === 'http/json' ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf;
-  const client = FetchHttpClient.layer.pipe(Layer.provide(Layer.succeed(FetchHttpClient.Fetch, collectorFetch(options))));
+  const client = FetchHttpClient.layer.pipe(
+    Layer.provide(Layer.succeed(FetchHttpClient.Fetch, collectorFetch(options))),
+  );
   const parts = Layer.mergeAll(OtlpExporter.layerFlusher, format, client);
   const runtime = ManagedRuntime.make(sender.pipe(Layer.provide(parts)));
   const { push } = await runtime.runPromise(Sender);

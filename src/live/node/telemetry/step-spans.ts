@@ -72,7 +72,12 @@ export class StepSpans implements NodeWatcher {
     else if (entry.entry === 'observed') this.#note(entry.at, entry.kind, {});
     else if (entry.entry === 'rejected') this.#note(entry.at, 'rejected', { 'orrery.reason': entry.reason });
     else if (entry.entry === 'sent') {
-      const { to, key, occurrence, message: { kind } } = entry;
+      const {
+        to,
+        key,
+        occurrence,
+        message: { kind },
+      } = entry;
       const frame = frameIdentityText({ from: this.#node, incarnation: this.#incarnation, to, kind, key, occurrence });
       this.#note(entry.at, `sent ${kind}`, { 'orrery.frame': frame });
     }
@@ -85,16 +90,35 @@ export class StepSpans implements NodeWatcher {
 
   readonly settled = (): void => {
     if (this.#open === undefined) return;
-    const { input: { at, number, input: { event }, frame, cause }, beganMs, events } = this.#open;
+    const {
+      input: {
+        at,
+        number,
+        input: { event },
+        frame,
+        cause,
+      },
+      beganMs,
+      events,
+    } = this.#open;
     this.#open = undefined;
     const ids = spanIdsOf(this.#run, { node: this.#node, incarnation: this.#incarnation, number });
     const causing = cause === null ? undefined : spanIdsOf(this.#run, cause);
     const isNear = causing?.traceId === ids.traceId;
-    const identity = frame === undefined
-      ? {}
-      : { 'orrery.frame': frameIdentityText({ ...frame, from: String(event['from']), to: this.#node, kind: event.type }) };
+    const identity =
+      frame === undefined
+        ? {}
+        : {
+            'orrery.frame': frameIdentityText({
+              ...frame,
+              from: String(event['from']),
+              to: this.#node,
+              kind: event.type,
+            }),
+          };
     this.#push({
-      ...ids, events,
+      ...ids,
+      events,
       name: event.type,
       parentSpanId: isNear ? causing.spanId : undefined,
       links: causing === undefined || isNear ? [] : [causing],

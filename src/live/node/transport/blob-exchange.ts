@@ -1,16 +1,15 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 /**
  * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
  *
  * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
  */
 import type { Connection, Stream } from '@libp2p/interface';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef, BlobStore } from '../../../kernel/blobs.ts';
+import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { TransportLimits } from './options.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';
+import type { TransportLimits } from './options.ts';
 import { patiently } from './questions.ts';
 import { Turns } from './turns.ts';
 
@@ -32,8 +31,9 @@ export interface BlobExchangeParts {
 }
 
 /**
- * The lowest expected transfer rate, 8 kbit/s: one peer's share of a link when many download a model at once. A receiver that timed out
- * too soon would restart the download forever. If a peer is gone, its connection closes and ends the wait earlier.
+ * The lowest expected transfer rate, 8 kbit/s: one peer's share of a link when many download a model at once. A
+ * receiver that timed out too soon would restart the download forever. If a peer is gone, its connection closes and
+ * ends the wait earlier.
  */
 const bytesPerMsMin = 1;
 
@@ -58,7 +58,12 @@ export class BlobExchange {
 
   /** Fetches blobs under one shared timeout, because the message that waits for them blocks later ones. */
   async fetch(peer: NodeId, refs: readonly BlobRef[]): Promise<void> {
-    const signal = AbortSignal.timeout(blobsTimeoutMs(refs.reduce((sum, { bytes }) => sum + bytes, 0), this.#parts.limits));
+    const signal = AbortSignal.timeout(
+      blobsTimeoutMs(
+        refs.reduce((sum, { bytes }) => sum + bytes, 0),
+        this.#parts.limits,
+      ),
+    );
     for (const ref of refs) await this.#bring(peer, ref, signal);
   }
 
@@ -93,7 +98,8 @@ export class BlobExchange {
 
   async #ask(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits, connectionTo, progressed } = this.#parts;
-    if (ref.bytes > limits.blobBytesMax) throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
+    if (ref.bytes > limits.blobBytesMax)
+      throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
     const connection = await connectionTo(peer);
     if (connection === undefined) throw new BlobsMissing(peer, 'there is no connection');
     let bytes: Uint8Array | undefined;
@@ -115,7 +121,11 @@ export class BlobExchange {
   }
 
   /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
-  async answer(stream: Stream, connection: Connection, grants: (ref: BlobRef, gone: AbortSignal) => Promise<boolean>): Promise<void> {
+  async answer(
+    stream: Stream,
+    connection: Connection,
+    grants: (ref: BlobRef, gone: AbortSignal) => Promise<boolean>,
+  ): Promise<void> {
     const { blobs, limits, progressed } = this.#parts;
     const gone = new AbortController();
     stream.addEventListener('close', () => gone.abort(), { once: true });

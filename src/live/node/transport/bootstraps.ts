@@ -6,12 +6,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import { ProxyFailed } from '../proxy/proxy-dialer.ts';
+import { StrangerAnswered } from './connection-gater.ts';
 import { isOvertaken, reasonOf } from './dial.ts';
 import type { Directory } from './directory.ts';
-import { StrangerAnswered } from './connection-gater.ts';
 import type { TransportLimits } from './options.ts';
 
 export interface BootstrapParts {
@@ -34,7 +33,9 @@ export class Bootstraps {
       try {
         void this.#keep(text, multiaddr(text));
       } catch {
-        this.#parts.log(`the bootstrap address "${text}" is invalid: expected an address such as /ip4/10.0.0.1/tcp/4001`);
+        this.#parts.log(
+          `the bootstrap address "${text}" is invalid: expected an address such as /ip4/10.0.0.1/tcp/4001`,
+        );
       }
     }
   }
@@ -55,7 +56,8 @@ export class Bootstraps {
         complaint = '';
         void directory.tell(connection);
         // With its peer id, libp2p reuses an existing connection.
-        if (target === address && !text.includes('/p2p/')) target = address.encapsulate(`/p2p/${connection.remotePeer.toString()}`);
+        if (target === address && !text.includes('/p2p/'))
+          target = address.encapsulate(`/p2p/${connection.remotePeer.toString()}`);
         await closed(connection, signal);
       } catch (error) {
         if (signal.aborted || isSelf(error)) return;

@@ -31,7 +31,10 @@ export const hostOf = (address: string): string | undefined => /^\/ip[46]\/([^/]
 
 export type Gater = ConnectionGater & { denyDialMultiaddr(address: Multiaddr): boolean };
 
-/** Whether an address leads through a relay that is not in the roster. libp2p would store that relay before any handshake. */
+/**
+ * Whether an address leads through a relay that is not in the roster. libp2p would store that relay before any
+ * handshake.
+ */
 function hasStrangeRelay(address: Multiaddr, roster: Roster): boolean {
   const relays = address.toString().matchAll(/\/p2p\/([^/]+)(?=.*\/p2p-circuit)/gu);
   return [...relays].some(([, relay]) => roster.nodeOf(relay!) === undefined);
@@ -94,10 +97,14 @@ class Handshakes {
     }
     this.#tickets.set(connection, ticket);
     this.#open.set(ticket, connection);
-    connection.addEventListener('close', () => {
-      this.#open.delete(ticket);
-      if (this.#guard.fail(ticket)) this.#events.turnedAway('handshake', undefined);
-    }, { once: true });
+    connection.addEventListener(
+      'close',
+      () => {
+        this.#open.delete(ticket);
+        if (this.#guard.fail(ticket)) this.#events.turnedAway('handshake', undefined);
+      },
+      { once: true },
+    );
     return true;
   }
 

@@ -4,8 +4,7 @@
  * which needs no message between the two.
  */
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
-import { CODE_P2P, multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { CODE_P2P, multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { DialParts } from './dial.ts';
 import type { KnownPeer } from './roster.ts';
 
@@ -28,7 +27,12 @@ export const namedAs = (peer: PeerId, addresses: readonly Multiaddr[]): Multiadd
  * Dials one more connection to a peer, at the given addresses, although there may be one already. Rejects
  * where that peer does not answer.
  */
-export function dialAgain(node: Libp2p, peer: PeerId, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Connection> {
+export function dialAgain(
+  node: Libp2p,
+  peer: PeerId,
+  addresses: readonly Multiaddr[],
+  signal: AbortSignal,
+): Promise<Connection> {
   return node.dial(namedAs(peer, addresses), { signal, force: true });
 }
 

@@ -7,11 +7,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import { ProxyFailed } from '../proxy/proxy-dialer.ts';
-import type { Directory } from './directory.ts';
 import { Overtaken } from './connection-gater.ts';
+import type { Directory } from './directory.ts';
 import type { TransportLimits } from './options.ts';
 import type { KnownPeer } from './roster.ts';
 import type { MayTalk } from './transport.ts';
@@ -85,7 +84,11 @@ async function addressesOf({ directory }: DialParts, { peerId, addresses }: Know
 }
 
 async function attempt(
-  { node }: DialParts, { peerId }: KnownPeer, multiaddrs: Multiaddr[], signal: AbortSignal, answered: () => void,
+  { node }: DialParts,
+  { peerId }: KnownPeer,
+  multiaddrs: Multiaddr[],
+  signal: AbortSignal,
+  answered: () => void,
 ): Promise<Connection> {
   // Replace the addresses in libp2p's peer store, which may be outdated.
   await node.peerStore.patch(peerId, { multiaddrs });

@@ -53,7 +53,10 @@ export class Directory {
   readonly #records = new Map<string, KnownRecord>();
   /** Peers that many others know, by peer id; they are asked first. */
   readonly #wellKnown = new Set<string>();
-  /** The peers to look up in the next round of requests, by peer id. `#next` is that round; `#round` is the current or last one. */
+  /**
+   * The peers to look up in the next round of requests, by peer id. `#next` is that round; `#round` is the current or
+   * last one.
+   */
   #wanted = new Map<string, PeerId>();
   #next: Promise<ReadonlySet<string>> | undefined;
   #round: Promise<ReadonlySet<string>> | undefined;
@@ -94,7 +97,7 @@ export class Directory {
       const told = await this.#ownRecord();
       const answer = await this.#question(connection, [told.bytes, [self]]);
       const [held] = (Array.isArray(answer) ? answer : []) as readonly Value[];
-      if (held instanceof Uint8Array && await this.#isOvertaken(told.sequence, held)) {
+      if (held instanceof Uint8Array && (await this.#isOvertaken(told.sequence, held))) {
         await this.#question(connection, [(await this.#ownRecord()).bytes, []]);
       }
     } catch {
@@ -134,15 +137,18 @@ export class Directory {
     const asked = [...peers.filter(isWellKnown), ...peers.filter((peer) => !isWellKnown(peer))].slice(0, askedMax);
     const question: Question = [null, wanted.map((peer) => peer.toMultihash().bytes)];
     const news = new Set<string>();
-    await Promise.all(asked.map(async (peer) => {
-      const connection = node.getConnections(peer)[0];
-      const answer = connection === undefined ? undefined : await this.#question(connection, question).catch(() => {});
-      if (!Array.isArray(answer)) return;
-      for (const record of (answer as readonly Value[]).slice(0, wanted.length)) {
-        const about = record instanceof Uint8Array ? await this.#learn(record) : undefined;
-        if (about !== undefined) news.add(about);
-      }
-    }));
+    await Promise.all(
+      asked.map(async (peer) => {
+        const connection = node.getConnections(peer)[0];
+        const answer =
+          connection === undefined ? undefined : await this.#question(connection, question).catch(() => {});
+        if (!Array.isArray(answer)) return;
+        for (const record of (answer as readonly Value[]).slice(0, wanted.length)) {
+          const about = record instanceof Uint8Array ? await this.#learn(record) : undefined;
+          if (about !== undefined) news.add(about);
+        }
+      }),
+    );
     return news;
   }
 
@@ -215,7 +221,10 @@ export class Directory {
  * Parses a record, if it is of interest and signed by the peer that it is about; undefined otherwise.
  * Checking a signature is the most expensive part, so `isOfInterest` comes first.
  */
-async function signedRecord(bytes: Uint8Array, isOfInterest: (record: PeerRecord) => boolean): Promise<PeerRecord | undefined> {
+async function signedRecord(
+  bytes: Uint8Array,
+  isOfInterest: (record: PeerRecord) => boolean,
+): Promise<PeerRecord | undefined> {
   if (bytes.length > recordBytesMax) return undefined;
   try {
     const envelope = RecordEnvelope.createFromProtobuf(bytes);

@@ -1,3 +1,4 @@
+import type { Frame } from '../../../host/frames.ts';
 /**
  * The encoding of a frame on a stream: the length of a short list, the canonical bytes of that list, and the
  * message.
@@ -8,7 +9,6 @@
  */
 import { decode, encode } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Frame } from '../../../host/frames.ts';
 import type { ArrivedFrame } from './transport.ts';
 
 /** The message, and room for the list: numbers, a signature, and a key of some thousand bytes. */

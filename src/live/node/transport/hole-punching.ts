@@ -8,15 +8,12 @@
  * this file gives it the address at which the relay sees this node, and a way to dial from that port.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { dcutr } from '@libp2p/dcutr';
-import type { DCUtRServiceComponents } from '@libp2p/dcutr';
+import { dcutr, type DCUtRServiceComponents } from '@libp2p/dcutr';
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import { namedAs } from './dial-back.ts';
 import type { TransportLimits } from './options.ts';
-import { placeOf } from './shared-ports.ts';
-import type { SharedPorts } from './shared-ports.ts';
+import { placeOf, type SharedPorts } from './shared-ports.ts';
 
 const placePattern = /^\/ip[46]\/[\da-f.:]{2,45}\/tcp\/\d{1,5}$/u;
 
@@ -95,7 +92,8 @@ export class HolePunching {
     const [self, peer] = [this.#components.peerId, relayed.remotePeer].map(String) as [string, string];
     // Where both have started at once, one of them has to yield, or both would wait for the other's
     // handshake.
-    if (this.#met.get(peer) === 'self' && self < peer) throw new Error('this node is already hole punching to that peer');
+    if (this.#met.get(peer) === 'self' && self < peer)
+      throw new Error('this node is already hole punching to that peer');
     if (this.#answered.has(peer)) throw new Error('this node tried hole punching to that peer a moment ago');
     this.#answered.add(peer);
     setTimeout(() => this.#answered.delete(peer), this.#parts.limits.dialTimeoutMs).unref();
@@ -103,7 +101,9 @@ export class HolePunching {
   }
 
   async #meet(
-    relayed: Connection, begunBy: 'self' | 'peer', how: (upgrade: ConnectionUpgrade, kept: Connection) => Promise<void>,
+    relayed: Connection,
+    begunBy: 'self' | 'peer',
+    how: (upgrade: ConnectionUpgrade, kept: Connection) => Promise<void>,
   ): Promise<void> {
     const name = relayed.remotePeer.toString();
     this.#met.set(name, begunBy);
@@ -123,7 +123,9 @@ export class HolePunching {
     const { ports, limits } = this.#parts;
     const relay = /\/p2p\/(?<relay>[^/]+)\/p2p-circuit/u.exec(remoteAddr.toString())?.groups?.['relay'];
     const connections = this.#components.connectionManager.getConnections();
-    const connection = connections.find((one) => one.remotePeer.toString() === relay && ports.portOf(one) !== undefined);
+    const connection = connections.find(
+      (one) => one.remotePeer.toString() === relay && ports.portOf(one) !== undefined,
+    );
     if (connection === undefined) return undefined;
     const late = sleep(limits.questionTimeoutMs, undefined, { ref: false });
     const place = await Promise.race([this.#seenOver(connection).promise, late]);
@@ -139,23 +141,36 @@ export class HolePunching {
     const openConnection: OpenConnection = (addresses, options) =>
       this.#dial(relayed, localPort, [addresses].flat() as Multiaddr[], options);
     return dcutr({ timeout: this.#parts.limits.dialTimeoutMs })({
-      registrar, transportManager, logger,
+      registrar,
+      transportManager,
+      logger,
       peerStore: Object.create(peerStore, { get: { value: async () => ({ addresses: [] }) } }) as typeof peerStore,
-      addressManager: Object.create(addressManager, { getAddresses: { value: () => [multiaddr(place)] } }) as typeof addressManager,
-      connectionManager: Object.create(connectionManager, { openConnection: { value: openConnection } }) as typeof connectionManager,
+      addressManager: Object.create(addressManager, {
+        getAddresses: { value: () => [multiaddr(place)] },
+      }) as typeof addressManager,
+      connectionManager: Object.create(connectionManager, {
+        openConnection: { value: openConnection },
+      }) as typeof connectionManager,
     }) as ConnectionUpgrade;
   }
 
   async #dial(
-    { remotePeer }: Connection, localPort: number, addresses: readonly Multiaddr[], options: Parameters<OpenConnection>[1] = {},
+    { remotePeer }: Connection,
+    localPort: number,
+    addresses: readonly Multiaddr[],
+    options: Parameters<OpenConnection>[1] = {},
   ): Promise<Connection> {
     const { ports, over } = this.#parts;
     const signal = AbortSignal.any([over, ...(options.signal === undefined ? [] : [options.signal])]);
-    const places = namedAs(remotePeer, addresses.filter((address) => placePattern.test(placeOf(address))).slice(0, placesMax));
+    const places = namedAs(
+      remotePeer,
+      addresses.filter((address) => placePattern.test(placeOf(address))).slice(0, placesMax),
+    );
     if (places.length === 0) throw new Error(`${remotePeer.toString()} sent no address for hole punching`);
     try {
       for (let attempt = 1; ; attempt += 1) {
-        for (const address of places) ports.plans.set(address.toString(), { localPort, initiator: options.initiator !== false });
+        for (const address of places)
+          ports.plans.set(address.toString(), { localPort, initiator: options.initiator !== false });
         try {
           return await this.#components.connectionManager.openConnection(places, { signal, force: true });
         } catch (error) {

@@ -2,20 +2,15 @@
 import { multicodec as upgradeStreamName } from '@libp2p/dcutr';
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
-import { blobsAtOnceMax, blobStreamName } from './blob-exchange.ts';
-import type { BlobExchange } from './blob-exchange.ts';
-import { directoryStreamName } from './directory.ts';
-import type { Directory } from './directory.ts';
+import { blobsAtOnceMax, blobStreamName, type BlobExchange } from './blob-exchange.ts';
+import { directoryStreamName, type Directory } from './directory.ts';
+import type { HolePunching } from './hole-punching.ts';
 import type { Link } from './link.ts';
 import type { SpokenProtocol, TransportLimits } from './options.ts';
 import { answerPulse, pulseStreamName } from './pulse.ts';
-import type { HolePunching } from './hole-punching.ts';
-import { answer } from './questions.ts';
-import type { Reply } from './questions.ts';
-import { reachStreamName } from './reach.ts';
-import type { Reach } from './reach.ts';
-import { settingsGate, settingsStreamName } from './settings.ts';
-import type { SettingsExchange } from './settings.ts';
+import { answer, type Reply } from './questions.ts';
+import { reachStreamName, type Reach } from './reach.ts';
+import { settingsGate, settingsStreamName, type SettingsExchange } from './settings.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
 import { clockStreamName } from './wall-clock.ts';
 
@@ -55,14 +50,19 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       },
       { maxInboundStreams, runOnLimitedConnection: true },
     );
-  const reply = (streamName: string, replyTo: (question: Value | undefined, link: Link, connection: Connection) => ReturnType<Reply>) =>
+  const reply = (
+    streamName: string,
+    replyTo: (question: Value | undefined, link: Link, connection: Connection) => ReturnType<Reply>,
+  ) =>
     handle(streamName, questionStreamsMax, (stream, link, connection) =>
-      answer(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)));
+      answer(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)),
+    );
 
   const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
   for (const protocol of protocols) {
     await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
-      if (admits === undefined || await admits(link.peerId, connection)) link.accept(protocol.name, stream, connection);
+      if (admits === undefined || (await admits(link.peerId, connection)))
+        link.accept(protocol.name, stream, connection);
       else stream.abort(new Error('the settings of the peer do not fit'));
     });
   }
@@ -73,9 +73,12 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       return settings.own();
     });
   }
-  await handle(pulseStreamName, frameStreamsMax, (stream, link, connection) => answerPulse(stream, () => link.heard(connection)));
+  await handle(pulseStreamName, frameStreamsMax, (stream, link, connection) =>
+    answerPulse(stream, () => link.heard(connection)),
+  );
   await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>
-    blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)));
+    blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)),
+  );
   await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
   await reply(versionsStreamName, (question, link) => {
     const asked = versionAskedFor(question, protocols);
@@ -90,7 +93,9 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   });
   await reply(clockStreamName, wallClock);
   if (punching !== undefined) {
-    await handle(upgradeStreamName, frameStreamsMax, (stream, _link, connection) => punching.answer(stream, connection));
+    await handle(upgradeStreamName, frameStreamsMax, (stream, _link, connection) =>
+      punching.answer(stream, connection),
+    );
   }
   await reply(reachStreamName, (question, _link, connection) => reach.reply(question, connection.remotePeer));
 }

@@ -1,21 +1,22 @@
 /**
  * Makes a single small frame cheap, for roles that wait for each answer. No byte of any protocol changes.
  *
- * By itself libp2p gives the socket four writes for a frame, and its receiver answers with a window update in two more. Each write is a
- * packet that wakes the other process. With these changes a frame is one write.
+ * By itself libp2p gives the socket four writes for a frame, and its receiver answers with a window update in two more.
+ * Each write is a packet that wakes the other process. With these changes a frame is one write.
  */
 import type { MessageStream } from '@libp2p/interface';
 import { assert } from '../../../kernel/assert.ts';
 import { withoutStackTraces } from '../../../platform/primitives.ts';
 
 /**
- * Joins the parts of each write to a stream. The errors that Noise and Node's ciphers throw and catch for every message get no
- * stack traces.
+ * Joins the parts of each write to a stream. The errors that Noise and Node's ciphers throw and catch for every message
+ * get no stack traces.
  */
 export function joinWrites(stream: MessageStream): void {
   const [send, dispatch] = [stream.send.bind(stream), stream.dispatchEvent.bind(stream)];
   stream.send = (data) => withoutStackTraces(() => send(data.subarray()));
-  stream.dispatchEvent = (event) => (event.type === 'message' ? withoutStackTraces(() => dispatch(event)) : dispatch(event));
+  stream.dispatchEvent = (event) =>
+    event.type === 'message' ? withoutStackTraces(() => dispatch(event)) : dispatch(event);
 }
 
 /** The parts of libp2p's Yamux that decide on window updates. It has no public option for that. */

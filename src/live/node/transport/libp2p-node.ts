@@ -2,7 +2,14 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2';
 import { identify } from '@libp2p/identify';
 import type {
-  ConnectionEncrypter, Libp2p, MessageStream, PeerId, PeerRouting, PrivateKey, SecuredConnection, StreamMuxerFactory,
+  ConnectionEncrypter,
+  Libp2p,
+  MessageStream,
+  PeerId,
+  PeerRouting,
+  PrivateKey,
+  SecuredConnection,
+  StreamMuxerFactory,
 } from '@libp2p/interface';
 import { memory } from '@libp2p/memory';
 import { noise } from '@libp2p/noise';
@@ -10,18 +17,16 @@ import { preSharedKey } from '@libp2p/pnet';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import type { Multiaddr } from '@multiformats/multiaddr';
-import { createLibp2p } from 'libp2p';
-import type { Libp2pOptions } from 'libp2p';
+import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { assert } from '../../../kernel/assert.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { isOnionAddress } from '../address-form.ts';
 import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import type { Gater } from './connection-gater.ts';
-import { proxiedTcp } from './proxied-tcp.ts';
-import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
-import { HolePunching } from './hole-punching.ts';
-import type { HolePunchingComponents } from './hole-punching.ts';
+import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
 import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
+import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
+import { proxiedTcp } from './proxied-tcp.ts';
 import type { SharedPorts } from './shared-ports.ts';
 
 /**
@@ -64,8 +69,10 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
   const unhurried = { skipStreamMuxerNegotiation: true };
   return {
     protocol: inner.protocol,
-    secureInbound: async (stream, options) => bounded(stream, await inner.secureInbound(stream, { ...options, ...unhurried })),
-    secureOutbound: async (stream, options) => bounded(stream, await inner.secureOutbound(stream, { ...options, ...unhurried })),
+    secureInbound: async (stream, options) =>
+      bounded(stream, await inner.secureInbound(stream, { ...options, ...unhurried })),
+    secureOutbound: async (stream, options) =>
+      bounded(stream, await inner.secureOutbound(stream, { ...options, ...unhurried })),
   };
 }
 
@@ -76,7 +83,11 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
 function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamMuxerFactory {
   const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
   // 1,000 is yamux's own limit for the streams that this end opens.
-  const inner = yamux({ maxInboundStreams: streamsMax + circuitsMax, maxOutboundStreams: 1_000 + circuitsMax, streamOptions })();
+  const inner = yamux({
+    maxInboundStreams: streamsMax + circuitsMax,
+    maxOutboundStreams: 1_000 + circuitsMax,
+    streamOptions,
+  })();
   return {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
@@ -98,8 +109,8 @@ function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamM
 }
 
 /**
- * Yamux announces a stream of this end by a window update in a microtask, where an error would end the process. That write throws if the
- * connection has closed meanwhile, or the stream to its relay has.
+ * Yamux announces a stream of this end by a window update in a microtask, where an error would end the process. That
+ * write throws if the connection has closed meanwhile, or the stream to its relay has.
  */
 function catchWindowUpdates(muxer: object): void {
   const hooked = muxer as { onCreateStream(): { sendWindowUpdate(): void } };
@@ -118,7 +129,10 @@ function catchWindowUpdates(muxer: object): void {
   };
 }
 
-/** Reports each stream that the peer opens, also one that never names a protocol. A listener would take early streams from libp2p. */
+/**
+ * Reports each stream that the peer opens, also one that never names a protocol. A listener would take early streams
+ * from libp2p.
+ */
 function onRemoteStream(muxer: object, opened: () => void): void {
   const hooked = muxer as { onRemoteStream(stream: unknown): void };
   const take = hooked.onRemoteStream.bind(muxer);
@@ -157,19 +171,28 @@ function protectorOf(networkKey: Uint8Array): NonNullable<Libp2pOptions['connect
  * The additional services of a network with relays. Nodes of the roster may use a relay without the limits
  * that libp2p sets for strangers.
  */
-function relayingOf({ serves }: Relaying, peers: number, { ports, limits, over }: NodeParts): NonNullable<Libp2pOptions['services']> {
+function relayingOf(
+  { serves }: Relaying,
+  peers: number,
+  { ports, limits, over }: NodeParts,
+): NonNullable<Libp2pOptions['services']> {
   const reservations = { applyDefaultLimit: false, maxReservations: peers };
   const streams = { maxInboundHopStreams: circuitsMaxOf(peers), maxOutboundStopStreams: circuitsMaxOf(peers) };
   return {
     identify: identify(),
     ...(serves ? { relay: circuitRelayServer({ reservations, ...streams }) } : {}),
-    ...(ports === undefined ? {} : {
-      punching: (components: HolePunchingComponents) => new HolePunching(components, { ports, limits, over }),
-    }),
+    ...(ports === undefined
+      ? {}
+      : {
+          punching: (components: HolePunchingComponents) => new HolePunching(components, { ports, limits, over }),
+        }),
   };
 }
 
-/** The transport through relays. It has no setting for the connections that it dials, of which libp2p allows 64 unless a dial says more. */
+/**
+ * The transport through relays. It has no setting for the connections that it dials, of which libp2p allows 64 unless a
+ * dial says more.
+ */
 function relayedTransport(circuitsMax: number): ReturnType<typeof circuitRelayTransport> {
   const streams = { maxOutboundStreams: circuitsMax };
   return (components) => {
@@ -180,7 +203,8 @@ function relayedTransport(circuitsMax: number): ReturnType<typeof circuitRelayTr
   };
 }
 
-const hidesLocation = (address: Multiaddr): boolean => isOnionAddress(address.toString()) || address.toString().includes('/p2p-circuit');
+const hidesLocation = (address: Multiaddr): boolean =>
+  isOnionAddress(address.toString()) || address.toString().includes('/p2p-circuit');
 
 /** Creates a node without starting it. */
 export function createNode(options: TransportOptions, parts: NodeParts): Promise<Libp2p<OwnServices>> {
@@ -208,11 +232,13 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     connectionGater: {
       ...gater,
       // RFC 7686 §2: an onion name must not reach the DNS.
-      denyDialMultiaddr: (address) => (proxy === undefined && isOnionAddress(address.toString())) || gater.denyDialMultiaddr(address),
+      denyDialMultiaddr: (address) =>
+        (proxy === undefined && isOnionAddress(address.toString())) || gater.denyDialMultiaddr(address),
     },
     peerRouters: [() => routing],
-    // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then not be dialed.
-    // The store holds only peers and relays of the roster, each with at most 100 addresses, and a dial replaces those of its peer.
+    // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then
+    // not be dialed. The store holds only peers and relays of the roster, each with at most 100 addresses, and a dial
+    // replaces those of its peer.
     peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.
     connectionMonitor: { enabled: false },

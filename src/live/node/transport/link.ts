@@ -11,18 +11,16 @@ import type { Frame } from '../../../host/frames.ts';
 import type { Guard } from '../../../host/guard.ts';
 import type { PeerAllowance } from '../../../host/peer-allowance.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { dial, DialFailed } from './dial.ts';
-import type { DialParts } from './dial.ts';
+import type { Clock } from '../../../kernel/token-bucket.ts';
 import { dialBack } from './dial-back.ts';
+import { dial, DialFailed, type DialParts } from './dial.ts';
+import type { HolePunching } from './hole-punching.ts';
 import type { SpokenProtocol } from './options.ts';
 import type { KnownPeer } from './roster.ts';
-import type { HolePunching } from './hole-punching.ts';
 import { Session } from './session.ts';
 import type { Stillness } from './stillness.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
 import type { TransportEvents } from './transport.ts';
-import { behindOf, otherVersionWords } from './versions.ts';
-import type { Versions } from './versions.ts';
+import { behindOf, otherVersionWords, type Versions } from './versions.ts';
 
 export interface LinkParts extends DialParts {
   readonly events: TransportEvents;
@@ -49,7 +47,9 @@ export class Link {
   #leaving: Connection | undefined;
   /** The time since which the peer's queue has been full; undefined when it is not. */
   #fullSince: number | undefined;
-  /** The sides (this node or the peer) already logged as needing an upgrade, so that retries do not repeat the message. */
+  /**
+   * The sides (this node or the peer) already logged as needing an upgrade, so that retries do not repeat the message.
+   */
   readonly #behind = new Set<string>();
   readonly #allowance: PeerAllowance;
 
@@ -157,20 +157,28 @@ export class Link {
   }
 
   /**
-   * Whether a new inbound connection means that the peer has lost the existing one. A connected peer dials only if both sides dialed at
-   * once, and then the existing connection is outbound and no older than the dial timeout.
+   * Whether a new inbound connection means that the peer has lost the existing one. A connected peer dials only if both
+   * sides dialed at once, and then the existing connection is outbound and no older than the dial timeout.
    */
   #isReplacedBy(connection: Connection): boolean {
     if (connection.direction === 'outbound') return false;
     const isOld = ({ direction, timeline }: Connection): boolean =>
       direction === 'inbound' || timeline.open + this.#parts.limits.dialTimeoutMs < connection.timeline.open;
-    return [...this.#session!.connections].some((other) => other !== connection && other.direct === connection.direct && isOld(other));
+    return [...this.#session!.connections].some(
+      (other) => other !== connection && other.direct === connection.direct && isOld(other),
+    );
   }
 
   #newSession(): Session {
     const { events, limits, protocols, now, stillness } = this.#parts;
     const session: Session = new Session({
-      peer: this.#peer.id, events, limits, protocols, now, stillness, frames: this.#allowance.frames,
+      peer: this.#peer.id,
+      events,
+      limits,
+      protocols,
+      now,
+      stillness,
+      frames: this.#allowance.frames,
       offended: () => this.#offend(),
       isGreylisted: () => this.#parts.guard.isGreylisted(this.#peer.id),
       speaksOther: (versions) => this.speaksOther(versions),
@@ -223,7 +231,10 @@ export class Link {
     return waitMs !== undefined && !gone.aborted;
   }
 
-  /** It always yields to the event loop, as a frame in the mailbox does. Otherwise a buffer of forgeries would be checked in one turn. */
+  /**
+   * It always yields to the event loop, as a frame in the mailbox does. Otherwise a buffer of forgeries would be
+   * checked in one turn.
+   */
   async blame(reason: string, gone: AbortSignal): Promise<void> {
     await nextTurn();
     if (gone.aborted && reason === 'missingBlob') return;
@@ -235,7 +246,9 @@ export class Link {
   #offend(): void {
     const { guard, limits, log } = this.#parts;
     if (!guard.offend(this.#peer.id)) return;
-    log(`${this.#peer.id} keeps breaking the rules of the transport, and is greylisted for ${limits.greylistMs / 1_000} s`);
+    log(
+      `${this.#peer.id} keeps breaking the rules of the transport, and is greylisted for ${limits.greylistMs / 1_000} s`,
+    );
     this.turnAway('greylisted');
     this.disconnect('reset');
   }

@@ -1,15 +1,14 @@
 /** The options of a transport, and its limits of time and memory. */
-import { guardLimits } from '../../../host/guard.ts';
-import type { GuardLimits } from '../../../host/guard.ts';
+import { guardLimits, type GuardLimits } from '../../../host/guard.ts';
 import type { BlobStore } from '../../../kernel/blobs.ts';
-import { limits } from '../../../kernel/limits.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { Clock } from '../../../kernel/token-bucket.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { HearReach } from './reach.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
 import type { SettingsExchange } from './settings.ts';
-import type { WallClock } from './wall-clock.ts';
 import type { MayTalk, Peer, TransportEvents } from './transport.ts';
+import type { WallClock } from './wall-clock.ts';
 
 /** Sockets, or queues between nodes of one process. */
 export type Medium = 'tcp' | 'memory';
@@ -53,7 +52,10 @@ export interface TransportOptions {
   readonly relaying?: Relaying;
   /** A secret of 32 bytes that all nodes of a private network share; without it a handshake fails. */
   readonly networkKey?: Uint8Array;
-  /** Makes all outgoing connections. The node then announces only onion and relay addresses, and never tries for a direct connection. */
+  /**
+   * Makes all outgoing connections. The node then announces only onion and relay addresses, and never tries for a
+   * direct connection.
+   */
   readonly proxy?: Proxy;
   readonly limits?: Partial<TransportLimits>;
   /** A monotonic clock in milliseconds, for rates and time limits. */

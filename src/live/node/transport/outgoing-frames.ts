@@ -38,7 +38,10 @@ export class OutgoingFrames {
   }
 
   #open(): Promise<void> {
-    return this.#parts.open().then((stream) => this.#begin(stream), (error: unknown) => this.#fail(error));
+    return this.#parts.open().then(
+      (stream) => this.#begin(stream),
+      (error: unknown) => this.#fail(error),
+    );
   }
 
   /** Number of frames that wait here. */
@@ -72,8 +75,8 @@ export class OutgoingFrames {
   }
 
   /**
-   * The first frames of a turn of the event loop go out as soon as their step is over, because the peer may be waiting for them. The
-   * others share one write: in libp2p the overhead of a write is three times the cost of a frame.
+   * The first frames of a turn of the event loop go out as soon as their step is over, because the peer may be waiting
+   * for them. The others share one write: in libp2p the overhead of a write is three times the cost of a frame.
    */
   #pumpSoon(): void {
     if (this.#isPumpDue || this.#stream === undefined) return;
@@ -100,7 +103,11 @@ export class OutgoingFrames {
 
   #nextBatch(): Uint8Array[] {
     const envelopes: Uint8Array[] = [];
-    for (let bytes = 0; bytes < batchBytes && envelopes.length < this.#queue.length; bytes += envelopes.at(-1)!.length) {
+    for (
+      let bytes = 0;
+      bytes < batchBytes && envelopes.length < this.#queue.length;
+      bytes += envelopes.at(-1)!.length
+    ) {
       envelopes.push(encodeEnvelope(this.#queue[envelopes.length]!));
     }
     this.#queue.splice(0, envelopes.length);

@@ -1,8 +1,7 @@
 /** libp2p's TCP transport with every outgoing connection made by a proxy. */
 import type { Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
-import { tcp } from '@libp2p/tcp';
-import type { TCPComponents, TCPDialOptions } from '@libp2p/tcp';
+import { tcp, type TCPComponents, type TCPDialOptions } from '@libp2p/tcp';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { assert } from '../../../kernel/assert.ts';
 import { isTcpAddress } from '../address-form.ts';
@@ -26,10 +25,11 @@ export function proxiedTcp(dialer: ProxyDialer): (components: TCPComponents) => 
     const [dial, dialFilter] = [inner.dial.bind(inner), inner.dialFilter.bind(inner)];
     inner['_connect'] = (address, { signal }) => dialer.connect(endpointOf(address), signal);
     inner.dialFilter = (addresses) => dialFilter(addresses).filter((address) => isTcpAddress(address.toString()));
-    inner.dial = (address, options) => dial(address, options).catch((error: Error) => {
-      if (error.name === 'EncryptionFailedError' && !options.signal.aborted) dialer.misled(endpointOf(address));
-      throw error;
-    });
+    inner.dial = (address, options) =>
+      dial(address, options).catch((error: Error) => {
+        if (error.name === 'EncryptionFailedError' && !options.signal.aborted) dialer.misled(endpointOf(address));
+        throw error;
+      });
     return inner;
   };
 }

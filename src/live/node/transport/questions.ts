@@ -1,14 +1,17 @@
 /** Short requests between nodes: one value as the request, one value as the answer, on a stream of its own. */
 import type { Connection, Stream } from '@libp2p/interface';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { joinPieces, piecesOf } from './framing.ts';
 
 /** Maximum size of a request or answer: the longest has the signed records of 64 nodes, with a few addresses each. */
 const valueBytesMax = 65_536;
 
 /** Runs a task on a stream, and aborts the stream at a time limit. */
-export async function patiently<Result>(stream: Stream, signal: AbortSignal, task: () => Promise<Result>): Promise<Result> {
+export async function patiently<Result>(
+  stream: Stream,
+  signal: AbortSignal,
+  task: () => Promise<Result>,
+): Promise<Result> {
   const giveUp = (): void => stream.abort(new Error('it took too long'));
   signal.addEventListener('abort', giveUp, { once: true });
   try {
@@ -27,7 +30,12 @@ async function read(stream: Stream): Promise<Value | undefined> {
  * A peer's answer; undefined when it cannot be decoded. Rejects when the stream breaks or the time limit is
  * reached.
  */
-export async function ask(connection: Connection, streamName: string, question: Value, signal: AbortSignal): Promise<Value | undefined> {
+export async function ask(
+  connection: Connection,
+  streamName: string,
+  question: Value,
+  signal: AbortSignal,
+): Promise<Value | undefined> {
   const stream = await connection.newStream(streamName, { signal, runOnLimitedConnection: true });
   return patiently(stream, signal, async () => {
     stream.send(joinPieces([encode(question)]));

@@ -10,16 +10,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Value } from '../../../kernel/codec.ts';
+import { TokenBuckets, type Clock } from '../../../kernel/token-bucket.ts';
 import { isTcpAddress } from '../address-form.ts';
 import { dialAgain, directOnes } from './dial-back.ts';
 import type { TransportLimits } from './options.ts';
 import { ask } from './questions.ts';
 import type { SharedPorts } from './shared-ports.ts';
-import { TokenBuckets } from '../../../kernel/token-bucket.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
 
 export const reachStreamName = '/orrery/reach/1';
 
@@ -109,7 +107,12 @@ export class Reach {
     if (connection === undefined) return undefined;
     this.#trials.add(peer.toString());
     try {
-      const answer = await ask(connection, reachStreamName, this.#announced(), AbortSignal.timeout(limits.questionTimeoutMs));
+      const answer = await ask(
+        connection,
+        reachStreamName,
+        this.#announced(),
+        AbortSignal.timeout(limits.questionTimeoutMs),
+      );
       return typeof answer === 'boolean' ? answer : undefined;
     } catch {
       return undefined;
@@ -122,7 +125,8 @@ export class Reach {
   async reply(question: Value | undefined, asker: PeerId): Promise<boolean | null> {
     const { node, limits } = this.#parts;
     const [name, addresses] = [asker.toString(), addressesIn(question)];
-    if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name)) return null;
+    if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name))
+      return null;
     this.#trials.add(name);
     try {
       // The asker waits twice as long for the answer.
@@ -140,7 +144,9 @@ export class Reach {
 function addressesIn(question: Value | undefined): readonly Multiaddr[] {
   if (!Array.isArray(question) || question.length > addressesMax) return [];
   try {
-    const texts = (question as readonly Value[]).filter((text) => typeof text === 'string' && text.length <= addressLengthMax) as string[];
+    const texts = (question as readonly Value[]).filter(
+      (text) => typeof text === 'string' && text.length <= addressLengthMax,
+    ) as string[];
     return directOnes(texts.filter(isTcpAddress).map((text) => multiaddr(text)));
   } catch {
     return []; // One of them is not a valid address.

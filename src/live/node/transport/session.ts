@@ -9,17 +9,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Clock, TokenBucket } from '../../../kernel/token-bucket.ts';
 import { decodeEnvelope, envelopeBytesMax } from './envelope.ts';
+import { piecesOf, PieceTooLong } from './framing.ts';
 import { Handover } from './handover.ts';
 import type { SpokenProtocol, TransportLimits } from './options.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
-import { piecesOf, PieceTooLong } from './framing.ts';
 import { Pulse, pulseStreamName } from './pulse.ts';
 import type { Stillness } from './stillness.ts';
-import type { Clock, TokenBucket } from '../../../kernel/token-bucket.ts';
 import type { TransportEvents } from './transport.ts';
-import { OtherVersion, streamNameOf, whyNotTaken } from './versions.ts';
-import type { Versions } from './versions.ts';
+import { OtherVersion, streamNameOf, whyNotTaken, type Versions } from './versions.ts';
 
 export interface SessionParts {
   readonly peer: NodeId;
@@ -52,7 +51,9 @@ export class Session {
   readonly #outgoing = new Map<string, OutgoingFrames>();
   /** For each protocol, a promise that resolves when its last incoming stream has been read. */
   readonly #incoming = new Map<string, Promise<void>>();
-  /** Resolves to true when the session becomes the current one, or to false if it ends first; its frames are then lost. */
+  /**
+   * Resolves to true when the session becomes the current one, or to false if it ends first; its frames are then lost.
+   */
   readonly #begun = Promise.withResolvers<boolean>();
   readonly #over = new AbortController();
   /** Whether the peer has announced a graceful shutdown. */
@@ -140,7 +141,8 @@ export class Session {
     connection.addEventListener('close', () => this.#lost(connection));
     // It may have closed before the listeners were added.
     if (connection.status !== 'open') return this.#lost(connection);
-    const isFirstDirect = connection.direct && [...this.#connections].every((other) => other === connection || !other.direct);
+    const isFirstDirect =
+      connection.direct && [...this.#connections].every((other) => other === connection || !other.direct);
     if (isFirstDirect) for (const frames of this.#outgoing.values()) frames.move();
   }
 
@@ -157,7 +159,8 @@ export class Session {
    * no frames.
    */
   #carry(connection: Connection, stream: Stream): void {
-    const count = (change: number): void => void this.#carrying.set(connection, (this.#carrying.get(connection) ?? 0) + change);
+    const count = (change: number): void =>
+      void this.#carrying.set(connection, (this.#carrying.get(connection) ?? 0) + change);
     count(1);
     stream.addEventListener('close', () => {
       if (stream.status === 'closed' && connection.status === 'open') count(-1);
@@ -195,7 +198,9 @@ export class Session {
       this.#carry(connection, stream);
       return stream;
     } catch (error) {
-      throw (error as Error).name === 'UnsupportedProtocolError' ? await whyNotTaken(connection, protocol, signal) : error;
+      throw (error as Error).name === 'UnsupportedProtocolError'
+        ? await whyNotTaken(connection, protocol, signal)
+        : error;
     }
   }
 
@@ -203,7 +208,10 @@ export class Session {
   accept(protocol: string, stream: Stream, connection: Connection): void {
     this.#carry(connection, stream);
     const before = this.#incoming.get(protocol) ?? Promise.resolve();
-    this.#incoming.set(protocol, before.then(() => this.#read(protocol, stream, connection)));
+    this.#incoming.set(
+      protocol,
+      before.then(() => this.#read(protocol, stream, connection)),
+    );
   }
 
   /** Frames that were received before a session ended are still handled, unless their sender is greylisted. */
@@ -250,7 +258,8 @@ export class Session {
     this.#over.abort();
     this.#begun.resolve(false);
     for (const frames of this.#outgoing.values()) frames.drop();
-    for (const connection of this.#connections) connection.abort(new Error(`the link to ${this.#parts.peer} ended: ${reason}`));
+    for (const connection of this.#connections)
+      connection.abort(new Error(`the link to ${this.#parts.peer} ended: ${reason}`));
     void Promise.all(this.#incoming.values()).then(() => this.#parts.ended(reason));
   }
 

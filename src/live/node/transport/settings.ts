@@ -14,7 +14,8 @@ export interface SettingsExchange {
 
 /** Gives a function that asks once for each connection. It rejects if the peer does not answer, and asks again then. */
 export function settingsGate(
-  exchange: SettingsExchange, timeoutMs: number,
+  exchange: SettingsExchange,
+  timeoutMs: number,
 ): (peer: NodeId, connection: Connection) => Promise<boolean> {
   const verdicts = new WeakMap<Connection, Promise<boolean>>();
   const settingsOf = (connection: Connection): Promise<Value | undefined> =>

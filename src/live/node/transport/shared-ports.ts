@@ -4,8 +4,7 @@
  * address, on which hole punching relies.
  */
 import type { Connection, MultiaddrConnection, Transport, Upgrader, UpgraderOptions } from '@libp2p/interface';
-import { tcp } from '@libp2p/tcp';
-import type { TCPComponents, TCPDialOptions } from '@libp2p/tcp';
+import { tcp, type TCPComponents, type TCPDialOptions } from '@libp2p/tcp';
 import type { Multiaddr } from '@multiformats/multiaddr';
 
 /** How to dial one address: from a port that is in use, and whether this end begins the handshake. */

@@ -4,28 +4,23 @@ import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
-import { Directory } from './directory.ts';
 import { connectionGaterOf, hostOf } from './connection-gater.ts';
+import { Directory } from './directory.ts';
 import { goodbyeStreamName, takeStreams } from './incoming-streams.ts';
-import { createNode } from './libp2p-node.ts';
-import type { OwnServices } from './libp2p-node.ts';
-import { Link } from './link.ts';
-import type { LinkParts } from './link.ts';
-import { defaultLimits, proxyLimits } from './options.ts';
-import type { TransportLimits, TransportOptions } from './options.ts';
+import { createNode, type OwnServices } from './libp2p-node.ts';
+import { Link, type LinkParts } from './link.ts';
+import { defaultLimits, proxyLimits, type TransportLimits, type TransportOptions } from './options.ts';
 import { ask } from './questions.ts';
 import { Reach } from './reach.ts';
 import { Roster } from './roster.ts';
 import { SharedPorts } from './shared-ports.ts';
 import { Stillness } from './stillness.ts';
-import { hushable } from './transport.ts';
-import type { HushedEvents, Transport } from './transport.ts';
+import { hushable, type HushedEvents, type Transport } from './transport.ts';
 import { Turns } from './turns.ts';
 import { aheadMsOf } from './wall-clock.ts';
 
@@ -57,7 +52,8 @@ class Libp2pTransport implements Transport {
     this.#parts = parts;
     for (const peer of roster.peers()) this.#links.set(peer.id, new Link(peer, parts));
     this.#blobs = new BlobExchange({
-      blobs: options.blobs, limits,
+      blobs: options.blobs,
+      limits,
       connectionTo: (peer) => this.#connectionTo(peer),
       progressed: (connection) => this.#linkOf(connection)?.progressed(connection),
     });
@@ -86,7 +82,11 @@ class Libp2pTransport implements Transport {
   }
 
   async #compareClocks(connection: Connection): Promise<void> {
-    const { options: { wallClock }, roster, limits } = this.#parts;
+    const {
+      options: { wallClock },
+      roster,
+      limits,
+    } = this.#parts;
     const peer = roster.nodeOf(connection.remotePeer);
     if (wallClock === undefined || peer === undefined) return;
     const aheadMs = await aheadMsOf(connection, wallClock.now, limits.questionTimeoutMs);
@@ -178,7 +178,7 @@ class Libp2pTransport implements Transport {
     const { node, events, life } = this.#parts;
     events.hush();
     life.abort();
-    return this.#stopped ??= Promise.resolve(node.stop());
+    return (this.#stopped ??= Promise.resolve(node.stop()));
   }
 
   /** Makes the next transport at these addresses wait until this one is closed. */
@@ -217,7 +217,13 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   const stillness = new Stillness();
   const guard = guardOf(options, roster, limits, now);
   const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness });
-  const directory: Directory = new Directory({ key, roster, limits, wallClock: options.wallClock?.now ?? Date.now, node: () => node });
+  const directory: Directory = new Directory({
+    key,
+    roster,
+    limits,
+    wallClock: options.wallClock?.now ?? Date.now,
+    node: () => node,
+  });
   const ports = options.relaying?.isServed === true && !hasProxy ? new SharedPorts() : undefined;
   const count = (reason: string): void => events.turnedAway(reason, undefined);
   // libp2p gives one address half the time of a dial, and a silent proxy must be noticed before that.
@@ -225,13 +231,36 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   const life = new AbortController();
   const over = life.signal;
   const node: Libp2p<OwnServices> = await createNode(options, {
-    key, gater, routing: directory.routing, limits, ports, proxy, over, streamOpened: (peer) => transport.streamOpened(peer),
+    key,
+    gater,
+    routing: directory.routing,
+    limits,
+    ports,
+    proxy,
+    over,
+    streamOpened: (peer) => transport.streamOpened(peer),
   });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
   const { punching } = node.services;
   const turns = new Turns(limits.dialsMax);
   const transport: Libp2pTransport = new Libp2pTransport({
-    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness, hasProxy, guard,
+    options,
+    limits,
+    roster,
+    events,
+    node,
+    directory,
+    protocols,
+    now,
+    log,
+    life,
+    over,
+    ports,
+    punching,
+    turns,
+    stillness,
+    hasProxy,
+    guard,
     mayTalk: (peer) => !stillness.isStill && mayTalk(peer) && !guard.isGreylisted(peer),
   });
   await transport.listen();

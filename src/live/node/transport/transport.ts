@@ -17,7 +17,10 @@ export interface Peer extends NodeKey {
 }
 
 /** A received frame. Its `bytes` are unchecked. */
-export interface ArrivedFrame extends Pick<Frame, 'from' | 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'bytes' | 'signature'> {
+export interface ArrivedFrame extends Pick<
+  Frame,
+  'from' | 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'bytes' | 'signature'
+> {
   /** The number of the input that caused it, in the sender's journal. */
   readonly cause: number;
 }

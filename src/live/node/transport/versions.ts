@@ -13,7 +13,10 @@ export const streamNameOf = ({ name, version }: SpokenProtocol): string => `/orr
 type Versioned = SpokenProtocol & { readonly versionFor?: (config: ValueMap) => number };
 
 /** A role's protocols in the versions that a node of this configuration speaks. */
-export function spokenWith<Protocol extends Versioned>(config: ValueMap, protocols: readonly Protocol[]): readonly Protocol[] {
+export function spokenWith<Protocol extends Versioned>(
+  config: ValueMap,
+  protocols: readonly Protocol[],
+): readonly Protocol[] {
   return protocols.map((protocol) => ({ ...protocol, version: protocol.versionFor?.(config) ?? protocol.version }));
 }
 
@@ -33,7 +36,8 @@ export class OtherVersion extends Error {
 }
 
 /** The side that speaks the older version of a protocol. */
-export const behindOf = (peer: NodeId, { ours, theirs }: Versions): string => (theirs > ours.version ? 'this node' : peer);
+export const behindOf = (peer: NodeId, { ours, theirs }: Versions): string =>
+  theirs > ours.version ? 'this node' : peer;
 
 /** The log message about a peer that speaks another version. */
 export function otherVersionWords(peer: NodeId, versions: Versions): string {
@@ -45,7 +49,9 @@ export function otherVersionWords(peer: NodeId, versions: Versions): string {
 /** The error that explains why a peer did not accept a stream of a protocol. */
 export async function whyNotTaken(connection: Connection, ours: SpokenProtocol, signal: AbortSignal): Promise<Error> {
   const theirs = await ask(connection, versionsStreamName, [ours.name, ours.version], signal);
-  return typeof theirs === 'number' ? new OtherVersion(ours, theirs) : new NotSpoken(`the peer does not speak ${ours.name}`);
+  return typeof theirs === 'number'
+    ? new OtherVersion(ours, theirs)
+    : new NotSpoken(`the peer does not speak ${ours.name}`);
 }
 
 /** The versions of a protocol that this node and a peer speak. */

@@ -19,7 +19,11 @@ export interface WallClock {
  * Asks a peer for its time and returns the difference; undefined when it does not answer. The travel time of
  * the answer is unknown, so differences within it count as zero.
  */
-export async function aheadMsOf(connection: Connection, now: WallClock['now'], timeoutMs: number): Promise<number | undefined> {
+export async function aheadMsOf(
+  connection: Connection,
+  now: WallClock['now'],
+  timeoutMs: number,
+): Promise<number | undefined> {
   const before = now();
   const theirs = await ask(connection, clockStreamName, null, AbortSignal.timeout(timeoutMs)).catch(() => {});
   const after = now();

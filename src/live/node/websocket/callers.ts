@@ -1,7 +1,6 @@
+import { TokenBucket, type Clock } from '../../../kernel/token-bucket.ts';
 /** Limits and timed bans for the network addresses that call a node, in bounded memory. */
 import { isLoopback } from '../control/loopback.ts';
-import { TokenBucket } from '../../../kernel/token-bucket.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
 import type { WebSocketLimits } from './options.ts';
 
 export const callersMax = 4_096;
@@ -31,7 +30,9 @@ export class Caller {
     return this.#open > 0;
   }
 
-  /** Admits one more connection, or says why not. The nodes of one machine share loopback, so it has no cap of its own. */
+  /**
+   * Admits one more connection, or says why not. The nodes of one machine share loopback, so it has no cap of its own.
+   */
   enter(): 'banned' | 'flood' | undefined {
     if (this.#now() < this.#bannedUntil) return 'banned';
     if (!this.#connections.take()) {

@@ -1,15 +1,14 @@
 /**
  * One WebSocket connection, from before its dial to its end.
  *
- * One loop writes and one reads, so concurrent sends never interleave. While the node is busy with a frame the socket is not read,
- * and TCP slows the sender down.
+ * One loop writes and one reads, so concurrent sends never interleave. While the node is busy with a frame the socket
+ * is not read, and TCP slows the sender down.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientOptions, WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { TokenBucket } from '../../../kernel/token-bucket.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
+import { TokenBucket, type Clock } from '../../../kernel/token-bucket.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import type { Caller } from './callers.ts';
 import type { WebSocketLimits } from './options.ts';
@@ -27,7 +26,9 @@ export interface ConnectionParts {
 }
 
 /** Compression would let a small message become a large one. Pings are answered here, within a limit. */
-export function socketOptions(limits: WebSocketLimits): Pick<ClientOptions, 'maxPayload' | 'autoPong'> & { perMessageDeflate: false } {
+export function socketOptions(
+  limits: WebSocketLimits,
+): Pick<ClientOptions, 'maxPayload' | 'autoPong'> & { perMessageDeflate: false } {
   return { maxPayload: limits.messageBytesMax, perMessageDeflate: false, autoPong: false };
 }
 
@@ -36,11 +37,19 @@ const [unreadBytesMax, packetOverheadBytes] = [262_144, 256];
 const controlFrames = { perSecond: 100, burst: 1_000 };
 
 /** Status codes of RFC 6455 §7.4, by the reason of `linkDown`; those from 4000 are for private use. */
-const closeCodes: Readonly<Record<string, number>> = { closed: 1_000, malformed: 1_002, flood: 1_008, tooLarge: 1_009, version: 4_000 };
+const closeCodes: Readonly<Record<string, number>> = {
+  closed: 1_000,
+  malformed: 1_002,
+  flood: 1_008,
+  tooLarge: 1_009,
+  version: 4_000,
+};
 const abnormalClosure = 1_006;
 
 const reasonOfCode = (code: number): string =>
-  code === abnormalClosure ? 'reset' : Object.keys(closeCodes).find((reason) => closeCodes[reason] === code) ?? 'closed';
+  code === abnormalClosure
+    ? 'reset'
+    : (Object.keys(closeCodes).find((reason) => closeCodes[reason] === code) ?? 'closed');
 
 export class Connection {
   readonly #parts: ConnectionParts;
@@ -98,27 +107,41 @@ export class Connection {
       this.#closedFor = reasonOfCode(code);
       void this.#read();
     });
-    this.#timers.push(setTimeout(() => {
-      if (!this.#hasWritten) this.reject('handshake');
-    }, this.#parts.limits.handshakeTimeoutMs));
+    this.#timers.push(
+      setTimeout(() => {
+        if (!this.#hasWritten) this.reject('handshake');
+      }, this.#parts.limits.handshakeTimeoutMs),
+    );
     this.#keepAlive(socket);
     this.#regulate();
     void this.#write();
   }
 
   #keepAlive(socket: WebSocket): void {
-    const { limits: { keepAliveMs, keepAliveTimeoutMs, messageBytesMax }, now } = this.#parts;
+    const {
+      limits: { keepAliveMs, keepAliveTimeoutMs, messageBytesMax },
+      now,
+    } = this.#parts;
     const allowed = new TokenBucket(controlFrames, now);
     // A peer is not silent while this node does not read.
-    const silence = setTimeout(() => void (socket.isPaused ? silence.refresh() : this.end('keepAlive')), keepAliveMs + keepAliveTimeoutMs);
+    const silence = setTimeout(
+      () => void (socket.isPaused ? silence.refresh() : this.end('keepAlive')),
+      keepAliveMs + keepAliveTimeoutMs,
+    );
     const controlled = (): void => void (allowed.take() ? silence.refresh() : this.reject('flood'));
-    socket.on('message', () => silence.refresh()).on('ping', controlled).on('pong', controlled);
+    socket
+      .on('message', () => silence.refresh())
+      .on('ping', controlled)
+      .on('pong', controlled);
     socket.on('ping', (data) => {
       if (socket.bufferedAmount < messageBytesMax) socket.pong(data);
     });
-    this.#timers.push(silence, setInterval(() => {
-      if (!this.#isPaused) socket.ping();
-    }, keepAliveMs));
+    this.#timers.push(
+      silence,
+      setInterval(() => {
+        if (!this.#isPaused) socket.ping();
+      }, keepAliveMs),
+    );
   }
 
   /** Queues a frame; false if the queue is full. */

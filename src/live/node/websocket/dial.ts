@@ -1,18 +1,13 @@
 /** Opens a WebSocket, directly or through a proxy. */
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
-import { connect } from 'node:net';
-import type { Socket, TcpNetConnectOpts } from 'node:net';
+import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { WebSocket } from 'ws';
-import { mayDial, rangeOf } from '../../../kernel/address-ranges.ts';
-import type { AddressRange } from '../../../kernel/address-ranges.ts';
-import { ProxyFailed } from '../proxy/proxy-dialer.ts';
-import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
-import { hostOf, isEndpoint, isOnion } from '../proxy/proxy.ts';
-import type { Endpoint } from '../proxy/proxy.ts';
+import { mayDial, rangeOf, type AddressRange } from '../../../kernel/address-ranges.ts';
+import { ProxyFailed, type ProxyDialer } from '../proxy/proxy-dialer.ts';
+import { hostOf, isEndpoint, isOnion, type Endpoint } from '../proxy/proxy.ts';
 import { socketOptions } from './connection.ts';
-import { webSocketPath } from './options.ts';
-import type { WebSocketLimits } from './options.ts';
+import { webSocketPath, type WebSocketLimits } from './options.ts';
 
 export interface Network {
   readonly resolve: (host: string) => Promise<LookupAddress[]>;
@@ -48,7 +43,9 @@ async function socketTo(target: Endpoint, parts: DialParts, network: Network): P
     // Only the proxy resolves names. Behind it, all callers seem to come from loopback.
     const range = rangeOf(target.host);
     if (metIn !== undefined && (range === 'loopback' || !mayDial(range, metIn))) return 'localAddress';
-    return proxy.connect(target, cancelled).catch((error: unknown) => (error instanceof ProxyFailed ? error.reason : 'unreachable'));
+    return proxy
+      .connect(target, cancelled)
+      .catch((error: unknown) => (error instanceof ProxyFailed ? error.reason : 'unreachable'));
   }
   // RFC 7686 §2: an onion name must not reach the DNS.
   if (isOnion(target.host)) return 'needsProxy';
@@ -58,9 +55,13 @@ async function socketTo(target: Endpoint, parts: DialParts, network: Network): P
   if (allowed.length === 0) return found.length === 0 ? 'unreachable' : 'localAddress';
   if (cancelled.aborted) return 'broken';
   // The socket gets the addresses that were checked, since a second lookup could give others.
-  return network.connect({
-    ...target, autoSelectFamily: true, lookup: (_host, _options, done) => void setImmediate(() => done(null, allowed)),
-  }).on('error', () => {});
+  return network
+    .connect({
+      ...target,
+      autoSelectFamily: true,
+      lookup: (_host, _options, done) => void setImmediate(() => done(null, allowed)),
+    })
+    .on('error', () => {});
 }
 
 export async function dial(url: URL, parts: DialParts, network: Network = systemNetwork): Promise<void> {
@@ -76,7 +77,9 @@ export async function dial(url: URL, parts: DialParts, network: Network = system
   socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => {
     outcome.resolve(/UNREACH|NOTFOUND|EAI_|TIMEDOUT/u.test(code) ? 'unreachable' : 'refused');
   });
-  socket.once('unexpected-response', (_request, { statusCode }) => outcome.resolve(statusCode === 503 ? 'full' : 'refused'));
+  socket.once('unexpected-response', (_request, { statusCode }) =>
+    outcome.resolve(statusCode === 503 ? 'full' : 'refused'),
+  );
   socket.once('open', () => {
     outcome.resolve(undefined);
     if (!cancelled.aborted) opened(socket);

@@ -1,21 +1,16 @@
 /** Accepts WebSocket connections. Everything that can be refused without reading a message is refused here. */
 import { once } from 'node:events';
-import { STATUS_CODES, createServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { STATUS_CODES, createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { WebSocketServer } from 'ws';
-import type { WebSocket } from 'ws';
+import { WebSocketServer, type WebSocket } from 'ws';
 import { addressPrefixOf } from '../../../kernel/admission.ts';
 import { mostCrowded, networkOf } from '../../../kernel/crowding.ts';
-import { isLoopback } from '../control/loopback.ts';
-import { endpointText } from '../proxy/proxy.ts';
-import type { Endpoint } from '../proxy/proxy.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
-import { Callers } from './callers.ts';
-import type { Caller } from './callers.ts';
+import { isLoopback } from '../control/loopback.ts';
+import { endpointText, type Endpoint } from '../proxy/proxy.ts';
+import { Callers, type Caller } from './callers.ts';
 import { socketOptions } from './connection.ts';
-import { webSocketPath } from './options.ts';
-import type { WebSocketLimits } from './options.ts';
+import { webSocketPath, type WebSocketLimits } from './options.ts';
 
 export interface ListenerParts {
   readonly limits: WebSocketLimits;
@@ -83,15 +78,19 @@ export class Listener {
   }
 
   #evict(): void {
-    const [socket] = mostCrowded([...this.#pending], ([, { address }]) => networkOf(address), ([, { wasAnswered }]) => wasAnswered)!;
+    const [socket] = mostCrowded(
+      [...this.#pending],
+      ([, { address }]) => networkOf(address),
+      ([, { wasAnswered }]) => wasAnswered,
+    )!;
     this.#pending.delete(socket);
     this.#parts.turnedAway('evicted');
     socket.destroy();
   }
 
   /**
-   * Behind a proxy only an onion service on this machine may call. Its callers cannot be told apart, so each gets an address of its
-   * own: otherwise one of them could have all others banned.
+   * Behind a proxy only an onion service on this machine may call. Its callers cannot be told apart, so each gets an
+   * address of its own: otherwise one of them could have all others banned.
    */
   #callerOf({ remoteAddress = '0.0.0.0' }: Socket): Caller | undefined {
     const address = addressPrefixOf(remoteAddress);
@@ -119,7 +118,9 @@ export class Listener {
     this.#pending.delete(socket);
     if (reason !== 'full') caller.offended();
     this.#parts.turnedAway(reason);
-    socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
+    socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () =>
+      socket.destroy(),
+    );
   }
 
   dropPending(): void {

@@ -2,9 +2,9 @@
 import type { Frame } from '../../../host/frames.ts';
 import type { BlobStore } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
+import type { Clock, Rate } from '../../../kernel/token-bucket.ts';
 import type { Endpoint, Proxy } from '../proxy/proxy.ts';
 import type { SpokenProtocol } from '../transport/options.ts';
-import type { Clock, Rate } from '../../../kernel/token-bucket.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import type { WireFormat } from './packets.ts';
 
@@ -17,7 +17,9 @@ export interface WebSocketOptions {
   readonly proxy?: Proxy | undefined;
   /** Wraps Orrery's own format, once for each connection, to speak that of another network. */
   readonly format?: (own: WireFormat) => WireFormat;
-  /** Whether the role ends a link with this frame. It is written, the connection is closed, and no `linkDown` follows. */
+  /**
+   * Whether the role ends a link with this frame. It is written, the connection is closed, and no `linkDown` follows.
+   */
   readonly isLast?: (frame: Frame) => boolean;
   readonly limits?: Partial<WebSocketLimits>;
   /** The clock of rates and bans. */

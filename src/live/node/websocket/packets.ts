@@ -1,8 +1,8 @@
 /**
  * How frames become WebSocket messages, here called packets.
  *
- * In Orrery's own format a packet is binary and begins with a tag. A frame's blobs go before it, in pieces. They cannot be requested
- * by name, because a stranger could then read any blob whose digest it knows.
+ * In Orrery's own format a packet is binary and begins with a tag. A frame's blobs go before it, in pieces. They cannot
+ * be requested by name, because a stranger could then read any blob whose digest it knows.
  */
 import type { Frame } from '../../../host/frames.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
@@ -61,7 +61,8 @@ export class OwnFormat implements WireFormat {
   read(packet: Packet): Parcel | PacketRefusal | undefined {
     if (typeof packet === 'string') return 'malformed';
     const [tag, labelBytes = 0] = packet;
-    if (tag === tags.piece || tag === tags.lastPiece) return this.#readPiece(packet.subarray(1), tag === tags.lastPiece);
+    if (tag === tags.piece || tag === tags.lastPiece)
+      return this.#readPiece(packet.subarray(1), tag === tags.lastPiece);
     const envelope = tag === tags.frame ? decodeEnvelope(packet.subarray(2 + labelBytes)) : undefined;
     if (envelope === undefined || this.#pieces.length > 0) return 'malformed';
     const label = Buffer.from(packet.subarray(2, 2 + labelBytes)).toString();

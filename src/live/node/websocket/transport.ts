@@ -1,32 +1,28 @@
 /**
  * A transport over WebSocket (RFC 6455) for nodes without a roster.
  *
- * It neither authenticates nor encrypts; the role does. Its node names are links and prove nothing: a dialled link is the address
- * that the role sent to, and an accepted one is `ADDRESS#NUMBER`, which is never reused and cannot be dialled.
+ * It neither authenticates nor encrypts; the role does. Its node names are links and prove nothing: a dialled link is
+ * the address that the role sent to, and an accepted one is `ADDRESS#NUMBER`, which is never reused and cannot be
+ * dialled.
  */
 import type { WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';
 import { readLink } from '../../../kernel/address-ranges.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { mostCrowded, networkOf } from '../../../kernel/crowding.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { Clock } from '../../../kernel/token-bucket.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import { ProxyDialer, noProxy } from '../proxy/proxy-dialer.ts';
-import type { ProxyStatus } from '../proxy/proxy-dialer.ts';
+import { ProxyDialer, noProxy, type ProxyStatus } from '../proxy/proxy-dialer.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import { BlobsMissing } from '../transport/blob-exchange.ts';
-import { hushable } from '../transport/transport.ts';
-import type { HushedEvents, Transport } from '../transport/transport.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
+import { hushable, type HushedEvents, type Transport } from '../transport/transport.ts';
 import type { Caller } from './callers.ts';
 import { Connection } from './connection.ts';
 import { dial, urlOf } from './dial.ts';
 import { Listener } from './listener.ts';
-import { defaultWebSocketLimits } from './options.ts';
-import type { WebSocketLimits, WebSocketOptions } from './options.ts';
+import { defaultWebSocketLimits, type WebSocketLimits, type WebSocketOptions } from './options.ts';
 import { OwnFormat, blobsOfFrameMax } from './packets.ts';
 
 export class WebSocketTransport implements Transport {
@@ -51,7 +47,8 @@ export class WebSocketTransport implements Transport {
     this.#events = hushable(options.events);
     this.#now = options.now ?? (() => performance.now());
     this.#listener = new Listener({
-      limits: this.#limits, now: this.#now,
+      limits: this.#limits,
+      now: this.#now,
       makesRoom: (caller) => this.#makeRoom(caller),
       hasProxy: () => this.#proxy !== undefined,
       running: () => this.#pause?.promise,
@@ -68,7 +65,11 @@ export class WebSocketTransport implements Transport {
   #makeRoom(caller: Caller): boolean {
     if (this.#connections.size < this.#limits.connectionsMax) return true;
     const unanswered = [...this.#connections].filter((one) => one.unanswered !== undefined);
-    const evicted = mostCrowded(unanswered, (one) => networkOf(one.unanswered!.address), (one) => one.unanswered!.wasAnswered);
+    const evicted = mostCrowded(
+      unanswered,
+      (one) => networkOf(one.unanswered!.address),
+      (one) => one.unanswered!.wasAnswered,
+    );
     if (evicted === undefined || evicted.unanswered === caller) return false;
     evicted.reject('evicted');
     return true;
@@ -101,7 +102,8 @@ export class WebSocketTransport implements Transport {
 
   send(frame: Frame): void {
     if (this.#isOver) return;
-    if (!this.#options.protocols.some(({ name }) => name === frame.protocol)) return this.#events.refused(frame, 'unknownProtocol');
+    if (!this.#options.protocols.some(({ name }) => name === frame.protocol))
+      return this.#events.refused(frame, 'unknownProtocol');
     if (this.#options.isLast?.(frame) === true) return this.#sendLast(frame);
     const blobs = this.#blobsOf(frame);
     if (typeof blobs === 'string') return this.#events.refused(frame, blobs);
@@ -133,10 +135,14 @@ export class WebSocketTransport implements Transport {
     const url = urlOf(address);
     if (url === undefined) return 'unknownPeer';
     // Callers do not count here, or they could keep this node from reaching its peers.
-    if ([...this.#connections].filter(({ isDialled }) => isDialled).length >= this.#limits.connectionsMax) return 'full';
+    if ([...this.#connections].filter(({ isDialled }) => isDialled).length >= this.#limits.connectionsMax)
+      return 'full';
     const connection = this.#add(link, undefined);
     void dial(url, {
-      metIn, proxy: this.#proxy, limits: this.#limits, cancelled: connection.gone,
+      metIn,
+      proxy: this.#proxy,
+      limits: this.#limits,
+      cancelled: connection.gone,
       opened: (socket) => this.#opened(link, connection, socket),
       failed: (reason) => connection.end(reason),
     });
@@ -146,7 +152,12 @@ export class WebSocketTransport implements Transport {
   #add(link: NodeId, caller: Caller | undefined): Connection {
     const own = new OwnFormat(this.#options.protocols, this.#limits.blobBytesMax);
     const connection: Connection = new Connection({
-      link, caller, format: this.#options.format?.(own) ?? own, limits: this.#limits, events: this.#events, now: this.#now,
+      link,
+      caller,
+      format: this.#options.format?.(own) ?? own,
+      limits: this.#limits,
+      events: this.#events,
+      now: this.#now,
       ended: (reason) => {
         this.#connections.delete(connection);
         if (this.#links.get(link) !== connection) return;

@@ -1,11 +1,22 @@
-/** The arrays of .npy and .npz files (numpy.lib.format, versions 1 to 3) and of safetensors files. Pickles are never read. */
+/**
+ * The arrays of .npy and .npz files (numpy.lib.format, versions 1 to 3) and of safetensors files. Pickles are never
+ * read.
+ */
 import { headerOf, SafetensorsRefused } from '../../models/safetensors-reader.ts';
-import { DatasetRefused } from '../dataset.ts';
-import type { NamedFile } from '../dataset.ts';
+import { DatasetRefused, type NamedFile } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { quoted } from '../table/values.ts';
-import { dimensionsMax, numberTypes, storedNumbers, stridesOf, valuesIn, viewOf } from './stored-array.ts';
-import type { StoredArray, StoredArrays, StoredValues } from './stored-array.ts';
+import {
+  dimensionsMax,
+  numberTypes,
+  storedNumbers,
+  stridesOf,
+  valuesIn,
+  viewOf,
+  type StoredArray,
+  type StoredArrays,
+  type StoredValues,
+} from './stored-array.ts';
 import { isZip, zipMembers } from './zip-file.ts';
 
 const npyMagic = [0x93, 0x4e, 0x55, 0x4d, 0x50, 0x59]; // "\x93NUMPY"
@@ -15,7 +26,10 @@ const npyHeaderMax = 10_000;
 const textMax = 4_096;
 const isNpy = (bytes: Uint8Array): boolean => npyMagic.every((byte, index) => bytes[index] === byte);
 
-/** Reads the arrays of a file, detecting the format from its first bytes. A .npy file's array is named `arr_0`. Throws `DatasetRefused`. */
+/**
+ * Reads the arrays of a file, detecting the format from its first bytes. A .npy file's array is named `arr_0`. Throws
+ * `DatasetRefused`.
+ */
 export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gunzip: Gunzip): StoredArrays {
   const { name, bytes } = file;
   if (isNpy(bytes)) return new Map([['arr_0', () => npyArray(file)]]);
@@ -23,11 +37,16 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
   const other = (what: string): DatasetRefused => new DatasetRefused(name, `${what}: write the arrays with ${writer}`);
   if (isZip(bytes)) {
     const members = [...zipMembers(file, gunzip)];
-    if (members.some(([member]) => member.endsWith('data.pkl'))) throw other('this is a file of torch.save, whose pickles are not read');
-    return new Map(members.filter(([member]) => member.endsWith('.npy')).map(([member, unpack]) => {
-      const key = member.slice(0, -'.npy'.length);
-      return [key, () => npyArray({ name: `${name}[${quoted(key)}]`, bytes: unpack() })];
-    }));
+    if (members.some(([member]) => member.endsWith('data.pkl')))
+      throw other('this is a file of torch.save, whose pickles are not read');
+    return new Map(
+      members
+        .filter(([member]) => member.endsWith('.npy'))
+        .map(([member, unpack]) => {
+          const key = member.slice(0, -'.npy'.length);
+          return [key, () => npyArray({ name: `${name}[${quoted(key)}]`, bytes: unpack() })];
+        }),
+    );
   }
   if (bytes[8] === 0x7b) return tensorsOf(file);
   if (new TextDecoder().decode(bytes.subarray(0, 40)).includes('git-lfs')) {
@@ -39,13 +58,21 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
 
 /** Throws `DatasetRefused`. */
 export function npyArray({ name, bytes }: NamedFile): StoredArray {
-  if (!isNpy(bytes) || bytes.length < 12) throw new DatasetRefused(name, 'this is not a .npy file: write it with numpy.save');
+  if (!isNpy(bytes) || bytes.length < 12)
+    throw new DatasetRefused(name, 'this is not a .npy file: write it with numpy.save');
   const version = bytes[6]!;
-  if (version < 1 || version > 3) throw new DatasetRefused(name, `version ${version} of the .npy format is unknown; 1 to 3 are read`);
-  const [headerAt, length] = version === 1 ? [10, viewOf(bytes).getUint16(8, true)] : [12, viewOf(bytes).getUint32(8, true)];
-  const header = new TextDecoder().decode(bytes.subarray(headerAt, headerAt + Math.min(length, npyHeaderMax))).replaceAll(/['"\s]/gu, '');
+  if (version < 1 || version > 3)
+    throw new DatasetRefused(name, `version ${version} of the .npy format is unknown; 1 to 3 are read`);
+  const [headerAt, length] =
+    version === 1 ? [10, viewOf(bytes).getUint16(8, true)] : [12, viewOf(bytes).getUint32(8, true)];
+  const header = new TextDecoder()
+    .decode(bytes.subarray(headerAt, headerAt + Math.min(length, npyHeaderMax)))
+    .replaceAll(/['"\s]/gu, '');
   if (header.includes('descr:[')) {
-    throw new DatasetRefused(name, 'the array has named fields: save each as an array of its own with numpy.savez, or all as CSV');
+    throw new DatasetRefused(
+      name,
+      'the array has named fields: save each as an array of its own with numpy.savez, or all as CSV',
+    );
   }
   const [, endian, code] = /descr:([<>|=]?)([^,}]+)/u.exec(header) ?? [];
   const order = /fortran_order:(True|False)/u.exec(header)?.[1];
@@ -59,19 +86,32 @@ export function npyArray({ name, bytes }: NamedFile): StoredArray {
   const needed = valuesIn(shape) * each;
   if (data.length !== needed) {
     const cause = data.length < needed ? 'the file is cut short' : 'use numpy.savez to save several arrays in one file';
-    throw new DatasetRefused(name, `${values.type} [${shape.join(', ')}] has ${needed} bytes, and ${data.length} are there: ${cause}`);
+    throw new DatasetRefused(
+      name,
+      `${values.type} [${shape.join(', ')}] has ${needed} bytes, and ${data.length} are there: ${cause}`,
+    );
   }
   return { place: name, shape, strides: stridesOf(shape, order === 'True' ? 'Fortran' : 'C'), ...values };
 }
 
 /** Readers for the values of a dtype, and the size of one value in bytes. */
-function npyValues(name: string, code: string, data: Uint8Array, littleEndian: boolean): StoredValues & { readonly each: number } {
+function npyValues(
+  name: string,
+  code: string,
+  data: Uint8Array,
+  littleEndian: boolean,
+): StoredValues & { readonly each: number } {
   const type = numberTypes.find(({ numpy }) => numpy === code);
   if (type !== undefined) return { ...storedNumbers(data, type, littleEndian), each: type.bytes };
   const length = Number(code.slice(1));
   if (!/^[US][1-9]\d*$/u.test(code) || length > textMax) {
-    const what = code.startsWith('O') ? 'pickled Python objects, which are not read' : `values of the dtype ${quoted(code)}`;
-    throw new DatasetRefused(name, `the array holds ${what}: convert it with astype("float32"), or astype(str) for names`);
+    const what = code.startsWith('O')
+      ? 'pickled Python objects, which are not read'
+      : `values of the dtype ${quoted(code)}`;
+    throw new DatasetRefused(
+      name,
+      `the array holds ${what}: convert it with astype("float32"), or astype(str) for names`,
+    );
   }
   const [view, isWide] = [viewOf(data), code.startsWith('U')];
   const letter = (at: number): string => String.fromCodePoint(Math.min(0x10ffff, view.getUint32(4 * at, littleEndian)));
@@ -106,7 +146,8 @@ function tensorOf(place: string, entry: unknown, data: Uint8Array): StoredArray 
     throw new DatasetRefused(place, 'the header is damaged: a type, a shape and two offsets were expected');
   }
   const type = numberTypes.find(({ safetensors }) => safetensors === dtype);
-  if (type === undefined) throw new DatasetRefused(place, `values of the type ${quoted(dtype)} are not read: convert them to float32`);
+  if (type === undefined)
+    throw new DatasetRefused(place, `values of the type ${quoted(dtype)} are not read: convert them to float32`);
   const [own, needed] = [data.subarray(offsets[0], offsets[1]), valuesIn(shape) * type.bytes];
   if (own.length !== needed) {
     const found = `${type.name} [${shape.join(', ')}] has ${needed} bytes, and ${own.length} are there`;

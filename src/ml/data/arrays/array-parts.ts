@@ -1,14 +1,13 @@
-/** Finds the arrays that hold samples, labels and clients, by the names in the scenario or else by conventional names. */
+/**
+ * Finds the arrays that hold samples, labels and clients, by the names in the scenario or else by conventional names.
+ */
 import { DatasetRefused, fileOf, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
-import { isArrayFile } from '../own-options.ts';
-import type { OwnOptions } from '../own-options.ts';
-import { fewOf } from '../own-samples.ts';
-import type { DataFile } from '../own-samples.ts';
+import { isArrayFile, type OwnOptions } from '../own-options.ts';
+import { fewOf, type DataFile } from '../own-samples.ts';
 import { quoted } from '../table/values.ts';
 import { npyArray } from './array-files.ts';
-import { valuesIn } from './stored-array.ts';
-import type { StoredArray, StoredArrays } from './stored-array.ts';
+import { valuesIn, type StoredArray, type StoredArrays } from './stored-array.ts';
 
 /** The arrays of one file's training or test data, with one row per sample. */
 export interface ArrayPart {
@@ -40,22 +39,35 @@ function markedName(arrays: StoredArrays, name: string, use: Use): string | unde
 
 function nameIn(arrays: StoredArrays, name: string, use: Use): string | undefined {
   if (use === 'train' && arrays.has(name)) return name;
-  return markedName(arrays, name, use) ?? (arrays.has(name) ? name : [...arrays.keys()].find((key) => folded(key) === folded(name)));
+  return (
+    markedName(arrays, name, use) ??
+    (arrays.has(name) ? name : [...arrays.keys()].find((key) => folded(key) === folded(name)))
+  );
 }
 
 export const described = ({ place, type, shape }: StoredArray): string => `${place} (${type} [${shape.join(', ')}])`;
 
 /** A file's main part, followed by its test part if it has one, as Keras files do. Throws `DatasetRefused`. */
-export function partsOf(file: DataFile, arrays: StoredArrays, options: OwnOptions, input: Pick<DatasetInput, 'files'>): ArrayPart[] {
+export function partsOf(
+  file: DataFile,
+  arrays: StoredArrays,
+  options: OwnOptions,
+  input: Pick<DatasetInput, 'files'>,
+): ArrayPart[] {
   const find = (word: string, names: readonly string[], use: Use): string => {
     const found = names.map((name) => nameIn(arrays, name, use)).find((name) => name !== undefined);
     if (found !== undefined) return found;
     const keys = [...arrays.keys()];
     const has = keys.length === 0 ? 'none' : keys.join() === 'arr_0' ? 'one array without a name' : fewOf(keys);
-    const forms = word === 'inputs' ? 'the array of the samples' : 'an array, a .npy file, or a column by its number from 1';
-    throw new DatasetRefused(file.name, `there is no array ${quoted(names[0]!)}; it has ${has}: training.${word} names ${forms}`);
+    const forms =
+      word === 'inputs' ? 'the array of the samples' : 'an array, a .npy file, or a column by its number from 1';
+    throw new DatasetRefused(
+      file.name,
+      `there is no array ${quoted(names[0]!)}; it has ${has}: training.${word} names ${forms}`,
+    );
   };
-  const inputsFor = (use: Use): string => find('inputs', options.inputs === undefined ? usualNames.inputs : [options.inputs], use);
+  const inputsFor = (use: Use): string =>
+    find('inputs', options.inputs === undefined ? usualNames.inputs : [options.inputs], use);
   const part = (use: Use): ArrayPart => {
     const name = inputsFor(use);
     const inputs = checkedInputs(arrays.get(name)!());
@@ -69,24 +81,43 @@ export function partsOf(file: DataFile, arrays: StoredArrays, options: OwnOption
       const key = isArrayFile(asked) ? undefined : find(word, names, use);
       const isOfTraining = key === undefined || (!file.isTest && key === find(word, names, 'train'));
       if (use === 'test' && options.testLabel === undefined && isOfTraining) {
-        throw new DatasetRefused(inputs.place, 'these test data have no labels of their own: training.testLabel names them');
+        throw new DatasetRefused(
+          inputs.place,
+          'these test data have no labels of their own: training.testLabel names them',
+        );
       }
       return withRowsOf(inputs, key === undefined ? npyArray(fileOf(input, asked!)) : arrays.get(key)!());
     };
     const { label, testLabel, partitionBy } = options;
     const isTest = use === 'test';
-    const labels = [isTest ? (testLabel ?? label) : label].flat().map((asked) => beside(isTest ? 'testLabel' : 'label', asked));
-    const clients = partitionBy === undefined || (isTest && !/^\d+$/u.test(partitionBy)) ? undefined : beside('partitionBy', partitionBy);
-    return { file: file.name, isTest, inputs, namesTokens: tokenNames.map(folded).includes(stemOf(name)), taken, labels, clients };
+    const labels = [isTest ? (testLabel ?? label) : label]
+      .flat()
+      .map((asked) => beside(isTest ? 'testLabel' : 'label', asked));
+    const clients =
+      partitionBy === undefined || (isTest && !/^\d+$/u.test(partitionBy))
+        ? undefined
+        : beside('partitionBy', partitionBy);
+    return {
+      file: file.name,
+      isTest,
+      inputs,
+      namesTokens: tokenNames.map(folded).includes(stemOf(name)),
+      taken,
+      labels,
+      clients,
+    };
   };
   if (file.isTest) return [part('test')];
   const [trained, tested] = [inputsFor('train'), markedName(arrays, inputsFor('train'), 'test')];
-  return options.testData !== undefined || tested === undefined || tested === trained ? [part('train')] : [part('train'), part('test')];
+  return options.testData !== undefined || tested === undefined || tested === trained
+    ? [part('train')]
+    : [part('train'), part('test')];
 }
 
 function checkedInputs(inputs: StoredArray): StoredArray {
   const { place, type, shape } = inputs;
-  if (type === 'text') throw new DatasetRefused(place, 'the samples are texts: turn them into numbers or token ids first');
+  if (type === 'text')
+    throw new DatasetRefused(place, 'the samples are texts: turn them into numbers or token ids first');
   if (shape.length < 1 || shape.length > 4 || valuesIn(shape) === 0 || shape[0]! > samplesMax) {
     const expected = `1 to ${samplesMax} samples along the first axis were expected, each of up to 3 dimensions`;
     throw new DatasetRefused(place, `the shape is [${shape.join(', ')}]; ${expected}`);

@@ -1,17 +1,16 @@
-/** The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete. */
+/**
+ * The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete.
+ */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
 import { notesOnNegativeLabels } from '../negative-labels.ts';
 import type { OwnOptions } from '../own-options.ts';
-import { fewOf } from '../own-samples.ts';
-import type { DataFile, OwnSamples } from '../own-samples.ts';
+import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
 import { arraysOf } from './array-files.ts';
-import { columnOf, described, partsOf } from './array-parts.ts';
-import type { ArrayPart } from './array-parts.ts';
-import { valuesIn } from './stored-array.ts';
-import type { StoredArray, StoredArrays } from './stored-array.ts';
+import { columnOf, described, partsOf, type ArrayPart } from './array-parts.ts';
+import { valuesIn, type StoredArray, type StoredArrays } from './stored-array.ts';
 
 /** A part with the layout of its features and labels resolved. */
 interface Part extends ArrayPart {
@@ -37,10 +36,15 @@ const textIn = (array: StoredArray, row: number): string => array.textAt(row * a
 
 /** Throws `DatasetRefused`. */
 export function arraySamples(
-  name: string, format: 'numpy' | 'safetensors', files: readonly DataFile[], options: OwnOptions, input: Omit<DatasetInput, 'seed'>,
+  name: string,
+  format: 'numpy' | 'safetensors',
+  files: readonly DataFile[],
+  options: OwnOptions,
+  input: Omit<DatasetInput, 'seed'>,
 ): OwnSamples {
   let [unpacked, samples] = [0, 0];
-  const tooLarge = (): DatasetRefused => new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
+  const tooLarge = (): DatasetRefused =>
+    new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
   const gunzip = (packed: Uint8Array): Uint8Array => {
     const bytes = input.gunzip(packed);
     unpacked += bytes.length;
@@ -48,14 +52,16 @@ export function arraySamples(
     return bytes;
   };
   const [stored, used] = [new Set<string>(), new Set<string>()];
-  const parts = files.flatMap((file) => {
-    const arrays = arraysOf(file, format, gunzip);
-    for (const key of arrays.keys()) stored.add(key);
-    const found = partsOf(file, notingReads(arrays, used), options, input);
-    for (const { inputs } of found) samples += inputs.shape[0]!;
-    if (samples <= samplesMax) return found.map((part) => placed(part, options));
-    throw tooLarge();
-  }).sort((a, b) => Number(a.isTest) - Number(b.isTest));
+  const parts = files
+    .flatMap((file) => {
+      const arrays = arraysOf(file, format, gunzip);
+      for (const key of arrays.keys()) stored.add(key);
+      const found = partsOf(file, notingReads(arrays, used), options, input);
+      for (const { inputs } of found) samples += inputs.shape[0]!;
+      if (samples <= samplesMax) return found.map((part) => placed(part, options));
+      throw tooLarge();
+    })
+    .sort((a, b) => Number(a.isTest) - Number(b.isTest));
   const first = parts[0]!;
   for (const part of parts) requireAlike(first, part, options);
   const rows = parts.flatMap((part) => wholeRows(part, options));
@@ -71,29 +77,46 @@ export function arraySamples(
     ...outputs,
     classes: outputs.outputs.length,
     readRow: (row, into) => {
-      const { part: { inputs, offsets }, index } = rows[row]!;
+      const {
+        part: { inputs, offsets },
+        index,
+      } = rows[row]!;
       const begin = index * inputs.strides[0]!;
-      for (let feature = 0; feature < offsets.length; feature += 1) into[feature] = inputs.numberAt(begin + offsets[feature]!);
+      for (let feature = 0; feature < offsets.length; feature += 1)
+        into[feature] = inputs.numberAt(begin + offsets[feature]!);
     },
     featureName: (feature) => `feature ${feature}`,
     firstTested: tested === undefined ? undefined : trained.length,
-    clients: hasClients ? trained.map(({ part, index }) => (byColumn ? textIn(part.clients!, index) : part.file)) : undefined,
+    clients: hasClients
+      ? trained.map(({ part, index }) => (byColumn ? textIn(part.clients!, index) : part.file))
+      : undefined,
     notes: [
       `The samples are ${described(first.inputs)}, and ${first.labels.map(described).join(' and ')} is learned.`,
       ...(tested === undefined ? [] : [`The test data are ${described(tested.inputs)}.`]),
-      ...(rows.length === samples ? [] : [`${samples - rows.length} of ${samples} samples are left out, because values are not finite.`]),
+      ...(rows.length === samples
+        ? []
+        : [`${samples - rows.length} of ${samples} samples are left out, because values are not finite.`]),
       ...notes,
-      ...notesOnUnused([...stored].filter((key) => !used.has(key)), parts, options),
+      ...notesOnUnused(
+        [...stored].filter((key) => !used.has(key)),
+        parts,
+        options,
+      ),
     ],
   };
 }
 
 /** The same arrays, each of which adds its name to `used` when it is read. */
 function notingReads(arrays: StoredArrays, used: Set<string>): StoredArrays {
-  return new Map([...arrays].map(([key, read]) => [key, () => {
-    used.add(key);
-    return read();
-  }]));
+  return new Map(
+    [...arrays].map(([key, read]) => [
+      key,
+      () => {
+        used.add(key);
+        return read();
+      },
+    ]),
+  );
 }
 
 /** Notes on arrays and options that nothing was taken from. */
@@ -103,7 +126,9 @@ function notesOnUnused(arrays: readonly string[], parts: readonly Part[], option
     notes.push('training.channels has no effect, because the array has fewer than four dimensions: remove it.');
   }
   if (options.testLabel !== undefined && !parts.some(({ isTest }) => isTest)) {
-    notes.push('training.testLabel has no effect, because there are no test data: remove it, or set training.testData.');
+    notes.push(
+      'training.testLabel has no effect, because there are no test data: remove it, or set training.testData.',
+    );
   }
   return notes;
 }
@@ -119,7 +144,10 @@ function axesOf({ place, shape }: StoredArray, { channels }: OwnOptions): readon
   if (shape.length < 4) return [-1, -1, -1, 1, 2].slice(shape.length - 1, shape.length + 2);
   const [mayBeFirst, mayBeLast] = [shape[1]! <= 4, shape[3]! <= 4];
   if (channels === undefined && mayBeFirst === mayBeLast) {
-    throw new DatasetRefused(place, `the shape [${shape.join(', ')}] leaves open where channels are: say training.channels: first or last`);
+    throw new DatasetRefused(
+      place,
+      `the shape [${shape.join(', ')}] leaves open where channels are: say training.channels: first or last`,
+    );
   }
   return (channels === undefined ? mayBeFirst : channels === 'first') ? [1, 2, 3] : [3, 1, 2];
 }
@@ -131,16 +159,24 @@ function placed(part: ArrayPart, options: OwnOptions): Part {
     throw new DatasetRefused(inputs.place, `a sample has ${features} features; 1 to ${featuresMax} are possible`);
   }
   const columns = labels.reduce((sum, { shape }) => sum + (shape[1] ?? 1), 0);
-  if (columns > classesMax) throw new DatasetRefused(labels[0]!.place, `${columns} outputs are more than the ${classesMax} possible`);
-  if ((clients?.shape[1] ?? 1) > 1) throw new DatasetRefused(clients!.place, 'training.partitionBy needs one value for each sample');
+  if (columns > classesMax)
+    throw new DatasetRefused(labels[0]!.place, `${columns} outputs are more than the ${classesMax} possible`);
+  if ((clients?.shape[1] ?? 1) > 1)
+    throw new DatasetRefused(clients!.place, 'training.partitionBy needs one value for each sample');
   const axes = axesOf(inputs, options);
   const [channels, height, width] = axes.map((axis) => inputs.shape[axis] ?? 1) as [number, number, number];
   const [deep, down, across] = axes.map((axis) => inputs.strides[axis] ?? 0) as [number, number, number];
   const offsets = new Uint32Array(channels * height * width)
-    .map((_, at) => Math.floor(at / (height * width)) * deep + (Math.floor(at / width) % height) * down + (at % width) * across)
+    .map(
+      (_, at) =>
+        Math.floor(at / (height * width)) * deep + (Math.floor(at / width) % height) * down + (at % width) * across,
+    )
     .filter((_, at) => !taken.has(at));
   const outputs = labels.flatMap((array) =>
-    ((array.shape[1] ?? 1) === 1 ? [array] : Array.from({ length: array.shape[1]! }, (_, column) => columnOf(array, column))));
+    (array.shape[1] ?? 1) === 1
+      ? [array]
+      : Array.from({ length: array.shape[1]! }, (_, column) => columnOf(array, column)),
+  );
   const text = options.predict === 'numbers' ? outputs.find(({ type }) => type === 'text') : undefined;
   if (text !== undefined) throw new DatasetRefused(text.place, 'it holds texts, and training.predict is numbers');
   return { ...part, shape: { channels, height, width: width - taken.size }, offsets, outputs };
@@ -157,15 +193,23 @@ function requireAlike(first: Part, part: Part, options: OwnOptions): void {
 /** The rows whose values are all finite. Any other row is an error, unless the scenario sets `missing: skip`. */
 function wholeRows(part: Part, { missing }: OwnOptions): Row[] {
   const { inputs, offsets, outputs, clients, isTest } = part;
-  const floats = [inputs, ...outputs, ...(clients === undefined || isTest ? [] : [clients])].filter(({ type }) => type.includes('float'));
+  const floats = [inputs, ...outputs, ...(clients === undefined || isTest ? [] : [clients])].filter(({ type }) =>
+    type.includes('float'),
+  );
   const rows: Row[] = [];
   for (let index = 0; index < inputs.shape[0]!; index += 1) {
     const begin = index * inputs.strides[0]!;
     const odd = floats.find((array) =>
-      (array === inputs ? offsets.some((at) => !Number.isFinite(array.numberAt(begin + at))) : !Number.isFinite(numberIn(array, index))));
+      array === inputs
+        ? offsets.some((at) => !Number.isFinite(array.numberAt(begin + at)))
+        : !Number.isFinite(numberIn(array, index)),
+    );
     if (odd === undefined) rows.push({ part, index });
     else if (missing !== 'skip') {
-      throw new DatasetRefused(odd.place, `sample ${index} holds NaN or an infinity; training.missing: skip leaves such samples out`);
+      throw new DatasetRefused(
+        odd.place,
+        `sample ${index} holds NaN or an infinity; training.missing: skip leaves such samples out`,
+      );
     }
   }
   return rows;
@@ -189,12 +233,18 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
   const only = outputs[0]!;
   if (outputs.length === 1) {
     if (only.type === 'text' || Number.isInteger(numberIn(only, index))) return textIn(only, index);
-    throw new DatasetRefused(only.place, `the label of sample ${index} is ${textIn(only, index)}, which is not a class: ${regressionHint}`);
+    throw new DatasetRefused(
+      only.place,
+      `the label of sample ${index} is ${textIn(only, index)}, which is not a class: ${regressionHint}`,
+    );
   }
   const values = outputs.map((array) => numberIn(array, index));
   const hot = values.indexOf(1);
   if (hot >= 0 && values.every((value, at) => value === 0 || at === hot)) return String(hot);
-  throw new DatasetRefused(labels[0]!.place, `the ${values.length} labels of sample ${index} are not one-hot: ${regressionHint}`);
+  throw new DatasetRefused(
+    labels[0]!.place,
+    `the ${values.length} labels of sample ${index} are not one-hot: ${regressionHint}`,
+  );
 }
 
 /** Integer labels from 0 to 255 are used as class indices, as in PyTorch; other labels are numbered in sorted order. */
@@ -203,18 +253,27 @@ function classesOf(first: Part, rows: readonly Row[]): Outputs {
   const found = [...new Set(ofRows)];
   if (found.length < 2 || found.length > classesMax) {
     const hint = found.length < 2 ? '' : `; ${regressionHint}`;
-    throw new DatasetRefused(first.labels[0]!.place, `2 to ${classesMax} different labels are possible, and it has ${found.length}${hint}`);
+    throw new DatasetRefused(
+      first.labels[0]!.place,
+      `2 to ${classesMax} different labels are possible, and it has ${found.length}${hint}`,
+    );
   }
   const areWhole = found.every((name) => /^(?:0|-?[1-9]\d*)$/u.test(name));
   found.sort((a, b) => (areWhole ? Number(a) - Number(b) : 0) || compareText(a, b));
   const count = Math.max(Number(found.at(-1)) + 1, first.outputs.length);
-  const outputs = areWhole && Number(found[0]) >= 0 && count <= classesMax ? Array.from({ length: count }, (_, at) => String(at)) : found;
+  const outputs =
+    areWhole && Number(found[0]) >= 0 && count <= classesMax
+      ? Array.from({ length: count }, (_, at) => String(at))
+      : found;
   const places = new Map(outputs.map((name, place) => [name, place]));
   const empty = outputs.filter((name) => !found.includes(name));
-  const notes = empty.length === 0 ? [] : [`Labels are the numbers of classes from 0, and these have no sample: ${fewOf(empty)}.`];
+  const notes =
+    empty.length === 0 ? [] : [`Labels are the numbers of classes from 0, and these have no sample: ${fewOf(empty)}.`];
   notes.push(...notesOnNegativeLabels(outputs));
   if (areWhole && count > classesMax) {
-    notes.push(`The label ${found.at(-1)} is above ${classesMax - 1}, so classes are numbered in the order of the labels.`);
+    notes.push(
+      `The label ${found.at(-1)} is above ${classesMax - 1}, so classes are numbered in the order of the labels.`,
+    );
   }
   return { outputs, labels: Uint8Array.from(ofRows, (name) => places.get(name)!), readTargets: undefined, notes };
 }

@@ -50,12 +50,42 @@ export const numberTypes: readonly NumberType[] = [
   { name: 'int16', bytes: 2, numpy: 'i2', safetensors: 'I16', read: (view, at, little) => view.getInt16(at, little) },
   { name: 'uint32', bytes: 4, numpy: 'u4', safetensors: 'U32', read: (view, at, little) => view.getUint32(at, little) },
   { name: 'int32', bytes: 4, numpy: 'i4', safetensors: 'I32', read: (view, at, little) => view.getInt32(at, little) },
-  { name: 'uint64', bytes: 8, numpy: 'u8', safetensors: 'U64', read: (view, at, little) => view.getBigUint64(at, little) },
-  { name: 'int64', bytes: 8, numpy: 'i8', safetensors: 'I64', read: (view, at, little) => view.getBigInt64(at, little) },
-  { name: 'float16', bytes: 2, numpy: 'f2', safetensors: 'F16', read: (view, at, little) => float16(view.getUint16(at, little)) },
+  {
+    name: 'uint64',
+    bytes: 8,
+    numpy: 'u8',
+    safetensors: 'U64',
+    read: (view, at, little) => view.getBigUint64(at, little),
+  },
+  {
+    name: 'int64',
+    bytes: 8,
+    numpy: 'i8',
+    safetensors: 'I64',
+    read: (view, at, little) => view.getBigInt64(at, little),
+  },
+  {
+    name: 'float16',
+    bytes: 2,
+    numpy: 'f2',
+    safetensors: 'F16',
+    read: (view, at, little) => float16(view.getUint16(at, little)),
+  },
   { name: 'bfloat16', bytes: 2, safetensors: 'BF16', read: (view, at, little) => bfloat16(view.getUint16(at, little)) },
-  { name: 'float32', bytes: 4, numpy: 'f4', safetensors: 'F32', read: (view, at, little) => view.getFloat32(at, little) },
-  { name: 'float64', bytes: 8, numpy: 'f8', safetensors: 'F64', read: (view, at, little) => view.getFloat64(at, little) },
+  {
+    name: 'float32',
+    bytes: 4,
+    numpy: 'f4',
+    safetensors: 'F32',
+    read: (view, at, little) => view.getFloat32(at, little),
+  },
+  {
+    name: 'float64',
+    bytes: 8,
+    numpy: 'f8',
+    safetensors: 'F64',
+    read: (view, at, little) => view.getFloat64(at, little),
+  },
 ];
 
 export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -70,7 +100,11 @@ export function stridesOf(shape: readonly number[], order: 'C' | 'Fortran'): rea
 
 export type StoredValues = Pick<StoredArray, 'type' | 'numberAt' | 'textAt'>;
 
-export function storedNumbers(data: Uint8Array, { name, bytes, read }: NumberType, littleEndian: boolean): StoredValues {
+export function storedNumbers(
+  data: Uint8Array,
+  { name, bytes, read }: NumberType,
+  littleEndian: boolean,
+): StoredValues {
   const view = viewOf(data);
   return {
     type: name,

@@ -1,12 +1,11 @@
 /**
  * The members of a zip archive (PKWARE, APPNOTE.TXT §4.3), as `numpy.savez` and `savez_compressed` write it.
  *
- * Only the directory is read here. A member has the stream, CRC-32 and length that a gzip file has (RFC 1952), so it is framed as
- * one, and the port that unpacks gzip inflates it, bounds its size and checks it.
+ * Only the directory is read here. A member has the stream, CRC-32 and length that a gzip file has (RFC 1952), so it is
+ * framed as one, and the port that unpacks gzip inflates it, bounds its size and checks it.
  */
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
-import { DatasetRefused } from '../dataset.ts';
-import type { NamedFile } from '../dataset.ts';
+import { DatasetRefused, type NamedFile } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { quoted } from '../table/values.ts';
 import { viewOf } from './stored-array.ts';
@@ -18,27 +17,37 @@ const gzipHeader = Uint8Array.of(0x1f, 0x8b, methods.deflated, 0, 0, 0, 0, 0, 0,
 const lengthMax = 0xffff;
 
 export const isZip = (bytes: Uint8Array): boolean =>
-  bytes.length >= 4 && [signatures.member, signatures.end].some((signature) => viewOf(bytes).getUint32(0, true) === signature);
+  bytes.length >= 4 &&
+  [signatures.member, signatures.end].some((signature) => viewOf(bytes).getUint32(0, true) === signature);
 
 /** For each name a function that unpacks the member. Both throw `DatasetRefused`. */
 export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): ReadonlyMap<string, () => Uint8Array> {
   const view = viewOf(bytes);
-  const [u16, u32] = [(at: number): number => view.getUint16(at, true), (at: number): number => view.getUint32(at, true)];
+  const [u16, u32] = [
+    (at: number): number => view.getUint16(at, true),
+    (at: number): number => view.getUint32(at, true),
+  ];
   const is = (record: keyof typeof signatures, at: number): boolean =>
     at >= 0 && at + fixedBytes[record] <= bytes.length && u32(at) === signatures[record];
-  const damaged = (): DatasetRefused => new DatasetRefused(name, 'the archive is cut short or damaged: save or copy it again');
+  const damaged = (): DatasetRefused =>
+    new DatasetRefused(name, 'the archive is cut short or damaged: save or copy it again');
   let end = bytes.length - fixedBytes.end;
   for (const earliest = end - lengthMax; !is('end', end); end -= 1) if (end <= earliest) throw damaged();
   const unpack = (member: string, entry: number): Uint8Array => {
     const [method, header] = [u16(entry + 10), u32(entry + 42)];
     if ((u16(entry + 8) & 1) !== 0 || (method !== methods.stored && method !== methods.deflated)) {
-      throw new DatasetRefused(name, `${quoted(member)} is encrypted or packed in another way than numpy.savez_compressed does`);
+      throw new DatasetRefused(
+        name,
+        `${quoted(member)} is encrypted or packed in another way than numpy.savez_compressed does`,
+      );
     }
     const begin = header + fixedBytes.member + u16(header + 26) + u16(header + 28);
     const data = bytes.subarray(begin, begin + u32(entry + 20));
     const [checksum, length] = [bytes.subarray(entry + 16, entry + 20), bytes.subarray(entry + 24, entry + 28)];
     try {
-      return gunzip(concatBytes(gzipHeader, ...(method === methods.stored ? storedBlocks(data) : [data]), checksum, length));
+      return gunzip(
+        concatBytes(gzipHeader, ...(method === methods.stored ? storedBlocks(data) : [data]), checksum, length),
+      );
     } catch (error) {
       if (error instanceof DatasetRefused) throw error;
       throw new DatasetRefused(name, `${quoted(member)} is damaged, or larger than 1 GiB when unpacked`);
@@ -50,7 +59,9 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     const [entry, nameAt] = [at, at + fixedBytes.entry];
     const [written, header] = [bytes.subarray(nameAt, nameAt + u16(entry + 28)), u32(entry + 42)];
     // Names have no checksum, so compare the name in the directory with the copy in the local header.
-    const again = is('member', header) ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26)) : undefined;
+    const again = is('member', header)
+      ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26))
+      : undefined;
     if (again === undefined || !equalBytes(written, again)) throw damaged();
     const member = new TextDecoder().decode(written);
     members.set(member, () => unpack(member, entry));

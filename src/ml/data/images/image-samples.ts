@@ -1,17 +1,17 @@
 /**
- * The samples of images in folders by class. Classes are numbered in the order of their names, as by torchvision's ImageFolder.
+ * The samples of images in folders by class. Classes are numbered in the order of their names, as by torchvision's
+ * ImageFolder.
  *
- * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may be in `train`, beside `test` or `val`.
+ * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may be in `train`, beside `test`
+ * or `val`.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
 import type { ImageSize, OwnOptions } from '../own-options.ts';
-import { fewOf } from '../own-samples.ts';
-import type { OwnSamples } from '../own-samples.ts';
+import { fewOf, type OwnSamples } from '../own-samples.ts';
 import { levelsOf, writeChannels } from './pixel-planes.ts';
-import { foldersOf, refuseSplitsAsClasses, splitFolders } from './split-folders.ts';
-import type { ImageFolder } from './split-folders.ts';
+import { foldersOf, refuseSplitsAsClasses, splitFolders, type ImageFolder } from './split-folders.ts';
 
 export type { ImageFolder };
 
@@ -29,7 +29,10 @@ interface Image {
 export function imageSamples(folders: readonly ImageFolder[], options: OwnOptions): OwnSamples {
   const { path: name } = folders[0]!;
   if (options.predict === 'numbers' || options.features === 'tokens' || options.given === 'column') {
-    throw new DatasetRefused(name, 'images in folders have no numbers to predict, token ids or columns: save such data with numpy.savez');
+    throw new DatasetRefused(
+      name,
+      'images in folders have no numbers to predict, token ids or columns: save such data with numpy.savez',
+    );
   }
   const notes: string[] = [];
   const byClient = options.given === 'files';
@@ -40,12 +43,18 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   const images = test === undefined ? trained : [...trained, ...imagesIn(test, isTestByClient, options, notes)];
   const outputs = [...new Set(images.map(({ label }) => label))].sort(compareText);
   if (outputs.length < 2 || outputs.length > classesMax) {
-    throw new DatasetRefused(train.path, `2 to ${classesMax} folders of classes are possible, and it has ${fewOf(outputs)}`);
+    throw new DatasetRefused(
+      train.path,
+      `2 to ${classesMax} folders of classes are possible, and it has ${fewOf(outputs)}`,
+    );
   }
   refuseSplitsAsClasses(train.path, outputs, byClient);
   if (!byClient && trained.every((image) => image.folders.length > 1)) {
-    notes.push(`The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`);
-    if (test === undefined) notes.push('If they are splits, name one as training.dataset and one as training.testData.');
+    notes.push(
+      `The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`,
+    );
+    if (test === undefined)
+      notes.push('If they are splits, name one as training.dataset and one as training.testData.');
   }
   const { height, width } = images[0]!.size;
   const other = images.find(({ size }) => size.height !== height || size.width !== width);
@@ -85,8 +94,10 @@ function bitsOf(images: readonly Image[], floatBytes: number, notes: string[]): 
   const deep = images.filter(({ bits }) => bits === 16).length;
   if (deep === 0) return 8;
   if (floatBytes + 2 * datasetHeaderBytes > limits.blobBytesMax) {
-    notes.push('The 16-bit images are reduced to 8 bits to fit into 256 MiB, which blanks those with a narrow range '
-      + 'of values: a smaller training.imageSize keeps their depth.');
+    notes.push(
+      'The 16-bit images are reduced to 8 bits to fit into 256 MiB, which blanks those with a narrow range ' +
+        'of values: a smaller training.imageSize keeps their depth.',
+    );
     return 8;
   }
   if (deep < images.length) {
@@ -95,7 +106,12 @@ function bitsOf(images: readonly Image[], floatBytes: number, notes: string[]): 
   return 16;
 }
 
-function imagesIn({ path, entries }: ImageFolder, byClient: boolean, { missing }: OwnOptions, notes: string[]): readonly Image[] {
+function imagesIn(
+  { path, entries }: ImageFolder,
+  byClient: boolean,
+  { missing }: OwnOptions,
+  notes: string[],
+): readonly Image[] {
   const images: Image[] = [];
   const [loose, broken]: [string[], string[]] = [[], []];
   for (const entry of entries) {
@@ -108,7 +124,10 @@ function imagesIn({ path, entries }: ImageFolder, byClient: boolean, { missing }
     else throw new DatasetRefused(`${path}/${name}`, `${problem}; training.missing: skip leaves such images out`);
   }
   if (images.length === 0) {
-    throw new DatasetRefused(path, `no image can be read from a folder of its class, as in ${path}/${byClient ? 'site-1/' : ''}cat/1.png`);
+    throw new DatasetRefused(
+      path,
+      `no image can be read from a folder of its class, as in ${path}/${byClient ? 'site-1/' : ''}cat/1.png`,
+    );
   }
   if (loose.length > 0) notes.push(`Images outside a class folder are left out: ${fewOf(loose)}.`);
   if (broken.length > 0) notes.push(`Images that cannot be decoded are left out: ${fewOf(broken)}.`);

@@ -10,7 +10,7 @@ export interface DecodedImage extends ImageSize {
 type Levels = Uint8Array | Uint16Array;
 
 const levelsLike = (like: ArrayLike<number>, length: number): Levels =>
-  (like instanceof Uint16Array ? new Uint16Array(length) : new Uint8Array(length));
+  like instanceof Uint16Array ? new Uint16Array(length) : new Uint8Array(length);
 
 /** The image as it is shown under an EXIF orientation from 1 to 8. */
 export function upright(image: DecodedImage, orientation: number): DecodedImage {
@@ -51,7 +51,10 @@ export function planesOf({ data, height, width }: DecodedImage, size: ImageSize)
       plane[pixel] = alpha === white ? value : white - Math.round(((white - value) * alpha) / white);
     }
     const fits = height === size.height && width === size.width;
-    planes.set(fits ? plane : scaledAndTransposed(scaledAndTransposed(plane, width, size.width), height, size.height), channel * area);
+    planes.set(
+      fits ? plane : scaledAndTransposed(scaledAndTransposed(plane, width, size.width), height, size.height),
+      channel * area,
+    );
   }
   if (planes instanceof Uint8Array) return planes;
   return new Uint8Array(2 * planes.length).map((_, at) => planes[at >> 1]! >> (8 * (at & 1)));
@@ -60,12 +63,14 @@ export function planesOf({ data, height, width }: DecodedImage, size: ImageSize)
 /** The values of planes that are stored with `storedBits`, brought to `bits`. White stays white. */
 export function levelsOf(planes: Uint8Array, storedBits: 8 | 16, bits: 8 | 16): Levels {
   if (storedBits === 8) return bits === 8 ? planes : new Uint16Array(planes).map((value) => 257 * value);
-  return new Uint16Array(planes.length / 2).map((_, at) => (planes[2 * at]! + 256 * planes[2 * at + 1]!) >> (16 - bits));
+  return new Uint16Array(planes.length / 2).map(
+    (_, at) => (planes[2 * at]! + 256 * planes[2 * at + 1]!) >> (16 - bits),
+  );
 }
 
 /**
- * Scales rows of `from` pixels to `to` pixels and writes them as columns, so that a second call scales the other side. The filter is
- * a triangle that widens with the reduction: Pillow's BILINEAR, which torchvision's Resize uses.
+ * Scales rows of `from` pixels to `to` pixels and writes them as columns, so that a second call scales the other side.
+ * The filter is a triangle that widens with the reduction: Pillow's BILINEAR, which torchvision's Resize uses.
  */
 function scaledAndTransposed(plane: Levels, from: number, to: number): Levels {
   const rows = plane.length / from;
@@ -77,7 +82,8 @@ function scaledAndTransposed(plane: Levels, from: number, to: number): Levels {
     const first = Math.max(0, Math.round(centre - reach));
     const count = Math.min(from, Math.round(centre + reach)) - first;
     let total = 0;
-    for (let at = 0; at < count; at += 1) total += weights[at] = Math.max(0, 1 - Math.abs(first + at + 0.5 - centre) / reach);
+    for (let at = 0; at < count; at += 1)
+      total += weights[at] = Math.max(0, 1 - Math.abs(first + at + 0.5 - centre) / reach);
     for (let row = 0; row < rows; row += 1) {
       let sum = 0;
       for (let at = 0; at < count; at += 1) sum += weights[at]! * plane[row * from + first + at]!;

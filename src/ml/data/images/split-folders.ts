@@ -11,25 +11,44 @@ export interface ImageFolder {
 const trainWords = ['train', 'training', 'trainval', 'trn'];
 /** The words for test data, the preferred ones first. */
 const testWords = [
-  'test', 'testing', 'val', 'valid', 'validation', 'tests', 'tst', 'validate', 'eval', 'evaluation', 'evaluate',
-  'dev', 'holdout', 'heldout',
+  'test',
+  'testing',
+  'val',
+  'valid',
+  'validation',
+  'tests',
+  'tst',
+  'validate',
+  'eval',
+  'evaluation',
+  'evaluate',
+  'dev',
+  'holdout',
+  'heldout',
 ];
 const unlabelledWords = ['pred', 'predict', 'prediction', 'predictions', 'inference', 'unlabeled', 'unlabelled'];
 const splitWords = [...trainWords, ...testWords, ...unlabelledWords];
 
 export const foldersOf = ({ name }: FolderEntry): readonly string[] => name.split('/').slice(0, -1);
-const topsOf = ({ entries }: ImageFolder): string[] =>
-  [...new Set(entries.flatMap((entry) => foldersOf(entry).slice(0, 1)))];
+const topsOf = ({ entries }: ImageFolder): string[] => [
+  ...new Set(entries.flatMap((entry) => foldersOf(entry).slice(0, 1))),
+];
 
 /** The words of a name: `seg_train`, `segTrain2017` and `seg-trainset` all give seg and train. */
 function wordsOf(name: string): string[] {
-  const spaced = name.replaceAll(/(?<=[a-z])(?=[A-Z])/gu, ' ').toLowerCase().replace(/(?<=h[eo]ld)[ _-](?=out)/u, '');
+  const spaced = name
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/gu, ' ')
+    .toLowerCase()
+    .replace(/(?<=h[eo]ld)[ _-](?=out)/u, '');
   const words = spaced.split(/\P{L}+/u).map((word) => word.replace(/(?:dataset|set|data|images|imgs)$/u, ''));
   return words.filter((word) => word !== '');
 }
 
 const hasWord = (name: string, words: readonly string[]): boolean => wordsOf(name).some((word) => words.includes(word));
-const stemOf = (name: string): string => wordsOf(name).filter((word) => !splitWords.includes(word)).join();
+const stemOf = (name: string): string =>
+  wordsOf(name)
+    .filter((word) => !splitWords.includes(word))
+    .join();
 
 /** The names that are one of the words, and then those that contain one; each in the order of the words. */
 function namedBy(words: readonly string[], names: readonly string[]): string[] {
@@ -39,7 +58,10 @@ function namedBy(words: readonly string[], names: readonly string[]): string[] {
 
 function inside({ path, entries }: ImageFolder, top: string): ImageFolder {
   const own = entries.filter(({ name }) => name.startsWith(`${top}/`));
-  return { path: `${path}/${top}`, entries: own.map((entry) => ({ ...entry, name: entry.name.slice(top.length + 1) })) };
+  return {
+    path: `${path}/${top}`,
+    entries: own.map((entry) => ({ ...entry, name: entry.name.slice(top.length + 1) })),
+  };
 }
 
 /** Descends through folders that only wrap another, as archives leave them: seg_train/seg_train/forest. */
@@ -65,7 +87,10 @@ function trainingTop(whole: ImageFolder): string | undefined {
 
 /** The folders for training and testing. `given` is that of `testData`. Adds to `notes`. Throws `DatasetRefused`. */
 export function splitFolders(
-  named: ImageFolder, given: ImageFolder | undefined, byClient: boolean, notes: string[],
+  named: ImageFolder,
+  given: ImageFolder | undefined,
+  byClient: boolean,
+  notes: string[],
 ): [ImageFolder, ImageFolder | undefined] {
   const whole = unwrapped(named, byClient);
   const top = trainingTop(whole);

@@ -6,11 +6,9 @@
  */
 import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../dataset.ts';
-import { isBlank } from './rows.ts';
-import type { Row, Separator } from './rows.ts';
+import { isBlank, type Row, type Separator } from './rows.ts';
 import { ColumnSums, namesTotal } from './totals.ts';
-import { categoryText, isMissing, visibleText, writtenNumber } from './values.ts';
-import type { Decimal } from './values.ts';
+import { categoryText, isMissing, visibleText, writtenNumber, type Decimal } from './values.ts';
 
 /** Maximum number of distinct strings tracked per column; a column with more is useless as a feature or label. */
 export const textsMax = 1_000;
@@ -18,7 +16,10 @@ export const textsMax = 1_000;
 const cellsMax = 64 * 1024 * 1024;
 const blockCells = 128 * 1024;
 
-/** Codes of non-numeric cells: missing, or a string beyond the tracking limit. A code n > 0 means string n − 1 of the column. */
+/**
+ * Codes of non-numeric cells: missing, or a string beyond the tracking limit. A code n > 0 means string n − 1 of the
+ * column.
+ */
 export const missing = -1;
 export const otherText = -2;
 
@@ -124,7 +125,9 @@ export class TableCells {
   readonly #rowsPerBlock: number;
   #lines = new Uint32Array(1_024);
 
-  /** `isText` marks the columns that are read as strings even if they look numeric. The column `client` names clients. */
+  /**
+   * `isText` marks the columns that are read as strings even if they look numeric. The column `client` names clients.
+   */
   constructor(name: string, columns: readonly string[], isText: readonly boolean[], client: number | undefined) {
     this.name = name;
     this.columns = columns;
@@ -137,7 +140,9 @@ export class TableCells {
 
   /** The numeric value of a cell; NaN if it has none. */
   numberAt(row: number, column: number): number {
-    return this.#blocks[Math.floor(row / this.#rowsPerBlock)]![(row % this.#rowsPerBlock) * this.columns.length + column]!;
+    return this.#blocks[Math.floor(row / this.#rowsPerBlock)]![
+      (row % this.#rowsPerBlock) * this.columns.length + column
+    ]!;
   }
 
   /** The numbers of a row. */
@@ -187,10 +192,16 @@ export class TableCells {
     const isCaption = (at: number): boolean =>
       namesTotal(fields[at]!) && this.texts[order.indexOf(at)]?.knows(fields[at]!) !== true;
     if (!isCaption(fields.findIndex((field) => field !== '')) && !isCaption(fields.length - 1)) return false;
-    return sums.isTotal(order.map((at) => writtenNumber(fields[at] ?? '', decimal)), this.rows);
+    return sums.isTotal(
+      order.map((at) => writtenNumber(fields[at] ?? '', decimal)),
+      this.rows,
+    );
   }
 
-  /** Slow path for a cell that is not a plain number: returns its numeric value, or stores it as a string and returns NaN. */
+  /**
+   * Slow path for a cell that is not a plain number: returns its numeric value, or stores it as a string and returns
+   * NaN.
+   */
   #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
     const texts = (this.texts[column] ??= new ColumnTexts(column === this.#client ? limits.nodesMax : textsMax));
     const isText = this.#isText[column] === true;
@@ -203,18 +214,25 @@ export class TableCells {
     return Number.NaN;
   }
 
-  /** Handles a row with the wrong field count: true if it only has trailing separators, false if it is blank or a remark; else throws. */
+  /**
+   * Handles a row with the wrong field count: true if it only has trailing separators, false if it is blank or a
+   * remark; else throws.
+   */
   #fits(line: number, fields: readonly string[]): boolean {
     const { width: length, decimal, separator } = this.#files.at(-1)!;
     if (fields.length > length && isBlank(fields.slice(length))) return true;
     const filled = fields.filter((field) => field.trim() !== '');
     if (filled.length === 0) return false;
     // A single text in a table of several columns is a remark, as exports write them below their rows.
-    if (fields[0]!.startsWith('#') || (filled.length === 1 && length > 1 && Number.isNaN(writtenNumber(filled[0]!, decimal)))) {
+    if (
+      fields[0]!.startsWith('#') ||
+      (filled.length === 1 && length > 1 && Number.isNaN(writtenNumber(filled[0]!, decimal)))
+    ) {
       this.#remark(line);
       return false;
     }
-    const fix = separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
+    const fix =
+      separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
     throw new DatasetRefused(this.placeOf(line), `${fields.length} fields, but the table has ${length} columns${fix}`);
   }
 
@@ -226,7 +244,10 @@ export class TableCells {
   #blockForRow(line: number): Float64Array {
     const { length } = this.columns;
     if (this.rows * length >= cellsMax) {
-      throw new DatasetRefused(this.placeOf(line), `the table has more than ${cellsMax} values: take fewer rows or columns`);
+      throw new DatasetRefused(
+        this.placeOf(line),
+        `the table has more than ${cellsMax} values: take fewer rows or columns`,
+      );
     }
     if (this.rows % this.#rowsPerBlock === 0) this.#blocks.push(new Float64Array(this.#rowsPerBlock * length));
     if (this.rows >= this.#lines.length) {
@@ -270,9 +291,10 @@ const splitNumberFix =
 const powersOfTen = Float64Array.from({ length: 16 }, (_, power) => Number(`1e${power}`));
 
 /**
- * Fast parser for the most common number format: a sign, up to 15 digits and one decimal mark; NaN for anything else. Its digits
- * and the power of ten that divides them are exact, so that the quotient is the nearest double (W. D. Clinger, "How to read floating
- * point numbers accurately", PLDI 1990). It takes a third of the time of the engine's own parser.
+ * Fast parser for the most common number format: a sign, up to 15 digits and one decimal mark; NaN for anything else.
+ * Its digits and the power of ten that divides them are exact, so that the quotient is the nearest double (W. D.
+ * Clinger, "How to read floating point numbers accurately", PLDI 1990). It takes a third of the time of the engine's
+ * own parser.
  */
 function quickNumber(cell: string, mark: number): number {
   const { length } = cell;

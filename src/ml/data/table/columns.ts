@@ -1,15 +1,14 @@
 /**
  * Classifies each column of a table as numeric, categorical or unused.
  *
- * Categories have no order, so they are one-hot encoded; two categories need only one feature. A text column does not generalise if it
- * is constant, differs in every row, has more than 100 distinct values or holds dates; it is dropped with a note.
+ * Categories have no order, so they are one-hot encoded; two categories need only one feature. A text column does not
+ * generalise if it is constant, differs in every row, has more than 100 distinct values or holds dates; it is dropped
+ * with a note.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
-import { missing } from './cells.ts';
-import type { ColumnTexts, TableCells } from './cells.ts';
-import { columnNamed } from './layout.ts';
-import type { Layout } from './layout.ts';
+import { missing, type ColumnTexts, type TableCells } from './cells.ts';
+import { columnNamed, type Layout } from './layout.ts';
 import type { FeatureReading, TableOptions } from './reading.ts';
 import { isDate, isWeaklyMissing, quoted, writtenNumber } from './values.ts';
 
@@ -35,7 +34,11 @@ export interface Columns {
 }
 
 /** The indices of the columns that an option names. Throws `DatasetRefused` for an unknown name. */
-export function columnsNamed(where: string, columns: readonly string[], names: readonly string[] = []): ReadonlySet<number> {
+export function columnsNamed(
+  where: string,
+  columns: readonly string[],
+  names: readonly string[] = [],
+): ReadonlySet<number> {
   return new Set(
     names.map((name) => {
       const found = columnNamed(where, columns, name);
@@ -55,7 +58,12 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
 }
 
 /** Classifies every column except those that are `taken` for labels and clients. Throws `DatasetRefused`. */
-export function columnsOf(cells: TableCells, { index }: Layout, options: TableOptions, taken: readonly number[]): Columns {
+export function columnsOf(
+  cells: TableCells,
+  { index }: Layout,
+  options: TableOptions,
+  taken: readonly number[],
+): Columns {
   const ignored = columnsNamed(cells.name, cells.columns, options.ignore);
   const asked = columnsNamed(cells.name, cells.columns, options.categories);
   const leftOut: { column: string; why: string }[] = [];
@@ -92,17 +100,19 @@ function withSomeFeature(columns: Columns, { name }: TableCells): Columns {
 }
 
 /**
- * Classifies a column, or returns why it is dropped. Throws `DatasetRefused` if strings may be numbers, unless `asked` declares the
- * column categorical.
+ * Classifies a column, or returns why it is dropped. Throws `DatasetRefused` if strings may be numbers, unless `asked`
+ * declares the column categorical.
  */
 function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature, 'slot'> | string {
   const texts = cells.texts[at];
   const column = cells.columns[at]!;
   const numbers = cells.numbers[at]!;
-  const words = texts === undefined ? [] : [...texts.texts.keys()].filter((index) => !isWeaklyMissing(texts.texts[index]!));
+  const words =
+    texts === undefined ? [] : [...texts.texts.keys()].filter((index) => !isWeaklyMissing(texts.texts[index]!));
   const inWords = words.reduce((sum, index) => sum + texts!.counts[index]!, texts?.others ?? 0);
   if (numbers + inWords === 0) return 'it is empty';
-  if (inWords === 0) return { column, kind: 'number', texts: [], at, width: 1, gaps: gapsOf(texts, true), places: new Map() };
+  if (inWords === 0)
+    return { column, kind: 'number', texts: [], at, width: 1, gaps: gapsOf(texts, true), places: new Map() };
   const isDated = texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
   if (isDated) return 'it holds dates or times';
   const otherMark = cells.fileAt(texts!.lines[words[0]!] ?? 0).decimal === 'comma' ? 'point' : 'comma';
@@ -119,7 +129,9 @@ function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefuse
   const names = `take all of its values as names (training.categories: [${name}])`;
   const fix = `correct it, leave the column out (training.ignore: [${name}]), or ${names}`;
   const { decimal } = cells.fileAt(lines[text]!);
-  const mark = /\d[.,]\d/u.test(texts[text]!) ? `, where a ${decimal} marks decimals (training.decimal says otherwise)` : '';
+  const mark = /\d[.,]\d/u.test(texts[text]!)
+    ? `, where a ${decimal} marks decimals (training.decimal says otherwise)`
+    : '';
   return new DatasetRefused(
     cells.placeOf(lines[text]!),
     `column ${name} holds ${quoted(texts[text]!)}, which is not a valid number${mark}: ${fix}`,
@@ -132,7 +144,8 @@ function textsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Featur
   const filled = cells.rows - texts.missing;
   if (texts.others > 0 || codes.length > categoriesMax)
     return `it holds more than ${texts.others > 0 ? texts.texts.length : categoriesMax} different texts`;
-  if (codes.length < 2) return codes.length === 0 ? 'it is empty' : `it says ${quoted(texts.texts[codes[0]! - 1]!)} in every row`;
+  if (codes.length < 2)
+    return codes.length === 0 ? 'it is empty' : `it says ${quoted(texts.texts[codes[0]! - 1]!)} in every row`;
   if (codes.length === filled && filled > 4) return 'it holds a different text in every row';
   return categoriesOf(cells, at, codes, gaps);
 }
@@ -158,7 +171,10 @@ export function withCategoriesIn(rows: Uint32Array, columns: Columns, cells: Tab
 }
 
 function categoriesOf(
-  cells: TableCells, at: number, codes: readonly number[], gaps: Feature['gaps'],
+  cells: TableCells,
+  at: number,
+  codes: readonly number[],
+  gaps: Feature['gaps'],
 ): Omit<Feature, 'slot'> {
   const texts = cells.texts[at]!;
   const ordered = codes.toSorted((a, b) => compareText(texts.texts[a - 1]!, texts.texts[b - 1]!));

@@ -1,13 +1,12 @@
 /**
  * Detects the layout of a table file: its separator, header and label column.
  *
- * Only the first rows are inspected. A row that names the label column is the header wherever it is, so that titles and remarks above it
- * do no harm. Where two readings are possible and neither is the usual one, the file is refused with advice on how to resolve the
- * ambiguity.
+ * Only the first rows are inspected. A row that names the label column is the header wherever it is, so that titles and
+ * remarks above it do no harm. Where two readings are possible and neither is the usual one, the file is refused with
+ * advice on how to resolve the ambiguity.
  */
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
-import { isBlank, rowsOf, separators } from './rows.ts';
-import type { Row, Separator } from './rows.ts';
+import { isBlank, rowsOf, separators, type Row, type Separator } from './rows.ts';
 import { isMissing, quoted, visibleText, writtenNumber } from './values.ts';
 
 export interface Layout {
@@ -36,7 +35,8 @@ const folded = (name: string): string =>
     .normalize('NFKC')
     .toLowerCase()
     .replaceAll(/[\s_]+/gu, ' ');
-const isNumber = (cell: string): boolean => !Number.isNaN(writtenNumber(cell, 'point')) || !Number.isNaN(writtenNumber(cell, 'comma'));
+const isNumber = (cell: string): boolean =>
+  !Number.isNaN(writtenNumber(cell, 'point')) || !Number.isNaN(writtenNumber(cell, 'comma'));
 const isFilled = (cell: string): boolean => cell.trim() !== '';
 const filledCells = ({ fields }: Row): readonly string[] => fields.filter(isFilled);
 
@@ -48,10 +48,17 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: st
   const names = asked === undefined ? ['label'] : /^\d+$/u.test(asked) ? [] : [folded(asked)];
   const readings = (Object.keys(separators) as Separator[])
     .filter((separator) => told === undefined || separators[separator] === told)
-    .map((separator) => ({ separator, rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)) }));
+    .map((separator) => ({
+      separator,
+      rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)),
+    }));
   if (readings[0] === undefined)
-    throw new DatasetRefused(`${name}:1`, `${quoted(told!)} is not a known separator: comma, semicolon, tab, "|" or spaces`);
-  if (readings.every(({ rows }) => rows.length === 0)) throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
+    throw new DatasetRefused(
+      `${name}:1`,
+      `${quoted(told!)} is not a known separator: comma, semicolon, tab, "|" or spaces`,
+    );
+  if (readings.every(({ rows }) => rows.length === 0))
+    throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
   const naming = readings.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
   const { separator, rows } = naming ?? mostRegular(readings);
   const width = usualWidth(rows);
@@ -92,19 +99,27 @@ function firstRows(
 function usualWidth(rows: readonly Row[]): number {
   const counts = new Map<number, number>();
   for (const { fields } of rows) counts.set(fields.length, (counts.get(fields.length) ?? 0) + 1);
-  return [...counts].reduce((best, one) => (one[1] > best[1] || (one[1] === best[1] && one[0] > best[0]) ? one : best), [0, 0])[0];
+  return [...counts].reduce(
+    (best, one) => (one[1] > best[1] || (one[1] === best[1] && one[0] > best[0]) ? one : best),
+    [0, 0],
+  )[0];
 }
 
 type Reading = { readonly separator: Separator; readonly rows: readonly Row[] };
 
-/** The separator that gives most rows the same number of fields. On a tie the comma has low priority, since it may mark decimals. */
+/**
+ * The separator that gives most rows the same number of fields. On a tie the comma has low priority, since it may mark
+ * decimals.
+ */
 function mostRegular(readings: readonly Reading[]): Reading {
   const rank = ['semicolon', 'tab', 'bar', 'comma', 'spaces'];
   const regularity = ({ rows }: Reading): number => {
     const width = usualWidth(rows);
     return width < 2 ? 0 : rows.filter(({ fields }) => fields.length === width).length / rows.length;
   };
-  return readings.toSorted((a, b) => regularity(b) - regularity(a) || rank.indexOf(a.separator) - rank.indexOf(b.separator))[0]!;
+  return readings.toSorted(
+    (a, b) => regularity(b) - regularity(a) || rank.indexOf(a.separator) - rank.indexOf(b.separator),
+  )[0]!;
 }
 
 /** The row that names the columns; undefined where there is none. */
@@ -124,10 +139,14 @@ function headerOf(rows: readonly Row[], width: number, names: readonly string[])
   if (first === undefined) return undefined;
   if (!isNumeric.includes(true)) {
     // All columns are text. Values tend to recur in their column, and column names do not.
-    const returns = first.fields.some((cell, column) => isFilled(cell) && whole.slice(1).some(({ fields }) => fields[column] === cell));
+    const returns = first.fields.some(
+      (cell, column) => isFilled(cell) && whole.slice(1).some(({ fields }) => fields[column] === cell),
+    );
     return returns ? undefined : first;
   }
-  const body = whole.findIndex(({ fields }) => fields.some((cell, column) => isNumeric[column] === true && isNumber(cell)));
+  const body = whole.findIndex(({ fields }) =>
+    fields.some((cell, column) => isNumeric[column] === true && isNumber(cell)),
+  );
   const above = whole.slice(0, body);
   if (above.length === 0) return isCounting(first) ? first : undefined;
   const different = (row: Row): number => new Set(filledCells(row)).size;
@@ -152,10 +171,17 @@ function withColumns(
   width: number,
   asked: string | undefined,
 ): Layout {
-  const body = header === undefined ? rows.filter(({ fields }) => fields.length >= width) : rows.filter(({ line }) => line > header.line);
+  const body =
+    header === undefined
+      ? rows.filter(({ fields }) => fields.length >= width)
+      : rows.filter(({ line }) => line > header.line);
   const written = header === undefined ? Array.from({ length: width }, () => '') : header.fields.map(visibleText);
   written[0] = written[0]!.replace(/^#\s*/u, '');
-  while (written.length > 1 && unnamed.test(written.at(-1)!) && body.every(({ fields }) => !isFilled(fields[written.length - 1] ?? '')))
+  while (
+    written.length > 1 &&
+    unnamed.test(written.at(-1)!) &&
+    body.every(({ fields }) => !isFilled(fields[written.length - 1] ?? ''))
+  )
     written.pop();
   const index = new Set<number>();
   // R writes row names in a first column that has no header field.
@@ -181,15 +207,18 @@ function withColumns(
 }
 
 /**
- * Whether the extra field of each row is a leading row name. R's row names are unique. With commas as separators, the extra field could
- * also be the decimals of a number such as 1,5, which would shift all later values by one column.
+ * Whether the extra field of each row is a leading row name. R's row names are unique. With commas as separators, the
+ * extra field could also be the decimals of a number such as 1,5, which would shift all later values by one column.
  */
 function namesRows(body: readonly Row[], separator: Separator): boolean {
   const names = body.map(({ fields }) => fields[0]!.trim());
   if (new Set(names).size < names.length) return false;
   const areCounted = names.every((name, row) => /^\d+$/u.test(name) && Number(name) === Number(names[0]) + row);
-  if (separator !== 'comma' || areCounted || body.some(({ fields }) => fields.some((cell) => /\d\.\d/u.test(cell)))) return true;
-  const areDigits = body[0]!.fields.map((_, column) => body.every(({ fields }) => /^\s*-?\d+\s*$/u.test(fields[column]!)));
+  if (separator !== 'comma' || areCounted || body.some(({ fields }) => fields.some((cell) => /\d\.\d/u.test(cell))))
+    return true;
+  const areDigits = body[0]!.fields.map((_, column) =>
+    body.every(({ fields }) => /^\s*-?\d+\s*$/u.test(fields[column]!)),
+  );
   return !areDigits.some((isDigits, column) => isDigits && areDigits[column + 1] === true);
 }
 
@@ -204,7 +233,10 @@ function named(written: readonly string[]): readonly string[] {
   });
 }
 
-/** The index of a named column, ignoring case if there is no exact match; −1 if there is none. Throws if the name is ambiguous. */
+/**
+ * The index of a named column, ignoring case if there is no exact match; −1 if there is none. Throws if the name is
+ * ambiguous.
+ */
 export function columnNamed(where: string, columns: readonly string[], wanted: string): number {
   const exact = columns.indexOf(visibleText(wanted));
   if (exact >= 0) return exact;
@@ -241,6 +273,7 @@ function labelIn(where: string, columns: readonly string[], body: readonly Row[]
 
 /** A few names of columns. */
 function listed(columns: readonly string[]): string {
-  const shown = columns.length > 12 ? [...columns.slice(0, 10).map(quoted), '…', quoted(columns.at(-1)!)] : columns.map(quoted);
+  const shown =
+    columns.length > 12 ? [...columns.slice(0, 10).map(quoted), '…', quoted(columns.at(-1)!)] : columns.map(quoted);
   return shown.join(', ');
 }

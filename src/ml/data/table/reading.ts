@@ -1,6 +1,6 @@
+import type { Separator } from './rows.ts';
 /** A report of how a table was interpreted, for users and tools. */
 import type { Encoding } from './text.ts';
-import type { Separator } from './rows.ts';
 import type { Decimal } from './values.ts';
 
 /** How a column is encoded as features. */

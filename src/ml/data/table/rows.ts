@@ -28,9 +28,9 @@ function parse(text: string, separator: Separator, isWhole: boolean): Parsed {
 }
 
 /**
- * Collapses runs of whitespace, which does not change the meaning of a field. If spaces are the separator, lines are trimmed too, except
- * at the end of the chunk, where a space may precede a field of the next chunk. In text with quotes, collapsing keeps papaparse from
- * scanning all spaces after each quote.
+ * Collapses runs of whitespace, which does not change the meaning of a field. If spaces are the separator, lines are
+ * trimmed too, except at the end of the chunk, where a space may precede a field of the next chunk. In text with
+ * quotes, collapsing keeps papaparse from scanning all spaces after each quote.
  */
 function singleSpaced(text: string, separator: Separator): string {
   if (separator === 'spaces') return text.replaceAll(/[^\S\n]+/gu, ' ').replaceAll(/^ | (?=\n)/gmu, '');
@@ -46,7 +46,8 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
     const wrong = errors.find(({ row = 0 }) => row < data.length || errors.length > problemsMax);
     const hasQuotes = text.includes('"');
     for (const [index, fields] of data.entries()) {
-      if (wrong !== undefined && (wrong.row ?? 0) === index) throw new DatasetRefused(`${name}:${line}`, wrong.message.toLowerCase());
+      if (wrong !== undefined && (wrong.row ?? 0) === index)
+        throw new DatasetRefused(`${name}:${line}`, wrong.message.toLowerCase());
       yield { line, fields };
       line += 1;
       if (hasQuotes) for (const field of fields) if (field.includes('\n')) line += field.split('\n').length - 1;
@@ -57,7 +58,10 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
   for (const piece of pieces) {
     yield* read(singleSpaced(rest + piece, separator), false);
     if (rest.length > rowCharactersMax) {
-      throw new DatasetRefused(`${name}:${line}`, 'the row has no end within 8 million characters; a quote may be open');
+      throw new DatasetRefused(
+        `${name}:${line}`,
+        'the row has no end within 8 million characters; a quote may be open',
+      );
     }
   }
   const last = separator === 'spaces' ? rest.trimEnd() : rest;
@@ -65,4 +69,5 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
 }
 
 /** Whether some fields hold only spaces. */
-export const isBlank = (fields: readonly string[]): boolean => fields.every((field) => field === '' || field.trim() === '');
+export const isBlank = (fields: readonly string[]): boolean =>
+  fields.every((field) => field === '' || field.trim() === '');

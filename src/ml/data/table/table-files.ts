@@ -1,17 +1,17 @@
-/** Reads the files of a table into one set of cells. Each file has its own layout; its columns are matched with the first's by name. */
+/**
+ * Reads the files of a table into one set of cells. Each file has its own layout; its columns are matched with the
+ * first's by name.
+ */
 import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells } from './cells.ts';
 import { columnsNamed } from './columns.ts';
-import { columnNamed, layoutOf } from './layout.ts';
-import type { Layout } from './layout.ts';
+import { columnNamed, layoutOf, type Layout } from './layout.ts';
 import type { TableOptions } from './reading.ts';
 import { rowsOf } from './rows.ts';
-import { openText } from './text.ts';
-import type { Encoding, TableText } from './text.ts';
-import { decimalShownBy, quoted } from './values.ts';
-import type { Decimal } from './values.ts';
+import { openText, type Encoding, type TableText } from './text.ts';
+import { decimalShownBy, quoted, type Decimal } from './values.ts';
 
 export interface ReadTable {
   readonly cells: TableCells;
@@ -36,44 +36,76 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
   const [label, ...further] = [options.label ?? []].flat();
   const text = openText(first, gunzip);
   const layout = layoutOf(first.name, text.pieces, label);
-  const named = (names: readonly string[] | undefined): number[] => [...columnsNamed(first.name, layout.columns, names)];
+  const named = (names: readonly string[] | undefined): number[] => [
+    ...columnsNamed(first.name, layout.columns, names),
+  ];
   const outputs = [...new Set([layout.label, ...named(further)])];
   const clients = named([options.partitionBy ?? []].flat());
   const [client] = clients;
   if (options.predict === 'numbers' && outputs.some((column) => column === client)) {
-    throw new DatasetRefused(first.name, 'training.partitionBy names a column of the numbers to predict: name that of the clients');
+    throw new DatasetRefused(
+      first.name,
+      'training.partitionBy names a column of the numbers to predict: name that of the clients',
+    );
   }
   const ignored = named(options.ignore).filter((column) => !outputs.includes(column) && column !== client);
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
-  const cells = new TableCells(name, layout.columns, layout.columns.map((_, column) => texts.includes(column)), client);
+  const cells = new TableCells(
+    name,
+    layout.columns,
+    layout.columns.map((_, column) => texts.includes(column)),
+    client,
+  );
   const decimals: Decimal[] = [];
   const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];
   let trainingRows = 0;
   for (const file of files) {
     const ownText = file === first ? text : openText(file, gunzip);
     const own = file === first ? layout : layoutOf(file.name, ownText.pieces, layout.columns[layout.label]);
-    const order = layout.columns.map((column, at) => (own.columns[at] === column ? at : columnNamed(file.name, own.columns, column)));
-    for (const [column, at] of order.entries()) if (at < 0 && !(file.isTest && column === client)) lacking.set(column, file.name);
+    const order = layout.columns.map((column, at) =>
+      own.columns[at] === column ? at : columnNamed(file.name, own.columns, column),
+    );
+    for (const [column, at] of order.entries())
+      if (at < 0 && !(file.isTest && column === client)) lacking.set(column, file.name);
     const matched = new Set([...order, ...own.index]);
     for (const [at, column] of own.columns.entries()) if (!matched.has(at)) surplus.add(column);
     if (own.headerLine === null && own.columns.length !== order.length) {
-      throw new DatasetRefused(file.name, `${own.columns.length} columns without names do not match the ${order.length} of ${first.name}`);
+      throw new DatasetRefused(
+        file.name,
+        `${own.columns.length} columns without names do not match the ${order.length} of ${first.name}`,
+      );
     }
     const withoutNumbers = new Set([...texts, ...ignored].map((column) => order[column]!));
     decimals.push(options.decimal ?? decimalOf(file.name, ownText, own, withoutNumbers));
     const before = cells.rows;
-    cells.beginFile({ name: file.name, separator: own.separator, width: own.columns.length, decimal: decimals.at(-1)!, order });
+    cells.beginFile({
+      name: file.name,
+      separator: own.separator,
+      width: own.columns.length,
+      decimal: decimals.at(-1)!,
+      order,
+    });
     for (const row of rowsOf(file.name, ownText.pieces(), own.separator)) if (row.line >= own.firstLine) cells.add(row);
     const needed = files.length === 1 && options.predict !== 'numbers' ? '; at least 2 classes are needed' : '';
     if (cells.rows === before) throw new DatasetRefused(file.name, `there are no rows${needed}`);
     if (!file.isTest) trainingRows = cells.rows;
   }
-  return { cells, layout, encoding: text.encoding, decimal: decimals[0]!, outputs, client, trainingRows, lacking, surplus: [...surplus] };
+  return {
+    cells,
+    layout,
+    encoding: text.encoding,
+    decimal: decimals[0]!,
+    outputs,
+    client,
+    trainingRows,
+    lacking,
+    surplus: [...surplus],
+  };
 }
 
 /**
- * Detects the decimal mark from the first unambiguous number. Throws if there are only ambiguous ones such as 1.234, except that in a
- * comma-separated file such a point is taken as the decimal mark.
+ * Detects the decimal mark from the first unambiguous number. Throws if there are only ambiguous ones such as 1.234,
+ * except that in a comma-separated file such a point is taken as the decimal mark.
  */
 export function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
   const { separator, firstLine } = layout;

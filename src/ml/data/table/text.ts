@@ -1,11 +1,10 @@
 /**
  * The text of a table file, in chunks: decompressed, decoded, and with normalised line endings.
  *
- * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16 is read as
- * Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
+ * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16
+ * is read as Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
  */
-import { DatasetRefused } from '../dataset.ts';
-import type { NamedFile } from '../dataset.ts';
+import { DatasetRefused, type NamedFile } from '../dataset.ts';
 
 export type Encoding = 'UTF-8' | 'UTF-16' | 'Windows-1252';
 
@@ -30,7 +29,8 @@ const foreign: readonly (readonly [readonly number[], string])[] = [
   [[0x28, 0xb5, 0x2f, 0xfd], 'is packed with zstd: unpack it, or pack it with gzip'],
 ];
 
-const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean => head.every((byte, index) => bytes[index] === byte);
+const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean =>
+  head.every((byte, index) => bytes[index] === byte);
 
 /** Opens the text of a file. Throws `DatasetRefused` for what is not text. */
 export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): TableText {
@@ -68,7 +68,8 @@ export function labelOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 
 function isUtf8(bytes: Uint8Array): boolean {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
-    for (let at = 0; at < bytes.length; at += pieceBytes) decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
+    for (let at = 0; at < bytes.length; at += pieceBytes)
+      decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
     decoder.decode();
     return true;
   } catch {
@@ -79,7 +80,10 @@ function isUtf8(bytes: Uint8Array): boolean {
 /** The fraction of control characters in the first 4 KiB, not counting tab, line endings, form feed and escape. */
 function controlShare(bytes: Uint8Array): number {
   const head = bytes.subarray(0, 4_096);
-  const odd = head.reduce((count, byte) => (byte < 0x20 && ![0x09, 0x0a, 0x0c, 0x0d, 0x1b].includes(byte) ? count + 1 : count), 0);
+  const odd = head.reduce(
+    (count, byte) => (byte < 0x20 && ![0x09, 0x0a, 0x0c, 0x0d, 0x1b].includes(byte) ? count + 1 : count),
+    0,
+  );
   return odd / Math.max(1, head.length);
 }
 

@@ -1,8 +1,8 @@
 /**
  * Parses a table cell as a number, a string or a missing value.
  *
- * People write 1234.5 as 1,234.5 or 1.234,5, as 1 234,5 or 1'234.5, with a currency sign or a percent sign. Which of comma and point
- * is the decimal mark is decided for a whole file (table-files.ts), never per cell.
+ * People write 1234.5 as 1,234.5 or 1.234,5, as 1 234,5 or 1'234.5, with a currency sign or a percent sign. Which of
+ * comma and point is the decimal mark is decided for a whole file (table-files.ts), never per cell.
  */
 import { truncated } from '../../../kernel/plain-words.ts';
 
@@ -12,15 +12,18 @@ export type Decimal = 'point' | 'comma';
 /** An integer or decimal number with an optional exponent and no thousands separators. */
 const plainForm = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/u;
 /**
- * Numbers with digit grouping, by decimal mark; Indian groups have two digits except for the last. The first group does not begin with 0,
- * because 0.123 is a fraction in every file.
+ * Numbers with digit grouping, by decimal mark; Indian groups have two digits except for the last. The first group does
+ * not begin with 0, because 0.123 is a fraction in every file.
  */
 const groupForms = {
   point: /^([+-]?)([1-9]\d{0,2}(?:,\d{2,3})*,\d{3}|[1-9]\d{0,2}(?:'\d{3})+|[1-9]\d{0,2}(?: \d{3})+)((?:\.\d*)?)$/u,
   comma: /^([+-]?)([1-9]\d{0,2}(?:\.\d{3})+|[1-9]\d{0,2}(?:'\d{3})+|[1-9]\d{0,2}(?: \d{3})+)((?:,\d*)?)$/u,
 } as const;
 
-/** Larger integers may lose digits as doubles, so they are kept as strings; they are identifiers, such as article numbers. */
+/**
+ * Larger integers may lose digits as doubles, so they are kept as strings; they are identifiers, such as article
+ * numbers.
+ */
 const wholeMax = 1e15;
 
 /** Parses a number without grouping, currency or percent signs; NaN for anything else. */
@@ -96,7 +99,10 @@ export const isWeaklyMissing = (text: string): boolean => weakMarks.has(text);
 const colour = /\p{Cc}\[[\d;]*m/gu;
 const invisible = /[\p{Cc}\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/gu;
 
-/** Normalises a string so that strings that look alike are equal: Unicode NFC, trimmed, single spaces, no invisible characters. */
+/**
+ * Normalises a string so that strings that look alike are equal: Unicode NFC, trimmed, single spaces, no invisible
+ * characters.
+ */
 export function visibleText(cell: string): string {
   if (/^[!-~]*$/u.test(cell)) return cell;
   return cell.normalize('NFC').replaceAll(colour, '').replaceAll(/\s+/gu, ' ').replaceAll(invisible, '').trim();
@@ -106,7 +112,9 @@ export function visibleText(cell: string): string {
 export function categoryText(cell: string, decimal: Decimal): string {
   const text = visibleText(cell);
   const value = plainNumber(text, decimal);
-  return Number.isNaN(value) || /\d{16}/u.test(text) || Math.abs(value) >= wholeMax ? text : String(value === 0 ? 0 : value);
+  return Number.isNaN(value) || /\d{16}/u.test(text) || Math.abs(value) >= wholeMax
+    ? text
+    : String(value === 0 ? 0 : value);
 }
 
 /** Common formats of dates and times. */
@@ -122,4 +130,5 @@ export const isDate = (text: string): boolean => dateForms.some((form) => form.t
 
 /** Longer strings from a file are truncated in messages. */
 const quotedMax = 40;
-export const quoted = (text: string): string => JSON.stringify(text.length > quotedMax ? `${truncated(text, quotedMax)}…` : text);
+export const quoted = (text: string): string =>
+  JSON.stringify(text.length > quotedMax ? `${truncated(text, quotedMax)}…` : text);

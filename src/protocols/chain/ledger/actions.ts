@@ -10,8 +10,14 @@ import { closeRound, contribute, postJob } from './jobs.ts';
 import { settleReceipt } from './receipts.ts';
 import { bond, unbond } from './stakes.ts';
 import { stateLimits } from './state-tree.ts';
-import { transactionBytesMax, transactionId, TransactionSchema, transactionSize } from './transactions.ts';
-import type { Action, Transaction } from './transactions.ts';
+import {
+  transactionBytesMax,
+  transactionId,
+  TransactionSchema,
+  transactionSize,
+  type Action,
+  type Transaction,
+} from './transactions.ts';
 
 // A message's schema ignores undeclared fields inside it. Here they would be bytes that the sender has not signed.
 const isTransaction = acceptanceOf(TransactionSchema, 'refused');
@@ -41,22 +47,33 @@ function act(draft: Draft, sender: Sender, action: Action): Refusal {
       if (refusal === undefined) reviewCandidate(draft, from);
       return refusal;
     }
-    case 'register': return register(draft, from, action);
-    case 'unjail': return unjail(draft, from);
-    case 'propose': return propose(draft, sender, action);
-    case 'vote': return vote(draft, from, action);
-    case 'council': return actAsCouncil(draft, sender, action);
-    case 'post-job': return postJob(draft, sender, action);
-    case 'contribute': return contribute(draft, from, action);
-    case 'close-round': return closeRound(draft, from, action);
-    case 'settle-receipt': return settleReceipt(draft, from, action);
-    case 'market': return callMarket(draft, from, action.call);
+    case 'register':
+      return register(draft, from, action);
+    case 'unjail':
+      return unjail(draft, from);
+    case 'propose':
+      return propose(draft, sender, action);
+    case 'vote':
+      return vote(draft, from, action);
+    case 'council':
+      return actAsCouncil(draft, sender, action);
+    case 'post-job':
+      return postJob(draft, sender, action);
+    case 'contribute':
+      return contribute(draft, from, action);
+    case 'close-round':
+      return closeRound(draft, from, action);
+    case 'settle-receipt':
+      return settleReceipt(draft, from, action);
+    case 'market':
+      return callMarket(draft, from, action.call);
   }
 }
 
 /** The size beyond which an action may not enlarge the state. */
 function sizeLimitOf(action: Action, hasAddedEntry: boolean): number {
-  // A party that is refused would lose its stake at its deadline. The market bounds what its other calls add, and deletes it again.
+  // A party that is refused would lose its stake at its deadline. The market bounds what its other calls add, and
+  // deletes it again.
   if (action.type === 'market' && !['grant-consent', 'join', 'draft'].includes(action.call.type)) return Infinity;
   // The entry that an unstake adds is temporary, and a full state must not trap stake.
   return hasAddedEntry && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
@@ -64,17 +81,20 @@ function sizeLimitOf(action: Action, hasAddedEntry: boolean): number {
 
 /** Executes a transaction whole or not at all. The end of the block hands out its fee. */
 export function applyTransaction(draft: Draft, transaction: Transaction): Refusal {
-  return envelopeRefusal(draft, transaction) ?? draft.attempt(() => {
-    const { from, nonce, fee, action } = transaction;
-    const account = draft.need(accountKey(from));
-    if (nonce > account.nonce) return 'nonceAhead';
-    const { bytes, added } = draft;
-    const id = transactionId(transaction);
-    draft.set(accountKey(from), { balance: minus(account.balance, fee), nonce: nonce + 1, last: id });
-    const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
-    draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
-    const refusal = act(draft, { from, id }, action);
-    const limit = sizeLimitOf(action, draft.added > added);
-    return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
-  });
+  return (
+    envelopeRefusal(draft, transaction) ??
+    draft.attempt(() => {
+      const { from, nonce, fee, action } = transaction;
+      const account = draft.need(accountKey(from));
+      if (nonce > account.nonce) return 'nonceAhead';
+      const { bytes, added } = draft;
+      const id = transactionId(transaction);
+      draft.set(accountKey(from), { balance: minus(account.balance, fee), nonce: nonce + 1, last: id });
+      const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
+      draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
+      const refusal = act(draft, { from, id }, action);
+      const limit = sizeLimitOf(action, draft.added > added);
+      return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
+    })
+  );
 }

@@ -4,23 +4,42 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import type { MarketJob, Member } from '../../market/entries.ts';
 import { plus, sumOf } from './amounts.ts';
-import { digestOf } from './blocks.ts';
-import type { Ledger, LedgerEvent } from './blocks.ts';
-import { entryAt, parametersKey, supplyKey } from './entries.ts';
-import type { AccountEntry, JobEntry, ProposalEntry, StakeEntry, SupplyEntry } from './entries.ts';
+import { digestOf, type Ledger, type LedgerEvent } from './blocks.ts';
+import {
+  entryAt,
+  parametersKey,
+  supplyKey,
+  type AccountEntry,
+  type JobEntry,
+  type ProposalEntry,
+  type StakeEntry,
+  type SupplyEntry,
+} from './entries.ts';
 import type { Events } from './events.ts';
 import { entriesOf } from './state-tree.ts';
 
 /** `until` is the height at which a lock must end; null if it has none. */
-type Holding = { readonly place: 'free' | 'bonded' | 'lock' | 'common'; readonly amount: Unsigned; readonly until: number | null };
+type Holding = {
+  readonly place: 'free' | 'bonded' | 'lock' | 'common';
+  readonly amount: Unsigned;
+  readonly until: number | null;
+};
 
-const held = (place: Holding['place'], amount: Unsigned, until: number | null = null): Holding => ({ place, amount, until });
+const held = (place: Holding['place'], amount: Unsigned, until: number | null = null): Holding => ({
+  place,
+  amount,
+  until,
+});
 
 /** A claim ends these locks, so no height is known for them. */
 function marketHoldingsIn(key: string, value: Value): Holding[] {
   const kind = key.split('/', 2)[1];
-  const amounts = kind === 'member' ? [(value as Member).stake]
-    : kind === 'job' ? [(value as MarketJob).escrow, (value as MarketJob).dispute?.deposit ?? 0] : [];
+  const amounts =
+    kind === 'member'
+      ? [(value as Member).stake]
+      : kind === 'job'
+        ? [(value as MarketJob).escrow, (value as MarketJob).dispute?.deposit ?? 0]
+        : [];
   return amounts.filter((amount) => amount !== 0).map((amount) => held('lock', amount));
 }
 
@@ -67,7 +86,11 @@ export function auditOf(ledger: Ledger): LedgerEvent {
   const [accounts, locks, bonded] = [at('free'), at('lock'), total(at('bonded'))];
   const data: Events['ledger-audited'] = {
     ...present(entryAt(state, supplyKey), 'the supply'),
-    free: total(accounts), locked: plus(bonded, total(locks)), bonded, accounts: accounts.length, locks: locks.length,
+    free: total(accounts),
+    locked: plus(bonded, total(locks)),
+    bonded,
+    accounts: accounts.length,
+    locks: locks.length,
     overdue: locks.filter(({ until }) => until !== null && until <= header.height).length,
     parameters: digestOf('parameters', present(entryAt(state, parametersKey), 'the parameters')),
   };

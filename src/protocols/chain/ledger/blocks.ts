@@ -3,15 +3,19 @@ import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
-import { EpochSchema, EvidenceSchema, ViewSchema } from '../simplex/votes.ts';
-import type { Digest, Evidence, ValidatorSet } from '../simplex/votes.ts';
+import {
+  EpochSchema,
+  EvidenceSchema,
+  ViewSchema,
+  type Digest,
+  type Evidence,
+  type ValidatorSet,
+} from '../simplex/votes.ts';
 import type { StateTree } from './state-tree.ts';
-import { TransactionSchema } from './transactions.ts';
-import type { Transaction } from './transactions.ts';
+import { TransactionSchema, type Transaction } from './transactions.ts';
 
 /** A block travels inside its proposal, which is one frame. The bytes are those of its encoded transactions. */
 export const blockBytesMax = 56 * 1024;
@@ -32,25 +36,37 @@ export type Header = {
   readonly next: Digest | null;
 };
 
-export type Block = { readonly header: Header; readonly transactions: readonly Transaction[]; readonly evidence: readonly Evidence[] };
+export type Block = {
+  readonly header: Header;
+  readonly transactions: readonly Transaction[];
+  readonly evidence: readonly Evidence[];
+};
 
 /** What a block did. Validators observe each event, with the block's height, once the block is final. */
 export type LedgerEvent = { readonly kind: string; readonly data: ValueMap };
 
 /** The ledger after a block. `set` votes on the block's children. */
-export type Ledger = { readonly header: Header; readonly digest: Digest; readonly state: StateTree; readonly set: ValidatorSet };
+export type Ledger = {
+  readonly header: Header;
+  readonly digest: Digest;
+  readonly state: StateTree;
+  readonly set: ValidatorSet;
+};
 
 export type Executed = Ledger & { readonly events: readonly LedgerEvent[] };
 
-export const digestOf = (domain: string, value: Value): Digest => toHex(sha256Pure(encode([`orrery/chain/${domain}/1`, value])));
+export const digestOf = (domain: string, value: Value): Digest =>
+  toHex(sha256Pure(encode([`orrery/chain/${domain}/1`, value])));
 
 export const headerDigest = (header: Header): Digest => digestOf('header', header);
 /** `headerDigest` of a header that never changes, as in a message. */
 export const sharedHeaderDigest: (header: Header) => Digest = rememberedByIdentity(headerDigest);
 export const setDigest = (set: ValidatorSet): Digest => digestOf('validators', set);
 
-const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] =>
-  [...transactions.map((one) => encode(['transaction', one])), ...evidence.map((one) => encode(['evidence', one]))];
+const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] => [
+  ...transactions.map((one) => encode(['transaction', one])),
+  ...evidence.map((one) => encode(['evidence', one])),
+];
 
 export const bodyRoot = (body: Omit<Block, 'header'>): Digest => toHex(merkleTree(sha256Pure, bodyLeaves(body)).root);
 
@@ -59,12 +75,18 @@ const digests = new WeakMap<Block, Digest | null>();
 /** The digest of a block; null if its header is not that of its body. */
 export function blockDigest(block: Block): Digest | null {
   let digest = digests.get(block);
-  if (digest === undefined) digests.set(block, (digest = bodyRoot(block) === block.header.body ? headerDigest(block.header) : null));
+  if (digest === undefined)
+    digests.set(block, (digest = bodyRoot(block) === block.header.body ? headerDigest(block.header) : null));
   return digest;
 }
 
 export const HeaderSchema = Schema.Struct({
-  height: CountSchema, epoch: EpochSchema, view: ViewSchema, parent: DigestSchema, body: DigestSchema, state: DigestSchema,
+  height: CountSchema,
+  epoch: EpochSchema,
+  view: ViewSchema,
+  parent: DigestSchema,
+  body: DigestSchema,
+  state: DigestSchema,
   next: Schema.NullOr(DigestSchema),
 }).annotate({ identifier: 'Header' });
 

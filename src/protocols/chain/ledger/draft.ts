@@ -5,8 +5,7 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import type { MarketRules } from '../../market/books.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
-import { accountKey, parametersKey, supplyKey } from './entries.ts';
-import type { Key, SupplyEntry } from './entries.ts';
+import { accountKey, parametersKey, supplyKey, type Key, type SupplyEntry } from './entries.ts';
 import type { Events } from './events.ts';
 import type { Parameters } from './parameters.ts';
 import { sizeOfValue } from './state-hashes.ts';
@@ -21,7 +20,8 @@ export type Sender = { readonly from: string; readonly id: string };
 /** As long as an id, so that the first transaction of an account does not enlarge a state that may be full by then. */
 const noTransaction = '0'.repeat(64);
 
-const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : 1 + sizeOfValue(key) + sizeOfValue(value));
+const entryBytes = (key: string, value: Value | null): number =>
+  value === null ? 0 : 1 + sizeOfValue(key) + sizeOfValue(value);
 
 export class Draft {
   readonly parent: Ledger;
@@ -69,7 +69,10 @@ export class Draft {
     const old = this.get(key) ?? null;
     if (old === null && value === null) return;
     if (old === null) this.added += 1;
-    this.bytes += old === null || value === null ? entryBytes(key, value) - entryBytes(key, old) : sizeOfValue(value) - sizeOfValue(old);
+    this.bytes +=
+      old === null || value === null
+        ? entryBytes(key, value) - entryBytes(key, old)
+        : sizeOfValue(value) - sizeOfValue(old);
     this.#undo.push([key, this.writes.get(key)]);
     this.writes.set(key, value);
   }
@@ -85,7 +88,11 @@ export class Draft {
 
   /** Runs a change, and takes all of it back if it is refused. */
   attempt(change: () => Refusal): Refusal {
-    const { bytes, added, events: { length } } = this;
+    const {
+      bytes,
+      added,
+      events: { length },
+    } = this;
     this.#undo = [];
     const refusal = change();
     if (refusal === undefined) return undefined;

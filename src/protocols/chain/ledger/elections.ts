@@ -1,14 +1,11 @@
 /** Candidates, and the election of each epoch's validators. */
 import { compareNodeIds, compareText } from '../../../kernel/ids.ts';
-import { compareUnsigned } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import { compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
-import { epochMax, powerMax } from '../simplex/votes.ts';
-import type { Member, ValidatorSet } from '../simplex/votes.ts';
+import { epochMax, powerMax, type Member, type ValidatorSet } from '../simplex/votes.ts';
 import { isLess, least, shareOf } from './amounts.ts';
 import type { Draft, Refusal } from './draft.ts';
-import { candidatesKey, chainKey, epochEndKey, ownerKey, setKey, validatorKey } from './entries.ts';
-import type { Term } from './entries.ts';
+import { candidatesKey, chainKey, epochEndKey, ownerKey, setKey, validatorKey, type Term } from './entries.ts';
 import type { Parameters } from './parameters.ts';
 import { beginUnbonding, stakeOf } from './stakes.ts';
 import type { ActionOf } from './transactions.ts';
@@ -23,16 +20,19 @@ export const voteKeyLengths: Readonly<Record<SchemeName, number>> = { ed25519: 6
 
 /** 0 for a stake that is too small to be elected. */
 export const powerOf = (stake: Unsigned, { minimumStake, stakePerPower }: Parameters): number =>
-  (isLess(stake, minimumStake) ? 0 : (least(shareOf(stake, 1, stakePerPower), powerMax) as number));
+  isLess(stake, minimumStake) ? 0 : (least(shareOf(stake, 1, stakePerPower), powerMax) as number);
 
 export const inSetOrder = (members: readonly Member[]): Member[] =>
   members.toSorted((a, b) => compareNodeIds(a.node, b.node) || compareText(a.account, b.account));
 
-const hasPower = (draft: Draft, account: string): boolean => powerOf(stakeOf(draft, account).bonded, draft.parameters) > 0;
+const hasPower = (draft: Draft, account: string): boolean =>
+  powerOf(stakeOf(draft, account).bonded, draft.parameters) > 0;
 
 /** The candidates that could be elected now, largest stake first. */
 export function ranking(draft: Draft): string[] {
-  return draft.need(candidatesKey).filter((account) => hasPower(draft, account))
+  return draft
+    .need(candidatesKey)
+    .filter((account) => hasPower(draft, account))
     .map((account) => ({ account, bonded: stakeOf(draft, account).bonded }))
     .sort((a, b) => compareUnsigned(b.bonded, a.bonded) || compareText(a.account, b.account))
     .map(({ account }) => account);
@@ -86,7 +86,9 @@ export function unjail(draft: Draft, account: string): Refusal {
 function changeTerm(draft: Draft, account: string, epoch: number, power: number): void {
   const validator = draft.need(validatorKey(account));
   const { oldestEpoch } = draft.need(chainKey);
-  const terms: Term[] = validator.terms.map((term) => ({ ...term, to: term.to ?? epoch - 1 })).filter(({ to }) => to >= oldestEpoch);
+  const terms: Term[] = validator.terms
+    .map((term) => ({ ...term, to: term.to ?? epoch - 1 }))
+    .filter(({ to }) => to >= oldestEpoch);
   if (power > 0) terms.push({ from: epoch, to: null, power });
   if (terms.length > termsMax) {
     // The larger power stays, so that frequent changes of stake cannot lessen a slash.
@@ -98,32 +100,50 @@ function changeTerm(draft: Draft, account: string, epoch: number, power: number)
 
 const powersOf = (members: readonly Member[]) => new Map(members.map(({ account, power }) => [account, power]));
 
-/** The set of the next epoch, if this block ends its own. Without a candidate the validators stay, and so does their stake. */
+/**
+ * The set of the next epoch, if this block ends its own. Without a candidate the validators stay, and so does their
+ * stake.
+ */
 export function elect(draft: Draft): ValidatorSet | undefined {
-  const { parent: { set: old }, parameters, height } = draft;
+  const {
+    parent: { set: old },
+    parameters,
+    height,
+  } = draft;
   if (height % parameters.epochBlocks !== 0 || old.epoch === epochMax) return undefined;
-  const members = inSetOrder(ranking(draft).slice(0, parameters.setSizeMax).map((account) => {
-    const { node, key } = draft.need(validatorKey(account));
-    return { account, node, key, power: powerOf(stakeOf(draft, account).bonded, parameters) };
-  }));
+  const members = inSetOrder(
+    ranking(draft)
+      .slice(0, parameters.setSizeMax)
+      .map((account) => {
+        const { node, key } = draft.need(validatorKey(account));
+        return { account, node, key, power: powerOf(stakeOf(draft, account).bonded, parameters) };
+      }),
+  );
   if (members.length === 0) return undefined;
   for (const { account } of old.members) beginUnbonding(draft, account);
   const [before, after] = [powersOf(old.members), powersOf(members)];
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter((account) => before.get(account) !== after.get(account));
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (account) => before.get(account) !== after.get(account),
+  );
   if (changed.length === 0) return undefined;
   const set: ValidatorSet = { epoch: old.epoch + 1, members, leaders: [] };
   for (const account of changed) changeTerm(draft, account, set.epoch, after.get(account) ?? 0);
   draft.set(epochEndKey(old.epoch), height);
   draft.set(setKey, set);
   draft.emit('validators-changed', {
-    epoch: set.epoch, nodes: members.map(({ node }) => node), powers: members.map(({ power }) => power),
+    epoch: set.epoch,
+    nodes: members.map(({ node }) => node),
+    powers: members.map(({ power }) => power),
     joined: members.filter(({ account }) => !before.has(account)).map(({ node }) => node),
     left: old.members.filter(({ account }) => !after.has(account)).map(({ node }) => node),
   });
   return set;
 }
 
-/** Offences of an epoch expire in the block that releases the last stake that voted in it. A block ends one epoch at most. */
+/**
+ * Offences of an epoch expire in the block that releases the last stake that voted in it. A block ends one epoch at
+ * most.
+ */
 export function expireEpoch(draft: Draft): void {
   const chain = draft.need(chainKey);
   const end = draft.get(epochEndKey(chain.oldestEpoch));

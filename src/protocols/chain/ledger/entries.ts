@@ -1,13 +1,14 @@
-/** The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height. */
+/**
+ * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
-import type { SchemeName } from '../simplex/signatures.ts';
 import { prefixing } from '../../remembered.ts';
+import type { SchemeName } from '../simplex/signatures.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
 import type { ParameterChange, Parameters } from './parameters.ts';
-import { valueAt } from './state-tree.ts';
-import type { StateTree } from './state-tree.ts';
+import { valueAt, type StateTree } from './state-tree.ts';
 
 /** A key that carries the type of its value. */
 export type Key<Entry extends Value> = string & { readonly entry?: Entry };
@@ -15,11 +16,19 @@ export type Key<Entry extends Value> = string & { readonly entry?: Entry };
 export const entryAt = <Entry extends Value>(state: StateTree, key: Key<Entry>): Entry | undefined =>
   valueAt(state, key) as Entry | undefined;
 
-/** `nonce` is that of the account's next transaction, and `last` is the id of its latest one; it means nothing at nonce 0. */
+/**
+ * `nonce` is that of the account's next transaction, and `last` is the id of its latest one; it means nothing at nonce
+ * 0.
+ */
 export type AccountEntry = { readonly balance: Unsigned; readonly nonce: number; readonly last: Digest | null };
 
 /** `amount` is what slashing has left. `until` is the height of its release; null while the stake still votes. */
-export type Unbonding = { readonly lock: Digest; readonly amount: Unsigned; readonly slashed: Unsigned; readonly until: number | null };
+export type Unbonding = {
+  readonly lock: Digest;
+  readonly amount: Unsigned;
+  readonly slashed: Unsigned;
+  readonly until: number | null;
+};
 
 export type StakeEntry = {
   readonly bonded: Unsigned;
@@ -49,7 +58,12 @@ export type ValidatorEntry = {
 export type ReputationEntry = { readonly score: number; readonly at: number };
 
 /** `staked` is the sum of all bonded stake. */
-export type SupplyEntry = { readonly minted: Unsigned; readonly staked: Unsigned; readonly treasury: Unsigned; readonly burned: Unsigned };
+export type SupplyEntry = {
+  readonly minted: Unsigned;
+  readonly staked: Unsigned;
+  readonly treasury: Unsigned;
+  readonly burned: Unsigned;
+};
 
 /** `oldestEpoch` is the first epoch whose offences are still slashed. */
 export type ChainEntry = { readonly signatures: SchemeName; readonly oldestEpoch: number };
@@ -58,10 +72,17 @@ export type CouncilEntry = { readonly members: readonly string[]; readonly thres
 
 export type ProposalStatus = 'active' | 'defeated' | 'queued' | 'cancelled' | 'executed';
 
-/** The vote on a proposal. It counts the stake after block `snapshot`, and block `deadline` is the last that takes votes. */
+/**
+ * The vote on a proposal. It counts the stake after block `snapshot`, and block `deadline` is the last that takes
+ * votes.
+ */
 export type Poll = {
-  readonly snapshot: number; readonly deadline: number; readonly quorum: Unsigned;
-  readonly for: Unsigned; readonly against: Unsigned; readonly abstain: Unsigned;
+  readonly snapshot: number;
+  readonly deadline: number;
+  readonly quorum: Unsigned;
+  readonly for: Unsigned;
+  readonly against: Unsigned;
+  readonly abstain: Unsigned;
 };
 
 export type ProposalEntry = {
@@ -92,19 +113,37 @@ export type JobEntry = {
   readonly deadline: number;
 };
 
-export type Contribution = { readonly job: Digest; readonly round: number; readonly update: Digest; readonly samples: number };
+export type Contribution = {
+  readonly job: Digest;
+  readonly round: number;
+  readonly update: Digest;
+  readonly samples: number;
+};
 
-export type Earner = { readonly account: string; readonly update: Digest; readonly samples: number; readonly pay: Unsigned };
+export type Earner = {
+  readonly account: string;
+  readonly update: Digest;
+  readonly samples: number;
+  readonly pay: Unsigned;
+};
 
 /** `contributors` are in the order of their accounts, and `evidence` is `roundEvidence` of them. */
 export type RoundEntry = {
-  readonly model: Digest; readonly base: Digest; readonly evidence: Digest; readonly height: number;
+  readonly model: Digest;
+  readonly base: Digest;
+  readonly evidence: Digest;
+  readonly height: number;
   readonly contributors: readonly Earner[];
 };
 
-/** What one account has paid another for receipts: in all, and for its latest serial numbers. Those below `floor` have expired. */
+/**
+ * What one account has paid another for receipts: in all, and for its latest serial numbers. Those below `floor` have
+ * expired.
+ */
 export type TabEntry = {
-  readonly floor: number; readonly serials: readonly { readonly serial: number; readonly amount: number }[]; readonly paid: Unsigned;
+  readonly floor: number;
+  readonly serials: readonly { readonly serial: number; readonly amount: number }[];
+  readonly paid: Unsigned;
   /** How often the pair has raised the payee's reputation. */
   readonly raises: number;
 };
@@ -141,7 +180,25 @@ export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
 
 /** What a key may be, or begin with before a slash. */
 export const keyKinds: readonly string[] = [
-  accountKey(''), stakeKey(''), validatorKey(''), reputationKey(''), contributionsKey(''), ownerKey(''), jobKey(''), roundKey('', 0),
-  proposalKey(''), epochEndKey(0), releasesKey(0), deadlinesKey(0), chainKey, parametersKey, supplyKey, councilKey, setKey, candidatesKey,
-  openProposalsKey, tabKey('', ''), 'market',
+  accountKey(''),
+  stakeKey(''),
+  validatorKey(''),
+  reputationKey(''),
+  contributionsKey(''),
+  ownerKey(''),
+  jobKey(''),
+  roundKey('', 0),
+  proposalKey(''),
+  epochEndKey(0),
+  releasesKey(0),
+  deadlinesKey(0),
+  chainKey,
+  parametersKey,
+  supplyKey,
+  councilKey,
+  setKey,
+  candidatesKey,
+  openProposalsKey,
+  tabKey('', ''),
+  'market',
 ].map((key) => key.split('/')[0]!);

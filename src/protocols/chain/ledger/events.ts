@@ -1,4 +1,7 @@
-/** What blocks report. A validator observes each event with the `height` of its block; `index` is its place among that block's events. */
+/**
+ * What blocks report. A validator observes each event with the `height` of its block; `index` is its place among that
+ * block's events.
+ */
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../../define.ts';
 import { marketEventFields, marketEventWords } from '../../market/events.ts';
@@ -15,7 +18,14 @@ export type Offence = Events['validator-slashed']['offence'];
 const ActionType = Literals(ActionSchema.members.map(({ fields }) => fields.type.literal));
 const OrderType = Literals(CouncilOrderSchema.members.map(({ fields }) => fields.type.literal));
 const ProposalStatus = Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']);
-const Poll = Schema.Struct({ snapshot: Count, deadline: Count, quorum: Amount, for: Amount, against: Amount, abstain: Amount });
+const Poll = Schema.Struct({
+  snapshot: Count,
+  deadline: Count,
+  quorum: Amount,
+  for: Amount,
+  against: Amount,
+  abstain: Amount,
+});
 const who = { account: Account, node: Node };
 const lock = { lock: Digest, purpose: Literals(['unbonding', 'escrow', 'deposit']), account: Account };
 
@@ -24,11 +34,20 @@ const eventFields = {
   'genesis-account': { account: Account, name: Text, balance: Amount, bonded: Amount },
   /** `to` is that of a transfer; `amount` is that of a transfer, stake or unstake. */
   'transaction-finalized': {
-    id: Digest, from: Account, nonce: Count, type: ActionType, fee: Amount, to: NullOr(Account), amount: NullOr(Amount),
+    id: Digest,
+    from: Account,
+    nonce: Count,
+    type: ActionType,
+    fee: Amount,
+    to: NullOr(Account),
+    amount: NullOr(Amount),
   },
   'balance-changed': { account: Account, before: Amount, balance: Amount },
   'stake-changed': { account: Account, before: Amount, bonded: Amount },
-  /** `before` and `after` sum the tokens in the entries that the block wrote, and `minted` is what it added to the supply. */
+  /**
+   * `before` and `after` sum the tokens in the entries that the block wrote, and `minted` is what it added to the
+   * supply.
+   */
   'block-settled': { proposer: Account, fees: Amount, minted: Amount, before: Amount, after: Amount },
   'lock-opened': { ...lock, amount: Amount },
   /** `spent` was slashed, paid or forfeited. */
@@ -36,8 +55,15 @@ const eventFields = {
   'validator-registered': { ...who, key: VoteKeySchema },
   /** `stake` voted in the epoch of the offence. `bonded` and `unbonding` are what the account held before the slash. */
   'validator-slashed': {
-    ...who, offence: Literals(['doubleVote', 'downtime']), epoch: Count, view: Count, stake: Amount, rateBps: Count, bonded: Amount,
-    unbonding: Amount, amount: Amount,
+    ...who,
+    offence: Literals(['doubleVote', 'downtime']),
+    epoch: Count,
+    view: Count,
+    stake: Amount,
+    rateBps: Count,
+    bonded: Amount,
+    unbonding: Amount,
+    amount: Amount,
   },
   'validator-jailed': { ...who, until: Count },
   'validator-unjailed': who,
@@ -45,27 +71,66 @@ const eventFields = {
   'reputation-changed': { account: Account, score: Count },
   /** `timelock` is the parameter at that height. */
   'proposal-moved': {
-    proposal: Digest, title: Text, from: NullOr(ProposalStatus), to: ProposalStatus, poll: NullOr(Poll), executesAt: NullOr(Count),
+    proposal: Digest,
+    title: Text,
+    from: NullOr(ProposalStatus),
+    to: ProposalStatus,
+    poll: NullOr(Poll),
+    executesAt: NullOr(Count),
     timelock: Count,
   },
   'proposal-voted': { proposal: Digest, account: Account, choice: Literals(choices), weight: Amount },
   'proposal-extended': { proposal: Digest, before: Count, deadline: Count },
   'parameter-changed': { proposal: Digest, parameter: Text, before: Amount, value: Amount },
   /** `proposal` is the one that the order cancels or schedules. */
-  'council-acted': { order: OrderType, nonce: Count, signers: List(Account), threshold: Count, proposal: NullOr(Digest) },
+  'council-acted': {
+    order: OrderType,
+    nonce: Count,
+    signers: List(Account),
+    threshold: Count,
+    proposal: NullOr(Digest),
+  },
   'job-posted': { job: Digest, sponsor: Account, model: Digest, rounds: Count, reward: Amount, deadline: Count },
   'contribution-recorded': { job: Digest, round: Count, account: Account, update: Digest, samples: Count },
-  'job-round-closed': { job: Digest, round: Count, model: Digest, base: Digest, evidence: Digest, contributors: Count, paid: Amount },
+  'job-round-closed': {
+    job: Digest,
+    round: Count,
+    model: Digest,
+    base: Digest,
+    evidence: Digest,
+    contributors: Count,
+    paid: Amount,
+  },
   'contributor-paid': { job: Digest, round: Count, account: Account, update: Digest, samples: Count, pay: Amount },
   'job-ended': { job: Digest, status: Literals(['finished', 'expired']), round: Count, model: Digest, refund: Amount },
-  /** `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that less `burned`. */
+  /**
+   * `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that
+   * less `burned`.
+   */
   'receipt-settled': {
-    payer: Account, payee: Account, client: Node, server: Node, serial: Count, units: Count, amount: Count, paid: Count, burned: Amount,
+    payer: Account,
+    payee: Account,
+    client: Node,
+    server: Node,
+    serial: Count,
+    units: Count,
+    amount: Count,
+    paid: Count,
+    burned: Amount,
   },
   /** `overdue` counts locks whose end has passed. `parameters` is their digest. It has no `index`. */
   'ledger-audited': {
-    minted: Amount, free: Amount, locked: Amount, treasury: Amount, burned: Amount, bonded: Amount, staked: Amount, accounts: Count,
-    locks: Count, overdue: Count, parameters: Digest,
+    minted: Amount,
+    free: Amount,
+    locked: Amount,
+    treasury: Amount,
+    burned: Amount,
+    bonded: Amount,
+    staked: Amount,
+    accounts: Count,
+    locks: Count,
+    overdue: Count,
+    parameters: Digest,
   },
   ...marketEventFields,
 };
@@ -75,7 +140,10 @@ export type Events = { [Kind in keyof typeof eventFields]: Schema.Struct<(typeof
 
 /** The fields of each kind as a validator observes it. */
 export const observedEventFields: Readonly<Record<string, Schema.Struct.Fields>> = Object.fromEntries(
-  Object.entries(eventFields).map(([kind, own]) => [kind, { ...own, height: Count, ...(kind !== 'ledger-audited' && { index: Count }) }]),
+  Object.entries(eventFields).map(([kind, own]) => [
+    kind,
+    { ...own, height: Count, ...(kind !== 'ledger-audited' && { index: Count }) },
+  ]),
 );
 
 export const eventWords: Readonly<Record<keyof Events, string>> = {
@@ -83,8 +151,10 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'transaction-finalized': 'a final block holds a transaction: its id, sender, nonce, type and fee',
   'balance-changed': 'a final block changed the free balance of an account',
   'stake-changed': 'the bonded stake of an account changed',
-  'block-settled': 'a final block moved tokens: its fees, what it minted, and what the entries that it wrote held before and after',
-  'lock-opened': 'tokens were locked as unbonding stake, the escrow of a job, or the deposit of a proposal or a dispute',
+  'block-settled':
+    'a final block moved tokens: its fees, what it minted, and what the entries that it wrote held before and after',
+  'lock-opened':
+    'tokens were locked as unbonding stake, the escrow of a job, or the deposit of a proposal or a dispute',
   'lock-ended': 'a lock ended: what its owner got back, and what was slashed, paid or forfeited',
   'validator-registered': 'an account registered a node and a vote key',
   'validator-slashed': 'a validator lost stake for a double vote or for downtime',
@@ -102,7 +172,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'job-round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',
   'contributor-paid': 'a closed round paid a contributor',
   'job-ended': 'a job closed its last round, or reached its deadline',
-  'receipt-settled': 'a client\'s account paid a server for a countersigned receipt',
+  'receipt-settled': "a client's account paid a server for a countersigned receipt",
   'ledger-audited': 'a validator summed every entry of its state',
   ...marketEventWords,
 };

@@ -1,22 +1,31 @@
 /**
- * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its end hands out
- * fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The caller verifies signatures.
+ * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its
+ * end hands out fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The
+ * caller verifies signatures.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import { checkedAdd, compareUnsigned } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import type { MarketRules } from '../../market/books.ts';
 import { endMarketBlock } from '../../market/rules.ts';
-import { EvidenceSchema, leaderOf, viewMax } from '../simplex/votes.ts';
-import type { Digest, Evidence } from '../simplex/votes.ts';
+import { EvidenceSchema, leaderOf, viewMax, type Digest, type Evidence } from '../simplex/votes.ts';
 import { applyTransaction, envelopeRefusal } from './actions.ts';
 import { minus, plus, shareOf, sumOf } from './amounts.ts';
 import { tokensIn } from './audit.ts';
 import {
-  blockBytesMax, blockDigest, BlockSchema, bodyRoot, evidencePerBlockMax, headerDigest, setDigest, transactionsPerBlockMax,
+  blockBytesMax,
+  blockDigest,
+  BlockSchema,
+  bodyRoot,
+  evidencePerBlockMax,
+  headerDigest,
+  setDigest,
+  transactionsPerBlockMax,
+  type Block,
+  type Executed,
+  type Header,
+  type Ledger,
 } from './blocks.ts';
-import type { Block, Executed, Header, Ledger } from './blocks.ts';
 import { Draft } from './draft.ts';
 import { elect, expireEpoch } from './elections.ts';
 import { accountKey, entryAt, parametersKey, setKey, supplyKey } from './entries.ts';
@@ -24,10 +33,8 @@ import { advanceProposals } from './governance.ts';
 import { expireJobs } from './jobs.ts';
 import { judgeTurns, punishDoubleVote } from './slashing.ts';
 import { releaseUnbonded } from './stakes.ts';
-import { rootOf, stateLimits, withChanges } from './state-tree.ts';
-import type { StateTree } from './state-tree.ts';
-import { transactionId, transactionSize } from './transactions.ts';
-import type { Transaction } from './transactions.ts';
+import { rootOf, stateLimits, withChanges, type StateTree } from './state-tree.ts';
+import { transactionId, transactionSize, type Transaction } from './transactions.ts';
 
 export { auditOf } from './audit.ts';
 
@@ -36,16 +43,21 @@ export const nonceGapMax = 63;
 /** Candidates that the builder of one block tries to execute. */
 export const attemptsMax = 4 * transactionsPerBlockMax;
 
-export type Built = { readonly block: Block; readonly executed: Executed; readonly refused: { id: Digest; reason: string }[] };
+export type Built = {
+  readonly block: Block;
+  readonly executed: Executed;
+  readonly refused: { id: Digest; reason: string }[];
+};
 
 const isBlock = acceptanceOf(BlockSchema, 'refused');
 const isEvidence = acceptanceOf(EvidenceSchema, 'refused');
 
 const punish = (draft: Draft, evidence: Evidence): string | undefined =>
-  (isEvidence(evidence) ? punishDoubleVote(draft, evidence) : 'malformed');
+  isEvidence(evidence) ? punishDoubleVote(draft, evidence) : 'malformed';
 
 /** Views begin again in each epoch. */
-const followsParent = ({ header, set }: Ledger, view: number): boolean => view > (header.epoch === set.epoch ? header.view : 0);
+const followsParent = ({ header, set }: Ledger, view: number): boolean =>
+  view > (header.epoch === set.epoch ? header.view : 0);
 
 function payProposer(draft: Draft, proposer: string, fees: Unsigned): void {
   const { feeBurnBps, feeTreasuryBps, blockReward } = draft.parameters;
@@ -68,7 +80,8 @@ function reportBalances(draft: Draft, proposer: string, fees: Unsigned): void {
   }
   const [before, after] = [tokensIn(keys.map((key) => [key, draft.before(key)])), tokensIn([...draft.writes])];
   const minted = minus(draft.need(supplyKey).minted, draft.before(supplyKey)!.minted);
-  if (before !== 0 || after !== 0 || minted !== 0) draft.emit('block-settled', { proposer, fees, minted, before, after });
+  if (before !== 0 || after !== 0 || minted !== 0)
+    draft.emit('block-settled', { proposer, fees, minted, before, after });
 }
 
 /** The end of a block, which cannot fail. */
@@ -90,14 +103,22 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
   return { header, digest: headerDigest(header), state, set: elected ?? parent.set, events: draft.events };
 }
 
-/** Takes the evidence and the candidates that succeed and fit. Candidates come best first, and those of one sender by nonce. */
+/**
+ * Takes the evidence and the candidates that succeed and fit. Candidates come best first, and those of one sender by
+ * nonce.
+ */
 export function buildBlock(
-  parent: Ledger, view: number, candidates: Iterable<Transaction>, offered: readonly Evidence[], marketRules?: MarketRules,
+  parent: Ledger,
+  view: number,
+  candidates: Iterable<Transaction>,
+  offered: readonly Evidence[],
+  marketRules?: MarketRules,
 ): Built {
   assert(followsParent(parent, view) && view <= viewMax, 'a block needs a view after that of its parent');
   const draft = new Draft(parent, marketRules);
   const evidence: Evidence[] = [];
-  for (const one of offered) if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
+  for (const one of offered)
+    if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
   judgeTurns(draft, view);
   const transactions: Transaction[] = [];
   const refused: Built['refused'] = [];
@@ -106,7 +127,11 @@ export function buildBlock(
     if (transactions.length === transactionsPerBlockMax || attempts === attemptsMax) break;
     const size = transactionSize(candidate);
     // A used nonce is no failure either: the block that used it may never become final.
-    if (bytes + size > blockBytesMax || candidate.nonce !== (draft.get(accountKey(candidate.from))?.nonce ?? candidate.nonce)) continue;
+    if (
+      bytes + size > blockBytesMax ||
+      candidate.nonce !== (draft.get(accountKey(candidate.from))?.nonce ?? candidate.nonce)
+    )
+      continue;
     attempts += 1;
     const reason = applyTransaction(draft, candidate);
     if (reason === undefined) {
@@ -158,7 +183,12 @@ export function executeBlock(parent: Ledger, block: Block): Executed | { refusal
 
 /** The ledger of a snapshot. The caller has checked that `header.state` is the root of `state`. */
 export function ledgerOf(header: Header, state: StateTree): Ledger {
-  return { header, digest: headerDigest(header), state, set: present(entryAt(state, setKey), 'the validator set of a state') };
+  return {
+    header,
+    digest: headerDigest(header),
+    state,
+    set: present(entryAt(state, setKey), 'the validator set of a state'),
+  };
 }
 
 const admissions = new WeakMap<Transaction, { readonly tip: Digest; readonly refusal: string | undefined }>();
@@ -183,9 +213,11 @@ export function admissionRefusal(ledger: Ledger, transaction: Transaction): stri
 }
 
 /** Why the next block could not hold this evidence. */
-export const evidenceRefusal = (ledger: Ledger, evidence: Evidence): string | undefined => punish(new Draft(ledger), evidence);
+export const evidenceRefusal = (ledger: Ledger, evidence: Evidence): string | undefined =>
+  punish(new Draft(ledger), evidence);
 
 /** The nonce of an account's next transaction. */
 export const nonceOf = ({ state }: Ledger, account: string): number => entryAt(state, accountKey(account))?.nonce ?? 0;
 
-export const unbondingBlocksOf = ({ state }: Ledger): number => present(entryAt(state, parametersKey), 'the parameters').unbondingBlocks;
+export const unbondingBlocksOf = ({ state }: Ledger): number =>
+  present(entryAt(state, parametersKey), 'the parameters').unbondingBlocks;

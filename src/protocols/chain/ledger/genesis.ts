@@ -5,22 +5,29 @@ import { fromBigInt } from '../../../kernel/integers.ts';
 import { marketGenesis } from '../../market/rules.ts';
 import type { ValidatorSet } from '../simplex/votes.ts';
 import { sumOf } from './amounts.ts';
-import { bodyRoot, headerDigest, setDigest } from './blocks.ts';
-import type { Ledger, LedgerEvent } from './blocks.ts';
+import { bodyRoot, headerDigest, setDigest, type Ledger, type LedgerEvent } from './blocks.ts';
 import { inSetOrder, powerOf } from './elections.ts';
 import {
-  accountKey, candidatesKey, chainKey, councilKey, openProposalsKey, ownerKey, parametersKey, setKey, stakeKey, supplyKey, validatorKey,
+  accountKey,
+  candidatesKey,
+  chainKey,
+  councilKey,
+  openProposalsKey,
+  ownerKey,
+  parametersKey,
+  setKey,
+  stakeKey,
+  supplyKey,
+  validatorKey,
+  type Key,
 } from './entries.ts';
-import type { Key } from './entries.ts';
 import type { Events } from './events.ts';
 import { ledgerOptionsOf } from './options.ts';
-import { planOf, supplyOf } from './plan.ts';
-import type { Cast, GenesisPlan } from './plan.ts';
+import { planOf, supplyOf, type Cast, type GenesisPlan } from './plan.ts';
 import { noStake } from './stakes.ts';
 import { emptyTree, rootOf, withChanges } from './state-tree.ts';
 
-export { namesIn } from './plan.ts';
-export type { GenesisPlan } from './plan.ts';
+export { namesIn, type GenesisPlan } from './plan.ts';
 
 /** The public keys of a name, in hexadecimal. */
 export interface GenesisKeys {
@@ -29,12 +36,23 @@ export interface GenesisKeys {
 }
 
 /** Roles agree on the plan only if each of them knows the validators, light clients, sponsors and contributors. */
-export const genesisPlanOf = (config: ValueMap): GenesisPlan => planOf(ledgerOptionsOf(config), (config['known'] ?? {}) as Cast);
+export const genesisPlanOf = (config: ValueMap): GenesisPlan =>
+  planOf(ledgerOptionsOf(config), (config['known'] ?? {}) as Cast);
 
 function firstSet({ validators, leaders, parameters }: GenesisPlan, keysOf: GenesisKeys): ValidatorSet {
-  const members = inSetOrder(validators.map(({ node, stake }) =>
-    ({ account: keysOf.account(node), node, key: keysOf.vote(node), power: powerOf(stake, parameters) })));
-  return { epoch: 0, members, leaders: leaders.map((leader) => members.findIndex(({ node }) => node === leader)).filter((at) => at >= 0) };
+  const members = inSetOrder(
+    validators.map(({ node, stake }) => ({
+      account: keysOf.account(node),
+      node,
+      key: keysOf.vote(node),
+      power: powerOf(stake, parameters),
+    })),
+  );
+  return {
+    epoch: 0,
+    members,
+    leaders: leaders.map((leader) => members.findIndex(({ node }) => node === leader)).filter((at) => at >= 0),
+  };
 }
 
 export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
@@ -45,24 +63,48 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
   };
   const set = firstSet(plan, keysOf);
   const stakes = new Map(plan.validators.map(({ node, stake }) => [node, stake]));
-  for (const { name, balance } of plan.accounts) put(accountKey(keysOf.account(name)), { balance, nonce: 0, last: null });
+  for (const { name, balance } of plan.accounts)
+    put(accountKey(keysOf.account(name)), { balance, nonce: 0, last: null });
   for (const { account, node, key, power } of set.members) {
     put(stakeKey(account), { ...noStake, bonded: stakes.get(node)! });
-    put(validatorKey(account), { node, key, jailedUntil: null, isTombstoned: false, turns: '', terms: [{ from: 0, to: null, power }] });
+    put(validatorKey(account), {
+      node,
+      key,
+      jailedUntil: null,
+      isTombstoned: false,
+      turns: '',
+      terms: [{ from: 0, to: null, power }],
+    });
     put(ownerKey(key), account);
   }
   const minted = present(fromBigInt(supplyOf(plan)), 'a supply of 256 bits');
   put(supplyKey, { minted, staked: sumOf([...stakes.values()]), treasury: 0, burned: 0 });
   put(chainKey, { signatures: plan.signatures, oldestEpoch: 0 });
   put(parametersKey, plan.parameters);
-  put(councilKey, { members: plan.council.members.map((name) => keysOf.account(name)), threshold: plan.council.threshold, nonce: 0 });
+  put(councilKey, {
+    members: plan.council.members.map((name) => keysOf.account(name)),
+    threshold: plan.council.threshold,
+    nonce: 0,
+  });
   put(setKey, set);
-  put(candidatesKey, set.members.map(({ account }) => account));
+  put(
+    candidatesKey,
+    set.members.map(({ account }) => account),
+  );
   put(openProposalsKey, []);
-  for (const [key, value] of plan.market === undefined ? [] : marketGenesis(plan.market, setDigest(set))) entries.set(key, value);
+  for (const [key, value] of plan.market === undefined ? [] : marketGenesis(plan.market, setDigest(set)))
+    entries.set(key, value);
   const state = withChanges(emptyTree, entries);
   const body = bodyRoot({ transactions: [], evidence: [] });
-  const header = { height: 0, epoch: 0, view: 0, parent: '0'.repeat(64), body, state: rootOf(state), next: setDigest(set) };
+  const header = {
+    height: 0,
+    epoch: 0,
+    view: 0,
+    parent: '0'.repeat(64),
+    body,
+    state: rootOf(state),
+    next: setDigest(set),
+  };
   return { header, digest: headerDigest(header), state, set };
 }
 
@@ -70,7 +112,12 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
 export function genesisEventsOf({ accounts, validators }: GenesisPlan, keysOf: GenesisKeys): LedgerEvent[] {
   const stakes = new Map(validators.map(({ node, stake }) => [node, stake]));
   return accounts.map(({ name, balance }, index) => {
-    const data: Events['genesis-account'] = { account: keysOf.account(name), name, balance, bonded: stakes.get(name) ?? 0 };
+    const data: Events['genesis-account'] = {
+      account: keysOf.account(name),
+      name,
+      balance,
+      bonded: stakes.get(name) ?? 0,
+    };
     return { kind: 'genesis-account', data: { ...data, index } };
   });
 }

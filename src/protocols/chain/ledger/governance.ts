@@ -1,5 +1,6 @@
 /**
- * Proposals, the timelock and the council, after Governor, GovernorPreventLateQuorum and TimelockController of OpenZeppelin Contracts.
+ * Proposals, the timelock and the council, after Governor, GovernorPreventLateQuorum and TimelockController of
+ * OpenZeppelin Contracts.
  *
  *   propose → active → defeated          The end of a block makes each later move, so no account has to send a transaction for it.
  *               ↓
@@ -10,10 +11,17 @@
 import type { Digest } from '../simplex/votes.ts';
 import { isLess, plus, shareOf } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
-import { councilKey, openProposalsKey, parametersKey, proposalKey, stakeKey, supplyKey } from './entries.ts';
-import type { Poll, ProposalEntry } from './entries.ts';
-import { changeRefusal } from './parameters.ts';
-import type { ParameterChange, ParameterName } from './parameters.ts';
+import {
+  councilKey,
+  openProposalsKey,
+  parametersKey,
+  proposalKey,
+  stakeKey,
+  supplyKey,
+  type Poll,
+  type ProposalEntry,
+} from './entries.ts';
+import { changeRefusal, type ParameterChange, type ParameterName } from './parameters.ts';
 import { activeProposals, bondedAt, stakeOf } from './stakes.ts';
 import type { ActionOf, CouncilOrder } from './transactions.ts';
 
@@ -38,9 +46,21 @@ function move(draft: Draft, id: Digest, proposal: ProposalEntry): void {
   const { title, status: to, poll, executesAt } = proposal;
   const open = draft.need(openProposalsKey);
   if (from === null) draft.set(openProposalsKey, [...open, id]);
-  else if (to !== 'queued') draft.set(openProposalsKey, open.filter((other) => other !== id));
+  else if (to !== 'queued')
+    draft.set(
+      openProposalsKey,
+      open.filter((other) => other !== id),
+    );
   draft.set(proposalKey(id), proposal);
-  draft.emit('proposal-moved', { proposal: id, title, from, to, poll, executesAt, timelock: draft.parameters.timelockBlocks });
+  draft.emit('proposal-moved', {
+    proposal: id,
+    title,
+    from,
+    to,
+    poll,
+    executesAt,
+    timelock: draft.parameters.timelockBlocks,
+  });
 }
 
 const queue = (draft: Draft, id: Digest, proposal: Omit<ProposalEntry, 'status' | 'executesAt'>): void =>
@@ -56,7 +76,14 @@ export function propose(draft: Draft, { from, id }: Sender, { title, changes }: 
   const refusal = changesRefusal(draft, changes) ?? draft.debit(from, deposit);
   if (refusal !== undefined) return refusal;
   const quorum = shareOf(draft.before(supplyKey)!.staked, quorumBps);
-  const poll = { snapshot, deadline: draft.height + votingBlocks, quorum: quorum === 0 ? 1 : quorum, for: 0, against: 0, abstain: 0 };
+  const poll = {
+    snapshot,
+    deadline: draft.height + votingBlocks,
+    quorum: quorum === 0 ? 1 : quorum,
+    for: 0,
+    against: 0,
+    abstain: 0,
+  };
   move(draft, id, { proposer: from, title, changes, status: 'active', deposit, poll, executesAt: null });
   draft.emit('lock-opened', { lock: id, purpose: 'deposit', account: from, amount: deposit });
   return undefined;
@@ -141,7 +168,8 @@ function execute(draft: Draft, id: Digest, proposal: ProposalEntry): void {
 export function advanceProposals(draft: Draft): void {
   for (const id of draft.need(openProposalsKey)) {
     const proposal = draft.need(proposalKey(id));
-    if (proposal.status === 'active' && proposal.poll?.deadline === draft.height) closePoll(draft, id, proposal, proposal.poll);
+    if (proposal.status === 'active' && proposal.poll?.deadline === draft.height)
+      closePoll(draft, id, proposal, proposal.poll);
     else if (proposal.executesAt === draft.height) execute(draft, id, proposal);
   }
 }

@@ -1,16 +1,22 @@
 /**
  * Properties of the ledger, judged from what validators observe. They share no code with the transitions.
  *
- * Every validator reports the same events, but it may stop between two, skip heights or repeat them. So each fact is kept under
- * its identity with the place of its first report, and the same fact at another place is a violation, in any order of arrival.
+ * Every validator reports the same events, but it may stop between two, skip heights or repeat them. So each fact is
+ * kept under its identity with the place of its first report, and the same fact at another place is a violation, in any
+ * order of arrival.
  */
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { toBigInt as big } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Events } from './events.ts';
 
 type Observed<Kind extends keyof Events> = Events[Kind] & { height: number; index: number };
@@ -65,9 +71,22 @@ function always(name: string, judges: Judges): Property<Reports> {
       const because = judge(data as never, memory);
       if (because === undefined) return satisfied;
       const { recalled: first } = memory;
-      const earlier = first === undefined || first.sequence === observation.sequence ? []
-        : [{ sequence: first.sequence, at: first.at, node: first.node, words: `${first.node} reported height ${first.height}` }];
-      return violated(because, ...earlier, factOf(observation, `${node} observed ${kind} at height ${data['height'] as number}`));
+      const earlier =
+        first === undefined || first.sequence === observation.sequence
+          ? []
+          : [
+              {
+                sequence: first.sequence,
+                at: first.at,
+                node: first.node,
+                words: `${first.node} reported height ${first.height}`,
+              },
+            ];
+      return violated(
+        because,
+        ...earlier,
+        factOf(observation, `${node} observed ${kind} at height ${data['height'] as number}`),
+      );
     },
   };
 }
@@ -78,20 +97,39 @@ const unless = (holds: boolean, words: string): string | undefined => (holds ? u
 export const tokensAddUp = always('minted = free + locked + treasury + burned', {
   'ledger-audited'({ height, minted, free, locked, treasury, burned, bonded, staked }) {
     const sum = big(free) + big(locked) + big(treasury) + big(burned);
-    return unless(sum === big(minted), `at height ${height}, ${big(minted)} tokens are minted, and the entries hold ${sum}`)
-      ?? unless(big(bonded) === big(staked), `at height ${height}, the total stake is ${big(staked)}, and accounts bond ${big(bonded)}`);
+    return (
+      unless(
+        sum === big(minted),
+        `at height ${height}, ${big(minted)} tokens are minted, and the entries hold ${sum}`,
+      ) ??
+      unless(
+        big(bonded) === big(staked),
+        `at height ${height}, the total stake is ${big(staked)}, and accounts bond ${big(bonded)}`,
+      )
+    );
   },
   'block-settled'({ height, minted, before, after }) {
     const gained = big(after) - big(before);
-    return unless(gained === big(minted), `block ${height} minted ${big(minted)} tokens, and changed the sum of all holdings by ${gained}`);
+    return unless(
+      gained === big(minted),
+      `block ${height} minted ${big(minted)} tokens, and changed the sum of all holdings by ${gained}`,
+    );
   },
 });
 
 export const nothingSpentTwice = always('nothing is spent twice', {
   'transaction-finalized'({ from, nonce, id, height }, memory) {
-    return memory.once(`${from}/${nonce}`, `account ${short(from)} used nonce ${nonce} twice`, id.slice(0, 16))
-      ?? unless((memory.recall(`${from}/${nonce - 1}`)?.height ?? 0) <= height, `account ${short(from)} used nonce ${nonce} too early`)
-      ?? unless((memory.recall(`${from}/${nonce + 1}`)?.height ?? height) >= height, `account ${short(from)} used nonce ${nonce} too late`);
+    return (
+      memory.once(`${from}/${nonce}`, `account ${short(from)} used nonce ${nonce} twice`, id.slice(0, 16)) ??
+      unless(
+        (memory.recall(`${from}/${nonce - 1}`)?.height ?? 0) <= height,
+        `account ${short(from)} used nonce ${nonce} too early`,
+      ) ??
+      unless(
+        (memory.recall(`${from}/${nonce + 1}`)?.height ?? height) >= height,
+        `account ${short(from)} used nonce ${nonce} too late`,
+      )
+    );
   },
   'job-round-closed': ({ job, round }, memory) =>
     memory.once(`${job}/round/${round}`, `round ${round} of job ${short(job)} was paid twice`),
@@ -102,36 +140,63 @@ export const nothingSpentTwice = always('nothing is spent twice', {
 function lockFault(lock: string, memory: Memory): string | undefined {
   const [opened, ended] = [memory.recall(`opened/${lock}`), memory.recall(`ended/${lock}`)];
   if (opened === undefined || ended === undefined) return undefined;
-  return unless(opened.height <= ended.height, `lock ${short(lock)} ended before it was opened`)
-    ?? unless(opened.detail === ended.detail, `lock ${short(lock)} held ${opened.detail as string}, and gave ${ended.detail as string}`);
+  return (
+    unless(opened.height <= ended.height, `lock ${short(lock)} ended before it was opened`) ??
+    unless(
+      opened.detail === ended.detail,
+      `lock ${short(lock)} held ${opened.detail as string}, and gave ${ended.detail as string}`,
+    )
+  );
 }
 
 export const locksEndOnce = always('every lock ends exactly once', {
   'lock-opened': ({ lock, amount }, memory) =>
     memory.once(`opened/${lock}`, `lock ${short(lock)} was opened twice`, `${big(amount)}`) ?? lockFault(lock, memory),
   'lock-ended': ({ lock, returned, spent }, memory) =>
-    memory.once(`ended/${lock}`, `lock ${short(lock)} ended twice`, `${big(returned) + big(spent)}`) ?? lockFault(lock, memory),
-  'ledger-audited': ({ height, overdue }) => unless(overdue === 0, `at height ${height}, locks that were due have not ended: ${overdue}`),
+    memory.once(`ended/${lock}`, `lock ${short(lock)} ended twice`, `${big(returned) + big(spent)}`) ??
+    lockFault(lock, memory),
+  'ledger-audited': ({ height, overdue }) =>
+    unless(overdue === 0, `at height ${height}, locks that were due have not ended: ${overdue}`),
 });
 
 export const slashedOnce = always('an offence is slashed at most once, unbonding stake included', {
   'validator-slashed'({ account, node, offence, epoch, view, stake, rateBps, bonded, unbonding, amount }, memory) {
     const [due, held] = [(big(stake) * BigInt(rateBps)) / 10_000n, big(bonded) + big(unbonding)];
     const identity = offence === 'doubleVote' ? account : `${account}/${epoch}/${view}`;
-    return memory.once(identity, `${node} was slashed twice for ${offence === 'doubleVote' ? 'double votes' : 'one downtime'}`)
-      ?? unless(big(amount) === (due < held ? due : held), `${node} owed ${due} and held ${held}, but lost ${big(amount)}`);
+    return (
+      memory.once(
+        identity,
+        `${node} was slashed twice for ${offence === 'doubleVote' ? 'double votes' : 'one downtime'}`,
+      ) ??
+      unless(big(amount) === (due < held ? due : held), `${node} owed ${due} and held ${held}, but lost ${big(amount)}`)
+    );
   },
 });
 
 export const oneHeightEverywhere = always('a parameter changes at one height everywhere', {
   'parameter-changed': ({ proposal, parameter, value }, memory) =>
-    memory.once(`${proposal}/${parameter}`, `validators differ on how proposal ${short(proposal)} changed ${parameter}`, value),
-  'ledger-audited': ({ height, parameters }, memory) => memory.once(`${height}`, 'validators have different parameters', parameters),
+    memory.once(
+      `${proposal}/${parameter}`,
+      `validators differ on how proposal ${short(proposal)} changed ${parameter}`,
+      value,
+    ),
+  'ledger-audited': ({ height, parameters }, memory) =>
+    memory.once(`${height}`, 'validators have different parameters', parameters),
 });
 
-const moves = new Set(['null>active', 'null>queued', 'active>defeated', 'active>queued', 'queued>cancelled', 'queued>executed']);
+const moves = new Set([
+  'null>active',
+  'null>queued',
+  'active>defeated',
+  'active>queued',
+  'queued>cancelled',
+  'queued>executed',
+]);
 
-function pollFault({ proposal, height, from, to, poll }: Observed<'proposal-moved'>, memory: Memory): string | undefined {
+function pollFault(
+  { proposal, height, from, to, poll }: Observed<'proposal-moved'>,
+  memory: Memory,
+): string | undefined {
   const name = `proposal ${short(proposal)}`;
   if (from !== 'active' && to !== 'active') return undefined;
   if (poll === null) return `${name} has no poll`;
@@ -141,8 +206,12 @@ function pollFault({ proposal, height, from, to, poll }: Observed<'proposal-move
   }
   if (to === 'active') return unless(poll.snapshot < height, `the snapshot of ${name} is not in the past`);
   const hasPassed = big(poll.for) + big(poll.abstain) >= big(poll.quorum) && big(poll.for) > big(poll.against);
-  return unless(height === poll.deadline, `the vote on ${name} ended at height ${height}, and its deadline was ${poll.deadline}`)
-    ?? unless(hasPassed === (to === 'queued'), `${name} was ${to} against its votes`);
+  return (
+    unless(
+      height === poll.deadline,
+      `the vote on ${name} ended at height ${height}, and its deadline was ${poll.deadline}`,
+    ) ?? unless(hasPassed === (to === 'queued'), `${name} was ${to} against its votes`)
+  );
 }
 
 export const proposalsFollowRules = always('a proposal moves only by its votes or by the council', {
@@ -151,39 +220,71 @@ export const proposalsFollowRules = always('a proposal moves only by its votes o
     const name = `proposal ${short(proposal)}`;
     const needsCouncil = to === 'cancelled' || (from === null && to === 'queued');
     const terms: Unsigned[] = poll === null ? [] : [poll.snapshot, poll.quorum];
-    return unless(moves.has(`${from}>${to}`), `${name} went from ${from ?? 'nothing'} to ${to}`)
-      ?? memory.once(`${proposal}/${from}`, `${name} ${from === null ? 'was made' : `left the state ${from}`} twice`, terms)
-      ?? unless(!needsCouncil || memory.recall(`${proposal}/ordered/${to}`)?.height === height, `${name} was ${to} without the council`)
-      ?? pollFault(data, memory);
+    return (
+      unless(moves.has(`${from}>${to}`), `${name} went from ${from ?? 'nothing'} to ${to}`) ??
+      memory.once(
+        `${proposal}/${from}`,
+        `${name} ${from === null ? 'was made' : `left the state ${from}`} twice`,
+        terms,
+      ) ??
+      unless(
+        !needsCouncil || memory.recall(`${proposal}/ordered/${to}`)?.height === height,
+        `${name} was ${to} without the council`,
+      ) ??
+      pollFault(data, memory)
+    );
   },
   'proposal-voted': ({ proposal, account }, memory) =>
     memory.once(`${proposal}/vote/${account}`, `account ${short(account)} voted twice on proposal ${short(proposal)}`),
-  'proposal-extended': ({ proposal }, memory) => memory.once(`${proposal}/extended`, `proposal ${short(proposal)} was extended twice`),
+  'proposal-extended': ({ proposal }, memory) =>
+    memory.once(`${proposal}/extended`, `proposal ${short(proposal)} was extended twice`),
   'council-acted'({ order, nonce, signers, threshold, proposal }, memory) {
     const { size } = new Set(signers);
     const identity = `${proposal}/ordered/${order === 'cancel' ? 'cancelled' : 'queued'}`;
-    return unless(threshold > 0 && size >= threshold, `the council acted with ${size} of ${threshold} approvals`)
-      ?? memory.once(`council/${nonce}`, `the council used nonce ${nonce} twice`)
-      ?? (proposal === null ? undefined : memory.once(identity, `the council repeated an order on proposal ${short(proposal)}`));
+    return (
+      unless(threshold > 0 && size >= threshold, `the council acted with ${size} of ${threshold} approvals`) ??
+      memory.once(`council/${nonce}`, `the council used nonce ${nonce} twice`) ??
+      (proposal === null
+        ? undefined
+        : memory.once(identity, `the council repeated an order on proposal ${short(proposal)}`))
+    );
   },
 });
 
 export const timelockHolds = always('a parameter changes only through the timelock', {
   'proposal-moved'({ proposal, height, from, to, executesAt, timelock }, memory) {
     const name = `proposal ${short(proposal)}`;
-    if (to === 'queued' && (executesAt ?? 0) < height + Math.max(1, timelock)) return `${name} was queued for less than ${timelock} blocks`;
+    if (to === 'queued' && (executesAt ?? 0) < height + Math.max(1, timelock))
+      return `${name} was queued for less than ${timelock} blocks`;
     if (to !== 'queued' && from !== 'queued') return undefined;
     const repeated = memory.once(`${proposal}/${to}`, `${name} was ${to} twice`, executesAt);
     const [queued, executed] = [memory.recall(`${proposal}/queued`), memory.recall(`${proposal}/executed`)];
     const due = (queued ?? executed)?.detail as number;
-    return repeated
-      ?? unless(executed === undefined || executed.height === due, `${name} was due at height ${due}, and ran at ${executed?.height}`)
-      ?? unless(executed === undefined || memory.recall(`${proposal}/cancelled`) === undefined, `${name} was cancelled and executed`);
+    return (
+      repeated ??
+      unless(
+        executed === undefined || executed.height === due,
+        `${name} was due at height ${due}, and ran at ${executed?.height}`,
+      ) ??
+      unless(
+        executed === undefined || memory.recall(`${proposal}/cancelled`) === undefined,
+        `${name} was cancelled and executed`,
+      )
+    );
   },
   'parameter-changed': ({ proposal, parameter, height }, memory) =>
-    unless(memory.recall(`${proposal}/executed`)?.height === height, `${parameter} changed at height ${height}, where no proposal ran`),
+    unless(
+      memory.recall(`${proposal}/executed`)?.height === height,
+      `${parameter} changed at height ${height}, where no proposal ran`,
+    ),
 });
 
 export const ledgerInvariants: readonly Property[] = [
-  tokensAddUp, nothingSpentTwice, locksEndOnce, slashedOnce, oneHeightEverywhere, proposalsFollowRules, timelockHolds,
+  tokensAddUp,
+  nothingSpentTwice,
+  locksEndOnce,
+  slashedOnce,
+  oneHeightEverywhere,
+  proposalsFollowRules,
+  timelockHolds,
 ];

@@ -1,8 +1,8 @@
 /**
  * Training jobs: escrow, contributions, and the rounds that pay for them.
  *
- * A contribution is kept with its contributor, not with its job, so strangers have no list of the job to fill. Only those that the
- * sponsor accepts are paid.
+ * A contribution is kept with its contributor, not with its job, so strangers have no list of the job to fill. Only
+ * those that the sponsor accepts are paid.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
@@ -13,8 +13,7 @@ import { checkedScale } from '../../../kernel/integers.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { minus, shareOf, sumOf } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
-import { contributionsKey, deadlinesKey, jobKey, roundKey } from './entries.ts';
-import type { Earner, JobEntry } from './entries.ts';
+import { contributionsKey, deadlinesKey, jobKey, roundKey, type Earner, type JobEntry } from './entries.ts';
 import { moveReputation } from './reputation.ts';
 import type { ActionOf } from './transactions.ts';
 
@@ -27,12 +26,23 @@ export const contributionsMax = 8;
 export const roundsKept = 64;
 
 /** The Merkle root over a round's accepted contributions, in the order of their accounts. */
-export function roundEvidence(job: Digest, round: number, base: Digest, accepted: readonly Omit<Earner, 'pay'>[]): Digest {
-  const leaves = accepted.map(({ account, update, samples }) => encode(['contribution', job, round, base, account, update, samples]));
+export function roundEvidence(
+  job: Digest,
+  round: number,
+  base: Digest,
+  accepted: readonly Omit<Earner, 'pay'>[],
+): Digest {
+  const leaves = accepted.map(({ account, update, samples }) =>
+    encode(['contribution', job, round, base, account, update, samples]),
+  );
   return toHex(merkleTree(sha256Pure, leaves).root);
 }
 
-export function postJob(draft: Draft, { from, id }: Sender, { model, rounds, reward, deadline }: ActionOf<'post-job'>): Refusal {
+export function postJob(
+  draft: Draft,
+  { from, id }: Sender,
+  { model, rounds, reward, deadline }: ActionOf<'post-job'>,
+): Refusal {
   if (reward === 0) return 'zeroAmount';
   if (deadline <= draft.height) return 'deadlinePassed';
   if (deadline > draft.height + jobBlocksMax) return 'deadlineTooFar';
@@ -72,14 +82,29 @@ function endJob(draft: Draft, id: Digest, status: 'finished' | 'expired'): void 
   const job = draft.need(jobKey(id));
   const { sponsor, escrow, round, model, reward, deadline } = job;
   draft.set(jobKey(id), { ...job, status, escrow: 0 });
-  draft.setList(deadlinesKey(deadline), draft.need(deadlinesKey(deadline)).filter((other) => other !== id));
+  draft.setList(
+    deadlinesKey(deadline),
+    draft.need(deadlinesKey(deadline)).filter((other) => other !== id),
+  );
   draft.credit(sponsor, escrow);
-  draft.emit('lock-ended', { lock: id, purpose: 'escrow', account: sponsor, returned: escrow, spent: shareOf(reward, round, 1) });
+  draft.emit('lock-ended', {
+    lock: id,
+    purpose: 'escrow',
+    account: sponsor,
+    returned: escrow,
+    spent: shareOf(reward, round, 1),
+  });
   draft.emit('job-ended', { job: id, status, round, model, refund: escrow });
 }
 
 /** Divides the reward by samples. What rounding leaves goes to the treasury. */
-function payRound(draft: Draft, id: Digest, job: JobEntry, model: Digest, accepted: readonly Omit<Earner, 'pay'>[]): void {
+function payRound(
+  draft: Draft,
+  id: Digest,
+  job: JobEntry,
+  model: Digest,
+  accepted: readonly Omit<Earner, 'pay'>[],
+): void {
   const [round, base] = [job.round + 1, job.model];
   const total = sumOf(accepted.map(({ samples }) => samples));
   const contributors = accepted.map((one) => ({ ...one, pay: shareOf(job.reward, one.samples, total) }));
@@ -110,7 +135,10 @@ export function closeRound(draft: Draft, sender: string, action: ActionOf<'close
     const all = draft.get(contributionsKey(account)) ?? [];
     const found = all.find((one) => one.job === id && one.round === round);
     if (found === undefined) return 'unknownContribution';
-    draft.setList(contributionsKey(account), all.filter((one) => one !== found));
+    draft.setList(
+      contributionsKey(account),
+      all.filter((one) => one !== found),
+    );
     accepted.push({ account, update: found.update, samples: found.samples });
   }
   payRound(draft, id, job, model, accepted);

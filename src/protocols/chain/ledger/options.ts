@@ -2,15 +2,21 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
+import {
+  between,
+  CountSchema,
+  listOf,
+  NodeIdSchema,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../define.ts';
 import { checkMarket, marketRoles, MarketSchema } from '../../market/options.ts';
 import { described, switchable, withDefault } from '../../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
 import { parameterRules } from './parameters.ts';
-import { checkGenesis, fundedLightClientsMax, namesIn, planOf } from './plan.ts';
-import type { Cast, LedgerOptions } from './plan.ts';
+import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
 import { councilMax } from './transactions.ts';
 
 export type { LedgerOptions } from './plan.ts';
@@ -19,63 +25,99 @@ const text = (pattern: RegExp, expected: string) => Schema.String.check(Schema.i
 
 const namePattern = /^[a-z][a-z0-9-]{0,47}$/u;
 const nameForm = 'a node id, or a word in lower case such as alice';
-const Amount = Schema.Union([CountSchema, text(/^[0-9]{1,80}$/u, 'a whole number; in quotes if it has more than 15 digits')]);
+const Amount = Schema.Union([
+  CountSchema,
+  text(/^[0-9]{1,80}$/u, 'a whole number; in quotes if it has more than 15 digits'),
+]);
 const Hex = text(/^[0-9a-f]{1,200}$/u, 'a public key in lower-case hexadecimal');
 const Amounts = Schema.Record(Schema.String, Amount);
 
-const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
+  described(withDefault(schema, usual), about);
 
 const usualCouncil = { members: ['council-a', 'council-b', 'council-c', 'council-d', 'council-e'], threshold: 3 };
 
-const parameterFields = Object.fromEntries(Object.entries(parameterRules).map(([name, { usual, min, max, about }]) =>
-  [name, max === null ? option(Amount, usual, about) : option(between(min, max), usual, about)]));
+const parameterFields = Object.fromEntries(
+  Object.entries(parameterRules).map(([name, { usual, min, max, about }]) => [
+    name,
+    max === null ? option(Amount, usual, about) : option(between(min, max), usual, about),
+  ]),
+);
 
 const LedgerSchema = Schema.Struct({
-  signatures: option(Schema.Literals(schemeNames), 'ed25519', 'How validators sign votes. With bls a certificate has one signature.'),
+  signatures: option(
+    Schema.Literals(schemeNames),
+    'ed25519',
+    'How validators sign votes. With bls a certificate has one signature.',
+  ),
   validators: option(
-    Schema.Union([Schema.Literal('all'), between(1, validatorsMax), listOf(NodeIdSchema, validatorsMax)]), 'all',
+    Schema.Union([Schema.Literal('all'), between(1, validatorsMax), listOf(NodeIdSchema, validatorsMax)]),
+    'all',
     'The validator nodes of the first set: all (up to setSizeMax), the first few, or a list. The others follow, and may register.',
   ),
   stake: option(Amount, 10_000, 'The stake of each validator of the first set, on top of its balance.'),
   stakes: option(Amounts, {}, 'Other stakes, by node.'),
-  leaders: option(listOf(NodeIdSchema, leadersMax), [], 'The leaders of the first views. After them, validators take turns.'),
+  leaders: option(
+    listOf(NodeIdSchema, leadersMax),
+    [],
+    'The leaders of the first views. After them, validators take turns.',
+  ),
   balance: option(
-    Amount, 1_000_000,
+    Amount,
+    1_000_000,
     `The balance of each node of the chain, its market and inference. Of light clients, the first ${fundedLightClientsMax} get it.`,
   ),
   balances: option(Amounts, {}, `Other balances and further accounts, by name: ${nameForm}.`),
   supply: described(Schema.optionalKey(Amount), 'If given, balances and stakes must add up to it.'),
-  council: option(Schema.Struct({
-    members: option(listOf(text(namePattern, nameForm), councilMax), usualCouncil.members, 'The names of their accounts.'),
-    threshold: option(between(1, councilMax), usualCouncil.threshold, 'How many members must sign an order.'),
-  }), usualCouncil, 'The multisig that may cancel a queued proposal, or queue a change without a vote.'),
+  council: option(
+    Schema.Struct({
+      members: option(
+        listOf(text(namePattern, nameForm), councilMax),
+        usualCouncil.members,
+        'The names of their accounts.',
+      ),
+      threshold: option(between(1, councilMax), usualCouncil.threshold, 'How many members must sign an order.'),
+    }),
+    usualCouncil,
+    'The multisig that may cancel a queued proposal, or queue a change without a vote.',
+  ),
   ...parameterFields,
   market: described(
     Schema.optionalKey(switchable(MarketSchema)),
     'Gives the ledger a market for training. Write {} for the default parameters.',
   ),
   keys: option(
-    Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })), {},
+    Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })),
+    {},
     'The public keys of a deployed network, by name, as `orrery chain init` writes them. `orrery run` derives its own from the names.',
   ),
 });
 
 const castOf = (counts: PrepareInput['counts']): Cast =>
-  Object.fromEntries(Object.entries(counts).map(([role, length]) => [role, Array.from({ length }, (_, index) => makeNodeId(role, index))]));
+  Object.fromEntries(
+    Object.entries(counts).map(([role, length]) => [
+      role,
+      Array.from({ length }, (_, index) => makeNodeId(role, index)),
+    ]),
+  );
 
 /** Validators do not know the nodes of the market or of inference, so the section names their accounts. */
 export function withNodeAccounts(section: ValueMap, cast: Cast): ValueMap {
   const { market, balance, balances } = section as unknown as LedgerOptions;
-  const nodes = [...(market === undefined ? [] : marketRoles), 'layer-server', 'inference-client'].flatMap((role) => cast[role] ?? []);
+  const nodes = [...(market === undefined ? [] : marketRoles), 'layer-server', 'inference-client'].flatMap(
+    (role) => cast[role] ?? [],
+  );
   if (nodes.length === 0 || BigInt(balance) === 0n) return section;
   return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
 }
 
 /** A scenario with a market and one role runs the ledger inside its node, which stands in for one validator. */
 function withStandIn({ market }: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
-  if (market === undefined && 'marketplace' in counts) throw new SectionRefused('has no market: write `market: {}` under `ledger`', []);
+  if (market === undefined && 'marketplace' in counts)
+    throw new SectionRefused('has no market: write `market: {}` under `ledger`', []);
   const roles = Object.keys(counts);
-  const needsValidators = roles.length > 1 || ['validator', 'light-client', 'sponsor', 'contributor', ...marketRoles].includes(roles[0]!);
+  const needsValidators =
+    roles.length > 1 || ['validator', 'light-client', 'sponsor', 'contributor', ...marketRoles].includes(roles[0]!);
   return market === undefined || needsValidators ? counts : { validator: 1 };
 }
 
@@ -94,7 +136,8 @@ function prepare(written: ValueMap, input: PrepareInput): ValueMap {
 
 function undeployable(section: ValueMap, counts: PrepareInput['counts']): string | undefined {
   const options = withNodeAccounts(section, castOf(counts)) as unknown as LedgerOptions;
-  if (options.market?.allowProfitableCheating === true) return '`market.allowProfitableCheating` is for studies: remove it';
+  if (options.market?.allowProfitableCheating === true)
+    return '`market.allowProfitableCheating` is for studies: remove it';
   let plan;
   try {
     plan = planOf(options, castOf(counts));
@@ -103,8 +146,10 @@ function undeployable(section: ValueMap, counts: PrepareInput['counts']): string
     throw error;
   }
   const { keys, validators } = plan;
-  const lacking = namesIn(plan)
-    .filter((name) => !Object.hasOwn(keys, name) || (keys[name]!.vote === undefined && validators.some(({ node }) => node === name)));
+  const lacking = namesIn(plan).filter(
+    (name) =>
+      !Object.hasOwn(keys, name) || (keys[name]!.vote === undefined && validators.some(({ node }) => node === name)),
+  );
   if (lacking.length === 0) return undefined;
   const names = lacking.length === 1 ? lacking[0]! : `${lacking[0]!} and ${lacking.length - 1} more`;
   return `\`keys\` lacks the public keys of ${names}, and keys derived from names are not secret: run \`orrery chain init\``;
@@ -115,7 +160,10 @@ function advise({ market }: ValueMap, counts: PrepareInput['counts']): string[] 
   const has = (role: string): boolean => (counts[role] ?? 0) > 0;
   return Object.entries({ worker: 'provider', sponsor: 'requester' })
     .filter(([other, role]) => market !== undefined && has(other) && !has(role))
-    .map(([other, role]) => `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`);
+    .map(
+      ([other, role]) =>
+        `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`,
+    );
 }
 
 export const ledgerSection: SectionDefinition = {

@@ -4,7 +4,13 @@ import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';
 
 /** `max` is null for an amount of tokens. A `fixed` parameter keeps its genesis value. */
-type Rule = { readonly usual: number; readonly min: number; readonly max: number | null; readonly about: string; readonly fixed?: true };
+type Rule = {
+  readonly usual: number;
+  readonly min: number;
+  readonly max: number | null;
+  readonly about: string;
+  readonly fixed?: true;
+};
 
 const blocksMax = 100_000_000;
 const tokens = (usual: number, min: number, about: string) => ({ usual, min, max: null, about });
@@ -15,7 +21,7 @@ const fixed = <Given extends Rule>(rule: Given) => ({ ...rule, fixed: true as co
 
 export const parameterRules = {
   minimumFee: tokens(1, 0, 'The least fee of a transaction.'),
-  feeBurnBps: share(2_000, 0, 'The share of a block\'s fees that is burned'),
+  feeBurnBps: share(2_000, 0, "The share of a block's fees that is burned"),
   feeTreasuryBps: share(1_000, 0, 'The share of the remaining fees that goes to the treasury'),
   blockReward: tokens(0, 0, 'Tokens that each block mints for its proposer.'),
   epochBlocks: count(1_000, 1, 1_000_000, 'Validators are elected at each multiple of this height.'),
@@ -27,23 +33,34 @@ export const parameterRules = {
   setSizeMin: count(4, 1, validatorsMax, 'Downtime jails no validator if fewer candidates than this would remain.'),
   doubleVoteSlashBps: share(500, 1, 'The share of its stake that a validator loses for a double vote'),
   downtimeSlashBps: share(10, 0, 'The share of its stake that a validator loses for downtime'),
-  downtimeWindowTurns: count(100, 1, 256, 'How many of a validator\'s latest turns as leader are judged.'),
+  downtimeWindowTurns: count(100, 1, 256, "How many of a validator's latest turns as leader are judged."),
   downtimeMissesMax: count(50, 0, 256, 'How many of those turns it may miss.'),
   jailBlocks: blocks(600, 'Blocks after which a jailed validator may return.'),
   proposalThreshold: tokens(1_000, 1, 'The least stake of a proposer.'),
   proposalDeposit: tokens(1_000, 0, 'What a proposer locks, and loses if less stake than the quorum votes at all.'),
   votingBlocks: blocks(1_000, 'Blocks for which a proposal takes votes.'),
   quorumBps: share(4_000, 1, 'The share of all stake that must vote for a proposal or abstain'),
-  lateQuorumBlocks: count(200, 0, blocksMax, 'Blocks for which a vote stays open at least, once it has reached its quorum.'),
+  lateQuorumBlocks: count(
+    200,
+    0,
+    blocksMax,
+    'Blocks for which a vote stays open at least, once it has reached its quorum.',
+  ),
   timelockBlocks: blocks(500, 'Blocks between the decision on a change and its execution.'),
   // Reputation decays when it is read, so a new rate would apply to the past.
   reputationPeriodBlocks: fixed(blocks(10_000, 'Reputation decays at each multiple of this height.')),
   reputationDecay: fixed(count(2, 0, 1_000, 'Points that a reputation loses in each period.')),
-  reputationTier: tokens(1_000, 1, 'Pay or a slash below this moves a reputation by 25 points, below ten times this by 50, else by 100.'),
+  reputationTier: tokens(
+    1_000,
+    1,
+    'Pay or a slash below this moves a reputation by 25 points, below ten times this by 50, else by 100.',
+  ),
 } satisfies Record<string, Rule>;
 
 export type ParameterName = keyof typeof parameterRules;
-export type Parameters = { readonly [Name in ParameterName]: (typeof parameterRules)[Name]['max'] extends null ? Unsigned : number };
+export type Parameters = {
+  readonly [Name in ParameterName]: (typeof parameterRules)[Name]['max'] extends null ? Unsigned : number;
+};
 export type ParameterChange = { readonly parameter: string; readonly value: Unsigned };
 
 export const parameterNames = Object.keys(parameterRules) as readonly ParameterName[];

@@ -3,21 +3,27 @@ import { toBigInt } from '../../../kernel/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes as sometimesObserved } from '../../sometimes.ts';
-import { eventWords, observedEventFields } from './events.ts';
-import type { Events } from './events.ts';
+import { eventWords, observedEventFields, type Events } from './events.ts';
 import { ledgerInvariants } from './invariants.ts';
 import { ledgerSection } from './options.ts';
 
 /** With the type of the event's data. */
-const sometimes = sometimesObserved as
-  <Kind extends keyof Events>(name: string, kind: Kind, holds?: (data: Events[Kind]) => boolean) => Property<null>;
+const sometimes = sometimesObserved as <Kind extends keyof Events>(
+  name: string,
+  kind: Kind,
+  holds?: (data: Events[Kind]) => boolean,
+) => Property<null>;
 
 const phrases = [
   sometimes('a transfer was finalized', 'transaction-finalized', ({ type }) => type === 'transfer'),
   sometimes('a validator registered', 'validator-registered'),
   sometimes('a validator was slashed', 'validator-slashed'),
   sometimes('a double vote was slashed', 'validator-slashed', ({ offence }) => offence === 'doubleVote'),
-  sometimes('unbonding stake was slashed', 'validator-slashed', ({ amount, bonded }) => toBigInt(amount) > toBigInt(bonded)),
+  sometimes(
+    'unbonding stake was slashed',
+    'validator-slashed',
+    ({ amount, bonded }) => toBigInt(amount) > toBigInt(bonded),
+  ),
   sometimes('a validator was jailed', 'validator-jailed'),
   sometimes('a validator was unjailed', 'validator-unjailed'),
   sometimes('the validator set changed', 'validators-changed'),

@@ -1,20 +1,20 @@
 /**
  * Settles receipts for inference. A countersigned receipt is a cheque on the client's balance, which its server cashes.
  *
- * The ledger remembers what it has paid for the latest serial numbers of each pair of accounts, and refuses older ones, as the
- * anti-replay window of IPsec does (RFC 4303 §3.4.3). So a pair has one entry of bounded size.
+ * The ledger remembers what it has paid for the latest serial numbers of each pair of accounts, and refuses older ones,
+ * as the anti-replay window of IPsec does (RFC 4303 §3.4.3). So a pair has one entry of bounded size.
  */
-import { toBigInt } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import { minus, plus, shareOf } from './amounts.ts';
 import type { Draft, Refusal } from './draft.ts';
-import { accountKey, tabKey } from './entries.ts';
-import type { TabEntry } from './entries.ts';
+import { accountKey, tabKey, type TabEntry } from './entries.ts';
 import { moveReputation } from './reputation.ts';
 import type { ActionOf } from './transactions.ts';
 
 export const serialsKept = 32;
-/** The share of each payment that is burned, so that reputation costs tokens even where payer and payee have one owner. */
+/**
+ * The share of each payment that is burned, so that reputation costs tokens even where payer and payee have one owner.
+ */
 export const receiptBurnBps = 500;
 /** How often one payer can raise a payee's reputation. */
 export const raisesMax = 4;
@@ -37,9 +37,12 @@ export function settleReceipt(draft: Draft, payee: string, { payer, receipt }: A
   const burned = minus(burnedOf(paid), burnedOf(tab.paid));
   draft.credit(payee, minus(due, burned));
   draft.addTo('burned', burned);
-  const serials = [...tab.serials.filter((one) => one.serial !== serial), { serial, amount }].sort((a, b) => a.serial - b.serial);
+  const serials = [...tab.serials.filter((one) => one.serial !== serial), { serial, amount }].sort(
+    (a, b) => a.serial - b.serial,
+  );
   const floor = serials.length > serialsKept ? serials.shift()!.serial + 1 : tab.floor;
-  const earnsRaise = tab.raises < raisesMax && toBigInt(paid) >= BigInt(tab.raises + 1) * toBigInt(draft.parameters.reputationTier);
+  const earnsRaise =
+    tab.raises < raisesMax && toBigInt(paid) >= BigInt(tab.raises + 1) * toBigInt(draft.parameters.reputationTier);
   draft.set(tabKey(payer, payee), { floor, serials, paid, raises: tab.raises + Number(earnsRaise) });
   draft.emit('receipt-settled', { payer, payee, client, server, serial, units, amount, paid: due, burned });
   if (earnsRaise) moveReputation(draft, payee, 1, draft.parameters.reputationTier);

@@ -1,9 +1,7 @@
 /** Reputation: pay raises it, a slash lowers it, and it decays with height alone. */
-import { toBigInt } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import type { Draft } from './draft.ts';
-import { reputationKey } from './entries.ts';
-import type { ReputationEntry } from './entries.ts';
+import { reputationKey, type ReputationEntry } from './entries.ts';
 import type { Parameters } from './parameters.ts';
 
 export const reputationMax = 1_000;

@@ -1,6 +1,5 @@
 /** Double votes and downtime. Slashed stake is burned, so an offender gains nothing by reporting itself. */
-import { areConflicting, isWellFormed, leaderOf } from '../simplex/votes.ts';
-import type { Evidence, Member } from '../simplex/votes.ts';
+import { areConflicting, isWellFormed, leaderOf, type Evidence, type Member } from '../simplex/votes.ts';
 import { least, minus, plus, shareOf, sumOf } from './amounts.ts';
 import type { Draft, Refusal } from './draft.ts';
 import { ranking, reviewCandidate } from './elections.ts';
@@ -9,7 +8,9 @@ import type { Offence } from './events.ts';
 import { moveReputation } from './reputation.ts';
 import { setBonded, stakeOf } from './stakes.ts';
 
-/** Takes a share of the stake that voted with `power`: from bonded stake first, then from unbonding stake, newest first. */
+/**
+ * Takes a share of the stake that voted with `power`: from bonded stake first, then from unbonding stake, newest first.
+ */
 function slash(draft: Draft, { account, node, power }: Member, offence: Offence, epoch: number, view: number): void {
   const { stakePerPower, doubleVoteSlashBps, downtimeSlashBps } = draft.parameters;
   const held = stakeOf(draft, account);
@@ -24,7 +25,18 @@ function slash(draft: Draft, { account, node, power }: Member, offence: Offence,
     rest = minus(rest, taken);
     return { ...one, amount: minus(one.amount, taken), slashed: plus(one.slashed, taken) };
   });
-  draft.emit('validator-slashed', { account, node, offence, epoch, view, stake, rateBps, bonded: held.bonded, unbonding, amount });
+  draft.emit('validator-slashed', {
+    account,
+    node,
+    offence,
+    epoch,
+    view,
+    stake,
+    rateBps,
+    bonded: held.bonded,
+    unbonding,
+    amount,
+  });
   draft.set(stakeKey(account), { ...held, unbonding: left.toReversed() });
   if (ofBonded !== 0) setBonded(draft, account, minus(held.bonded, ofBonded));
   draft.addTo('burned', amount);
@@ -66,8 +78,8 @@ function noteTurn(draft: Draft, member: Member, view: number, turn: 'x' | '.'): 
 }
 
 /**
- * A certificate holds only the fastest quorum, so downtime is judged by the views that a block skips. One block charges a leader with
- * one miss at most: a long gap is an outage of the network, and the work stays bounded.
+ * A certificate holds only the fastest quorum, so downtime is judged by the views that a block skips. One block charges
+ * a leader with one miss at most: a long gap is an outage of the network, and the work stays bounded.
  */
 export function judgeTurns(draft: Draft, view: number): void {
   const { header, set } = draft.parent;

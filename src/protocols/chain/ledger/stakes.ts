@@ -3,8 +3,15 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
-import { openProposalsKey, proposalKey, releasesKey, stakeKey, supplyKey } from './entries.ts';
-import type { ProposalEntry, StakeEntry } from './entries.ts';
+import {
+  openProposalsKey,
+  proposalKey,
+  releasesKey,
+  stakeKey,
+  supplyKey,
+  type ProposalEntry,
+  type StakeEntry,
+} from './entries.ts';
 
 export const unbondingsMax = 16;
 /** Accounts outside the validator set that may begin to unbond in one block. */
@@ -15,13 +22,17 @@ export const noStake: StakeEntry = { bonded: 0, unbonding: [], past: [], voted: 
 export const stakeOf = (draft: Draft, account: string): StakeEntry => draft.get(stakeKey(account)) ?? noStake;
 
 export function activeProposals(draft: Draft): (ProposalEntry & { readonly id: Digest })[] {
-  return draft.need(openProposalsKey).map((id) => ({ ...draft.need(proposalKey(id)), id })).filter(({ status }) => status === 'active');
+  return draft
+    .need(openProposalsKey)
+    .map((id) => ({ ...draft.need(proposalKey(id)), id }))
+    .filter(({ status }) => status === 'active');
 }
 
 const pastAt = (past: StakeEntry['past'], snapshot: number) => past.find(({ before }) => before > snapshot);
 
 /** The stake after block `snapshot`, which is that of an active proposal or the parent block. */
-export const bondedAt = ({ bonded, past }: StakeEntry, snapshot: number): Unsigned => pastAt(past, snapshot)?.bonded ?? bonded;
+export const bondedAt = ({ bonded, past }: StakeEntry, snapshot: number): Unsigned =>
+  pastAt(past, snapshot)?.bonded ?? bonded;
 
 export function setBonded(draft: Draft, account: string, bonded: Unsigned): void {
   const stake = stakeOf(draft, account);
@@ -50,7 +61,10 @@ export function unbond(draft: Draft, { from, id }: Sender, amount: Unsigned): Re
   const isVoting = draft.parent.set.members.some(({ account }) => account === from);
   const due = draft.get(releasesKey(draft.height + draft.parameters.unbondingBlocks)) ?? [];
   if (!isVoting && due.length >= releasesMax) return 'blockFull';
-  draft.set(stakeKey(from), { ...stake, unbonding: [...stake.unbonding, { lock: id, amount, slashed: 0, until: null }] });
+  draft.set(stakeKey(from), {
+    ...stake,
+    unbonding: [...stake.unbonding, { lock: id, amount, slashed: 0, until: null }],
+  });
   setBonded(draft, from, minus(stake.bonded, amount));
   draft.emit('lock-opened', { lock: id, purpose: 'unbonding', account: from, amount });
   if (!isVoting) beginUnbonding(draft, from);
@@ -62,7 +76,10 @@ export function beginUnbonding(draft: Draft, account: string): void {
   const stake = stakeOf(draft, account);
   if (stake.unbonding.every(({ until }) => until !== null)) return;
   const until = draft.height + draft.parameters.unbondingBlocks;
-  draft.set(stakeKey(account), { ...stake, unbonding: stake.unbonding.map((one) => ({ ...one, until: one.until ?? until })) });
+  draft.set(stakeKey(account), {
+    ...stake,
+    unbonding: stake.unbonding.map((one) => ({ ...one, until: one.until ?? until })),
+  });
   const due = draft.get(releasesKey(until)) ?? [];
   if (!due.includes(account)) draft.set(releasesKey(until), [...due, account]);
 }

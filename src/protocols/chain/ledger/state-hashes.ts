@@ -3,8 +3,7 @@
  * reader of a proof need the same ones, and a block leaves most of them as they were.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 
 const digestBytes = 32;
@@ -43,7 +42,7 @@ type Measures = { readonly bytes: number; hash: Uint8Array | undefined };
 const measure = (value: Value): Measures => ({ bytes: encode(value).length, hash: undefined });
 const measureObject = rememberedByIdentity<Value & object, Measures>(measure);
 const measuresOf = (value: Value): Measures =>
-  (typeof value === 'object' && value !== null ? measureObject(value) : measure(value));
+  typeof value === 'object' && value !== null ? measureObject(value) : measure(value);
 
 /** The length of the canonical bytes of a value, which must not change afterwards. */
 export const sizeOfValue = (value: Value): number => measuresOf(value).bytes;

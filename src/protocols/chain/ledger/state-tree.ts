@@ -1,35 +1,41 @@
 /**
- * The ledger's state: an immutable map from keys to values, with a root that depends only on its contents, and proofs of presence
- * and absence.
+ * The ledger's state: an immutable map from keys to values, with a root that depends only on its contents, and proofs
+ * of presence and absence.
  *
- * The root is that of a sparse binary Merkle tree. The bits of a key's SHA-256 are its path, a subtree with one entry is that entry's
- * leaf, and an empty one is 32 zero bytes. crypto/merkle numbers its leaves instead, so one insertion would move all later ones.
+ * The root is that of a sparse binary Merkle tree. The bits of a key's SHA-256 are its path, a subtree with one entry
+ * is that entry's leaf, and an empty one is 32 zero bytes. crypto/merkle numbers its leaves instead, so one insertion
+ * would move all later ones.
  *
- * In memory a branch spans four levels of that tree, and a bucket holds all that lies below. Branches end after 40 bits, so the tree
- * nests at most 12 levels around its values, even for keys that were chosen to share a path. The layout does not enter the root.
+ * In memory a branch spans four levels of that tree, and a bucket holds all that lies below. Branches end after 40
+ * bits, so the tree nests at most 12 levels around its values, even for keys that were chosen to share a path. The
+ * layout does not enter the root.
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { compareBytes, equalBytes, toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { hashOfPair, hashOfValue, sizeOfValue } from './state-hashes.ts';
 
-/** The ledger keeps within these, so that a proof fits into a frame. The bytes of an entry are those of the encoded pair `[key, value]`. */
+/**
+ * The ledger keeps within these, so that a proof fits into a frame. The bytes of an entry are those of the encoded pair
+ * `[key, value]`.
+ */
 export const keyLengthMax = 160;
 export const entryBytesMax = 32 * 1024;
 export const stateBytesMax = 8 * 1024 * 1024;
 
 /**
- * Sizes of the state beyond which transactions add no entry, transactions enlarge no entry, and elections wait. The rest is left to
- * the end of a block, which cannot be refused.
+ * Sizes of the state beyond which transactions add no entry, transactions enlarge no entry, and elections wait. The
+ * rest is left to the end of a block, which cannot be refused.
  */
 export const stateLimits = {
-  entries: stateBytesMax - 1024 * 1024, growth: stateBytesMax - 512 * 1024, elections: stateBytesMax - 256 * 1024,
+  entries: stateBytesMax - 1024 * 1024,
+  growth: stateBytesMax - 512 * 1024,
+  elections: stateBytesMax - 256 * 1024,
 } as const;
 
 const digestBytes = 32;
@@ -39,16 +45,27 @@ const branchWidth = 1 << branchBits;
 const branchedBitsMax = 40;
 const bucketEntriesMax = 8;
 
-type Leaf = { readonly key: string; readonly value: Value; readonly path: Uint8Array; readonly hash: Uint8Array; readonly bytes: number };
-type Summary = { readonly hash: Uint8Array; readonly bytes: number; readonly count: number; readonly isBranch: boolean };
+type Leaf = {
+  readonly key: string;
+  readonly value: Value;
+  readonly path: Uint8Array;
+  readonly hash: Uint8Array;
+  readonly bytes: number;
+};
+type Summary = {
+  readonly hash: Uint8Array;
+  readonly bytes: number;
+  readonly count: number;
+  readonly isBranch: boolean;
+};
 /** Leaves are in the order of their paths. Nodes are flat lists, so that each costs one level of nesting. */
 type Bucket = readonly [Summary, ...Leaf[]];
 type Branch = readonly [Summary, ...(StateTree | null)[]];
 export type StateTree = Bucket | Branch;
 
 /**
- * `siblings` lead from the root down the key's path; null is an empty subtree. If the key is absent and its path ends at another key's
- * leaf, `other` has the digests of that key and of its value.
+ * `siblings` lead from the root down the key's path; null is an empty subtree. If the key is absent and its path ends
+ * at another key's leaf, `other` has the digests of that key and of its value.
  */
 export type StateProof = {
   readonly siblings: readonly (Uint8Array | null)[];
@@ -84,11 +101,13 @@ function pathOf(key: string): Uint8Array {
 }
 
 const bitAt = (path: Uint8Array, depth: number): number => (path[depth >> 3]! >> (7 - (depth & 7))) & 1;
-const slotAt = (path: Uint8Array, depth: number): number => (path[depth >> 3]! >> (4 - (depth & 7))) & (branchWidth - 1);
+const slotAt = (path: Uint8Array, depth: number): number =>
+  (path[depth >> 3]! >> (4 - (depth & 7))) & (branchWidth - 1);
 const isBranch = (tree: StateTree): tree is Branch => tree[0].isBranch;
 const childrenOf = (branch: Branch): (StateTree | null)[] => branch.slice(1) as (StateTree | null)[];
 const childAt = (branch: Branch, slot: number): StateTree => (branch[slot + 1] as StateTree | null) ?? emptyTree;
-const byPath = (a: { readonly path: Uint8Array }, b: { readonly path: Uint8Array }): number => compareBytes(a.path, b.path);
+const byPath = (a: { readonly path: Uint8Array }, b: { readonly path: Uint8Array }): number =>
+  compareBytes(a.path, b.path);
 
 function leavesOf(tree: StateTree | null): Leaf[] {
   if (tree === null) return [];
@@ -106,11 +125,13 @@ function hashOfLeaves(leaves: readonly Leaf[], depth: number): Uint8Array {
   return hashOfPair(nodePrefix, hashOfLeaves(left, depth + 1), hashOfLeaves(right, depth + 1));
 }
 
-const countOf = (children: readonly (StateTree | null)[]): number => children.reduce((sum, child) => sum + (child?.[0].count ?? 0), 0);
+const countOf = (children: readonly (StateTree | null)[]): number =>
+  children.reduce((sum, child) => sum + (child?.[0].count ?? 0), 0);
 
 /** Of all children of a branch, or of an aligned half, quarter or eighth of them. */
 function hashOfChildren(children: readonly (StateTree | null)[]): Uint8Array {
-  if (children.length === 1 || countOf(children) <= 1) return children.find((child) => child !== null)?.[0].hash ?? emptyHash;
+  if (children.length === 1 || countOf(children) <= 1)
+    return children.find((child) => child !== null)?.[0].hash ?? emptyHash;
   const middle = children.length / 2;
   return hashOfPair(nodePrefix, hashOfChildren(children.slice(0, middle)), hashOfChildren(children.slice(middle)));
 }
@@ -158,9 +179,18 @@ function changeOf(key: string, value: Value | null): Change {
   return { key, path, leaf: { key, value, path, hash: hashOfPair(leafPrefix, path, hashOfValue(value)), bytes } };
 }
 
-/** Null deletes a key. Of several changes of one key, the last counts. The result shares all untouched nodes with `tree`. */
+/**
+ * Null deletes a key. Of several changes of one key, the last counts. The result shares all untouched nodes with
+ * `tree`.
+ */
 export function withChanges(tree: StateTree, changes: Iterable<readonly [string, Value | null]>): StateTree {
-  return changed(tree, Array.from(new Map(changes), ([key, value]) => changeOf(key, value)), 0) ?? emptyTree;
+  return (
+    changed(
+      tree,
+      Array.from(new Map(changes), ([key, value]) => changeOf(key, value)),
+      0,
+    ) ?? emptyTree
+  );
 }
 
 export const treeOf = (entries: Iterable<readonly [string, Value]>): StateTree => withChanges(emptyTree, entries);
@@ -170,13 +200,15 @@ export const rootOf = (tree: StateTree): Digest => toHex(tree[0].hash);
 export const bytesOf = (tree: StateTree): number => tree[0].bytes;
 
 /** In the order of the keys' digests. */
-export const entriesOf = (tree: StateTree): (readonly [string, Value])[] => leavesOf(tree).map(({ key, value }) => [key, value]);
+export const entriesOf = (tree: StateTree): (readonly [string, Value])[] =>
+  leavesOf(tree).map(({ key, value }) => [key, value]);
 
 export function valueAt(tree: StateTree, key: string): Value | undefined {
   const path = pathOf(key);
   let node = tree;
   for (let depth = 0; isBranch(node); depth += branchBits) node = childAt(node, slotAt(path, depth));
-  for (let index = 1; index < node.length; index += 1) if ((node[index] as Leaf).key === key) return (node[index] as Leaf).value;
+  for (let index = 1; index < node.length; index += 1)
+    if ((node[index] as Leaf).key === key) return (node[index] as Leaf).value;
   return undefined;
 }
 
@@ -210,7 +242,7 @@ function halvesOfTrees(trees: readonly (StateTree | null)[], depth: number): (re
 const proofNodeOfTree = rememberedByIdentity((tree: StateTree) => new ProofNode([tree]));
 
 const proofNodeOf = (trees: readonly (StateTree | null)[]): ProofNode =>
-  (trees.length === 1 ? proofNodeOfTree(trees[0] ?? emptyTree) : new ProofNode(trees));
+  trees.length === 1 ? proofNodeOfTree(trees[0] ?? emptyTree) : new ProofNode(trees);
 
 /** Proves the value of `key`, or that it has none. */
 export function prove(tree: StateTree, key: string): StateProof {
@@ -234,7 +266,11 @@ export function prove(tree: StateTree, key: string): StateProof {
 const isProof = acceptanceOf(StateProofSchema);
 
 /** The hash at which the path ends, if the claim is true; undefined if the proof cannot be one of this claim. */
-function endOf(path: Uint8Array, valueHash: Uint8Array | null, { siblings, other }: StateProof): Uint8Array | undefined {
+function endOf(
+  path: Uint8Array,
+  valueHash: Uint8Array | null,
+  { siblings, other }: StateProof,
+): Uint8Array | undefined {
   if (valueHash !== null) return other === null ? hashOfPair(leafPrefix, path, valueHash) : undefined;
   if (other === null) return emptyHash;
   const isOnPath = siblings.every((_, depth) => bitAt(other.path, depth) === bitAt(path, depth));
@@ -246,7 +282,10 @@ function endOf(path: Uint8Array, valueHash: Uint8Array | null, { siblings, other
  * malformed. A caller whose values never change may pass `hashOfValue`.
  */
 export function verifyProof(
-  root: Digest, key: string, value: Value | null, proof: StateProof,
+  root: Digest,
+  key: string,
+  value: Value | null,
+  proof: StateProof,
   hashOf: (value: Value) => Uint8Array = (claimed) => sha256Pure(encode(claimed)),
 ): boolean {
   try {

@@ -7,13 +7,10 @@ import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
-import { CallSchema } from '../../market/calls.ts';
-import type { Call } from '../../market/calls.ts';
-import { receiptBytes, ReceiptSchema } from '../../inference/receipts/receipt.ts';
-import type { Receipt } from '../../inference/receipts/receipt.ts';
+import { receiptBytes, ReceiptSchema, type Receipt } from '../../inference/receipts/receipt.ts';
+import { CallSchema, type Call } from '../../market/calls.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
-import { ballotBytes, SignatureSchema, VoteKeySchema } from '../simplex/votes.ts';
-import type { Digest, Evidence } from '../simplex/votes.ts';
+import { ballotBytes, SignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';
 import { AmountSchema } from './amounts.ts';
 import type { ParameterChange } from './parameters.ts';
 
@@ -45,23 +42,51 @@ export type Action =
   | { readonly type: 'unjail' }
   | { readonly type: 'propose'; readonly title: string; readonly changes: readonly ParameterChange[] }
   | { readonly type: 'vote'; readonly proposal: Digest; readonly choice: Choice }
-  | { readonly type: 'council'; readonly nonce: number; readonly order: CouncilOrder; readonly approvals: readonly Approval[] }
-  | { readonly type: 'post-job'; readonly model: Digest; readonly rounds: number; readonly reward: Unsigned; readonly deadline: number }
   | {
-    readonly type: 'contribute'; readonly job: Digest; readonly round: number; readonly base: Digest; readonly update: Digest;
-    readonly samples: number;
-  }
+      readonly type: 'council';
+      readonly nonce: number;
+      readonly order: CouncilOrder;
+      readonly approvals: readonly Approval[];
+    }
   | {
-    readonly type: 'close-round'; readonly job: Digest; readonly round: number; readonly model: Digest;
-    readonly accepted: readonly string[];
-  }
-  | { readonly type: 'settle-receipt'; readonly payer: string; readonly receipt: Receipt; readonly countersignature: Uint8Array }
+      readonly type: 'post-job';
+      readonly model: Digest;
+      readonly rounds: number;
+      readonly reward: Unsigned;
+      readonly deadline: number;
+    }
+  | {
+      readonly type: 'contribute';
+      readonly job: Digest;
+      readonly round: number;
+      readonly base: Digest;
+      readonly update: Digest;
+      readonly samples: number;
+    }
+  | {
+      readonly type: 'close-round';
+      readonly job: Digest;
+      readonly round: number;
+      readonly model: Digest;
+      readonly accepted: readonly string[];
+    }
+  | {
+      readonly type: 'settle-receipt';
+      readonly payer: string;
+      readonly receipt: Receipt;
+      readonly countersignature: Uint8Array;
+    }
   | { readonly type: 'market'; readonly call: Call };
 
 export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
 
 /** `from` is the account: an Ed25519 key in hexadecimal. Its nonces count from 0. */
-export type UnsignedTransaction = { readonly from: string; readonly nonce: number; readonly fee: Unsigned; readonly action: Action };
+export type UnsignedTransaction = {
+  readonly from: string;
+  readonly nonce: number;
+  readonly fee: Unsigned;
+  readonly action: Action;
+};
 export type Transaction = UnsignedTransaction & { readonly signature: Uint8Array };
 
 const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
@@ -69,8 +94,14 @@ const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: T
 
 const AccountSchema = DigestSchema;
 const RoundSchema = between(1, roundsMax);
-const ChangeSchema = Schema.Struct({ parameter: Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u)), value: AmountSchema });
-const motion = { title: Schema.String.check(Schema.isPattern(/^[ -~]{0,200}$/u)), changes: listOf(ChangeSchema, changesMax) };
+const ChangeSchema = Schema.Struct({
+  parameter: Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u)),
+  value: AmountSchema,
+});
+const motion = {
+  title: Schema.String.check(Schema.isPattern(/^[ -~]{0,200}$/u)),
+  changes: listOf(ChangeSchema, changesMax),
+};
 
 export const CouncilOrderSchema = Schema.Union([
   typed('cancel', { proposal: DigestSchema }),
@@ -87,24 +118,43 @@ export const ActionSchema = Schema.Union([
   typed('propose', motion),
   typed('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
   typed('council', {
-    nonce: CountSchema, order: CouncilOrderSchema,
+    nonce: CountSchema,
+    order: CouncilOrderSchema,
     approvals: listOf(Schema.Struct({ signer: AccountSchema, signature: SignatureSchema }), councilMax),
   }),
   typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
-  typed('contribute', { job: DigestSchema, round: RoundSchema, base: DigestSchema, update: DigestSchema, samples: between(1, samplesMax) }),
-  typed('close-round', { job: DigestSchema, round: RoundSchema, model: DigestSchema, accepted: listOf(AccountSchema, acceptedMax) }),
+  typed('contribute', {
+    job: DigestSchema,
+    round: RoundSchema,
+    base: DigestSchema,
+    update: DigestSchema,
+    samples: between(1, samplesMax),
+  }),
+  typed('close-round', {
+    job: DigestSchema,
+    round: RoundSchema,
+    model: DigestSchema,
+    accepted: listOf(AccountSchema, acceptedMax),
+  }),
   typed('settle-receipt', { payer: AccountSchema, receipt: ReceiptSchema, countersignature: SignatureSchema }),
   typed('market', { call: CallSchema }),
 ]);
 
 export const TransactionSchema = Schema.Struct({
-  from: AccountSchema, nonce: CountSchema, fee: AmountSchema, action: ActionSchema, signature: SignatureSchema,
+  from: AccountSchema,
+  nonce: CountSchema,
+  fee: AmountSchema,
+  action: ActionSchema,
+  signature: SignatureSchema,
 }).annotate({ identifier: 'Transaction' });
 
 const ids = new WeakMap<UnsignedTransaction, Digest>();
 const sizes = new WeakMap<Transaction, number>();
 
-/** The id leaves out the sender's signature, so it is known before signing, and a second signature makes no second transaction. */
+/**
+ * The id leaves out the sender's signature, so it is known before signing, and a second signature makes no second
+ * transaction.
+ */
 export function transactionId(transaction: UnsignedTransaction): Digest {
   let id = ids.get(transaction);
   if (id === undefined) {
@@ -135,15 +185,27 @@ export const councilBytes = (chain: Digest, nonce: number, order: CouncilOrder):
 /** Every signature of a transaction, the sender's first. Execution assumes that they have passed. */
 export function signatureChecksOf(chain: Digest, transaction: Transaction): SignatureCheck[] {
   const { from, action } = transaction;
-  const checks: SignatureCheck[] = [{ by: 'account', key: from, bytes: bytesToSign(chain, transaction), signature: transaction.signature }];
+  const checks: SignatureCheck[] = [
+    { by: 'account', key: from, bytes: bytesToSign(chain, transaction), signature: transaction.signature },
+  ];
   if (action.type === 'register') {
-    checks.push({ by: 'vote', key: action.key, bytes: possessionBytes(chain, from, action.key), signature: action.possession });
+    checks.push({
+      by: 'vote',
+      key: action.key,
+      bytes: possessionBytes(chain, from, action.key),
+      signature: action.possession,
+    });
   } else if (action.type === 'council') {
     const bytes = councilBytes(chain, action.nonce, action.order);
     for (const { signer, signature } of action.approvals) checks.push({ by: 'account', key: signer, bytes, signature });
   } else if (action.type === 'settle-receipt') {
     const { payer, receipt, countersignature: signature } = action;
-    checks.push({ by: 'account', key: payer, bytes: receiptBytes('client', receipt, { chain, payer, payee: from }), signature });
+    checks.push({
+      by: 'account',
+      key: payer,
+      bytes: receiptBytes('client', receipt, { chain, payer, payee: from }),
+      signature,
+    });
   }
   return checks;
 }

@@ -4,8 +4,17 @@
  * A Byzantine validator can prove a block before an honest one has stored it, so either side may come first.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Fact, Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
 import { sometimes } from '../../sometimes.ts';
 
@@ -22,7 +31,8 @@ const hasLostVault = ({ data }: Observation): boolean =>
 function agree(said: Table<Said>, observation: Observation, what: string, value: string): Outcome {
   const [height, isClient] = [observation.data['height'] as number, observation.kind !== 'block-finalized'];
   const [own, other] = isClient ? [`client ${height}`, `final ${height}`] : [`final ${height}`, `client ${height}`];
-  const fact = (): Fact => factOf(observation, `${observation.node} ${isClient ? 'accepted' : 'finalized'} ${what} ${short(value)}`);
+  const fact = (): Fact =>
+    factOf(observation, `${observation.node} ${isClient ? 'accepted' : 'finalized'} ${what} ${short(value)}`);
   said[own] ??= { value, fact: fact() };
   const rival = [said[other], isClient ? said[own] : undefined].find((one) => one !== undefined && one.value !== value);
   if (rival !== undefined) return violated(`${what} of height ${height} differs between two nodes`, rival.fact, fact());
@@ -37,10 +47,15 @@ const onlyFinalHeaders: Property<{ said: Table<Said>; voted: Table<true> }> = {
   observe({ said, voted }, observation) {
     const { kind, data } = observation;
     if (kind === 'world-run-ended') {
-      const unfounded = Object.entries(said).find(([key, { value }]) => key.startsWith('client') && voted[value] === undefined);
-      return unfounded === undefined ? irrelevant : violated('no honest validator voted to finalize a header', unfounded[1].fact);
+      const unfounded = Object.entries(said).find(
+        ([key, { value }]) => key.startsWith('client') && voted[value] === undefined,
+      );
+      return unfounded === undefined
+        ? irrelevant
+        : violated('no honest validator voted to finalize a header', unfounded[1].fact);
     }
-    if (kind === 'block-finalized' || (kind === 'vote-cast' && data['vote'] === 'finalize')) voted[data['digest'] as string] = true;
+    if (kind === 'block-finalized' || (kind === 'vote-cast' && data['vote'] === 'finalize'))
+      voted[data['digest'] as string] = true;
     return kind === 'vote-cast' ? irrelevant : agree(said, observation, 'the header', data['digest'] as string);
   },
 };
@@ -73,7 +88,11 @@ const onlyTrueValues: Property<{ said: Table<Said>; sent: Table<History>; execut
       const { nonce, last } = (data['value'] ?? { nonce: 0, last: null }) as { nonce: number; last: string | null };
       const { heights = [], ids = [] } = state.sent[key] ?? {};
       const count = heights.findLastIndex((one) => one <= height) + 1;
-      if (nonce < count || (nonce === count && count > 0 && last !== ids[count - 1]) || (nonce > count && height <= state.executed)) {
+      if (
+        nonce < count ||
+        (nonce === count && count > 0 && last !== ids[count - 1]) ||
+        (nonce > count && height <= state.executed)
+      ) {
         const words = `${node} accepted the nonce ${nonce} of ${key.slice(0, 16)} at height ${height}`;
         return violated(`${words}, which differs from its ${count} final transactions`, factOf(observation, words));
       }
@@ -94,7 +113,10 @@ const neverBack: Property<Table<number>> = {
     reached[node] = height;
     if (kind === 'checkpoint-restored') return irrelevant;
     if (kind === 'proof-verified' ? height >= before : height > before) return satisfied;
-    return violated(`${node} went from height ${before} to ${height}`, factOf(observation, `${node} accepted height ${height}`));
+    return violated(
+      `${node} went from height ${before} to ${height}`,
+      factOf(observation, `${node} accepted height ${height}`),
+    );
   },
 };
 
@@ -117,13 +139,18 @@ const nothingLostOrDoubled: Property<Orders> = {
   observe({ signed, final, owed, forgetful }, observation) {
     const { kind, data, node } = observation;
     if (kind === 'world-restored' && hasLostVault(observation)) forgetful[node] = true;
-    if (kind === 'world-restored' || forgetful[node] === true && kind.startsWith('order')) return irrelevant;
+    if (kind === 'world-restored' || (forgetful[node] === true && kind.startsWith('order'))) return irrelevant;
     if (kind === 'block-finalized') {
       const lost = Object.entries(owed).find(([, { height }]) => height < (data['height'] as number));
-      return lost === undefined ? irrelevant : violated(`${lost[0]} was confirmed, and no final block holds it`, lost[1].fact);
+      return lost === undefined
+        ? irrelevant
+        : violated(`${lost[0]} was confirmed, and no final block holds it`, lost[1].fact);
     }
     const id = data['id'] as string;
-    const order = kind === 'transaction-finalized' ? signed[id] : `order ${data['order'] as number} of ${short(data['account'] as string)}`;
+    const order =
+      kind === 'transaction-finalized'
+        ? signed[id]
+        : `order ${data['order'] as number} of ${short(data['account'] as string)}`;
     if (order === undefined) return irrelevant;
     if (kind === 'order-signed') {
       signed[id] = order;
@@ -174,7 +201,8 @@ const followedATurnOver: Property<NodeId[][]> = {
   start: () => [],
   observe(members, { kind, data }) {
     const epoch = data['epoch'] as number;
-    if (kind === 'head-verified') return members[epoch]?.every((node) => members[0]?.includes(node) === false) === true ? satisfied : unmet;
+    if (kind === 'head-verified')
+      return members[epoch]?.every((node) => members[0]?.includes(node) === false) === true ? satisfied : unmet;
     if (epoch === members.length) members.push((data['members'] as { node: NodeId }[]).map(({ node }) => node));
     return irrelevant;
   },
@@ -198,7 +226,11 @@ const scriptEnds: Property<{ ended: number[]; height: number }> = {
 };
 
 export const lightClientInvariants: readonly Property[] = [
-  onlyFinalHeaders, onlyTrueValues, neverBack, nothingLostOrDoubled, stepsEndAsExpected,
+  onlyFinalHeaders,
+  onlyTrueValues,
+  neverBack,
+  nothingLostOrDoubled,
+  stepsEndAsExpected,
 ];
 
 export const lightClientPhrases: readonly Property[] = [

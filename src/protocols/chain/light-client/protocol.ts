@@ -10,7 +10,8 @@ export const lightClientProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any nodes',
-    byzantine: 'validators with less than a third of the power; former validators, while one honest validator answers each survey',
+    byzantine:
+      'validators with less than a third of the power; former validators, while one honest validator answers each survey',
     liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
   },
   messages: [],
@@ -21,7 +22,8 @@ export const lightClientProtocol = defineProtocol({
     'source-left': 'a client stopped following a validator, and why',
     'proof-verified': 'a client verified an entry of the state under a root; a small `value` is shown',
     'proof-refused': 'a validator gave a client a proof that is wrong or too old',
-    'order-signed': 'a wallet has a transaction for an order on its disk; after a restart it observes the transaction again',
+    'order-signed':
+      'a wallet has a transaction for an order on its disk; after a restart it observes the transaction again',
     'order-confirmed': 'a proof showed a wallet that an order was executed',
     'order-refused': 'a wallet gave up an order, and why',
     'transfers-finished': 'a payer of the workload has no transfer left',
@@ -31,8 +33,15 @@ export const lightClientProtocol = defineProtocol({
   section: lightClientSection,
   invariants: lightClientInvariants,
   phrases: lightClientPhrases,
-  measures: [{
-    name: 'verifiedHeight', about: 'The newest final block that a light client has verified.', unit: 'blocks', bounds: { min: 0 },
-    kind: 'head-verified', field: 'height', summary: 'largest',
-  }],
+  measures: [
+    {
+      name: 'verifiedHeight',
+      about: 'The newest final block that a light client has verified.',
+      unit: 'blocks',
+      bounds: { min: 0 },
+      kind: 'head-verified',
+      field: 'height',
+      summary: 'largest',
+    },
+  ],
 });

@@ -1,36 +1,53 @@
 /** Turns the words of a step into an action, with the secrets of a scenario, and signs it. */
-import { defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { present } from '../../../kernel/assert.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { publicKeyOf, secretOf, trustIn } from '../acts.ts';
 import { digestOf } from '../ledger/blocks.ts';
-import { councilBytes, possessionBytes } from '../ledger/transactions.ts';
-import type { Action, CouncilOrder } from '../ledger/transactions.ts';
+import { councilBytes, possessionBytes, type Action, type CouncilOrder } from '../ledger/transactions.ts';
 import type { Digest } from '../simplex/votes.ts';
 import type { ActionWords } from './script-words.ts';
-import { placeOrder } from './wallet-acts.ts';
-import type { Ordered, Purse } from './wallet-acts.ts';
+import { placeOrder, type Ordered, type Purse } from './wallet-acts.ts';
 
 /** `ids` has the transaction of each label that the words use. */
-type Input = Ordered & { readonly words: ActionWords; readonly ids: { readonly [label: string]: Digest }; readonly councilNonce: number };
+type Input = Ordered & {
+  readonly words: ActionWords;
+  readonly ids: { readonly [label: string]: Digest };
+  readonly councilNonce: number;
+};
 
 const accountOf = (vault: ActContext, name: string): string => publicKeyOf(vault, 'ed25519', name, 'account');
 const digestOfWord = (word: string): Digest => digestOf('script', word);
 
 function motionOf({ title, changes }: NonNullable<ActionWords['propose']>) {
-  return { title, changes: Object.keys(changes).sort(compareText).map((parameter) => ({ parameter, value: changes[parameter]! })) };
+  return {
+    title,
+    changes: Object.keys(changes)
+      .sort(compareText)
+      .map((parameter) => ({ parameter, value: changes[parameter]! })),
+  };
 }
 
-function councilAction(vault: ActContext, { ids, councilNonce }: Input, words: NonNullable<ActionWords['council']>): Action {
+function councilAction(
+  vault: ActContext,
+  { ids, councilNonce }: Input,
+  words: NonNullable<ActionWords['council']>,
+): Action {
   const { signers, nonce = councilNonce, cancel, schedule, replace } = words;
   let order: CouncilOrder;
   if (cancel !== undefined) order = { type: 'cancel', proposal: ids[cancel]! };
   else if (schedule !== undefined) order = { type: 'schedule', ...motionOf(schedule) };
-  else order = { type: 'set-members', members: replace!.members.map((name) => accountOf(vault, name)), threshold: replace!.threshold };
+  else
+    order = {
+      type: 'set-members',
+      members: replace!.members.map((name) => accountOf(vault, name)),
+      threshold: replace!.threshold,
+    };
   const bytes = councilBytes(trustIn(vault, {}).chain, nonce, order);
-  const approvals = signers.map((name) =>
-    ({ signer: accountOf(vault, name), signature: vault.primitives.sign(secretOf(vault, name, 'account'), bytes) }));
+  const approvals = signers.map((name) => ({
+    signer: accountOf(vault, name),
+    signature: vault.primitives.sign(secretOf(vault, name, 'account'), bytes),
+  }));
   return { type: 'council', nonce, order, approvals };
 }
 
@@ -42,7 +59,10 @@ function registration(vault: ActContext, name: string, node: string): Action {
 }
 
 function actionOf(vault: ActContext, input: Input): Action {
-  const { ids, words: { transfer, stake, unstake, register, unjail, propose, vote, council, postJob, contribute, closeRound } } = input;
+  const {
+    ids,
+    words: { transfer, stake, unstake, register, unjail, propose, vote, council, postJob, contribute, closeRound },
+  } = input;
   if (transfer !== undefined) return { type: 'transfer', to: accountOf(vault, transfer.to), amount: transfer.amount };
   if (stake !== undefined) return { type: 'stake', amount: stake };
   if (unstake !== undefined) return { type: 'unstake', amount: unstake };
@@ -54,11 +74,24 @@ function actionOf(vault: ActContext, input: Input): Action {
   if (postJob !== undefined) return { type: 'post-job', ...postJob, model: digestOfWord(postJob.model) };
   if (contribute !== undefined) {
     const { job, base, update } = contribute;
-    return { type: 'contribute', ...contribute, job: ids[job]!, base: digestOfWord(base), update: digestOfWord(update) };
+    return {
+      type: 'contribute',
+      ...contribute,
+      job: ids[job]!,
+      base: digestOfWord(base),
+      update: digestOfWord(update),
+    };
   }
   const { job, round, model, accepted } = present(closeRound, 'the action of a step');
-  return { type: 'close-round', job: ids[job]!, round, model: digestOfWord(model), accepted: accepted.map((one) => accountOf(vault, one)) };
+  return {
+    type: 'close-round',
+    job: ids[job]!,
+    round,
+    model: digestOfWord(model),
+    accepted: accepted.map((one) => accountOf(vault, one)),
+  };
 }
 
 export const signStep = defineAct('light-client/sign-step', (input: Input, vault): Purse =>
-  placeOrder(vault, input, actionOf(vault, input)));
+  placeOrder(vault, input, actionOf(vault, input)),
+);

@@ -1,12 +1,13 @@
-/** The steps of a script as a scenario writes them: names in place of keys, and labels in place of proposals and jobs. */
+/**
+ * The steps of a script as a scenario writes them: names in place of keys, and labels in place of proposals and jobs.
+ */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { editDistance } from '../../../kernel/misspelt.ts';
-import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { between, CountSchema, listOf, NodeIdSchema, SectionRefused, type PrepareInput } from '../../define.ts';
+import { described, withDefault } from '../../quantities.ts';
 import { parameterNames } from '../ledger/parameters.ts';
 import { acceptedMax, changesMax, choices, councilMax, roundsMax, samplesMax } from '../ledger/transactions.ts';
-import { described, withDefault } from '../../quantities.ts';
 
 export const stepsMax = 500;
 
@@ -16,64 +17,107 @@ const optional = <S extends Schema.Top>(schema: S, about: string) => described(S
 const Name = text(/^[a-z][a-z0-9-]{0,47}$/u, 'a node id, or a word in lower case such as alice');
 const Label = text(/^[a-z][a-z0-9-]{0,47}$/u, 'a word in lower case, such as raise-fee');
 const Motion = Schema.Struct({
-  title: described(withDefault(text(/^[ -~]{0,200}$/u, 'at most 200 printable ASCII characters'), ''), 'What people read.'),
+  title: described(
+    withDefault(text(/^[ -~]{0,200}$/u, 'at most 200 printable ASCII characters'), ''),
+    'What people read.',
+  ),
   changes: described(Schema.Record(Schema.String, CountSchema), 'New values, by parameter of `ledger`.'),
 });
-const ofRound = { job: described(Label, 'The step that posted the job.'), round: described(between(1, roundsMax), 'Counts from 1.') };
+const ofRound = {
+  job: described(Label, 'The step that posted the job.'),
+  round: described(between(1, roundsMax), 'Counts from 1.'),
+};
 const proposalLabel = described(Label, 'The step that made the proposal.');
 
 const orderWords = {
   cancel: optional(Label, 'Cancels a queued proposal.'),
   schedule: optional(Motion, 'Queues changes without a vote.'),
-  replace: optional(Schema.Struct({
-    members: described(listOf(Name, councilMax), 'Their accounts.'), threshold: described(between(0, councilMax), 'How many must sign.'),
-  }), 'Sets a new council.'),
+  replace: optional(
+    Schema.Struct({
+      members: described(listOf(Name, councilMax), 'Their accounts.'),
+      threshold: described(between(0, councilMax), 'How many must sign.'),
+    }),
+    'Sets a new council.',
+  ),
 };
 
 const actionWords = {
-  transfer: optional(Schema.Struct({ to: described(Name, 'The payee.'), amount: described(CountSchema, 'Tokens.') }), 'Pays an account.'),
+  transfer: optional(
+    Schema.Struct({ to: described(Name, 'The payee.'), amount: described(CountSchema, 'Tokens.') }),
+    'Pays an account.',
+  ),
   stake: optional(CountSchema, 'Bonds so many tokens.'),
   unstake: optional(CountSchema, 'Unbonds so many tokens.'),
   register: optional(NodeIdSchema, 'Stands for election with this validator node and its vote key.'),
   unjail: optional(Schema.Literal(true), 'Returns from jail.'),
   propose: optional(Motion, 'Opens a vote on changes.'),
   vote: optional(
-    Schema.Struct({ proposal: proposalLabel, choice: described(Schema.Literals(choices), 'An abstention counts for the quorum.') }),
+    Schema.Struct({
+      proposal: proposalLabel,
+      choice: described(Schema.Literals(choices), 'An abstention counts for the quorum.'),
+    }),
     'Votes with the stake of the account.',
   ),
-  council: optional(Schema.Struct({
-    signers: described(listOf(Name, councilMax), 'The accounts that sign the order.'),
-    nonce: optional(CountSchema, 'The nonce of the council; by default the one that a proof shows.'),
-    ...orderWords,
-  }), 'Sends one order of the council.'),
+  council: optional(
+    Schema.Struct({
+      signers: described(listOf(Name, councilMax), 'The accounts that sign the order.'),
+      nonce: optional(CountSchema, 'The nonce of the council; by default the one that a proof shows.'),
+      ...orderWords,
+    }),
+    'Sends one order of the council.',
+  ),
   postJob: optional(
     Schema.Struct({
-      model: described(Label, 'The first model.'), rounds: described(between(1, roundsMax), 'Rounds to pay for.'),
-      reward: described(CountSchema, 'Tokens of each round.'), deadline: described(CountSchema, 'The height at which the job ends.'),
+      model: described(Label, 'The first model.'),
+      rounds: described(between(1, roundsMax), 'Rounds to pay for.'),
+      reward: described(CountSchema, 'Tokens of each round.'),
+      deadline: described(CountSchema, 'The height at which the job ends.'),
     }),
     'Posts a job. In a script, a model or an update is a word, and the chain gets its digest.',
   ),
-  contribute: optional(Schema.Struct({
-    ...ofRound, base: described(Label, 'The model that was trained.'), update: described(Label, 'The result.'),
-    samples: described(between(1, samplesMax), 'Its weight in the pay.'),
-  }), 'Names an update.'),
-  closeRound: optional(Schema.Struct({
-    ...ofRound, model: described(Label, 'The new model.'), accepted: described(listOf(Name, acceptedMax), 'The contributors.'),
-  }), 'Pays the accepted accounts.'),
+  contribute: optional(
+    Schema.Struct({
+      ...ofRound,
+      base: described(Label, 'The model that was trained.'),
+      update: described(Label, 'The result.'),
+      samples: described(between(1, samplesMax), 'Its weight in the pay.'),
+    }),
+    'Names an update.',
+  ),
+  closeRound: optional(
+    Schema.Struct({
+      ...ofRound,
+      model: described(Label, 'The new model.'),
+      accepted: described(listOf(Name, acceptedMax), 'The contributors.'),
+    }),
+    'Pays the accepted accounts.',
+  ),
 };
 
 export const StepSchema = Schema.Struct({
-  at: described(withDefault(CountSchema, 0), 'The step is sent once this height is final, and the account\'s earlier steps have ended.'),
+  at: described(
+    withDefault(CountSchema, 0),
+    "The step is sent once this height is final, and the account's earlier steps have ended.",
+  ),
   account: described(Name, 'The account that signs and pays.'),
   do: described(Schema.Struct(actionWords).annotate({ title: 'action' }), 'One action.'),
   label: optional(Label, 'Names the step, and the proposal or job that it makes.'),
   after: optional(Label, 'The step also waits until this one has ended.'),
-  when: optional(Schema.Struct({
-    proposal: proposalLabel,
-    is: described(withDefault(Schema.Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']), 'active'), 'Its status.'),
-    blocksLeft: optional(CountSchema, 'The vote ends within so many blocks.'),
-  }), 'The step also waits until a proof shows this of a proposal.'),
-  refused: optional(text(/^[A-Za-z]{1,64}$/u, 'a reason such as insufficientFunds'), 'The step expects a refusal with this reason.'),
+  when: optional(
+    Schema.Struct({
+      proposal: proposalLabel,
+      is: described(
+        withDefault(Schema.Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']), 'active'),
+        'Its status.',
+      ),
+      blocksLeft: optional(CountSchema, 'The vote ends within so many blocks.'),
+    }),
+    'The step also waits until a proof shows this of a proposal.',
+  ),
+  refused: optional(
+    text(/^[A-Za-z]{1,64}$/u, 'a reason such as insufficientFunds'),
+    'The step expects a refusal with this reason.',
+  ),
 });
 
 export type ScriptStep = typeof StepSchema.Type;
@@ -82,11 +126,18 @@ type Path = readonly string[];
 type Makes = 'proposal' | 'job' | 'step';
 
 /** The labels that a step uses, each with what it has to name and where it stands. */
-export function labelsIn({ do: { vote, council, contribute, closeRound }, after, when }: ScriptStep): (readonly [string, Makes, Path])[] {
+export function labelsIn({
+  do: { vote, council, contribute, closeRound },
+  after,
+  when,
+}: ScriptStep): (readonly [string, Makes, Path])[] {
   const used: (readonly [string | undefined, Makes, Path])[] = [
-    [after, 'step', ['after']], [when?.proposal, 'proposal', ['when', 'proposal']],
-    [vote?.proposal, 'proposal', ['do', 'vote', 'proposal']], [council?.cancel, 'proposal', ['do', 'council', 'cancel']],
-    [contribute?.job, 'job', ['do', 'contribute', 'job']], [closeRound?.job, 'job', ['do', 'closeRound', 'job']],
+    [after, 'step', ['after']],
+    [when?.proposal, 'proposal', ['when', 'proposal']],
+    [vote?.proposal, 'proposal', ['do', 'vote', 'proposal']],
+    [council?.cancel, 'proposal', ['do', 'council', 'cancel']],
+    [contribute?.job, 'job', ['do', 'contribute', 'job']],
+    [closeRound?.job, 'job', ['do', 'closeRound', 'job']],
   ];
   return used.filter((one): one is readonly [string, Makes, Path] => one[0] !== undefined);
 }
@@ -116,7 +167,8 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
   }
   const changed = Object.keys((propose ?? council?.schedule)?.changes ?? {});
   const where = [...path, ...(propose === undefined ? ['council', 'schedule'] : ['propose']), 'changes'];
-  if (changed.length > changesMax) refuse(where, `has ${changed.length} changes, and ${changesMax} is the most: write two proposals`);
+  if (changed.length > changesMax)
+    refuse(where, `has ${changed.length} changes, and ${changesMax} is the most: write two proposals`);
   const unknown = changed.find((name) => !(parameterNames as readonly string[]).includes(name));
   if (unknown !== undefined && (refused === undefined || !/^[A-Za-z]{1,40}$/u.test(unknown))) {
     refuse([...where, unknown], `is no parameter of \`ledger\`${meant(unknown, parameterNames)}`);
@@ -133,20 +185,33 @@ export function checkScript(steps: readonly ScriptStep[], payers: number, counts
   const labels = new Map<string, Makes>();
   for (const [index, step] of steps.entries()) {
     const [path, node] = [['script', String(index)], parseNodeId(step.account)];
-    if (node?.role === 'sponsor' || node?.role === 'contributor' || (node?.role === 'light-client' && node.index < payers)) {
-      refuse([...path, 'account'], `${step.account} signs for this account itself, and two wallets would mix up its nonces: use another`);
+    if (
+      node?.role === 'sponsor' ||
+      node?.role === 'contributor' ||
+      (node?.role === 'light-client' && node.index < payers)
+    ) {
+      refuse(
+        [...path, 'account'],
+        `${step.account} signs for this account itself, and two wallets would mix up its nonces: use another`,
+      );
     }
     checkAction([...path, 'do'], step, counts);
     for (const [label, wanted, where] of labelsIn(step)) {
       const makes = labels.get(label);
-      if (makes === undefined) refuse([...path, ...where], `no earlier step has the label ${label}${meant(label, [...labels.keys()])}`);
-      if (wanted !== 'step' && makes !== wanted) refuse([...path, ...where], `the step ${label} makes no ${wanted}: name one that does`);
+      if (makes === undefined)
+        refuse([...path, ...where], `no earlier step has the label ${label}${meant(label, [...labels.keys()])}`);
+      if (wanted !== 'step' && makes !== wanted)
+        refuse([...path, ...where], `the step ${label} makes no ${wanted}: name one that does`);
     }
     if (step.when?.blocksLeft !== undefined && step.when.is !== 'active') {
-      refuse([...path, 'when', 'blocksLeft'], `applies to an active proposal, not to one that is ${step.when.is}: remove one of the two`);
+      refuse(
+        [...path, 'when', 'blocksLeft'],
+        `applies to an active proposal, not to one that is ${step.when.is}: remove one of the two`,
+      );
     }
     if (step.label === undefined) continue;
-    if (labels.has(step.label)) refuse([...path, 'label'], `an earlier step has the label ${step.label}: choose another`);
+    if (labels.has(step.label))
+      refuse([...path, 'label'], `an earlier step has the label ${step.label}: choose another`);
     labels.set(step.label, makesOf(step));
   }
 }

@@ -3,18 +3,23 @@ import { defineAct } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { blobReader, trustSet } from '../acts.ts';
-import { ValidatorSetSchema } from '../simplex/votes.ts';
-import type { ValidatorSet } from '../simplex/votes.ts';
+import { ValidatorSetSchema, type ValidatorSet } from '../simplex/votes.ts';
 
-export const adoptSet = defineAct('light-client/adopt-set', ({ set }: { readonly set: ValidatorSet }, vault): BlobRef => {
-  trustSet.run({ set }, vault);
-  return vault.blobs.write(encode(set));
-});
+export const adoptSet = defineAct(
+  'light-client/adopt-set',
+  ({ set }: { readonly set: ValidatorSet }, vault): BlobRef => {
+    trustSet.run({ set }, vault);
+    return vault.blobs.write(encode(set));
+  },
+);
 
 const readSet = blobReader<ValidatorSet>(ValidatorSetSchema);
 
-export const restoreSet = defineAct('light-client/restore-set', ({ stored }: { readonly stored: BlobRef }, vault): ValidatorSet => {
-  const set = readSet(vault, stored);
-  trustSet.run({ set }, vault);
-  return set;
-});
+export const restoreSet = defineAct(
+  'light-client/restore-set',
+  ({ stored }: { readonly stored: BlobRef }, vault): ValidatorSet => {
+    const set = readSet(vault, stored);
+    trustSet.run({ set }, vault);
+    return set;
+  },
+);

@@ -1,28 +1,33 @@
 /**
- * The acts of a wallet. The vault keeps each account's *purse* on disk. An act that signs also writes the purse, and its result
- * follows the write, so a restart neither forgets a transaction that has left nor signs its order under a second nonce.
+ * The acts of a wallet. The vault keeps each account's *purse* on disk. An act that signs also writes the purse, and
+ * its result follows the write, so a restart neither forgets a transaction that has left nor signs its order under a
+ * second nonce.
  */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { publicKeyOf, secretOf, trustIn } from '../acts.ts';
 import { isLess, plus, shareOf } from '../ledger/amounts.ts';
 import type { GenesisPlan } from '../ledger/genesis.ts';
-import { bytesToSign, transactionId } from '../ledger/transactions.ts';
-import type { Action, Transaction } from '../ledger/transactions.ts';
+import { bytesToSign, transactionId, type Action, type Transaction } from '../ledger/transactions.ts';
 import type { Digest } from '../simplex/votes.ts';
 
-/** One thing that the owner wants done once, by its number within the account. The purse remembers how a labelled one ended. */
+/**
+ * One thing that the owner wants done once, by its number within the account. The purse remembers how a labelled one
+ * ended.
+ */
 export type Order = { readonly number: number; readonly label: string | null };
 
 export type Signed = { readonly id: Digest; readonly order: Order };
 
 /**
- * A nonce that no proof has shown as used. `rivals` are earlier transactions with this nonce, which a validator may still hold. A
- * withdrawn transaction is not sent again, and the next order takes its nonce.
+ * A nonce that no proof has shown as used. `rivals` are earlier transactions with this nonce, which a validator may
+ * still hold. A withdrawn transaction is not sent again, and the next order takes its nonce.
  */
 export type Slot = {
-  readonly order: Order; readonly transaction: Transaction; readonly rivals: readonly Signed[]; readonly isWithdrawn: boolean;
+  readonly order: Order;
+  readonly transaction: Transaction;
+  readonly rivals: readonly Signed[];
+  readonly isWithdrawn: boolean;
 };
 
 export type Purse = {
@@ -40,7 +45,8 @@ export type Purse = {
 const rivalsMax = 8;
 
 const emptyPurse: Purse = { taken: 0, nonce: 0, refused: 0, slots: [], ended: {} };
-const purseIn = (vault: ActContext, name: string): Purse => (vault.get(`wallet/${name}`) as Purse | undefined) ?? emptyPurse;
+const purseIn = (vault: ActContext, name: string): Purse =>
+  (vault.get(`wallet/${name}`) as Purse | undefined) ?? emptyPurse;
 
 function keep(vault: ActContext, name: string, purse: Purse): Purse {
   vault.put(`wallet/${name}`, purse, 'disk');
@@ -67,15 +73,22 @@ function feeAbove({ transaction: { fee: before } }: Slot, fee: Unsigned): Unsign
 /** The account keys of names. A deployed node finds them in the genesis. */
 export const accountsOf = defineAct(
   'wallet/accounts',
-  ({ names, keys }: { readonly names: readonly string[]; readonly keys: GenesisPlan['keys'] }, vault): string[] => names.map((name) => {
-    const key = vault.primitives.isDeployed === true ? keys[name]?.account : publicKeyOf(vault, 'ed25519', name, 'account');
-    if (key === undefined) throw new ActRefused('genesisLacksKey');
-    return key;
-  }),
+  ({ names, keys }: { readonly names: readonly string[]; readonly keys: GenesisPlan['keys'] }, vault): string[] =>
+    names.map((name) => {
+      const key =
+        vault.primitives.isDeployed === true ? keys[name]?.account : publicKeyOf(vault, 'ed25519', name, 'account');
+      if (key === undefined) throw new ActRefused('genesisLacksKey');
+      return key;
+    }),
 );
 
-export const openPurse = defineAct('wallet/open', ({ name }: { readonly name: string }, vault): { key: string; purse: Purse } =>
-  ({ key: publicKeyOf(vault, 'ed25519', name, 'account'), purse: purseIn(vault, name) }));
+export const openPurse = defineAct(
+  'wallet/open',
+  ({ name }: { readonly name: string }, vault): { key: string; purse: Purse } => ({
+    key: publicKeyOf(vault, 'ed25519', name, 'account'),
+    purse: purseIn(vault, name),
+  }),
+);
 
 /** `nonce` is the account's next one by the newest proof. */
 export type Ordered = { readonly name: string; readonly order: Order; readonly nonce: number; readonly fee: Unsigned };
@@ -89,26 +102,44 @@ export function placeOrder(vault: ActContext, { name, order, nonce, fee }: Order
     const slot = { order, transaction, rivals: candidatesOf(last).slice(0, rivalsMax), isWithdrawn: false };
     return keep(vault, name, { ...purse, taken, slots: [...purse.slots.slice(0, -1), slot] });
   }
-  const transaction = signed(vault, name, last === undefined ? Math.max(nonce, purse.nonce) : last.transaction.nonce + 1, fee, action);
-  return keep(vault, name, { ...purse, taken, slots: [...purse.slots, { order, transaction, rivals: [], isWithdrawn: false }] });
+  const transaction = signed(
+    vault,
+    name,
+    last === undefined ? Math.max(nonce, purse.nonce) : last.transaction.nonce + 1,
+    fee,
+    action,
+  );
+  return keep(vault, name, {
+    ...purse,
+    taken,
+    slots: [...purse.slots, { order, transaction, rivals: [], isWithdrawn: false }],
+  });
 }
 
 export const signOrder = defineAct('wallet/sign', (input: Ordered & { readonly action: Action }, vault): Purse =>
-  placeOrder(vault, input, input.action));
+  placeOrder(vault, input, input.action),
+);
 
 /** Signs again what pays less than `fee`. The nonces stay, so only one transaction of each order can be executed. */
-export const raiseFees = defineAct('wallet/raise-fees', ({ name, fee }: Pick<Ordered, 'name' | 'fee'>, vault): Purse => {
-  const purse = purseIn(vault, name);
-  const slots = purse.slots.map((slot) => {
-    const { nonce, action, fee: paid } = slot.transaction;
-    if (slot.isWithdrawn || !isLess(paid, fee)) return slot;
-    return { ...slot, transaction: signed(vault, name, nonce, feeAbove(slot, fee), action), rivals: candidatesOf(slot) };
-  });
-  return keep(vault, name, { ...purse, slots });
-});
+export const raiseFees = defineAct(
+  'wallet/raise-fees',
+  ({ name, fee }: Pick<Ordered, 'name' | 'fee'>, vault): Purse => {
+    const purse = purseIn(vault, name);
+    const slots = purse.slots.map((slot) => {
+      const { nonce, action, fee: paid } = slot.transaction;
+      if (slot.isWithdrawn || !isLess(paid, fee)) return slot;
+      return {
+        ...slot,
+        transaction: signed(vault, name, nonce, feeAbove(slot, fee), action),
+        rivals: candidatesOf(slot),
+      };
+    });
+    return keep(vault, name, { ...purse, slots });
+  },
+);
 
 const endedWith = ({ ended }: Pick<Purse, 'ended'>, { label }: Order, id: Digest | null): Purse['ended'] =>
-  (label === null ? ended : { ...ended, [label]: id });
+  label === null ? ended : { ...ended, [label]: id };
 
 /** Gives up the only pending order. */
 export const withdrawOrder = defineAct('wallet/withdraw', ({ name }: { readonly name: string }, vault): Purse => {
@@ -122,8 +153,8 @@ export const withdrawOrder = defineAct('wallet/withdraw', ({ name }: { readonly 
 export type Shown = { readonly nonce: number; readonly last: Digest | null };
 
 /**
- * The transaction that took a used nonce; undefined if it is none of this wallet. A proof names only the latest one. Below it, the
- * wallet relies on being the only one that signs for the account.
+ * The transaction that took a used nonce; undefined if it is none of this wallet. A proof names only the latest one.
+ * Below it, the wallet relies on being the only one that signs for the account.
  */
 export function winnerOf(slot: Slot, { nonce, last }: Shown): Signed | undefined {
   if (slot.transaction.nonce === nonce - 1) return candidatesOf(slot).find(({ id }) => id === last);
@@ -131,18 +162,22 @@ export function winnerOf(slot: Slot, { nonce, last }: Shown): Signed | undefined
 }
 
 /** Removes the slots whose nonces are used. An order that lost its nonce to another transaction gets a new one. */
-export const settleOrders = defineAct('wallet/settle', (input: Shown & { readonly name: string; readonly fee: Unsigned }, vault): Purse => {
-  const { name, nonce, fee } = input;
-  const before = purseIn(vault, name);
-  const used = before.slots.filter(({ transaction }) => transaction.nonce < nonce);
-  let { ended } = before;
-  for (const winner of used.map((slot) => winnerOf(slot, input))) if (winner) ended = endedWith({ ended }, winner.order, winner.id);
-  let purse = keep(vault, name, { ...before, nonce, ended, slots: before.slots.slice(used.length) });
-  for (const slot of used) {
-    if (slot.isWithdrawn || winnerOf(slot, input)?.order.number === slot.order.number) continue;
-    purse = placeOrder(vault, { name, order: slot.order, nonce, fee }, slot.transaction.action);
-  }
-  return purse;
-});
+export const settleOrders = defineAct(
+  'wallet/settle',
+  (input: Shown & { readonly name: string; readonly fee: Unsigned }, vault): Purse => {
+    const { name, nonce, fee } = input;
+    const before = purseIn(vault, name);
+    const used = before.slots.filter(({ transaction }) => transaction.nonce < nonce);
+    let { ended } = before;
+    for (const winner of used.map((slot) => winnerOf(slot, input)))
+      if (winner) ended = endedWith({ ended }, winner.order, winner.id);
+    let purse = keep(vault, name, { ...before, nonce, ended, slots: before.slots.slice(used.length) });
+    for (const slot of used) {
+      if (slot.isWithdrawn || winnerOf(slot, input)?.order.number === slot.order.number) continue;
+      purse = placeOrder(vault, { name, order: slot.order, nonce, fee }, slot.transaction.action);
+    }
+    return purse;
+  },
+);
 
 export const walletActs = [accountsOf, openPurse, signOrder, raiseFees, withdrawOrder, settleOrders];

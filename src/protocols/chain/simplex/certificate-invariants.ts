@@ -1,14 +1,34 @@
 /**
  * Properties of the certificates that honest validators accept, and of the votes that they cast.
  *
- * Journals of live nodes are merged by their clocks, so an effect may be seen before its cause. A property that misses a cause
- * therefore waits `graceUs` for it, or until the run ends.
+ * Journals of live nodes are merged by their clocks, so an effect may be seen before its cause. A property that misses
+ * a cause therefore waits `graceUs` for it, or until the run ends.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
-import { ballotOf, ballotWords, choiceOf, noneRecent, placeOf, recentAt, recentEntry, remembered, viewWords } from './judging.ts';
-import type { Recent, Said, SeenBallot, SeenMember } from './judging.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
+import {
+  ballotOf,
+  ballotWords,
+  choiceOf,
+  noneRecent,
+  placeOf,
+  recentAt,
+  recentEntry,
+  remembered,
+  viewWords,
+  type Recent,
+  type Said,
+  type SeenBallot,
+  type SeenMember,
+} from './judging.ts';
 
 const graceUs = 5_000_000;
 /** Views of each validator, and epochs, that are remembered. */
@@ -18,10 +38,16 @@ type Kind = SeenBallot['vote'];
 type Held = { choice: string; fact: Said };
 type HeldInView = { [kind in Kind]?: Held };
 
-const accepted = (observation: Observation): Said => factOf(observation, `accepted a certificate to ${ballotWords(ballotOf(observation))}`);
+const accepted = (observation: Observation): Said =>
+  factOf(observation, `accepted a certificate to ${ballotWords(ballotOf(observation))}`);
 
 /** A property of two certificates of one view, whichever validators hold them. */
-function neverInOneView(name: string, problem: string, clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean, subject: Kind) {
+function neverInOneView(
+  name: string,
+  problem: string,
+  clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean,
+  subject: Kind,
+) {
   const property: Property<Recent<HeldInView>> = {
     name,
     kind: 'always',
@@ -45,20 +71,33 @@ function neverInOneView(name: string, problem: string, clash: (a: Kind, b: Kind,
 }
 
 export const finalizedIsNotNullified = neverInOneView(
-  'a finalized view is never nullified', 'is both finalized and nullified', (a, b) => a === 'finalize' && b === 'nullify', 'finalize',
+  'a finalized view is never nullified',
+  'is both finalized and nullified',
+  (a, b) => a === 'finalize' && b === 'nullify',
+  'finalize',
 );
 
 export const finalizedHasNoRival = neverInOneView(
-  'a finalized view certifies no other block', 'is finalized, and has a certificate for another block',
-  (a, b, isSame) => a === 'finalize' && b !== 'nullify' && !isSame, 'finalize',
+  'a finalized view certifies no other block',
+  'is finalized, and has a certificate for another block',
+  (a, b, isSame) => a === 'finalize' && b !== 'nullify' && !isSame,
+  'finalize',
 );
 
 export const oneNotarizationAView = neverInOneView(
-  'a view notarizes one block at most', 'has two notarized blocks', (a, b, isSame) => a === 'notarize' && b === a && !isSame, 'notarize',
+  'a view notarizes one block at most',
+  'has two notarized blocks',
+  (a, b, isSame) => a === 'notarize' && b === a && !isSame,
+  'notarize',
 );
 
 /** A property of two ballots of one view that one validator observes. */
-function neverByOneValidator(name: string, kind: string, verb: string, clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean) {
+function neverByOneValidator(
+  name: string,
+  kind: string,
+  verb: string,
+  clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean,
+) {
   type Brief = readonly [choice: string, sequence: number, at: number];
   const property: Property<{ [node: NodeId]: Recent<{ [vote in Kind]?: Brief }> }> = {
     name,
@@ -67,14 +106,23 @@ function neverByOneValidator(name: string, kind: string, verb: string, clash: (a
     start: () => ({}),
     observe(nodes, observation) {
       const [{ node, sequence, at }, ballot] = [observation, ballotOf(observation)];
-      const held = recentEntry((nodes[node] ??= noneRecent()), placeOf(ballot), rememberedFew, (): { [vote in Kind]?: Brief } => ({}));
+      const held = recentEntry(
+        (nodes[node] ??= noneRecent()),
+        placeOf(ballot),
+        rememberedFew,
+        (): { [vote in Kind]?: Brief } => ({}),
+      );
       if (held === undefined) return irrelevant;
       const choice = choiceOf(ballot);
       for (const [vote, before] of Object.entries(held) as [Kind, Brief][]) {
-        if (!clash(vote, ballot.vote, before[0] === choice) && !clash(ballot.vote, vote, before[0] === choice)) continue;
+        if (!clash(vote, ballot.vote, before[0] === choice) && !clash(ballot.vote, vote, before[0] === choice))
+          continue;
         const [digest, parent] = before[0].split(' ') as [string, string];
         const words = `${verb} ${ballotWords({ ...ballot, vote, digest, parent: Number(parent) })}`;
-        const facts = [{ sequence: before[1], at: before[2], node, words }, factOf(observation, `${verb} ${ballotWords(ballot)}`)];
+        const facts = [
+          { sequence: before[1], at: before[2], node, words },
+          factOf(observation, `${verb} ${ballotWords(ballot)}`),
+        ];
         return violated(`${node} ${words}, and also to ${ballotWords(ballot)}`, ...facts);
       }
       held[ballot.vote] ??= [choice, sequence, at];
@@ -85,12 +133,16 @@ function neverByOneValidator(name: string, kind: string, verb: string, clash: (a
 }
 
 export const noValidatorHoldsBoth = neverByOneValidator(
-  'no validator holds a nullification and a finalization of one view', 'certificate-accepted', 'accepted a certificate to',
+  'no validator holds a nullification and a finalization of one view',
+  'certificate-accepted',
+  'accepted a certificate to',
   (a, b) => a === 'finalize' && b === 'nullify',
 );
 
 export const noConflictingVotes = neverByOneValidator(
-  'an honest validator never casts conflicting votes', 'vote-cast', 'voted to',
+  'an honest validator never casts conflicting votes',
+  'vote-cast',
+  'voted to',
   (a, b, isSame) => (a === b ? !isSame : a === 'finalize' && b === 'nullify'),
 );
 
@@ -111,7 +163,11 @@ export const noneOverAFinalizedView: Property<Recent<Passing>> = {
       if (one < view) entry.passedBy ??= accepted(observation);
       else if (vote === 'finalize') entry.final ??= accepted(observation);
       if (entry.final === undefined || entry.passedBy === undefined) continue;
-      return violated(`a notarized block passes over the finalized ${viewWords({ epoch, view: one })}`, entry.final, entry.passedBy);
+      return violated(
+        `a notarized block passes over the finalized ${viewWords({ epoch, view: one })}`,
+        entry.final,
+        entry.passedBy,
+      );
     }
     return satisfied;
   },
@@ -127,29 +183,36 @@ function due<Owed extends { fact: Said }>(owed: Owed[], { kind, data, at }: Obse
 type Notarized = { [choice: string]: true };
 
 /** One validator may see a finalization alone, but the honest ones among its signers saw the notarization. */
-export const finalizedWasNotarized: Property<{ views: Recent<Notarized>; owed: { ballot: SeenBallot; fact: Said }[] }> = {
-  name: 'a finalized block was notarized',
-  kind: 'always',
-  watches: ['certificate-accepted', 'world-run-ended'],
-  start: () => ({ views: noneRecent(), owed: [] }),
-  observe({ views, owed }, observation) {
-    for (const { ballot, fact } of due(owed, observation)) {
-      const notarized = recentAt(views, placeOf(ballot));
-      if (notarized === undefined || notarized[choiceOf(ballot)] === true) continue;
-      return violated(`no honest validator saw a notarization of the block that ${viewWords(ballot)} finalized`, fact);
-    }
-    const ballot = ballotOf(observation);
-    if (observation.kind !== 'certificate-accepted' || ballot.vote === 'nullify') return irrelevant;
-    const notarized = recentEntry(views, placeOf(ballot), remembered, (): Notarized => ({}));
-    if (notarized === undefined) return irrelevant;
-    if (ballot.vote === 'notarize') notarized[choiceOf(ballot)] = true;
-    else if (notarized[choiceOf(ballot)] !== true) owed.push({ ballot, fact: accepted(observation) });
-    return ballot.vote === 'finalize' ? satisfied : irrelevant;
-  },
-};
+export const finalizedWasNotarized: Property<{ views: Recent<Notarized>; owed: { ballot: SeenBallot; fact: Said }[] }> =
+  {
+    name: 'a finalized block was notarized',
+    kind: 'always',
+    watches: ['certificate-accepted', 'world-run-ended'],
+    start: () => ({ views: noneRecent(), owed: [] }),
+    observe({ views, owed }, observation) {
+      for (const { ballot, fact } of due(owed, observation)) {
+        const notarized = recentAt(views, placeOf(ballot));
+        if (notarized === undefined || notarized[choiceOf(ballot)] === true) continue;
+        return violated(
+          `no honest validator saw a notarization of the block that ${viewWords(ballot)} finalized`,
+          fact,
+        );
+      }
+      const ballot = ballotOf(observation);
+      if (observation.kind !== 'certificate-accepted' || ballot.vote === 'nullify') return irrelevant;
+      const notarized = recentEntry(views, placeOf(ballot), remembered, (): Notarized => ({}));
+      if (notarized === undefined) return irrelevant;
+      if (ballot.vote === 'notarize') notarized[choiceOf(ballot)] = true;
+      else if (notarized[choiceOf(ballot)] !== true) owed.push({ ballot, fact: accepted(observation) });
+      return ballot.vote === 'finalize' ? satisfied : irrelevant;
+    },
+  };
 
 type Nodes = { [node: NodeId]: true };
-/** Who cast each vote of a view. A killed live node may have sent its last votes before it journalled them, so it is `excused`. */
+/**
+ * Who cast each vote of a view. A killed live node may have sent its last votes before it journalled them, so it is
+ * `excused`.
+ */
 type Cast = { voters: { [vote: string]: Nodes }; excused: Nodes };
 
 type Signing = {
@@ -183,11 +246,13 @@ function judgeCertificate(state: Signing, observation: Observation): Outcome {
     const member = members[index];
     total += member?.power ?? 0;
     if (((bitmap[Math.floor(index / 8)] ?? 0) & (1 << (index % 8))) === 0) continue;
-    if (member === undefined) return violated(`a certificate names signer ${index} of ${members.length} members`, accepted(observation));
+    if (member === undefined)
+      return violated(`a certificate names signer ${index} of ${members.length} members`, accepted(observation));
     power += member.power;
     signers.push(member.node);
   }
-  if (3 * power <= 2 * total) return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, accepted(observation));
+  if (3 * power <= 2 * total)
+    return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, accepted(observation));
   const missing = unseen(state, ballot, signers);
   if (missing.length > 0) state.owed.push({ ballot, signers: missing, fact: accepted(observation) });
   return satisfied;
@@ -196,13 +261,21 @@ function judgeCertificate(state: Signing, observation: Observation): Outcome {
 export const certificatesAreValid: Property<Signing> = {
   name: 'certificates are valid',
   kind: 'always',
-  watches: ['certificate-accepted', 'vote-cast', 'epoch-entered', 'world-adversary-started', 'world-killed', 'world-run-ended'],
+  watches: [
+    'certificate-accepted',
+    'vote-cast',
+    'epoch-entered',
+    'world-adversary-started',
+    'world-killed',
+    'world-run-ended',
+  ],
   start: () => ({ epochs: noneRecent(), views: noneRecent(), liars: {}, newest: {}, owed: [] }),
   observe(state, observation) {
     const { kind, node, data } = observation;
     for (const { ballot, signers, fact } of due(state.owed, observation)) {
       const [signer] = unseen(state, ballot, signers);
-      if (signer !== undefined) return violated(`a certificate names ${signer}, which never voted to ${ballotWords(ballot)}`, fact);
+      if (signer !== undefined)
+        return violated(`a certificate names ${signer}, which never voted to ${ballotWords(ballot)}`, fact);
     }
     if (kind === 'certificate-accepted') return judgeCertificate(state, observation);
     if (kind === 'vote-cast') {
@@ -214,7 +287,8 @@ export const certificatesAreValid: Property<Signing> = {
       recentEntry(state.epochs, data['epoch'] as number, rememberedFew, () => data['members'] as readonly SeenMember[]);
     } else if (kind === 'world-adversary-started') state.liars[node] = true;
     else if (kind === 'world-killed') {
-      for (const place of state.views.order) if (place >= (state.newest[node] ?? 0)) recentAt(state.views, place)!.excused[node] = true;
+      for (const place of state.views.order)
+        if (place >= (state.newest[node] ?? 0)) recentAt(state.views, place)!.excused[node] = true;
     }
     return irrelevant;
   },

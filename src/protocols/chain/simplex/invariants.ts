@@ -1,20 +1,37 @@
 /**
  * The properties of Simplex, over the observations of honest validators.
  *
- * The first eight are those of Commonware's fuzzer (consensus/fuzz/src/invariants.rs). They import nothing of the rules or of the
- * quorum arithmetic, so that a bug there cannot hide itself.
+ * The first eight are those of Commonware's fuzzer (consensus/fuzz/src/invariants.rs). They import nothing of the rules
+ * or of the quorum arithmetic, so that a bug there cannot hide itself.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
-import {
-  certificatesAreValid, finalizedHasNoRival, finalizedIsNotNullified, finalizedWasNotarized, noConflictingVotes, noneOverAFinalizedView,
-  noValidatorHoldsBoth, oneNotarizationAView,
-} from './certificate-invariants.ts';
-import { ballotOf, noneRecent, placeOf, recentAt, recentEntry, remembered, short, viewWords } from './judging.ts';
-import type { Recent, Said, SeenMember, Slot } from './judging.ts';
-import { allReachOneHeight, finalizesAfterHealing } from './liveness.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
+import {
+  certificatesAreValid,
+  finalizedHasNoRival,
+  finalizedIsNotNullified,
+  finalizedWasNotarized,
+  noConflictingVotes,
+  noneOverAFinalizedView,
+  noValidatorHoldsBoth,
+  oneNotarizationAView,
+} from './certificate-invariants.ts';
+import {
+  ballotOf,
+  noneRecent,
+  placeOf,
+  recentAt,
+  recentEntry,
+  remembered,
+  short,
+  viewWords,
+  type Recent,
+  type Said,
+  type SeenMember,
+  type Slot,
+} from './judging.ts';
+import { allReachOneHeight, finalizesAfterHealing } from './liveness.ts';
 
 type Final = Slot & { readonly height: number; readonly digest: string; readonly parent: string };
 
@@ -29,7 +46,11 @@ const oneBlockAHeight: Property<Recent<{ digest: string; fact: Said }>> = {
     const first = recentEntry(heights, height, 4 * remembered, () => ({ digest, fact: said() }));
     if (first === undefined) return irrelevant;
     if (first.digest === digest) return satisfied;
-    return violated(`${first.fact.node} and ${observation.node} have different final blocks at height ${height}`, first.fact, said());
+    return violated(
+      `${first.fact.node} and ${observation.node} have different final blocks at height ${height}`,
+      first.fact,
+      said(),
+    );
   },
 };
 
@@ -40,7 +61,8 @@ const finalBlocksFormAChain: Property<Recent<{ digest: string; parent: string; f
   start: noneRecent,
   observe(heights, observation) {
     const { height, digest, parent } = observation.data as Final;
-    const said = (): Said => factOf(observation, `finalized ${short(digest)} at height ${height}, a child of ${short(parent)}`);
+    const said = (): Said =>
+      factOf(observation, `finalized ${short(digest)} at height ${height}, a child of ${short(parent)}`);
     recentEntry(heights, height, remembered, () => ({ digest, parent, fact: said() }));
     const [below, above] = [recentAt(heights, height - 1), recentAt(heights, height + 1)];
     const broken = (child: number): string => `the final block ${child} is no child of the final block ${child - 1}`;
@@ -57,7 +79,9 @@ const oneSetAnEpoch: Property<Recent<{ members: string; fact: Said }>> = {
   start: noneRecent,
   observe(epochs, observation) {
     const epoch = observation.data['epoch'] as number;
-    const members = (observation.data['members'] as readonly SeenMember[]).map(({ node, power }) => `${node} (${power})`).join(', ');
+    const members = (observation.data['members'] as readonly SeenMember[])
+      .map(({ node, power }) => `${node} (${power})`)
+      .join(', ');
     const fact = factOf(observation, `entered epoch ${epoch} with ${members}`);
     const first = recentEntry(epochs, epoch, 64, () => ({ members, fact }));
     if (first === undefined) return irrelevant;
@@ -96,7 +120,8 @@ function abandoned(name: string, count: number): Property<Open> {
       const { vote, digest } = ballotOf(observation);
       const [place, height] = [placeOf(ballotOf(observation)), observation.data['height'] as number];
       if (observation.kind === 'certificate-accepted') {
-        const isNew = place > open.place && digest !== open.digest && !open.notarized.some((one) => one.digest === digest);
+        const isNew =
+          place > open.place && digest !== open.digest && !open.notarized.some((one) => one.digest === digest);
         if (vote === 'notarize' && isNew) open.notarized = [...open.notarized.slice(1 - remembered), { place, digest }];
         return irrelevant;
       }
@@ -129,9 +154,18 @@ const finalThroughDescendant: Property<Recent<string>> = {
 };
 
 export const simplexInvariants: readonly Property[] = [
-  oneBlockAHeight, finalBlocksFormAChain, finalizedIsNotNullified, finalizedHasNoRival, oneNotarizationAView, finalizedWasNotarized,
-  noValidatorHoldsBoth, certificatesAreValid,
-  noneOverAFinalizedView, oneSetAnEpoch, noConflictingVotes, noHonestNodeIsAccused,
+  oneBlockAHeight,
+  finalBlocksFormAChain,
+  finalizedIsNotNullified,
+  finalizedHasNoRival,
+  oneNotarizationAView,
+  finalizedWasNotarized,
+  noValidatorHoldsBoth,
+  certificatesAreValid,
+  noneOverAFinalizedView,
+  oneSetAnEpoch,
+  noConflictingVotes,
+  noHonestNodeIsAccused,
 ];
 
 export const simplexPhrases: readonly Property[] = [

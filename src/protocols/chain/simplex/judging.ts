@@ -1,4 +1,7 @@
-/** What the properties of Simplex share: bounded memories, and ballots in words. It uses nothing of the protocol that they judge. */
+/**
+ * What the properties of Simplex share: bounded memories, and ballots in words. It uses nothing of the protocol that
+ * they judge.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
@@ -8,7 +11,11 @@ import type { Micros } from '../../../kernel/time.ts';
 export type Said = { sequence: number; at: Micros; node: NodeId; words: string };
 
 export type Slot = { readonly epoch: number; readonly view: number };
-export type SeenBallot = Slot & { readonly vote: 'notarize' | 'nullify' | 'finalize'; readonly parent: number; readonly digest: string };
+export type SeenBallot = Slot & {
+  readonly vote: 'notarize' | 'nullify' | 'finalize';
+  readonly parent: number;
+  readonly digest: string;
+};
 export type SeenMember = { readonly node: NodeId; readonly power: number };
 
 export const ballotOf = ({ data }: Observation): SeenBallot => data as SeenBallot;
@@ -24,7 +31,9 @@ export const choiceOf = ({ parent, digest }: SeenBallot): string => `${digest} $
 
 export function ballotWords(ballot: SeenBallot): string {
   const { vote, parent, digest } = ballot;
-  return vote === 'nullify' ? `nullify ${viewWords(ballot)}` : `${vote} ${short(digest)} (parent view ${parent}) in ${viewWords(ballot)}`;
+  return vote === 'nullify'
+    ? `nullify ${viewWords(ballot)}`
+    : `${vote} ${short(digest)} (parent view ${parent}) in ${viewWords(ballot)}`;
 }
 
 /** Entries by number, of which the oldest are forgotten. Numbers up to `floor` are no longer judged. */
@@ -36,7 +45,12 @@ export const noneRecent = <Entry>(): Recent<Entry> => ({ entries: {}, order: [],
 export const recentAt = <Entry>({ entries }: Recent<Entry>, place: number): Entry | undefined => entries[`at ${place}`];
 
 /** The entry of a number, made if it is new; undefined if it is too old. */
-export function recentEntry<Entry>(recent: Recent<Entry>, place: number, most: number, fresh: () => Entry): Entry | undefined {
+export function recentEntry<Entry>(
+  recent: Recent<Entry>,
+  place: number,
+  most: number,
+  fresh: () => Entry,
+): Entry | undefined {
   const known = recentAt(recent, place);
   if (known !== undefined || place <= recent.floor) return known;
   if (recent.order.length >= most) {

@@ -1,19 +1,25 @@
 /**
  * Liveness, judged when a run ends, because only then is it known which fault was the last.
  *
- * After the network heals, the view under way may fail, and so may the next one, which validators enter at different times. At most
- * f faulty leaders follow, since members take turns. The next leader is honest and its view is finalized: view f + 2 at the latest.
- * The same bound then holds from each finalized view to the next.
+ * After the network heals, the view under way may fail, and so may the next one, which validators enter at different
+ * times. At most f faulty leaders follow, since members take turns. The next leader is honest and its view is
+ * finalized: view f + 2 at the latest. The same bound then holds from each finalized view to the next.
  *
- * A world observes when a fault hits, but not when it ends. A fault on frames is over with its last hit. Any other one, and a restart,
- * is taken to last for `aftermathUs`: peers have to notice dead connections and dial again, and the validator has to catch up.
+ * A world observes when a fault hits, but not when it ends. A fault on frames is over with its last hit. Any other one,
+ * and a restart, is taken to last for `aftermathUs`: peers have to notice dead connections and dial again, and the
+ * validator has to catch up.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { placeOf, viewWords } from './judging.ts';
-import type { Said, SeenMember, Slot } from './judging.ts';
+import { placeOf, viewWords, type Said, type SeenMember, type Slot } from './judging.ts';
 
 /** The final height of each honest validator that is up. */
 type Heights = { [node: NodeId]: number };
@@ -26,8 +32,15 @@ function takeHeight(heights: Heights, { kind, node, data }: Observation): void {
   else if (endKinds.includes(kind)) delete heights[node];
 }
 
-const failed = (because: string, ...facts: readonly Said[]): Outcome => ({ applies: true, holds: false, expired: true, because, facts });
-const lowest = (heights: Heights): [NodeId, number] | undefined => Object.entries(heights).sort(([, a], [, b]) => a - b)[0];
+const failed = (because: string, ...facts: readonly Said[]): Outcome => ({
+  applies: true,
+  holds: false,
+  expired: true,
+  because,
+  facts,
+});
+const lowest = (heights: Heights): [NodeId, number] | undefined =>
+  Object.entries(heights).sort(([, a], [, b]) => a - b)[0];
 
 type Recovery = {
   heights: Heights;
@@ -46,23 +59,38 @@ type Recovery = {
   late: Said | null;
 };
 
-const boundOf = ({ members, heights }: Recovery): number => members.nodes.filter((node) => heights[node] === undefined).length + 2;
-const viewsSince = ({ since }: Recovery, { epoch, view }: Slot): number => (epoch === since.epoch ? view - since.view : view);
+const boundOf = ({ members, heights }: Recovery): number =>
+  members.nodes.filter((node) => heights[node] === undefined).length + 2;
+const viewsSince = ({ since }: Recovery, { epoch, view }: Slot): number =>
+  epoch === since.epoch ? view - since.view : view;
 
-/** What an adversary does is no fault that heals. A validator that starts late disturbs the others as a restart does. */
+/**
+ * What an adversary does is no fault that heals. A validator that starts late disturbs the others as a restart does.
+ */
 const isFault = ({ kind, data }: Observation): boolean =>
-  kind === 'world-fault-hit' ? !String(data['fault']).startsWith('wrap.') : kind === 'chain-restored' || endKinds.includes(kind);
+  kind === 'world-fault-hit'
+    ? !String(data['fault']).startsWith('wrap.')
+    : kind === 'chain-restored' || endKinds.includes(kind);
 
 const aftermathUs = 10_000_000;
 const hitsOnFrames: ReadonlySet<unknown> = new Set(['cut', 'drop', 'hold', 'delay', 'loss']);
 
 function takeFault(state: Recovery, observation: Observation): void {
   const { kind, data, at } = observation;
-  const fault = factOf(observation, kind === 'world-fault-hit' ? `the fault "${String(data['fault'])}" hit` : 'started or stopped');
-  const isOver = kind === 'world-fault-hit' ? hitsOnFrames.has(data['what']) : kind === 'chain-restored' && state.front.view === 0;
+  const fault = factOf(
+    observation,
+    kind === 'world-fault-hit' ? `the fault "${String(data['fault'])}" hit` : 'started or stopped',
+  );
+  const isOver =
+    kind === 'world-fault-hit' ? hitsOnFrames.has(data['what']) : kind === 'chain-restored' && state.front.view === 0;
   Object.assign(state, {
-    fault, healedAt: Math.max(state.healedAt, isOver ? at : at + aftermathUs), since: state.front, heightThen: state.highest,
-    placeThen: placeOf(state.front), hasRecovered: false, late: null,
+    fault,
+    healedAt: Math.max(state.healedAt, isOver ? at : at + aftermathUs),
+    since: state.front,
+    heightThen: state.highest,
+    placeThen: placeOf(state.front),
+    hasRecovered: false,
+    late: null,
   } satisfies Partial<Recovery>);
 }
 
@@ -71,7 +99,10 @@ function takeFinalization(state: Recovery, observation: Observation, slot: Slot)
   if (placeOf(slot) <= placeOf(state.since)) return;
   const [views, bound] = [viewsSince(state, slot), boundOf(state)];
   if (views > bound) {
-    state.late ??= factOf(observation, `${viewWords(slot)} was the first finalized one in ${views} views, not in ${bound}`);
+    state.late ??= factOf(
+      observation,
+      `${viewWords(slot)} was the first finalized one in ${views} views, not in ${bound}`,
+    );
   }
   state.since = slot;
 }
@@ -82,23 +113,44 @@ function concludeRecovery(state: Recovery): Outcome {
   if (late !== null) return failed(late.words, ...facts, late);
   // The finalize votes of a view are still under way in the next one.
   if (viewsSince(state, front) > boundOf(state) + 2) {
-    return failed(`no view after ${viewWords(state.since)} was finalized, and validators reached ${viewWords(front)}`, ...facts);
+    return failed(
+      `no view after ${viewWords(state.since)} was finalized, and validators reached ${viewWords(front)}`,
+      ...facts,
+    );
   }
   const [node, height] = lowest(state.heights) ?? ['', 0];
   if (state.hasRecovered && height > heightThen) return satisfied;
-  const because = state.hasRecovered && node !== ''
-    ? `${node} is at height ${height}, and the chain was at ${heightThen} at the last fault`
-    : `no view that began after the last fault was finalized, and validators reached ${viewWords(front)}`;
+  const because =
+    state.hasRecovered && node !== ''
+      ? `${node} is at height ${height}, and the chain was at ${heightThen} at the last fault`
+      : `no view that began after the last fault was finalized, and validators reached ${viewWords(front)}`;
   return { applies: true, holds: false, because, facts };
 }
 
 export const finalizesAfterHealing: Property<Recovery> = {
   name: 'every validator finalizes a block within f + 2 views of the last fault',
   kind: 'eventually',
-  watches: [...heightKinds, ...endKinds, 'epoch-entered', 'view-entered', 'certificate-accepted', 'world-fault-hit', 'world-run-ended'],
+  watches: [
+    ...heightKinds,
+    ...endKinds,
+    'epoch-entered',
+    'view-entered',
+    'certificate-accepted',
+    'world-fault-hit',
+    'world-run-ended',
+  ],
   start: () => ({
-    heights: {}, highest: 0, members: { epoch: -1, nodes: [] }, front: { epoch: 0, view: 0 }, since: { epoch: 0, view: 0 }, fault: null,
-    healedAt: 0, heightThen: 0, placeThen: 0, hasRecovered: false, late: null,
+    heights: {},
+    highest: 0,
+    members: { epoch: -1, nodes: [] },
+    front: { epoch: 0, view: 0 },
+    since: { epoch: 0, view: 0 },
+    fault: null,
+    healedAt: 0,
+    heightThen: 0,
+    placeThen: 0,
+    hasRecovered: false,
+    late: null,
   }),
   observe(state, observation) {
     const { kind, data, node } = observation;
@@ -110,9 +162,13 @@ export const finalizesAfterHealing: Property<Recovery> = {
     else if (kind === 'view-entered' && placeOf(slot) > placeOf(state.front)) {
       state.front = slot;
       if (observation.at < state.healedAt) state.since = slot;
-    } else if (kind === 'certificate-accepted' && data['vote'] === 'finalize') takeFinalization(state, observation, slot);
+    } else if (kind === 'certificate-accepted' && data['vote'] === 'finalize')
+      takeFinalization(state, observation, slot);
     else if (kind === 'epoch-entered' && slot.epoch > state.members.epoch) {
-      state.members = { epoch: slot.epoch, nodes: (data['members'] as readonly SeenMember[]).map((member) => member.node) };
+      state.members = {
+        epoch: slot.epoch,
+        nodes: (data['members'] as readonly SeenMember[]).map((member) => member.node),
+      };
     }
     return irrelevant;
   },
@@ -130,13 +186,20 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
     const { kind, node, at, data } = observation;
     takeHeight(heights, observation);
     const height = heights[node] ?? 0;
-    if (height > (firsts.at(-1)?.height ?? 0)) firsts.push({ height, fact: factOf(observation, `had the final block ${height}`) });
+    if (height > (firsts.at(-1)?.height ?? 0))
+      firsts.push({ height, fact: factOf(observation, `had the final block ${height}`) });
     while (firsts.length > 1 && at - firsts[1]!.fact.at >= catchUpUs) firsts.shift();
     if (kind !== 'world-run-ended' || data['complete'] !== true) return irrelevant;
     const [old, last] = [firsts[0], lowest(heights)];
     if (old === undefined || at - old.fact.at < catchUpUs || last === undefined) {
-      return { applies: true, holds: false, because: last === undefined ? 'no honest validator is up' : 'no block was final by then' };
+      return {
+        applies: true,
+        holds: false,
+        because: last === undefined ? 'no honest validator is up' : 'no block was final by then',
+      };
     }
-    return last[1] >= old.height ? satisfied : failed(`${last[0]} is at height ${last[1]}, below ${old.height}`, old.fact);
+    return last[1] >= old.height
+      ? satisfied
+      : failed(`${last[0]} is at height ${last[1]}, below ${old.height}`, old.fact);
   },
 };

@@ -5,7 +5,11 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { SectionDefinition } from '../../define.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 
-export type SimplexOptions = { readonly delta: Micros; readonly emptyBlockAfter: Micros; readonly steadyBlocks?: boolean };
+export type SimplexOptions = {
+  readonly delta: Micros;
+  readonly emptyBlockAfter: Micros;
+  readonly steadyBlocks?: boolean;
+};
 
 const hourUs = 3_600_000_000;
 const from = (minimum: Micros) => DurationUs.check(Schema.isBetween({ minimum, maximum: hourUs }));

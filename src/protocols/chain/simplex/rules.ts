@@ -1,9 +1,10 @@
 /**
  * The voting rules of Simplex, for one validator in one epoch: pure functions without time, signatures or blocks.
  *
- * The protocol is that of B. Y. Chan and R. Pass, "Simplex Consensus: A Simple and Fast Consensus Protocol" (TCC 2023, ePrint
- * 2023/463), in the form that Commonware specifies in consensus/src/simplex/mod.rs, where a nullification replaces the paper's dummy
- * block. Each function cites its rule. The role applies them in actors/chain, and examples/simplex.ts checks them exhaustively.
+ * The protocol is that of B. Y. Chan and R. Pass, "Simplex Consensus: A Simple and Fast Consensus Protocol" (TCC 2023,
+ * ePrint 2023/463), in the form that Commonware specifies in consensus/src/simplex/mod.rs, where a nullification
+ * replaces the paper's dummy block. Each function cites its rule. The role applies them in actors/chain, and
+ * examples/simplex.ts checks them exhaustively.
  *
  *   S1  On entering view v, start the timers t_l = 2Δ for the proposal and t_a = 3Δ for the view.
  *   S2  The leader proposes a child of a notarized block, such that every view between the two is nullified.
@@ -14,11 +15,10 @@
  *   S6  On a quorum of nullify votes, pass the certificate on and enter v + 1.
  *   S7  On a quorum of finalize votes, the block and its ancestors are final.
  *
- * Safety: two quorums share an honest validator. So a view has one notarized block at most (S3), and a finalized view is never
- * nullified (S4, S5). By S2 no later proposal can then pass over it.
+ * Safety: two quorums share an honest validator. So a view has one notarized block at most (S3), and a finalized view
+ * is never nullified (S4, S5). By S2 no later proposal can then pass over it.
  */
-import { nullifyBallot } from './votes.ts';
-import type { Ballot, Digest } from './votes.ts';
+import { nullifyBallot, type Ballot, type Digest } from './votes.ts';
 
 /** A block, by the view that notarized it. */
 export type Link = { readonly view: number; readonly digest: Digest };
@@ -47,12 +47,23 @@ export type Turn = { readonly voter: Voter; readonly cast?: Ballot };
 export const firstVoter = (epoch: number, final: Link): Voter => ({ epoch, view: final.view + 1, final, rounds: [] });
 
 export function roundOf({ rounds }: Voter, view: number): Round {
-  return rounds.findLast((round) => round.view === view)
-    ?? { view, votedNotarize: false, votedNullify: false, votedFinalize: false, notarized: null, isNullified: false };
+  return (
+    rounds.findLast((round) => round.view === view) ?? {
+      view,
+      votedNotarize: false,
+      votedNullify: false,
+      votedFinalize: false,
+      notarized: null,
+      isNullified: false,
+    }
+  );
 }
 
 function noting(voter: Voter, view: number, change: Partial<Round>): Voter {
-  const [before, after] = [voter.rounds.filter((round) => round.view < view), voter.rounds.filter((round) => round.view > view)];
+  const [before, after] = [
+    voter.rounds.filter((round) => round.view < view),
+    voter.rounds.filter((round) => round.view > view),
+  ];
   return { ...voter, rounds: [...before, { ...roundOf(voter, view), ...change }, ...after] };
 }
 
@@ -68,7 +79,10 @@ export function parentToExtend(voter: Voter): Link | undefined {
   return voter.final;
 }
 
-/** S2: up to `most` views whose certificates are missing for a proposal in the current view that extends the view `parent`. */
+/**
+ * S2: up to `most` views whose certificates are missing for a proposal in the current view that extends the view
+ * `parent`.
+ */
 export function missingFor(voter: Voter, parent: number, most: number): readonly number[] {
   const missing = parent > voter.final.view && roundOf(voter, parent).notarized === null ? [parent] : [];
   for (let view = voter.view - 1; view > Math.max(parent, voter.final.view) && missing.length < most; view -= 1) {
@@ -89,9 +103,13 @@ export function mayNotarize(voter: Voter): boolean {
   return !votedNotarize && !votedNullify;
 }
 
-/** S3: the leader proposed a block, and it is a valid child of `safeParent`. The leader votes for its own proposal by this too. */
+/**
+ * S3: the leader proposed a block, and it is a valid child of `safeParent`. The leader votes for its own proposal by
+ * this too.
+ */
 export function onProposal(voter: Voter, proposal: Ballot): Turn {
-  if (proposal.view !== voter.view || !mayNotarize(voter) || safeParent(voter, proposal.parent) === undefined) return { voter };
+  if (proposal.view !== voter.view || !mayNotarize(voter) || safeParent(voter, proposal.parent) === undefined)
+    return { voter };
   return { voter: noting(voter, voter.view, { votedNotarize: true }), cast: proposal };
 }
 
@@ -115,15 +133,23 @@ export function onCertificate(voter: Voter, ballot: Ballot): Turn {
   const { vote, view, digest } = ballot;
   const next = entering(voter, view + 1);
   if (vote === 'nullify') return { voter: noting(next, view, { isNullified: true }) };
-  if (vote === 'finalize') return { voter: { ...next, final: { view, digest }, rounds: next.rounds.filter((round) => round.view > view) } };
+  if (vote === 'finalize')
+    return { voter: { ...next, final: { view, digest }, rounds: next.rounds.filter((round) => round.view > view) } };
   const { votedNullify, votedFinalize } = roundOf(voter, view);
   if (votedNullify || votedFinalize) return { voter: noting(next, view, { notarized: digest }) };
-  return { voter: noting(next, view, { notarized: digest, votedFinalize: true }), cast: { ...ballot, vote: 'finalize' } };
+  return {
+    voter: noting(next, view, { notarized: digest, votedFinalize: true }),
+    cast: { ...ballot, vote: 'finalize' },
+  };
 }
 
 /** After a restart: a vote that is on the validator's disk. */
 export function withOwnVote(voter: Voter, { vote, epoch, view }: Ballot): Voter {
   if (epoch !== voter.epoch || view <= voter.final.view) return voter;
-  const change = { notarize: { votedNotarize: true }, nullify: { votedNullify: true }, finalize: { votedFinalize: true } }[vote];
+  const change = {
+    notarize: { votedNotarize: true },
+    nullify: { votedNullify: true },
+    finalize: { votedFinalize: true },
+  }[vote];
   return noting(entering(voter, view), view, change);
 }

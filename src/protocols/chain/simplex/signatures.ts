@@ -1,21 +1,28 @@
-/** The two ways to sign votes, and the check of a certificate. Only acts call these, because they need a vault's primitives. */
+/**
+ * The two ways to sign votes, and the check of a certificate. Only acts call these, because they need a vault's
+ * primitives.
+ */
 import { blsOf } from '../../../crypto/bls.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { fromHex } from '../../../kernel/bytes.ts';
-import { ballotBytes, quorumIn } from './votes.ts';
-import type { Certificate, Digest, ValidatorSet } from './votes.ts';
+import { ballotBytes, quorumIn, type Certificate, type Digest, type ValidatorSet } from './votes.ts';
 
 export const schemeNames = ['ed25519', 'bls'] as const;
 export type SchemeName = (typeof schemeNames)[number];
 
-/** Secrets are 32 random bytes. Verification returns false, and never throws, for bytes that are no key or signature. */
+/**
+ * Secrets are 32 random bytes. Verification returns false, and never throws, for bytes that are no key or signature.
+ */
 export interface VoteScheme {
   publicKey(secret: Uint8Array): Uint8Array;
   sign(secret: Uint8Array, bytes: Uint8Array): Uint8Array;
   verify(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean;
   /** The `signatures` of a certificate; undefined if one of those given is malformed. */
   combine(signatures: readonly Uint8Array[]): readonly Uint8Array[] | undefined;
-  /** Whether all keys signed `bytes`. Each key must have a proof of possession, or one signer could cancel the others' keys. */
+  /**
+   * Whether all keys signed `bytes`. Each key must have a proof of possession, or one signer could cancel the others'
+   * keys.
+   */
   verifyCombined(keys: readonly Uint8Array[], bytes: Uint8Array, signatures: readonly Uint8Array[]): boolean;
 }
 
@@ -27,7 +34,8 @@ export function schemeOf(primitives: Primitives, name: SchemeName): VoteScheme {
       verify: (key, bytes, signature) => primitives.verify(key, bytes, signature),
       combine: (signatures) => signatures,
       verifyCombined: (keys, bytes, signatures) =>
-        keys.length === signatures.length && keys.every((key, index) => primitives.verify(key, bytes, signatures[index]!)),
+        keys.length === signatures.length &&
+        keys.every((key, index) => primitives.verify(key, bytes, signatures[index]!)),
     };
   }
   const bls = blsOf(primitives);
@@ -39,7 +47,8 @@ export function schemeOf(primitives: Primitives, name: SchemeName): VoteScheme {
       const aggregate = bls.aggregate(signatures);
       return aggregate && [aggregate];
     },
-    verifyCombined: (keys, bytes, signatures) => signatures.length === 1 && bls.verifyAggregate(keys, bytes, signatures[0]!),
+    verifyCombined: (keys, bytes, signatures) =>
+      signatures.length === 1 && bls.verifyAggregate(keys, bytes, signatures[0]!),
   };
 }
 
@@ -52,17 +61,32 @@ export function keyBytesOf(member: { readonly key: string }): Uint8Array {
   return bytes;
 }
 
-export function isValidCertificate(scheme: VoteScheme, chain: Digest, set: ValidatorSet, certificate: Certificate): boolean {
+export function isValidCertificate(
+  scheme: VoteScheme,
+  chain: Digest,
+  set: ValidatorSet,
+  certificate: Certificate,
+): boolean {
   const members = quorumIn(set, certificate);
   if (members === undefined) return false;
   return scheme.verifyCombined(members.map(keyBytesOf), ballotBytes(chain, certificate.ballot), certificate.signatures);
 }
 
-/** A signature that a pure function wants to have verified. An `account` key is always Ed25519; a `vote` key is of the chain's scheme. */
+/**
+ * A signature that a pure function wants to have verified. An `account` key is always Ed25519; a `vote` key is of the
+ * chain's scheme.
+ */
 export type SignatureCheck = {
-  readonly by: 'account' | 'vote'; readonly key: string; readonly bytes: Uint8Array; readonly signature: Uint8Array;
+  readonly by: 'account' | 'vote';
+  readonly key: string;
+  readonly bytes: Uint8Array;
+  readonly signature: Uint8Array;
 };
 
-export function passesCheck(primitives: Primitives, votes: SchemeName, { by, key, bytes, signature }: SignatureCheck): boolean {
+export function passesCheck(
+  primitives: Primitives,
+  votes: SchemeName,
+  { by, key, bytes, signature }: SignatureCheck,
+): boolean {
   return schemeOf(primitives, by === 'vote' ? votes : 'ed25519').verify(fromHex(key), bytes, signature);
 }

@@ -1,11 +1,11 @@
 /**
  * The votes that a validator holds of one view.
  *
- * A vote comes over its signer's authenticated link, so its signature can wait: signatures are verified together once they could make
- * a quorum, and the votes after the quorum never are. Each signer has one vote of a kind at most, which bounds a tally.
+ * A vote comes over its signer's authenticated link, so its signature can wait: signatures are verified together once
+ * they could make a quorum, and the votes after the quorum never are. Each signer has one vote of a kind at most, which
+ * bounds a tally.
  */
-import { areConflicting, isSameBallot } from './votes.ts';
-import type { Ballot, SignedBallot, ValidatorSet, Vote } from './votes.ts';
+import { areConflicting, isSameBallot, type Ballot, type SignedBallot, type ValidatorSet, type Vote } from './votes.ts';
 
 export type HeldVote = { readonly signer: number; readonly signature: Uint8Array; readonly isVerified: boolean };
 
@@ -14,7 +14,8 @@ export type Pile = { readonly ballot: Ballot; readonly power: number; readonly v
 
 export type Tally = { readonly view: number; readonly piles: readonly Pile[] };
 
-export const pileOf = ({ piles }: Tally, ballot: Ballot): Pile | undefined => piles.find((pile) => isSameBallot(pile.ballot, ballot));
+export const pileOf = ({ piles }: Tally, ballot: Ballot): Pile | undefined =>
+  piles.find((pile) => isSameBallot(pile.ballot, ballot));
 
 /** What a member has voted. */
 export const votesOf = ({ piles }: Tally, signer: number): (SignedBallot & HeldVote)[] =>
@@ -27,10 +28,20 @@ export function conflictOf({ piles }: Tally, { ballot, signer }: Vote): (SignedB
 }
 
 /** Adds or replaces a member's vote for a ballot, or removes it. */
-export function withVote(tally: Tally, { members }: ValidatorSet, ballot: Ballot, signer: number, vote: HeldVote | null): Tally {
+export function withVote(
+  tally: Tally,
+  { members }: ValidatorSet,
+  ballot: Ballot,
+  signer: number,
+  vote: HeldVote | null,
+): Tally {
   const before = pileOf(tally, ballot) ?? { ballot, power: 0, votes: members.map(() => null) };
   const change = Number(vote !== null) - Number(before.votes[signer] !== null);
-  const after = { ballot, power: before.power + change * members[signer]!.power, votes: before.votes.with(signer, vote) };
+  const after = {
+    ballot,
+    power: before.power + change * members[signer]!.power,
+    votes: before.votes.with(signer, vote),
+  };
   const others = tally.piles.filter((pile) => pile !== before);
   return { view: tally.view, piles: after.power === 0 ? others : [...others, after] };
 }

@@ -19,32 +19,57 @@ export const leadersMax = 64;
 /** `account` owns the stake, `key` signs the votes (both hexadecimal), and `node` is where the votes come from. */
 export type Member = { readonly account: string; readonly node: NodeId; readonly key: string; readonly power: number };
 
-/** The validators of one epoch. `leaders` names members by index for the first views; it is empty unless a genesis sets it. */
-export type ValidatorSet = { readonly epoch: number; readonly members: readonly Member[]; readonly leaders: readonly number[] };
+/**
+ * The validators of one epoch. `leaders` names members by index for the first views; it is empty unless a genesis sets
+ * it.
+ */
+export type ValidatorSet = {
+  readonly epoch: number;
+  readonly members: readonly Member[];
+  readonly leaders: readonly number[];
+};
 
 export const voteKinds = ['notarize', 'nullify', 'finalize'] as const;
 export type VoteKind = (typeof voteKinds)[number];
 
 /**
- * What a vote says. Views count from 1 in each epoch, and view 0 stands for the last block of the epoch before. `parent` is the view
- * that the block `digest` builds on. A nullify names no block: its `parent` is 0 and its `digest` is empty.
+ * What a vote says. Views count from 1 in each epoch, and view 0 stands for the last block of the epoch before.
+ * `parent` is the view that the block `digest` builds on. A nullify names no block: its `parent` is 0 and its `digest`
+ * is empty.
  */
 export type Ballot = {
-  readonly vote: VoteKind; readonly epoch: number; readonly view: number; readonly parent: number; readonly digest: Digest;
+  readonly vote: VoteKind;
+  readonly epoch: number;
+  readonly view: number;
+  readonly parent: number;
+  readonly digest: Digest;
 };
 
 /** `signer` is an index into the members of the ballot's epoch. */
 export type Vote = { readonly ballot: Ballot; readonly signer: number; readonly signature: Uint8Array };
 
-/** The votes of a quorum. Bit i of `signers` stands for member i. It has their signatures in that order, or one aggregate. */
-export type Certificate = { readonly ballot: Ballot; readonly signers: Uint8Array; readonly signatures: readonly Uint8Array[] };
+/**
+ * The votes of a quorum. Bit i of `signers` stands for member i. It has their signatures in that order, or one
+ * aggregate.
+ */
+export type Certificate = {
+  readonly ballot: Ballot;
+  readonly signers: Uint8Array;
+  readonly signatures: readonly Uint8Array[];
+};
 
 export type SignedBallot = { readonly ballot: Ballot; readonly signature: Uint8Array };
 
 /** Two ballots under one vote key that no honest validator signs both. */
 export type Evidence = { readonly key: string; readonly first: SignedBallot; readonly second: SignedBallot };
 
-export const nullifyBallot = (epoch: number, view: number): Ballot => ({ vote: 'nullify', epoch, view, parent: 0, digest: '' });
+export const nullifyBallot = (epoch: number, view: number): Ballot => ({
+  vote: 'nullify',
+  epoch,
+  view,
+  parent: 0,
+  digest: '',
+});
 
 export const isSameBallot = (a: Ballot, b: Ballot): boolean =>
   a.vote === b.vote && a.epoch === b.epoch && a.view === b.view && a.parent === b.parent && a.digest === b.digest;
@@ -61,7 +86,11 @@ export function areConflicting(a: Ballot, b: Ballot): boolean {
 
 /** A ballot as a signed statement. `chain` is the digest of the genesis, so a vote counts on one chain only. */
 export function ballotBytes(chain: Digest, { vote, epoch, view, parent, digest }: Ballot): Uint8Array {
-  return statementBytes({ domain: `chain/${vote}`, slot: epoch * (viewMax + 1) + view, value: [chain, parent, digest] });
+  return statementBytes({
+    domain: `chain/${vote}`,
+    slot: epoch * (viewMax + 1) + view,
+    value: [chain, parent, digest],
+  });
 }
 
 export const totalPower = ({ members }: ValidatorSet): number => members.reduce((sum, { power }) => sum + power, 0);
@@ -84,13 +113,18 @@ export function bitmapOf(set: ValidatorSet, signers: readonly number[]): Uint8Ar
 
 export function signersOf(bitmap: Uint8Array): number[] {
   const signers: number[] = [];
-  for (let signer = 0; signer < bitmap.length * 8; signer += 1) if ((bitmap[signer >> 3]! >> (signer & 7)) & 1) signers.push(signer);
+  for (let signer = 0; signer < bitmap.length * 8; signer += 1)
+    if ((bitmap[signer >> 3]! >> (signer & 7)) & 1) signers.push(signer);
   return signers;
 }
 
-/** The members that a certificate names; undefined unless it is of this set and they are a quorum. Signatures are not looked at. */
+/**
+ * The members that a certificate names; undefined unless it is of this set and they are a quorum. Signatures are not
+ * looked at.
+ */
 export function quorumIn(set: ValidatorSet, { ballot, signers }: Certificate): readonly Member[] | undefined {
-  if (ballot.epoch !== set.epoch || !isWellFormed(ballot) || signers.length !== Math.ceil(set.members.length / 8)) return undefined;
+  if (ballot.epoch !== set.epoch || !isWellFormed(ballot) || signers.length !== Math.ceil(set.members.length / 8))
+    return undefined;
   const indices = signersOf(signers);
   if (indices.some((index) => index >= set.members.length)) return undefined;
   const members = indices.map((index) => set.members[index]!);
@@ -106,20 +140,38 @@ export const EpochSchema = between(0, epochMax);
 export const ViewSchema = between(0, viewMax);
 
 export const BallotSchema = Schema.Struct({
-  vote: Schema.Literals(voteKinds), epoch: EpochSchema, view: ViewSchema, parent: ViewSchema,
+  vote: Schema.Literals(voteKinds),
+  epoch: EpochSchema,
+  view: ViewSchema,
+  parent: ViewSchema,
   digest: Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{64})?$/u)),
 });
 
-export const VoteSchema = Schema.Struct({ ballot: BallotSchema, signer: between(0, validatorsMax - 1), signature: SignatureSchema });
+export const VoteSchema = Schema.Struct({
+  ballot: BallotSchema,
+  signer: between(0, validatorsMax - 1),
+  signature: SignatureSchema,
+});
 
 export const CertificateSchema = Schema.Struct({
-  ballot: BallotSchema, signers: bytesUpTo(validatorsMax / 8), signatures: listOf(SignatureSchema, validatorsMax),
+  ballot: BallotSchema,
+  signers: bytesUpTo(validatorsMax / 8),
+  signatures: listOf(SignatureSchema, validatorsMax),
 }).annotate({ identifier: 'Certificate' });
 
 const SignedBallotSchema = Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema });
-export const EvidenceSchema = Schema.Struct({ key: VoteKeySchema, first: SignedBallotSchema, second: SignedBallotSchema });
+export const EvidenceSchema = Schema.Struct({
+  key: VoteKeySchema,
+  first: SignedBallotSchema,
+  second: SignedBallotSchema,
+});
 
-const MemberSchema = Schema.Struct({ account: DigestSchema, node: NodeIdSchema, key: VoteKeySchema, power: between(1, powerMax) });
+const MemberSchema = Schema.Struct({
+  account: DigestSchema,
+  node: NodeIdSchema,
+  key: VoteKeySchema,
+  power: between(1, powerMax),
+});
 
 export const ValidatorSetSchema = Schema.Struct({
   epoch: EpochSchema,

@@ -1,15 +1,27 @@
 /** Ties what light clients verify to what contributors trained, the sponsor merged, and the ledger paid. */
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
+import { sometimes } from '../../sometimes.ts';
 import type { Earner } from '../ledger/entries.ts';
 import type { KeptFact } from '../light-client/invariants.ts';
-import { sometimes } from '../../sometimes.ts';
 
 type Table<Item> = { [key: string]: Item };
-type Verified = { readonly model: string; readonly base: string; readonly contributors: readonly Earner[]; readonly fact: KeptFact };
+type Verified = {
+  readonly model: string;
+  readonly base: string;
+  readonly contributors: readonly Earner[];
+  readonly fact: KeptFact;
+};
 type Closed = { readonly model: string; readonly base: string; readonly count: number; paid: Table<Earner> };
 
 /** Everything is by job and round. */
@@ -24,20 +36,31 @@ type Rounds = {
 
 const textOf = (...parts: readonly Value[]): string => toHex(encode(parts));
 
-function faultOf({ made, honest }: Rounds, job: string, place: string, closed: Closed, verified: Verified): string | undefined {
+function faultOf(
+  { made, honest }: Rounds,
+  job: string,
+  place: string,
+  closed: Closed,
+  verified: Verified,
+): string | undefined {
   const { model, base, contributors } = verified;
   if (model !== closed.model || base !== closed.base) return 'the chain has another model';
   const isPaid = (earner: Earner): boolean => textOf(earner) === textOf(closed.paid[earner.account] ?? null);
-  if (contributors.length !== closed.count || !contributors.every(isPaid)) return 'the chain paid other contributors or amounts';
+  if (contributors.length !== closed.count || !contributors.every(isPaid))
+    return 'the chain paid other contributors or amounts';
   const updates = contributors.map(({ update }) => update).sort();
-  if (honest[job] === true && made[textOf(place, base, model, updates)] !== true) return 'its sponsor did not merge it from these updates';
-  const idle = contributors.find(({ account, update }) => honest[account] === true && made[textOf(place, base, account, update)] !== true);
+  if (honest[job] === true && made[textOf(place, base, model, updates)] !== true)
+    return 'its sponsor did not merge it from these updates';
+  const idle = contributors.find(
+    ({ account, update }) => honest[account] === true && made[textOf(place, base, account, update)] !== true,
+  );
   return idle && `${idle.account.slice(0, 8)} did not train its update on the model before`;
 }
 
 function judge(rounds: Rounds, job: string, place: string): Outcome {
   const [closed, waiting] = [rounds.closed[place], rounds.waiting[place]];
-  if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count) return irrelevant;
+  if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count)
+    return irrelevant;
   delete rounds.waiting[place];
   for (const verified of waiting) {
     const fault = faultOf(rounds, job, place, closed, verified);
@@ -59,9 +82,13 @@ function note(rounds: Rounds, observation: Observation, job: string, place: stri
     rounds.closed[place] ??= { model, base, count: data['contributors'] as number, paid: {} };
   } else if (kind === 'contributor-paid') {
     const closed = rounds.closed[place];
-    if (closed !== undefined) closed.paid[account] = { account, update, samples: data['samples'] as number, pay: data['pay'] as number };
+    if (closed !== undefined)
+      closed.paid[account] = { account, update, samples: data['samples'] as number, pay: data['pay'] as number };
   } else {
-    const fact = factOf(observation, `${node} verified the model ${model.slice(0, 8)} of round ${data['round'] as number}`);
+    const fact = factOf(
+      observation,
+      `${node} verified the model ${model.slice(0, 8)} of round ${data['round'] as number}`,
+    );
     (rounds.waiting[place] ??= []).push({ model, base, contributors: data['contributors'] as Earner[], fact });
   }
 }
@@ -101,7 +128,10 @@ export const chainTrainingInvariants: readonly Property[] = [verifiedModelsWereE
 
 export const chainTrainingPhrases: readonly Property[] = [
   {
-    name: 'a light client verifies the last model', kind: 'eventually', watches: ['model-verified'], start: () => null,
+    name: 'a light client verifies the last model',
+    kind: 'eventually',
+    watches: ['model-verified'],
+    start: () => null,
     observe: (_, { data }) => (data['isLast'] === true ? satisfied : unmet),
   },
   sometimes('a sponsor merged a round without a contributor', 'model-merged', ({ missing }) => missing !== 0),

@@ -1,4 +1,7 @@
-/** Models and updates travel between sponsor and contributors. The chain holds their digests, which are the names of their blobs. */
+/**
+ * Models and updates travel between sponsor and contributors. The chain holds their digests, which are the names of
+ * their blobs.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parameterCount } from '../../../ml/models/models.ts';

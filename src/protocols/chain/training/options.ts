@@ -1,20 +1,30 @@
-/** What a scenario may set under `chainTraining`. Data and model have the words of `training`. Durations decode to microseconds. */
+/**
+ * What a scenario may set under `chainTraining`. Data and model have the words of `training`. Durations decode to
+ * microseconds.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { between, SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { onlyFor } from '../../idle-keys.ts';
+import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
+import {
+  learningAdvice,
+  learningFiles,
+  learningWords,
+  notesOnData,
+  partitionAdvice,
+  prepareLearning,
+  type LearningOptions,
+} from '../../learning/training/learning.ts';
+import { modelModules } from '../../learning/training/model.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
-import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from '../../learning/training/learning.ts';
-import type { LearningOptions } from '../../learning/training/learning.ts';
-import { modelModules } from '../../learning/training/model.ts';
 
-const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
+  described(withDefault(schema, usual), about);
 
 const Words = Schema.Struct({
   ...learningWords,
@@ -22,10 +32,22 @@ const Words = Schema.Struct({
   rounds: option(between(1, roundsMax), 10, 'Rounds of the job.'),
   localEpochs: option(between(1, 1_000), 1, 'Passes over its shard that a contributor makes a round.'),
   batch: option(between(1, 65_536), 32, 'Samples of one step.'),
-  momentum: option(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9, 'Momentum, reset each round.'),
+  momentum: option(
+    Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })),
+    0.9,
+    'Momentum, reset each round.',
+  ),
   roundTimeout: option(DurationUs, '4s', 'When the sponsor closes a round although some contributors are missing.'),
-  reward: option(between(1, Number.MAX_SAFE_INTEGER), 1_000, 'Tokens that a round pays, by samples. The job locks those of all rounds.'),
-  deadlineBlocks: option(between(1, jobBlocksMax), 100_000, 'Blocks after which an unfinished job ends, and its escrow returns.'),
+  reward: option(
+    between(1, Number.MAX_SAFE_INTEGER),
+    1_000,
+    'Tokens that a round pays, by samples. The job locks those of all rounds.',
+  ),
+  deadlineBlocks: option(
+    between(1, jobBlocksMax),
+    100_000,
+    'Blocks after which an unfinished job ends, and its escrow returns.',
+  ),
   watchers: option(between(0, limits.nodesMax), 8, 'How many light clients verify each model, from the first on.'),
 });
 
@@ -42,13 +64,22 @@ function prepare(section: ValueMap, input: PrepareInput): ValueMap {
   const { sponsor: sponsors = 0, contributor: contributors = 0 } = input.counts;
   if (sponsors === 0 && contributors === 0) return section;
   if (sponsors !== 1) {
-    throw new SectionRefused(`a job has one sponsor, and the scenario has ${sponsors}: write \`sponsor: 1\` under \`nodes\``, []);
+    throw new SectionRefused(
+      `a job has one sponsor, and the scenario has ${sponsors}: write \`sponsor: 1\` under \`nodes\``,
+      [],
+    );
   }
   if (contributors < 1 || contributors > acceptedMax) {
-    throw new SectionRefused(`a job needs 1 to ${acceptedMax} contributors, and the scenario has ${contributors}: change \`nodes\``, []);
+    throw new SectionRefused(
+      `a job needs 1 to ${acceptedMax} contributors, and the scenario has ${contributors}: change \`nodes\``,
+      [],
+    );
   }
   try {
-    return { ...section, ...prepareLearning(wordsOf(section), { ...input, counts: { ...input.counts, worker: contributors } }) };
+    return {
+      ...section,
+      ...prepareLearning(wordsOf(section), { ...input, counts: { ...input.counts, worker: contributors } }),
+    };
   } catch (error) {
     throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
   }
@@ -61,7 +92,7 @@ export const chainTrainingSection: SectionDefinition = {
   sizes: ['rounds'],
   files: (section) => learningFiles(wordsOf(section)),
   summaryFor: (_, node) =>
-    (parseNodeId(node)?.role === 'light-client' ? { callsProgram: false, blobsUnder: ['model'] } : undefined),
+    parseNodeId(node)?.role === 'light-client' ? { callsProgram: false, blobsUnder: ['model'] } : undefined,
   modules: (section) => modelModules(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
@@ -73,4 +104,5 @@ export const chainTrainingSection: SectionDefinition = {
   advise: (section) => [...learningAdvice(wordsOf(section)), ...partitionAdvice(wordsOf(section))].map(renamed),
 };
 
-export const chainTrainingOptionsOf = (config: ValueMap): ChainTrainingOptions => config[key] as unknown as ChainTrainingOptions;
+export const chainTrainingOptionsOf = (config: ValueMap): ChainTrainingOptions =>
+  config[key] as unknown as ChainTrainingOptions;

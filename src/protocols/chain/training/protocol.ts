@@ -1,4 +1,7 @@
-/** Training on the chain. The ledger has the job and its rounds (protocols/chain/ledger/jobs); this protocol moves the vectors. */
+/**
+ * Training on the chain. The ledger has the job and its rounds (protocols/chain/ledger/jobs); this protocol moves the
+ * vectors.
+ */
 import { defineProtocol } from '../../define.ts';
 import { chainTrainingInvariants, chainTrainingPhrases } from './invariants.ts';
 import { chainTrainingMessages } from './messages.ts';
@@ -6,12 +9,14 @@ import { chainTrainingSection } from './options.ts';
 
 export const chainTrainingProtocol = defineProtocol({
   name: 'chain-training',
-  about: 'A sponsor merges the updates that contributors have named on the chain, and light clients verify each model and its earners.',
+  about:
+    'A sponsor merges the updates that contributors have named on the chain, and light clients verify each model and its earners.',
   version: 1,
   transport: 'stream',
   tolerates: {
     crash: 'any nodes; rounds close while the chain grows and the sponsor and one contributor are up',
-    byzantine: 'malformed updates and false sample counts earn nothing; a contributor can bias the mean, and a sponsor name any model',
+    byzantine:
+      'malformed updates and false sample counts earn nothing; a contributor can bias the mean, and a sponsor name any model',
     liars: ['validator', 'light-client', 'sponsor', 'contributor'],
   },
   messages: chainTrainingMessages,
@@ -26,8 +31,14 @@ export const chainTrainingProtocol = defineProtocol({
   section: chainTrainingSection,
   invariants: chainTrainingInvariants,
   phrases: chainTrainingPhrases,
-  measures: [{
-    name: 'chainAccuracy', about: 'The share of test samples that the current model of a job on the chain classifies correctly.',
-    bounds: { min: 0, max: 1 }, kind: 'model-current', field: 'accuracy', roundField: 'round',
-  }],
+  measures: [
+    {
+      name: 'chainAccuracy',
+      about: 'The share of test samples that the current model of a job on the chain classifies correctly.',
+      bounds: { min: 0, max: 1 },
+      kind: 'model-current',
+      field: 'accuracy',
+      roundField: 'round',
+    },
+  ],
 });

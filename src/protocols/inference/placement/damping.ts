@@ -1,6 +1,6 @@
 /**
- * Bounds the planning and the moves that one server can cause, as route flap damping does (RFC 2439): each change of its figures adds
- * to a penalty, which falls with time.
+ * Bounds the planning and the moves that one server can cause, as route flap damping does (RFC 2439): each change of
+ * its figures adds to a penalty, which falls with time.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Offer } from './messages.ts';
@@ -15,14 +15,34 @@ const promptOffersMax = 8;
 
 function figuresOf(offer: Offer | undefined): string {
   if (offer === undefined) return 'absent';
-  const { incarnation, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, device: { duty, isMetered } } = offer;
+  const {
+    incarnation,
+    memoryBytes,
+    flopsPerSecond,
+    bitsPerSecond,
+    roundTripUs,
+    fixed,
+    device: { duty, isMetered },
+  } = offer;
   const span = fixed === null ? 'free' : [fixed.span?.from, fixed.span?.to];
-  return [incarnation, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, span, duty === 'serving', isMetered].join();
+  return [
+    incarnation,
+    memoryBytes,
+    flopsPerSecond,
+    bitsPerSecond,
+    roundTripUs,
+    span,
+    duty === 'serving',
+    isMetered,
+  ].join();
 }
 
 export const isFlapping = ({ penalties }: Placement, server: NodeId): boolean => (penalties[server] ?? 0) > changesMax;
 
-/** Counts the offers that came, went or changed since `before`. Returns whether to plan now; otherwise they wait for the next beat. */
+/**
+ * Counts the offers that came, went or changed since `before`. Returns whether to plan now; otherwise they wait for the
+ * next beat.
+ */
 export function noteOffers(turn: ServerTurn, before: View): boolean {
   const { view } = turn.state;
   if (view === before) return false;
@@ -34,7 +54,8 @@ export function noteOffers(turn: ServerTurn, before: View): boolean {
     const penalty = Math.min(penaltyMax, (penalties[server] ?? 0) + Number(figuresOf(old) !== figuresOf(offer)));
     const count = (offersInBeat[server] ?? 0) + 1;
     turn.set({ penalties: { ...penalties, [server]: penalty }, offersInBeat: { ...offersInBeat, [server]: count } });
-    if (isFlapping(turn.state, server) && (penalties[server] ?? 0) <= changesMax) turn.observe('layer-server-flaps', { server });
+    if (isFlapping(turn.state, server) && (penalties[server] ?? 0) <= changesMax)
+      turn.observe('layer-server-flaps', { server });
     isPrompt ||= count <= promptOffersMax;
   }
   return isPrompt;
@@ -45,5 +66,9 @@ export function easePenalties(turn: ServerTurn): void {
   const { beats, penalties } = turn.state;
   turn.set({ offersInBeat: {} });
   if (beats % beatsPerChange !== 0) return;
-  turn.set({ penalties: Object.fromEntries(Object.entries(penalties).flatMap(([server, one]) => (one > 1 ? [[server, one - 1]] : []))) });
+  turn.set({
+    penalties: Object.fromEntries(
+      Object.entries(penalties).flatMap(([server, one]) => (one > 1 ? [[server, one - 1]] : [])),
+    ),
+  });
 }

@@ -1,15 +1,14 @@
-/** Weights travel blob by blob, by digest. A server asks each holder for one blob at a time, and gives a few at a time. */
+/**
+ * Weights travel blob by blob, by digest. A server asks each holder for one blob at a time, and gives a few at a time.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
-import { includes } from './spans.ts';
-import type { Span } from './spans.ts';
-import { beatsOf } from './state.ts';
-import type { Placement, ServerTurn } from './state.ts';
+import { includes, type Span } from './spans.ts';
+import { beatsOf, type Placement, type ServerTurn } from './state.ts';
 import { serversOf, without } from './view.ts';
 
 /** Of fetches, and again of uploads. */
@@ -21,28 +20,40 @@ const allowanceBeats = 60;
 export const assumedBitsPerSecond = 100_000_000;
 
 export const blobsOf = ({ setup }: Placement, span: Span | null): BlobRef[] =>
-  (span === null ? [] : weightBlobs(setup.manifest, span.from, span.to));
+  span === null ? [] : weightBlobs(setup.manifest, span.from, span.to);
 
 export const missingOf = (state: Placement, span: Span | null): BlobRef[] =>
   blobsOf(state, span).filter(({ blob }) => !(blob in state.pieces));
 
 /** The servers that say they have a blob. */
 export function holdersOf({ setup, view }: Placement, { blob }: BlobRef): NodeId[] {
-  const layers = [...setup.manifest.layers.keys()].filter((layer) => setup.manifest.layers[layer]!.some(({ sha256 }) => sha256 === blob));
-  return serversOf(view).filter((server) =>
-    view[server]!.offer.hasAllWeights || layers.some((layer) => includes(view[server]!.offer.serving, layer)));
+  const layers = [...setup.manifest.layers.keys()].filter((layer) =>
+    setup.manifest.layers[layer]!.some(({ sha256 }) => sha256 === blob),
+  );
+  return serversOf(view).filter(
+    (server) =>
+      view[server]!.offer.hasAllWeights || layers.some((layer) => includes(view[server]!.offer.serving, layer)),
+  );
 }
 
 function dueBeatOf(state: Placement, { bytes }: BlobRef, failures: number): number {
   const transferUs = (8e6 * bytes) / (state.bitsPerSecond ?? assumedBitsPerSecond);
-  return state.beats + 1 + beatsOf(state, (state.setup.options.fetchTimeout + 2 * transferUs) * (1 << Math.min(failures, doublingsMax)));
+  return (
+    state.beats +
+    1 +
+    beatsOf(state, (state.setup.options.fetchTimeout + 2 * transferUs) * (1 << Math.min(failures, doublingsMax)))
+  );
 }
 
-/** Asks for missing blobs. Of the holders that have failed least, it prefers one that is not a source of all weights, then a near one. */
+/**
+ * Asks for missing blobs. Of the holders that have failed least, it prefers one that is not a source of all weights,
+ * then a near one.
+ */
 export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): void {
   const { failures, view, beats } = turn.state;
   const failuresOf = (holder: NodeId): number => failures[holder]?.count ?? 0;
-  const distanceOf = (holder: NodeId): number => Number(view[holder]!.offer.hasAllWeights) * 1e9 + (view[holder]!.roundTripUs ?? 0);
+  const distanceOf = (holder: NodeId): number =>
+    Number(view[holder]!.offer.hasAllWeights) * 1e9 + (view[holder]!.roundTripUs ?? 0);
   for (const piece of missing) {
     const { fetches } = turn.state;
     if (Object.keys(fetches).length >= transfersMax) return;
@@ -52,7 +63,8 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
     const best = holders.filter((one) => failuresOf(one) === fewest);
     // A holder on a metered link, or one whose device declines work, gives only what no other does.
     const free = best.filter((one) => !view[one]!.offer.device.isMetered && view[one]!.offer.device.duty === 'serving');
-    const [holder] = (free.length > 0 ? free : best).filter((one) => !(one in fetches) && failures[one]?.beat !== beats)
+    const [holder] = (free.length > 0 ? free : best)
+      .filter((one) => !(one in fetches) && failures[one]?.beat !== beats)
       .sort((a, b) => distanceOf(a) - distanceOf(b));
     if (holder === undefined) continue;
     const asked = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
@@ -124,7 +136,10 @@ export function tendTransfers(turn: ServerTurn, isBeat: boolean): void {
     else if (fetches[holder]!.dueBeat <= beats) failFetch(turn, holder, 'late');
   }
   if (isBeat && beats % allowanceBeats === 0) {
-    turn.set({ givenBytes: {}, failures: Object.fromEntries(Object.entries(failures).filter(([holder]) => holder in view)) });
+    turn.set({
+      givenBytes: {},
+      failures: Object.fromEntries(Object.entries(failures).filter(([holder]) => holder in view)),
+    });
   }
   if (uploads.length === 0) return;
   const living = uploads.filter(({ asker, sent }) => asker in view && (sent?.dueBeat ?? Infinity) > beats);

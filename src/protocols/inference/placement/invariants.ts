@@ -1,11 +1,9 @@
 /** Properties of placement. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Fact, Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Fact, type Property } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
 import { comparePlans } from './plans.ts';
-import { includes, layersOf } from './spans.ts';
-import type { Span } from './spans.ts';
+import { includes, layersOf, type Span } from './spans.ts';
 
 type Planned = { epoch: number; plan: string; potential: readonly number[] };
 
@@ -30,7 +28,14 @@ const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact
 };
 
 const restsAfterSeconds = 30;
-const causes = ['world-restored', 'world-killed', 'world-left', 'world-fault-hit', 'layers-doubted', 'layers-not-loaded'];
+const causes = [
+  'world-restored',
+  'world-killed',
+  'world-left',
+  'world-fault-hit',
+  'layers-doubted',
+  'layers-not-loaded',
+];
 
 /** It judges by what servers load, not by their plans. It suits scenarios whose spans are fetched within seconds. */
 const serversRest: Property<{ disturbedAt: number }> = {
@@ -44,7 +49,10 @@ const serversRest: Property<{ disturbedAt: number }> = {
       return irrelevant;
     }
     if (observation.at - state.disturbedAt <= restsAfterSeconds * 1e6) return satisfied;
-    return violated(`${observation.node} still moves, although no node came, went or failed`, factOf(observation, 'changed its span'));
+    return violated(
+      `${observation.node} still moves, although no node came, went or failed`,
+      factOf(observation, 'changed its span'),
+    );
   },
 };
 
@@ -57,7 +65,9 @@ const coveredAtEnd: Property<{ layers: number; spans: Record<NodeId, Span> }> = 
     const { kind, node } = observation;
     if (kind === 'world-run-ended') {
       const spans = Object.values(state.spans);
-      const holes = layersOf({ from: 0, to: state.layers }).filter((layer) => !spans.some((span) => includes(span, layer)));
+      const holes = layersOf({ from: 0, to: state.layers }).filter(
+        (layer) => !spans.some((span) => includes(span, layer)),
+      );
       return holes.length === 0 ? satisfied : violated(`no honest server holds the layers ${holes.join(', ')}`);
     }
     delete state.spans[node];
@@ -75,5 +85,9 @@ export const placementInvariants: readonly Property[] = [plansRise];
 export const placementPhrases: readonly Property[] = [
   serversRest,
   coveredAtEnd,
-  sometimes('a server fetched weights from a peer that had fetched them', 'weights-fetched', ({ isSource }) => isSource === false),
+  sometimes(
+    'a server fetched weights from a peer that had fetched them',
+    'weights-fetched',
+    ({ isSource }) => isSource === false,
+  ),
 ];

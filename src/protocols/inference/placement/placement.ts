@@ -3,8 +3,7 @@ import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { HostEvent } from '../../../kernel/contract.ts';
 import type { DeviceReading } from '../../../kernel/device.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { fitReport } from '../../device-policy/rules.ts';
@@ -16,8 +15,7 @@ import { promiseOf } from './options.ts';
 import { hasGathered, offerOf, replan, watchProgress } from './planning.ts';
 import type { Span } from './spans.ts';
 import type { Placement, PlacementSetup, ServerTurn } from './state.ts';
-import { addDoubt, Turn, watch } from './view.ts';
-import type { Stepped, WatchInput } from './view.ts';
+import { addDoubt, Turn, watch, type Stepped, type WatchInput } from './view.ts';
 
 export type PlacementInput =
   | WatchInput
@@ -32,13 +30,38 @@ export function startPlacement(setup: PlacementSetup): Placement {
   const { manifest, options, self, hasAllWeights } = setup;
   const pieces = hasAllWeights ? weightBlobs(manifest, 0, manifest.layers.length) : [];
   return {
-    setup, view: {}, doubts: [], beatAt: 0, beats: 0, listeners: {}, offer: null,
-    reading: null, device: fitReport, memoryBytes: promiseOf(options, self) ?? Number.MAX_SAFE_INTEGER,
-    flopsPerSecond: null, bitsPerSecond: null, roundTripUs: null,
-    plan: [], members: '', epoch: 0, hasGathered: false, searched: '', penalties: {}, offersInBeat: {}, lateSince: {}, shortage: null,
-    serving: null, pieces: Object.fromEntries(pieces.map((piece) => [piece.blob, piece])),
-    task: null, tasksBegun: 0, isWarm: false, restsUntil: 0,
-    fetches: {}, failures: {}, uploads: [], givenBytes: {},
+    setup,
+    view: {},
+    doubts: [],
+    beatAt: 0,
+    beats: 0,
+    listeners: {},
+    offer: null,
+    reading: null,
+    device: fitReport,
+    memoryBytes: promiseOf(options, self) ?? Number.MAX_SAFE_INTEGER,
+    flopsPerSecond: null,
+    bitsPerSecond: null,
+    roundTripUs: null,
+    plan: [],
+    members: '',
+    epoch: 0,
+    hasGathered: false,
+    searched: '',
+    penalties: {},
+    offersInBeat: {},
+    lateSince: {},
+    shortage: null,
+    serving: null,
+    pieces: Object.fromEntries(pieces.map((piece) => [piece.blob, piece])),
+    task: null,
+    tasksBegun: 0,
+    isWarm: false,
+    restsUntil: 0,
+    fetches: {},
+    failures: {},
+    uploads: [],
+    givenBytes: {},
   };
 }
 
@@ -46,7 +69,8 @@ export const servedSpan = ({ serving }: Placement): Span | null => serving;
 
 function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked): void {
   const { setup, listeners, beats, offer: own, view } = turn.state;
-  if (from in listeners || Object.keys(listeners).length < listenersMax) turn.set({ listeners: { ...listeners, [from]: beats } });
+  if (from in listeners || Object.keys(listeners).length < listenersMax)
+    turn.set({ listeners: { ...listeners, [from]: beats } });
   if (own !== null) turn.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
   for (const { server, incarnation, reason } of doubts) {
     const offer = server === setup.self ? own : view[server]?.offer;
@@ -59,7 +83,9 @@ function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked)
 
 /** The median over its peers. Like the rate of the link, it changes only for a figure that is twice as good. */
 function measureRoundTrip(turn: ServerTurn): void {
-  const trips = Object.values(turn.state.view).flatMap((sighting) => sighting.roundTripUs ?? []).sort((a, b) => a - b);
+  const trips = Object.values(turn.state.view)
+    .flatMap((sighting) => sighting.roundTripUs ?? [])
+    .sort((a, b) => a - b);
   const medianUs = Math.max(1, trips[(trips.length - 1) >> 1] ?? Infinity);
   if (2 * medianUs < (turn.state.roundTripUs ?? Infinity)) turn.set({ roundTripUs: medianUs });
 }
@@ -81,23 +107,47 @@ function take(turn: ServerTurn, input: PlacementInput): void {
   watch(turn, input);
   if (input.type === 'message') hear(turn, input.from, input.message);
   if (input.type !== 'beat') return;
-  turn.set({ beats: beats + 1, listeners: Object.fromEntries(Object.entries(listeners).filter(([, at]) => beats - at < listeningBeats)) });
+  turn.set({
+    beats: beats + 1,
+    listeners: Object.fromEntries(Object.entries(listeners).filter(([, at]) => beats - at < listeningBeats)),
+  });
   easePenalties(turn);
   watchProgress(turn);
 }
 
-const offerFields = ['flopsPerSecond', 'bitsPerSecond', 'roundTripUs', 'memoryBytes', 'reading', 'serving', 'plan'] as const;
+const offerFields = [
+  'flopsPerSecond',
+  'bitsPerSecond',
+  'roundTripUs',
+  'memoryBytes',
+  'reading',
+  'serving',
+  'plan',
+] as const;
 
 function hasNewOffer(before: Placement, state: Placement): boolean {
-  return offerFields.some((field) => before[field] !== state[field]) && !equalBytes(encode(offerOf(state)), encode(state.offer));
+  return (
+    offerFields.some((field) => before[field] !== state[field]) &&
+    !equalBytes(encode(offerOf(state)), encode(state.offer))
+  );
 }
 
 function announce(turn: ServerTurn): void {
-  const { setup: { self, servers, clients }, offer: before, listeners, view } = turn.state;
+  const {
+    setup: { self, servers, clients },
+    offer: before,
+    listeners,
+    view,
+  } = turn.state;
   const offer = { ...offerOf(turn.state)!, revision: (before?.revision ?? 0) + 1 };
   turn.set({ offer });
-  const nodes = new Set([...Object.keys(listeners), ...Object.keys(view), ...(before === null ? [...servers, ...clients] : [])]);
-  for (const node of inIdOrder(nodes)) if (node !== self) turn.send(node, { kind: 'LayersOffered', askedAt: null, offer });
+  const nodes = new Set([
+    ...Object.keys(listeners),
+    ...Object.keys(view),
+    ...(before === null ? [...servers, ...clients] : []),
+  ]);
+  for (const node of inIdOrder(nodes))
+    if (node !== self) turn.send(node, { kind: 'LayersOffered', askedAt: null, offer });
 }
 
 /** `now` is the input's `mono`. */

@@ -1,16 +1,13 @@
 /** A server's part in the shared plan: what it offers, whom it counts on, and when it plans. */
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { mayFetch } from '../../device-policy/rules.ts';
 import { isFlapping } from './damping.ts';
 import { assumedBitsPerSecond } from './fetching.ts';
 import type { Offer } from './messages.ts';
 import { pinOf } from './options.ts';
-import { highestPlan, isHeld, nextPlan, plannedSpan, planText } from './plans.ts';
-import type { Member, RankedPlan } from './plans.ts';
+import { highestPlan, isHeld, nextPlan, plannedSpan, planText, type Member, type RankedPlan } from './plans.ts';
 import { includes, isSameSpan, layersOf, memoryOf } from './spans.ts';
-import { beatsOf } from './state.ts';
-import type { Placement, ServerTurn } from './state.ts';
+import { beatsOf, type Placement, type ServerTurn } from './state.ts';
 import { addDoubt, askAll, isDoubted } from './view.ts';
 import { shortageWords } from './words.ts';
 
@@ -24,11 +21,28 @@ function fixedOf({ setup, reading, serving, memoryBytes }: Placement): Offer['fi
 
 /** What the server would announce now, under the revision that it last used. */
 export function offerOf(state: Placement): Offer | null {
-  const { setup: { manifest, incarnation, hasAllWeights }, flopsPerSecond, memoryBytes, device, serving, plan } = state;
+  const {
+    setup: { manifest, incarnation, hasAllWeights },
+    flopsPerSecond,
+    memoryBytes,
+    device,
+    serving,
+    plan,
+  } = state;
   if (flopsPerSecond === null || state.reading === null) return null;
   return {
-    model: manifest.digest, incarnation, revision: state.offer?.revision ?? 0, memoryBytes, device, hasAllWeights, serving, plan,
-    flopsPerSecond, bitsPerSecond: state.bitsPerSecond ?? assumedBitsPerSecond, roundTripUs: state.roundTripUs ?? 0, fixed: fixedOf(state),
+    model: manifest.digest,
+    incarnation,
+    revision: state.offer?.revision ?? 0,
+    memoryBytes,
+    device,
+    hasAllWeights,
+    serving,
+    plan,
+    flopsPerSecond,
+    bitsPerSecond: state.bitsPerSecond ?? assumedBitsPerSecond,
+    roundTripUs: state.roundTripUs ?? 0,
+    fixed: fixedOf(state),
   };
 }
 
@@ -36,30 +50,75 @@ export function offerOf(state: Placement): Offer | null {
 const isMeasured = ({ view }: Placement, server: NodeId): boolean => (view[server]?.offer.roundTripUs ?? 0) > 0;
 
 function membersOf(state: Placement, own: Offer): Member[] {
-  return inIdOrder([state.setup.self, ...Object.keys(state.view).filter((server) => isMeasured(state, server))]).map((server) => {
-    const offer = state.view[server]?.offer ?? own;
-    const { memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, device } = offer;
-    const isReliable = device.duty === 'serving' && !isDoubted(state, server, offer);
-    return { server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, isReliable, isMetered: device.isMetered };
-  });
+  return inIdOrder([state.setup.self, ...Object.keys(state.view).filter((server) => isMeasured(state, server))]).map(
+    (server) => {
+      const offer = state.view[server]?.offer ?? own;
+      const { memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, device } = offer;
+      const isReliable = device.duty === 'serving' && !isDoubted(state, server, offer);
+      return {
+        server,
+        memoryBytes,
+        flopsPerSecond,
+        bitsPerSecond,
+        roundTripUs,
+        fixed,
+        serving,
+        isReliable,
+        isMetered: device.isMetered,
+      };
+    },
+  );
 }
 
-const memberText = ({ server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, isReliable }: Member): string =>
-  [server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed === null, fixed?.span?.from, fixed?.span?.to, isReliable].join();
+const memberText = ({
+  server,
+  memoryBytes,
+  flopsPerSecond,
+  bitsPerSecond,
+  roundTripUs,
+  fixed,
+  isReliable,
+}: Member): string =>
+  [
+    server,
+    memoryBytes,
+    flopsPerSecond,
+    bitsPerSecond,
+    roundTripUs,
+    fixed === null,
+    fixed?.span?.from,
+    fixed?.span?.to,
+    isReliable,
+  ].join();
 
 /** Until it has heard all servers, or has waited for them, a server takes plans and makes none. */
 export function hasGathered(state: Placement): boolean {
-  const { setup: { servers, self, options }, roundTripUs, beats } = state;
+  const {
+    setup: { servers, self, options },
+    roundTripUs,
+    beats,
+  } = state;
   const hasAnswered = (server: NodeId): boolean =>
-    (server === self ? servers.every((one) => one === self) || roundTripUs !== null : isMeasured(state, server));
+    server === self ? servers.every((one) => one === self) || roundTripUs !== null : isMeasured(state, server);
   return state.hasGathered || beats > beatsOf(state, options.gatherFor) || [self, ...servers].every(hasAnswered);
 }
 
 const membersText = (members: readonly Member[]): string => members.map(memberText).join(' ');
 
-/** The next plan and its members, or null if there is nothing new to search. Servers that flap count only if the others leave a hole. */
+/**
+ * The next plan and its members, or null if there is nothing new to search. Servers that flap count only if the others
+ * leave a hole.
+ */
 function choosePlan(state: Placement, own: Offer): (RankedPlan & { readonly members: readonly Member[] }) | null {
-  const { setup: { costs, needsTwo, options: { replicas, margin } }, view, plan: before } = state;
+  const {
+    setup: {
+      costs,
+      needsTwo,
+      options: { replicas, margin },
+    },
+    view,
+    plan: before,
+  } = state;
   const everyone = membersOf(state, own);
   const steady = everyone.filter(({ server }) => !isFlapping(state, server));
   const planWith = (members: readonly Member[], choose = state.hasGathered ? nextPlan : highestPlan) => {
@@ -69,37 +128,63 @@ function choosePlan(state: Placement, own: Offer): (RankedPlan & { readonly memb
     return { ...chosen, members, isHeld: isHeld(planning, chosen) };
   };
   const counted = membersText(steady) === state.members ? steady : everyone;
-  if (searchText(state, own) === state.searched && planText(planWith(counted, highestPlan).plan) === planText(before)) return null;
+  if (searchText(state, own) === state.searched && planText(planWith(counted, highestPlan).plan) === planText(before))
+    return null;
   const first = planWith(steady);
   return first.isHeld || steady.length === everyone.length ? first : planWith(everyone);
 }
 
 const searchText = (state: Placement, own: Offer): string =>
-  [state.hasGathered, ...membersOf(state, own).map((one) => [memberText(one), one.isMetered, isFlapping(state, one.server)])].join();
+  [
+    state.hasGathered,
+    ...membersOf(state, own).map((one) => [memberText(one), one.isMetered, isFlapping(state, one.server)]),
+  ].join();
 
 export function replan(turn: ServerTurn, own: Offer): void {
   const chosen = choosePlan(turn.state, own);
   if (chosen === null) return;
-  const { setup: { costs }, plan: before, shortage } = turn.state;
+  const {
+    setup: { costs },
+    plan: before,
+    shortage,
+  } = turn.state;
   const { plan, potential, members } = chosen;
   const text = membersText(members);
   const epoch = turn.state.epoch + Number(text !== turn.state.members);
   const isShort = turn.state.hasGathered && potential[0]! < costs.count;
-  const words = isShort ? shortageWords(costs, members.map(({ memoryBytes }) => memoryBytes)) : null;
+  const words = isShort
+    ? shortageWords(
+        costs,
+        members.map(({ memoryBytes }) => memoryBytes),
+      )
+    : null;
   turn.set({ plan, members: text, epoch, shortage: words, searched: searchText(turn.state, own) });
   if (planText(plan) !== planText(before)) turn.observe('layers-planned', { epoch, plan: planText(plan), potential });
-  if (words !== null && words !== shortage) turn.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
+  if (words !== null && words !== shortage)
+    turn.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
 }
 
-/** Once a beat: notes who does not serve its planned span although the weights can be had, and doubts those that take too long. */
+/**
+ * Once a beat: notes who does not serve its planned span although the weights can be had, and doubts those that take
+ * too long.
+ */
 export function watchProgress(turn: ServerTurn): void {
-  const { setup: { self, costs, options }, view, plan, beats, offer: own } = turn.state;
+  const {
+    setup: { self, costs, options },
+    view,
+    plan,
+    beats,
+    offer: own,
+  } = turn.state;
   if (own === null) return;
   const servers = inIdOrder([self, ...Object.keys(view)]);
   const offerBy = (server: NodeId): Offer => view[server]?.offer ?? own;
-  const canBeHad = (layer: number): boolean => servers.some((one) => offerBy(one).hasAllWeights || includes(offerBy(one).serving, layer));
+  const canBeHad = (layer: number): boolean =>
+    servers.some((one) => offerBy(one).hasAllWeights || includes(offerBy(one).serving, layer));
   const late = layersOf({ from: 0, to: costs.count }).every(canBeHad)
-    ? servers.filter((server) => !isFlapping(turn.state, server) && !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)))
+    ? servers.filter(
+        (server) => !isFlapping(turn.state, server) && !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)),
+      )
     : [];
   const lateSince = Object.fromEntries(late.map((server) => [server, turn.state.lateSince[server] ?? beats]));
   turn.set({ lateSince });

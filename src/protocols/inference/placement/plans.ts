@@ -1,18 +1,16 @@
 /**
  * Which server holds which span. Every server keeps a whole plan, and all rank plans by one potential.
  *
- * A server replaces its plan only by one that ranks strictly higher, whether it found that plan or heard it. The order is total and
- * plans are finite, so while the members stay the same its plan changes finitely often, no matter what others send or when. Servers with
- * the same members end with the same plan, the highest that any of them held.
+ * A server replaces its plan only by one that ranks strictly higher, whether it found that plan or heard it. The order
+ * is total and plans are finite, so while the members stay the same its plan changes finitely often, no matter what
+ * others send or when. Servers with the same members end with the same plan, the highest that any of them held.
  *
- * In Petals (Borzunov et al. 2023) each server moves alone on what it last heard, so two can move to the same gap and back for ever.
- * Here two proposals are two whole plans, and one of them wins.
+ * In Petals (Borzunov et al. 2023) each server moves alone on what it last heard, so two can move to the same gap and
+ * back for ever. Here two proposals are two whole plans, and one of them wins.
  */
-import { compareText } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import type { Plan } from './messages.ts';
-import { lengthOf, memoryOf, overlapOf, reachOf, stepUs } from './spans.ts';
-import type { Figures, LayerCosts, Span } from './spans.ts';
+import { lengthOf, memoryOf, overlapOf, reachOf, stepUs, type Figures, type LayerCosts, type Span } from './spans.ts';
 import { tile } from './tiling.ts';
 
 export type Member = Figures & {
@@ -28,7 +26,10 @@ export type Member = Figures & {
 
 /** `members` are in id order. */
 export type Planning = {
-  readonly costs: LayerCosts; readonly members: readonly Member[]; readonly replicas: number; readonly margin: number;
+  readonly costs: LayerCosts;
+  readonly members: readonly Member[];
+  readonly replicas: number;
+  readonly margin: number;
   /** Whether clients verify, so that a layer with only one reliable holder is a hole too. */
   readonly needsTwo?: boolean | undefined;
 };
@@ -37,8 +38,9 @@ export type Planning = {
 export type Spans = readonly (Span | null)[];
 
 /**
- * Compared from the left: the layers with a holder; with one, two and three reliable holders; with two and three of any kind; the
- * servers with a span; the tokens per second of the slowest layer. A false doubt thus never costs a layer its only holder.
+ * Compared from the left: the layers with a holder; with one, two and three reliable holders; with two and three of any
+ * kind; the servers with a span; the tokens per second of the slowest layer. A false doubt thus never costs a layer its
+ * only holder.
  */
 type Potential = readonly number[];
 const countTerms = 7;
@@ -70,14 +72,21 @@ function add(tally: Tally, costs: LayerCosts, member: Member, span: Span): Tally
 
 function potentialOfTally({ holders, reliable, rates, busy }: Tally, replicas: number): Potential {
   const layers = (counts: readonly number[], least: number): number =>
-    (least > replicas ? 0 : counts.reduce((sum, count) => sum + Number(count >= least), 0));
+    least > replicas ? 0 : counts.reduce((sum, count) => sum + Number(count >= least), 0);
   return [
-    layers(holders, 1), layers(reliable, 1), layers(reliable, 2), layers(reliable, 3), layers(holders, 2), layers(holders, 3), busy,
+    layers(holders, 1),
+    layers(reliable, 1),
+    layers(reliable, 2),
+    layers(reliable, 3),
+    layers(holders, 2),
+    layers(holders, 3),
+    busy,
     Math.min(...rates),
   ];
 }
 
-const potentialOf = (planning: Planning, spans: Spans): Potential => potentialOfTally(tallyOf(planning, spans), planning.replicas);
+const potentialOf = (planning: Planning, spans: Spans): Potential =>
+  potentialOfTally(tallyOf(planning, spans), planning.replicas);
 
 /** Positive if `a` is higher in its first `terms` terms. */
 function comparePotentials(a: Potential, b: Potential, terms = a.length): number {
@@ -119,9 +128,15 @@ function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): 
     const member = members[index]!;
     const { holders, reliable, rates, busy } = tallyOf(planning, spans.with(index, null));
     for (const span of longestSpans(costs, member.memoryBytes)) {
-      const tally = add({ holders: [...holders], reliable: [...reliable], rates: [...rates], busy }, costs, member, span);
+      const tally = add(
+        { holders: [...holders], reliable: [...reliable], rates: [...rates], busy },
+        costs,
+        member,
+        span,
+      );
       const after = potentialOfTally(tally, replicas);
-      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin)) continue;
+      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin))
+        continue;
       const fetched = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
       const slowness = tally.rates.reduce((sum, rate) => sum + (rate > 0 ? 1 / rate : 0), 0);
       const rank = [...after.slice(0, countTerms), -Number(member.isMetered), after[countTerms]!, -fetched, -slowness];
@@ -140,18 +155,26 @@ function climb(planning: Planning, start: Spans): Spans {
   for (const index of idle.sort((a, b) => members[b]!.memoryBytes - members[a]!.memoryBytes)) {
     spans = bestMove(planning, spans, [index]) ?? spans;
   }
-  for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers)) spans = next;
+  for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers))
+    spans = next;
   return spans;
 }
 
-/** Single moves come first, because they disturb least. All servers are placed afresh only at the start, or if a hole remains. */
+/**
+ * Single moves come first, because they disturb least. All servers are placed afresh only at the start, or if a hole
+ * remains.
+ */
 function improve(planning: Planning, spans: Spans): Spans {
   const { costs, members, margin } = planning;
   const isFirst = members.every(({ fixed }, index) => fixed !== null || spans[index] === null);
   const holeTerms = holeTermsOf(planning);
   let best = climb(planning, spans);
   const tried = new Set<number>();
-  for (const admits of [(one: Member) => one.isReliable && !one.isMetered, (one: Member) => one.isReliable, () => true]) {
+  for (const admits of [
+    (one: Member) => one.isReliable && !one.isMetered,
+    (one: Member) => one.isReliable,
+    () => true,
+  ]) {
     const [before, admitted] = [potentialOf(planning, best), members.filter(admits).length];
     if (tried.has(admitted) || (before[holeTerms - 1] === costs.count && (!isFirst || tried.size > 0))) continue;
     tried.add(admitted);
@@ -159,7 +182,8 @@ function improve(planning: Planning, spans: Spans): Spans {
     if (tiled === null) continue;
     const fresh = climb(planning, tiled);
     const after = potentialOf(planning, fresh);
-    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin))) best = fresh;
+    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin)))
+      best = fresh;
   }
   return best;
 }
@@ -173,7 +197,9 @@ export const isHeld = ({ costs, needsTwo }: Planning, { potential }: RankedPlan)
   potential[needsTwo === true ? 4 : 0] === costs.count;
 
 function ranked(planning: Planning, spans: Spans): RankedPlan {
-  const plan = spans.flatMap((span, index) => (span === null ? [] : [{ server: planning.members[index]!.server, ...span }]));
+  const plan = spans.flatMap((span, index) =>
+    span === null ? [] : [{ server: planning.members[index]!.server, ...span }],
+  );
   return { plan, potential: potentialOf(planning, spans) };
 }
 
@@ -188,7 +214,9 @@ export function highestPlan(planning: Planning, plans: readonly Plan[]): RankedP
   const distinct = [...new Map(plans.map((plan) => [planText(plan), plan])).values()];
   const isHigher = (a: RankedPlan, b: RankedPlan): boolean =>
     comparePlans({ ...a, plan: planText(a.plan) }, { ...b, plan: planText(b.plan) }) > 0;
-  return distinct.map((plan) => ranked(planning, spansOf(planning, plan))).reduce((best, one) => (isHigher(one, best) ? one : best));
+  return distinct
+    .map((plan) => ranked(planning, spansOf(planning, plan)))
+    .reduce((best, one) => (isHigher(one, best) ? one : best));
 }
 
 /** The highest of a server's own plan and those that it heard, improved as far as moves are worth it. */

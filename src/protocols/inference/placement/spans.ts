@@ -20,10 +20,12 @@ export type LayerCosts = {
   readonly rowBytes: number;
 };
 
-export const includes = (span: Span | null, layer: number): boolean => span !== null && span.from <= layer && layer < span.to;
+export const includes = (span: Span | null, layer: number): boolean =>
+  span !== null && span.from <= layer && layer < span.to;
 export const isSameSpan = (a: Span | null, b: Span | null): boolean => a?.from === b?.from && a?.to === b?.to;
 export const lengthOf = (span: Span | null): number => (span === null ? 0 : span.to - span.from);
-export const layersOf = (span: Span | null): number[] => Array.from({ length: lengthOf(span) }, (_, index) => span!.from + index);
+export const layersOf = (span: Span | null): number[] =>
+  Array.from({ length: lengthOf(span) }, (_, index) => span!.from + index);
 
 export function overlapOf(a: Span | null, b: Span | null): Span | null {
   if (a === null || b === null) return null;
@@ -39,17 +41,20 @@ function runningSums(values: readonly number[]): number[] {
 
 /** Weights count twice, as blobs and loaded. Each block has room for the keys and values of `cacheTokens` tokens. */
 export function layerCostsOf({ shape, layers }: Manifest, cacheTokens: number): LayerCosts {
-  const cacheBytes = (layer: number): number => (layer >= 1 && layer <= shape.blocks ? cacheTokens * cacheBytesPerToken(shape) : 0);
+  const cacheBytes = (layer: number): number =>
+    layer >= 1 && layer <= shape.blocks ? cacheTokens * cacheBytesPerToken(shape) : 0;
   return {
     count: layers.length,
-    memoryBytes: runningSums(layers.map((pieces, layer) => pieces.reduce((sum, { bytes }) => sum + 2 * bytes, cacheBytes(layer)))),
+    memoryBytes: runningSums(
+      layers.map((pieces, layer) => pieces.reduce((sum, { bytes }) => sum + 2 * bytes, cacheBytes(layer))),
+    ),
     flops: runningSums(layers.map((_, layer) => layerFlops(shape, layer))),
     rowBytes: 4 * shape.width,
   };
 }
 
 export const memoryOf = ({ memoryBytes }: LayerCosts, span: Span | null): number =>
-  (span === null ? 0 : memoryBytes[span.to]! - memoryBytes[span.from]!);
+  span === null ? 0 : memoryBytes[span.to]! - memoryBytes[span.from]!;
 
 /** The end of the longest span from `from` that fits; `from` itself if no layer does. */
 export function reachOf(costs: LayerCosts, from: number, memoryBytes: number): number {

@@ -24,7 +24,9 @@ export type PlacementSetup = WatchSetup & {
 export type Fetch = { readonly sha256: string; readonly askedAt: Micros; readonly dueBeat: number };
 /** `sent` is null while the request waits for its turn. */
 export type Upload = {
-  readonly asker: NodeId; readonly piece: BlobRef; readonly sent: { readonly at: Micros; readonly dueBeat: number } | null;
+  readonly asker: NodeId;
+  readonly piece: BlobRef;
+  readonly sent: { readonly at: Micros; readonly dueBeat: number } | null;
 };
 
 export type Placement = Watch & {
@@ -78,4 +80,5 @@ export type Placement = Watch & {
 
 export type ServerTurn = Turn<Placement>;
 
-export const beatsOf = ({ setup }: Placement, durationUs: Micros): number => Math.ceil(durationUs / setup.options.askEvery);
+export const beatsOf = ({ setup }: Placement, durationUs: Micros): number =>
+  Math.ceil(durationUs / setup.options.askEvery);

@@ -1,15 +1,24 @@
-/** What a client or a server knows of the servers. It asks each for its offer once a period, which also measures the round trip. */
+/**
+ * What a client or a server knows of the servers. It asks each for its offer once a period, which also measures the
+ * round trip.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
-import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Manifest } from '../../../ml/transformer/manifest.ts';
-import { roundTripUsMax, serverRole, serversMax } from './messages.ts';
-import type { Doubt, DoubtReason, LayersOffered, Offer, PlacementMessage } from './messages.ts';
+import {
+  roundTripUsMax,
+  serverRole,
+  serversMax,
+  type Doubt,
+  type DoubtReason,
+  type LayersOffered,
+  type Offer,
+  type PlacementMessage,
+} from './messages.ts';
 import type { PlacementOptions } from './options.ts';
-import { isSameSpan, memoryOf, overlapOf } from './spans.ts';
-import type { LayerCosts, Span } from './spans.ts';
+import { isSameSpan, memoryOf, overlapOf, type LayerCosts, type Span } from './spans.ts';
 import { missedServers } from './unreached.ts';
 import { doubtWords } from './words.ts';
 
@@ -98,7 +107,8 @@ function ask(turn: Turn, server: NodeId): void {
 
 export function askAll(turn: Turn): void {
   const { setup, view } = turn.state;
-  for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)]))) if (server !== setup.self) ask(turn, server);
+  for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)])))
+    if (server !== setup.self) ask(turn, server);
 }
 
 /** Notes a doubt about the server that made `offer`, and returns whether it is new. */
@@ -116,7 +126,9 @@ function refusalOf({ setup: { manifest, costs, self }, view }: Watch, from: Node
   if (offer.model !== manifest.digest) return 'otherModel';
   if (!isSpan(offer.serving) || !isSpan(offer.fixed?.span ?? null)) return 'badSpan';
   if (memoryOf(costs, offer.serving) > offer.memoryBytes) return 'spanExceedsMemory';
-  return from in view || Object.keys(view).length < serversMax - Number(parseNodeId(self)?.role === serverRole) ? null : 'tooManyServers';
+  return from in view || Object.keys(view).length < serversMax - Number(parseNodeId(self)?.role === serverRole)
+    ? null
+    : 'tooManyServers';
 }
 
 const isOffered = ({ serving }: Offer, span: Span): boolean => isSameSpan(overlapOf(serving, span), span);
@@ -133,7 +145,12 @@ function hearOffer(turn: Turn, from: NodeId, { offer, askedAt }: LayersOffered):
   }
   const isKnown = before?.offer.incarnation === offer.incarnation && before.offer.revision === offer.revision;
   const denial = before?.denial !== undefined && isOffered(offer, before.denial.span) ? { denial: before.denial } : {};
-  turn.set({ view: { ...turn.state.view, [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0, ...denial } } });
+  turn.set({
+    view: {
+      ...turn.state.view,
+      [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0, ...denial },
+    },
+  });
   // The offer of a server that has just moved may come a little after its denial.
   const isDenied = denial.denial !== undefined && turn.now - denial.denial.at > turn.state.setup.options.askEvery / 2;
   if (isDenied && addDoubt(turn, from, offer, 'refuses', turn.state.setup.self)) askAll(turn);
@@ -150,7 +167,9 @@ function lose(turn: Turn, server: NodeId): void {
 export function watch(turn: Turn, input: WatchInput): void {
   const { setup, view } = turn.state;
   if (input.type === 'beat') {
-    const aged = Object.entries(view).map(([server, one]) => [server, { ...one, silentBeats: one.silentBeats + 1 }] as const);
+    const aged = Object.entries(view).map(
+      ([server, one]) => [server, { ...one, silentBeats: one.silentBeats + 1 }] as const,
+    );
     turn.set({ view: Object.fromEntries(aged), beatAt: turn.now + setup.options.askEvery });
     askAll(turn);
     for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) lose(turn, server);
@@ -170,7 +189,10 @@ const missedBeatsMax = 2 * silentBeatsMax;
 
 function reportMissed(turn: Turn): void {
   const { setup, view, missedBeats: before } = turn.state;
-  const missed = missedServers(setup.servers, new Map(Object.entries(view).map(([server, { offer }]) => [server, offer])));
+  const missed = missedServers(
+    setup.servers,
+    new Map(Object.entries(view).map(([server, { offer }]) => [server, offer])),
+  );
   if (missed.length === 0 && before === undefined) return;
   const missedBeats = Object.fromEntries(missed.map((server) => [server, (before?.[server] ?? 0) + 1]));
   turn.set({ missedBeats });
@@ -190,7 +212,9 @@ export function stepWatch(state: Watch, input: WatchInput, now: Micros): Stepped
   return turn;
 }
 
-/** A client tells the servers that one of them does not serve what it announces. They then cover its layers with others. */
+/**
+ * A client tells the servers that one of them does not serve what it announces. They then cover its layers with others.
+ */
 export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Micros): Stepped<Watch> {
   const turn = new Turn(state, now);
   const offer = state.view[server]?.offer;

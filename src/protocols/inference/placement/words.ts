@@ -2,13 +2,16 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import type { DoubtReason, Offer } from './messages.ts';
-import { pinOf, promiseOf } from './options.ts';
-import type { PlacementOptions } from './options.ts';
-import { memoryOf } from './spans.ts';
-import type { LayerCosts, Span } from './spans.ts';
+import { pinOf, promiseOf, type PlacementOptions } from './options.ts';
+import { memoryOf, type LayerCosts, type Span } from './spans.ts';
 
 export function sizeWords(bytes: number): string {
-  const [unit, scale] = ([['GiB', 1 << 30], ['MiB', 1 << 20]] as const).find(([, least]) => bytes >= least) ?? ['KiB', 1 << 10];
+  const [unit, scale] = (
+    [
+      ['GiB', 1 << 30],
+      ['MiB', 1 << 20],
+    ] as const
+  ).find(([, least]) => bytes >= least) ?? ['KiB', 1 << 10];
   return `${Number((bytes / scale).toFixed(2))} ${unit}`;
 }
 
@@ -18,7 +21,10 @@ export function spanWords(span: Span | null): string {
 }
 
 const deeds = {
-  silent: 'does not answer', refuses: 'refuses its steps', lies: 'answers falsely', overdue: 'does not load its span',
+  silent: 'does not answer',
+  refuses: 'refuses its steps',
+  lies: 'answers falsely',
+  overdue: 'does not load its span',
   unreachable: 'cannot be reached',
 };
 
@@ -29,7 +35,10 @@ export function doubtWords(server: NodeId, { serving, memoryBytes }: Offer, reas
 
 /** Why servers with these memories cannot hold the model. */
 export function shortageWords(costs: LayerCosts, memories: readonly number[]): string {
-  const [needed, offered] = [memoryOf(costs, { from: 0, to: costs.count }), memories.reduce((sum, bytes) => sum + bytes, 0)];
+  const [needed, offered] = [
+    memoryOf(costs, { from: 0, to: costs.count }),
+    memories.reduce((sum, bytes) => sum + bytes, 0),
+  ];
   const sizes = Array.from({ length: costs.count }, (_, from) => memoryOf(costs, { from, to: from + 1 }));
   const [largest, most] = [Math.max(...sizes), Math.max(0, ...memories)];
   const advice = 'Add a server, raise placement.memory, lower inference.cacheTokens, or choose a smaller precision';
@@ -41,7 +50,12 @@ export function shortageWords(costs: LayerCosts, memories: readonly number[]): s
 }
 
 /** What is wrong with the settings of a server on a device with this memory, or null. */
-export function settingsProblem(options: PlacementOptions, costs: LayerCosts, server: NodeId, deviceBytes: number | null): string | null {
+export function settingsProblem(
+  options: PlacementOptions,
+  costs: LayerCosts,
+  server: NodeId,
+  deviceBytes: number | null,
+): string | null {
   const [promised, pin] = [promiseOf(options, server), pinOf(options, server)];
   const own = `placement.servers.${server}`;
   if (promised !== null && deviceBytes !== null && promised > deviceBytes) {
@@ -50,7 +64,8 @@ export function settingsProblem(options: PlacementOptions, costs: LayerCosts, se
   }
   if (pin === null) return null;
   const pinned = `${server} is pinned to ${spanWords(pin)}`;
-  if (pin.to > costs.count) return `${pinned}, but the model has ${spanWords({ from: 0, to: costs.count })}. Correct ${own}.layers`;
+  if (pin.to > costs.count)
+    return `${pinned}, but the model has ${spanWords({ from: 0, to: costs.count })}. Correct ${own}.layers`;
   const [needed, available] = [memoryOf(costs, pin), promised ?? deviceBytes ?? Infinity];
   if (needed <= available) return null;
   return `${pinned}, which need ${sizeWords(needed)}, but it has ${sizeWords(available)}. Shorten ${own}.layers`;

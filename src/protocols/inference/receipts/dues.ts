@@ -3,14 +3,30 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { countersignReceipt, drawSalt } from './acts.ts';
-import { stepsPerReceiptMax } from './messages.ts';
-import type { ReceiptCountersigned, ReceiptKept, ReceiptSigned, ReceiptWanted, WorkUnknown } from './messages.ts';
-import { digestOf, emptyReceipt, extended, isSameShare, mismatchOf, nameOf, positionsIn, splitByNames, unitsIn } from './receipt.ts';
-import type { Receipt, Salted, Work } from './receipt.ts';
-import { costFactorOfScore, points, rate, reputationOf, reputationsIn } from './reputation.ts';
-import type { Reputations } from './reputation.ts';
-import { lostAfter } from './turn.ts';
-import type { Terms, Turn } from './turn.ts';
+import {
+  stepsPerReceiptMax,
+  type ReceiptCountersigned,
+  type ReceiptKept,
+  type ReceiptSigned,
+  type ReceiptWanted,
+  type WorkUnknown,
+} from './messages.ts';
+import {
+  digestOf,
+  emptyReceipt,
+  extended,
+  isSameShare,
+  mismatchOf,
+  nameOf,
+  positionsIn,
+  splitByNames,
+  unitsIn,
+  type Receipt,
+  type Salted,
+  type Work,
+} from './receipt.ts';
+import { costFactorOfScore, points, rate, reputationOf, reputationsIn, type Reputations } from './reputation.ts';
+import { lostAfter, type Terms, type Turn } from './turn.ts';
 
 /** Beyond this, ended shares are written off, oldest first. The client's limit of requests bounds the others. */
 export const sharesMax = 1_024;
@@ -19,7 +35,11 @@ export const sharesMax = 1_024;
 const falseReceiptsMax = 4;
 
 /** A message that is repeated until its answer comes. */
-type Exchange = { readonly message: ReceiptWanted | ReceiptCountersigned; readonly since: Micros; readonly sentAt: Micros };
+type Exchange = {
+  readonly message: ReceiptWanted | ReceiptCountersigned;
+  readonly since: Micros;
+  readonly sentAt: Micros;
+};
 
 type Due = Salted & {
   readonly server: NodeId;
@@ -34,7 +54,10 @@ type Due = Salted & {
 };
 
 export type Dues = {
-  readonly terms: Terms; readonly shares: readonly Due[]; readonly reputations: Reputations; readonly asks: number;
+  readonly terms: Terms;
+  readonly shares: readonly Due[];
+  readonly reputations: Reputations;
+  readonly asks: number;
   readonly forgivenAt: Micros;
   /** What the wall clock showed when this incarnation began. */
   readonly startedAt: Micros;
@@ -46,7 +69,15 @@ export type ClientTurn = Turn<Dues>;
 /** What the vault is asked about. */
 export type ClientQuestion = { readonly server: NodeId; readonly message: ReceiptSigned };
 
-export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0, startedAt: 0, salt: '' });
+export const firstDues = (terms: Terms): Dues => ({
+  terms,
+  shares: [],
+  reputations: {},
+  asks: 0,
+  forgivenAt: 0,
+  startedAt: 0,
+  salt: '',
+});
 
 /** When the client last forgave, by the wall clock. Without it, one that restarts often would bar a server for ever. */
 const forgivenRecord = 'receipts-forgiven';
@@ -86,11 +117,18 @@ function sent(turn: ClientTurn, server: NodeId, message: Exchange['message']): E
 function askIfDue(turn: ClientTurn, due: Due): Due {
   const [{ server, session, from, to, salt, accepted, last }, { every, credit }] = [due, turn.terms];
   if (due.exchange !== null || accepted.length === 0) return due;
-  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) return due;
+  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4))
+    return due;
   const ask = turn.state.asks + 1;
   turn.set({ asks: ask });
-  const [after, steps] = [last && { serial: last.serial, units: last.units }, accepted.slice(0, stepsPerReceiptMax).map(nameOf)];
-  return { ...due, exchange: sent(turn, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }) };
+  const [after, steps] = [
+    last && { serial: last.serial, units: last.units },
+    accepted.slice(0, stepsPerReceiptMax).map(nameOf),
+  ];
+  return {
+    ...due,
+    exchange: sent(turn, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }),
+  };
 }
 
 /** Changes the chosen shares, asks for the receipts that are then due, and drops the shares that are done. */
@@ -104,7 +142,13 @@ function change(turn: ClientTurn, isChosen: (due: Due) => boolean, changes: (due
   }
 }
 
-function writeOff(turn: ClientTurn, { server, request }: Due, steps: readonly Work[], reason: string, gain: number): void {
+function writeOff(
+  turn: ClientTurn,
+  { server, request }: Due,
+  steps: readonly Work[],
+  reason: string,
+  gain: number,
+): void {
   if (steps.length === 0) return;
   turn.observe('work-written-off', { server, request, units: unitsIn(steps), reason });
   const least = gain === points.falseReceipt ? Math.ceil(turn.terms.credit / falseReceiptsMax) : 0;
@@ -114,7 +158,11 @@ function writeOff(turn: ClientTurn, { server, request }: Due, steps: readonly Wo
 /** Ends the exchange of a share without a receipt for its first `count` steps. */
 function giveUp(turn: ClientTurn, due: Due, count: number, reason: string, gain: number = points.writeOff): void {
   writeOff(turn, due, due.accepted.slice(0, count), reason, gain);
-  change(turn, (one) => one === due, () => ({ accepted: due.accepted.slice(count), exchange: null }));
+  change(
+    turn,
+    (one) => one === due,
+    () => ({ accepted: due.accepted.slice(count), exchange: null }),
+  );
 }
 
 /** Notes a server's answer to a step. */
@@ -125,7 +173,19 @@ export function see(turn: ClientTurn, server: NodeId, request: string, work: Wor
   const oldest = turn.state.shares.length < sharesMax ? undefined : turn.state.shares.find(({ isEnded }) => isEnded);
   if (oldest !== undefined) giveUp(turn, oldest, oldest.accepted.length, 'tooManyShares', 0);
   const [{ session, from, to }, salt] = [work, digestOf([turn.state.salt, server, work.session])];
-  const due = { server, request, session, from, to, salt, seen: [work], accepted: [], last: null, exchange: null, isEnded: false };
+  const due = {
+    server,
+    request,
+    session,
+    from,
+    to,
+    salt,
+    seen: [work],
+    accepted: [],
+    last: null,
+    exchange: null,
+    isEnded: false,
+  };
   turn.set({ shares: [...turn.state.shares, due] });
 }
 
@@ -134,15 +194,23 @@ export function accept(turn: ClientTurn, request: string, isGood: (work: Work) =
   const goodOf = ({ seen }: Due): Work[] => seen.filter(isGood);
   const chosen = turn.state.shares.filter((due) => due.request === request && goodOf(due).length > 0);
   if (chosen.length === 0) return;
-  turn.observe('work-accepted', { request, servers: chosen.map(({ server }) => server), units: chosen.map((due) => unitsIn(goodOf(due))) });
-  change(turn, (due) => chosen.includes(due), (due) =>
-    ({ seen: due.seen.filter((work) => !isGood(work)), accepted: [...due.accepted, ...goodOf(due)] }));
+  turn.observe('work-accepted', {
+    request,
+    servers: chosen.map(({ server }) => server),
+    units: chosen.map((due) => unitsIn(goodOf(due))),
+  });
+  change(
+    turn,
+    (due) => chosen.includes(due),
+    (due) => ({ seen: due.seen.filter((work) => !isGood(work)), accepted: [...due.accepted, ...goodOf(due)] }),
+  );
 }
 
 /** The client will never rely on the answers that `isVoid` chooses. */
 export function discard(turn: ClientTurn, request: string, isVoid: (work: Work) => boolean): void {
   const isHit = (due: Due): boolean => due.request === request && due.seen.some(isVoid);
-  if (turn.state.shares.some(isHit)) change(turn, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
+  if (turn.state.shares.some(isHit))
+    change(turn, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
 }
 
 /** A server that was outvoted forfeits all its answers that are not accepted yet, in every request. */
@@ -150,18 +218,27 @@ export function convict(turn: ClientTurn, server: NodeId): void {
   const units = unitsIn(turn.state.shares.flatMap((due) => (due.server === server ? due.seen : [])));
   turn.observe('work-forfeited', { server, units });
   rate(turn, server, 0, { isConvicted: true });
-  change(turn, (due) => due.server === server, () => ({ seen: [] }));
+  change(
+    turn,
+    (due) => due.server === server,
+    () => ({ seen: [] }),
+  );
 }
 
 export function endRequest(turn: ClientTurn, request: string): void {
   if (!turn.state.shares.some((due) => due.request === request)) return turn.observe('request-receipted', { request });
-  change(turn, (due) => due.request === request, () => ({ seen: [], isEnded: true }));
+  change(
+    turn,
+    (due) => due.request === request,
+    () => ({ seen: [], isEnded: true }),
+  );
 }
 
 function askedOf({ state }: ClientTurn, server: NodeId, ask: number): { due: Due; count: number } | undefined {
   for (const due of state.shares) {
     const wanted = due.exchange?.message;
-    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) return { due, count: wanted.steps.length };
+    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask)
+      return { due, count: wanted.steps.length };
   }
   return undefined;
 }
@@ -180,12 +257,17 @@ export function refuseReceipt(turn: ClientTurn, { server, message }: ClientQuest
 }
 
 export function takeSigned(turn: ClientTurn, server: NodeId, message: ReceiptSigned): void {
-  const [asked, { receipt, signature }, { self: client, model, price }] = [askedOf(turn, server, message.ask), message, turn.terms];
+  const [asked, { receipt, signature }, { self: client, model, price }] = [
+    askedOf(turn, server, message.ask),
+    message,
+    turn.terms,
+  ];
   // An honest server answers a repeated question twice, so this costs no reputation.
   if (asked === undefined) return turn.reject('replayedReceipt', server);
   const { due, count } = asked;
   const { named } = splitByNames(due.accepted.slice(0, count), message.steps);
-  const base = due.last?.serial === receipt.serial ? due.last : emptyReceipt({ client, server }, due, model, receipt.serial);
+  const base =
+    due.last?.serial === receipt.serial ? due.last : emptyReceipt({ client, server }, due, model, receipt.serial);
   const reason = named.length < message.steps.length ? 'otherWork' : mismatchOf(receipt, extended(base, named, price));
   const question: ClientQuestion = { server, message };
   if (reason === undefined) turn.askVault(question, countersignReceipt.call({ ...turn.signable(receipt), signature }));
@@ -199,10 +281,17 @@ function countersigned(turn: ClientTurn, { server, message }: ClientQuestion, co
   const { named, others } = splitByNames(due.accepted.slice(0, count), message.steps);
   const [{ session, from, to, serial, units, amount }, before] = [receipt, reputationOf(turn.state, server)];
   turn.observe('receipt-countersigned', { server, request: due.request, session, from, to, serial, units, amount });
-  rate(turn, server, points.receipt, { units: before.units + unitsIn(named), lost: lostAfter(before.lost, positionsIn(named)) });
+  rate(turn, server, points.receipt, {
+    units: before.units + unitsIn(named),
+    lost: lostAfter(before.lost, positionsIn(named)),
+  });
   writeOff(turn, due, others, 'unknownWork', points.writeOff);
   const exchange = sent(turn, server, { kind: 'ReceiptCountersigned', receipt, signature, countersignature });
-  change(turn, (one) => one === due, () => ({ accepted: due.accepted.slice(count), last: receipt, exchange }));
+  change(
+    turn,
+    (one) => one === due,
+    () => ({ accepted: due.accepted.slice(count), last: receipt, exchange }),
+  );
 }
 
 export function clientAnswered(turn: ClientTurn, question: ClientQuestion | null, result: Value): void {
@@ -212,12 +301,18 @@ export function clientAnswered(turn: ClientTurn, question: ClientQuestion | null
 
 export function takeKept(turn: ClientTurn, server: NodeId, { serial, units }: ReceiptKept): void {
   const isKept = ({ exchange, last }: Due): boolean =>
-    exchange?.message.kind === 'ReceiptCountersigned' && last?.server === server && last.serial === serial && last.units === units;
+    exchange?.message.kind === 'ReceiptCountersigned' &&
+    last?.server === server &&
+    last.serial === serial &&
+    last.units === units;
   change(turn, isKept, () => ({ exchange: null }));
 }
 
 export const duesDueAt = ({ shares, forgivenAt, terms }: Dues): Micros =>
-  shares.reduce((at, { exchange }) => Math.min(at, (exchange?.sentAt ?? Infinity) + terms.retryAfter), forgivenAt + terms.forgiveAfter);
+  shares.reduce(
+    (at, { exchange }) => Math.min(at, (exchange?.sentAt ?? Infinity) + terms.retryAfter),
+    forgivenAt + terms.forgiveAfter,
+  );
 
 export function tickDues(turn: ClientTurn): void {
   const [{ shares, reputations, forgivenAt, terms }, now] = [turn.state, turn.now];
@@ -238,6 +333,10 @@ export function tickDues(turn: ClientTurn): void {
       continue;
     }
     turn.send(server, exchange.message);
-    change(turn, (one) => one === due, () => ({ exchange: { ...exchange, sentAt: now } }));
+    change(
+      turn,
+      (one) => one === due,
+      () => ({ exchange: { ...exchange, sentAt: now } }),
+    );
   }
 }

@@ -1,6 +1,15 @@
-/** Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them. */
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Outcome, Property } from '../../../kernel/properties.ts';
+/**
+ * Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them.
+ */
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { ReceiptObservations } from './observations.ts';
@@ -16,7 +25,10 @@ type Judges = { [Kind in keyof Observed]?: (data: Observed[Kind], node: string, 
 
 function always(name: string, judges: Judges): Property<Sums> {
   return {
-    name, kind: 'always', watches: Object.keys(judges), start: () => ({}),
+    name,
+    kind: 'always',
+    watches: Object.keys(judges),
+    start: () => ({}),
     observe(sums, observation): Outcome {
       const { kind, data, node } = observation;
       const verdict = judges[kind as keyof Observed]?.(data as never, node, sums);
@@ -42,34 +54,41 @@ function cover(sums: Sums, client: string, request: string, server: string, unit
   return left >= 0 || `${client} accounted to ${server} for ${-left} units of request ${request} more than it accepted`;
 }
 
-export const acceptedWorkIsReceipted = always('accepted work is receipted exactly once, unless its server fails to sign', {
-  'work-accepted'({ request, servers, units }, client, sums) {
-    for (const [index, server] of servers.entries()) {
-      add(sums, `${client} ${request}`, units[index]!);
-      add(sums, `${client} ${request} ${server}`, units[index]!);
-    }
+export const acceptedWorkIsReceipted = always(
+  'accepted work is receipted exactly once, unless its server fails to sign',
+  {
+    'work-accepted'({ request, servers, units }, client, sums) {
+      for (const [index, server] of servers.entries()) {
+        add(sums, `${client} ${request}`, units[index]!);
+        add(sums, `${client} ${request} ${server}`, units[index]!);
+      }
+    },
+    'receipt-countersigned': ({ request, server, session, serial, units }, client, sums) =>
+      cover(sums, client, request, server, raise(sums, `receipt ${client} ${server} ${session} ${serial}`, units)),
+    'work-written-off': ({ request, server, units }, client, sums) => cover(sums, client, request, server, units),
+    'request-receipted'({ request }, client, sums) {
+      const left = sums[`${client} ${request}`] ?? 0;
+      return left === 0 || `${client} closed request ${request} with ${left} units that no receipt covers`;
+    },
   },
-  'receipt-countersigned': ({ request, server, session, serial, units }, client, sums) =>
-    cover(sums, client, request, server, raise(sums, `receipt ${client} ${server} ${session} ${serial}`, units)),
-  'work-written-off': ({ request, server, units }, client, sums) => cover(sums, client, request, server, units),
-  'request-receipted'({ request }, client, sums) {
-    const left = sums[`${client} ${request}`] ?? 0;
-    return left === 0 || `${client} closed request ${request} with ${left} units that no receipt covers`;
-  },
-});
+);
 
 export const convictedIsNotPaid = always('a client accepts no work of a server that it has convicted', {
   'inference-convicted': ({ request, server }, client, sums) => void add(sums, `${client} ${request} ${server}`, 1),
   'work-accepted'({ request, servers }, client, sums) {
     const convicted = servers.find((server) => `${client} ${request} ${server}` in sums);
-    return convicted === undefined || `${client} accepted work of ${convicted} for request ${request} after it had convicted that server`;
+    return (
+      convicted === undefined ||
+      `${client} accepted work of ${convicted} for request ${request} after it had convicted that server`
+    );
   },
 });
 
 /** Every validator reports each settlement, so one counts by its place in the chain. */
 export const paidOnce = always('a receipt is paid at most once, and never above its countersigned amount', {
   'work-accepted': (_, client, sums) => void (sums[`honest ${client}`] = 1),
-  'receipt-countersigned': ({ server, serial, amount }, client, sums) => void raise(sums, `signed ${client} ${server} ${serial}`, amount),
+  'receipt-countersigned': ({ server, serial, amount }, client, sums) =>
+    void raise(sums, `signed ${client} ${server} ${serial}`, amount),
   'receipt-settled'({ client, server, serial, amount, paid, height, index }, _, sums) {
     if (raise(sums, `event ${height} ${index}`, 1) === 0) return undefined;
     const receipt = `${client} ${server} ${serial}`;

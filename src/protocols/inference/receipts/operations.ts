@@ -2,27 +2,36 @@
 import * as Schema from 'effect/Schema';
 import { inIdOrder } from '../../../kernel/ids.ts';
 import { CountSchema, NodeIdSchema } from '../../define.ts';
-import { costFactorOfServer, unsignedPositions } from './dues.ts';
-import type { Dues } from './dues.ts';
-import { hasCredit, isUnsettled, unpaidPositions } from './earnings.ts';
-import type { Earnings } from './earnings.ts';
+import { costFactorOfServer, unsignedPositions, type Dues } from './dues.ts';
+import { hasCredit, isUnsettled, unpaidPositions, type Earnings } from './earnings.ts';
 import { ReceiptSchema } from './receipt.ts';
 
 const receiptsShownMax = 32;
 
 /** `units` and `paid` are totals since the node's disk was new. `receipts` are the latest ones. */
 const ServerStatusSchema = Schema.Struct({
-  side: Schema.Literal('server'), units: CountSchema, paid: CountSchema,
-  clients: Schema.Array(Schema.Struct({ client: NodeIdSchema, unpaidPositions: CountSchema, hasCredit: Schema.Boolean })),
-  receipts: Schema.Array(Schema.Struct({ ...ReceiptSchema.fields, state: Schema.Literals(['kept', 'waiting', 'bounced', 'settled']) })),
+  side: Schema.Literal('server'),
+  units: CountSchema,
+  paid: CountSchema,
+  clients: Schema.Array(
+    Schema.Struct({ client: NodeIdSchema, unpaidPositions: CountSchema, hasCredit: Schema.Boolean }),
+  ),
+  receipts: Schema.Array(
+    Schema.Struct({ ...ReceiptSchema.fields, state: Schema.Literals(['kept', 'waiting', 'bounced', 'settled']) }),
+  ),
 }).annotate({ identifier: 'ServerReceipts' });
 
 const ClientStatusSchema = Schema.Struct({
   side: Schema.Literal('client'),
-  servers: Schema.Array(Schema.Struct({
-    server: NodeIdSchema, score: Schema.Int, units: CountSchema, unsignedPositions: CountSchema,
-    standing: Schema.Literals(['used', 'barred', 'convicted']),
-  })),
+  servers: Schema.Array(
+    Schema.Struct({
+      server: NodeIdSchema,
+      score: Schema.Int,
+      units: CountSchema,
+      unsignedPositions: CountSchema,
+      standing: Schema.Literals(['used', 'barred', 'convicted']),
+    }),
+  ),
 }).annotate({ identifier: 'ClientReceipts' });
 
 export const StatusSchema = Schema.Union([ServerStatusSchema, ClientStatusSchema]);
@@ -32,7 +41,10 @@ export type ClientStatus = typeof ClientStatusSchema.Type;
 /** Reading needs the owner's token too (`changes`), because receipts show who uses which server. */
 export const serverReceiptOperations = {
   'receipts.status': {
-    about: 'What the node has earned, or how it rates its servers.', changes: true, input: Schema.Struct({}), result: StatusSchema,
+    about: 'What the node has earned, or how it rates its servers.',
+    changes: true,
+    input: Schema.Struct({}),
+    result: StatusSchema,
   },
 } as const;
 
@@ -47,12 +59,22 @@ export const clientReceiptOperations = {
 } as const;
 
 export function serverStatus(earnings: Earnings): ServerStatus {
-  const { totals: { units, paid }, debts, held, bounced } = earnings;
+  const {
+    totals: { units, paid },
+    debts,
+    held,
+    bounced,
+  } = earnings;
   const clients = inIdOrder([...new Set([...Object.keys(debts), ...held.map(({ receipt }) => receipt.client)])]);
   return {
-    side: 'server', units, paid,
-    clients: clients.map((client) =>
-      ({ client, unpaidPositions: unpaidPositions(earnings, client), hasCredit: hasCredit(earnings, client) })),
+    side: 'server',
+    units,
+    paid,
+    clients: clients.map((client) => ({
+      client,
+      unpaidPositions: unpaidPositions(earnings, client),
+      hasCredit: hasCredit(earnings, client),
+    })),
     receipts: held.slice(-receiptsShownMax).map((one) => {
       const unsettled = bounced.includes(one.receipt.client) ? 'bounced' : 'waiting';
       return { ...one.receipt, state: one.payer === null ? 'kept' : isUnsettled(one) ? unsettled : 'settled' };

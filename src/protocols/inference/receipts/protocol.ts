@@ -14,13 +14,27 @@ const tolerates = {
 export const receiptsProtocol = defineProtocol({
   name: 'receipts',
   about: 'A server signs for its share of a request, and the client countersigns what it has verified.',
-  version: 1, transport: 'stream', tolerates, messages: receiptMessages, records: receiptRecords, section: receiptsSection,
-  invariants: receiptInvariants, phrases: receiptPhrases, measures: [],
+  version: 1,
+  transport: 'stream',
+  tolerates,
+  messages: receiptMessages,
+  records: receiptRecords,
+  section: receiptsSection,
+  invariants: receiptInvariants,
+  phrases: receiptPhrases,
+  measures: [],
 });
 
 /** It has no messages of its own: servers send transactions of the chain. */
 export const settlementProtocol = defineProtocol({
   name: 'receipt-settlement',
   about: 'Servers cash their countersigned receipts on the ledger.',
-  version: 1, transport: 'stream', tolerates, messages: [], records: {}, invariants: [paidOnce], phrases: [allSettled], measures: [],
+  version: 1,
+  transport: 'stream',
+  tolerates,
+  messages: [],
+  records: {},
+  invariants: [paidOnce],
+  phrases: [allSettled],
+  measures: [],
 });

@@ -1,10 +1,12 @@
-/** A receipt says which share of a request a server has computed for a client. It is cumulative: a later one replaces an earlier one. */
+/**
+ * A receipt says which share of a request a server has computed for a client. It is cumulative: a later one replaces an
+ * earlier one.
+ */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
 
@@ -12,47 +14,74 @@ import { CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
 export type Share = { readonly session: string; readonly from: number; readonly to: number };
 
 /** One step of a share: the positions `[first, end)`, and the digests of what went in and came out. */
-export type Work = Share & { readonly first: number; readonly end: number; readonly input: string; readonly output: string };
+export type Work = Share & {
+  readonly first: number;
+  readonly end: number;
+  readonly input: string;
+  readonly output: string;
+};
 
 export type Parties = { readonly client: NodeId; readonly server: NodeId };
 
-export type Receipt = Parties & Share & {
-  readonly model: string;
-  /** The server chooses it, above all its earlier ones. The receipts of one serial number are paid once together. */
-  readonly serial: number;
-  /** `positions` were computed between `first` and `end`. One that was computed again counts again. */
-  readonly first: number;
-  readonly end: number;
-  readonly positions: number;
-  /** A unit is one layer for one position. `amount` is their price in tokens of the ledger. */
-  readonly units: number;
-  readonly amount: number;
-  /** Hash chains over the steps. */
-  readonly inputs: string;
-  readonly outputs: string;
+export type Receipt = Parties &
+  Share & {
+    readonly model: string;
+    /** The server chooses it, above all its earlier ones. The receipts of one serial number are paid once together. */
+    readonly serial: number;
+    /** `positions` were computed between `first` and `end`. One that was computed again counts again. */
+    readonly first: number;
+    readonly end: number;
+    readonly positions: number;
+    /** A unit is one layer for one position. `amount` is their price in tokens of the ledger. */
+    readonly units: number;
+    readonly amount: number;
+    /** Hash chains over the steps. */
+    readonly inputs: string;
+    readonly outputs: string;
+  };
+
+export const shareFields = {
+  session: Schema.String.check(Schema.isPattern(/^[!-~]{1,64}$/u)),
+  from: CountSchema,
+  to: CountSchema,
 };
 
-export const shareFields = { session: Schema.String.check(Schema.isPattern(/^[!-~]{1,64}$/u)), from: CountSchema, to: CountSchema };
-
 export const ReceiptSchema = Schema.Struct({
-  client: NodeIdSchema, server: NodeIdSchema, ...shareFields, model: DigestSchema, serial: CountSchema, first: CountSchema,
-  end: CountSchema, positions: CountSchema, units: CountSchema, amount: CountSchema, inputs: DigestSchema, outputs: DigestSchema,
+  client: NodeIdSchema,
+  server: NodeIdSchema,
+  ...shareFields,
+  model: DigestSchema,
+  serial: CountSchema,
+  first: CountSchema,
+  end: CountSchema,
+  positions: CountSchema,
+  units: CountSchema,
+  amount: CountSchema,
+  inputs: DigestSchema,
+  outputs: DigestSchema,
 });
 
 export const digestOf = (value: Value): string => toHex(sha256Pure(encode(['orrery/receipts/1', value])));
 
-export const isSameShare = (a: Share, b: Share): boolean => a.session === b.session && a.from === b.from && a.to === b.to;
-export const positionsIn = (steps: readonly Work[]): number => steps.reduce((sum, { first, end }) => sum + end - first, 0);
-export const unitsIn = (steps: readonly Work[]): number => steps.reduce((sum, one) => sum + (one.end - one.first) * (one.to - one.from), 0);
+export const isSameShare = (a: Share, b: Share): boolean =>
+  a.session === b.session && a.from === b.from && a.to === b.to;
+export const positionsIn = (steps: readonly Work[]): number =>
+  steps.reduce((sum, { first, end }) => sum + end - first, 0);
+export const unitsIn = (steps: readonly Work[]): number =>
+  steps.reduce((sum, one) => sum + (one.end - one.first) * (one.to - one.from), 0);
 
 /**
  * How a client names a step to its server. After a rollback, the same input may have given two outputs at one position.
  * The hash chains, not this name, bind the contents.
  */
-export const nameOf = ({ first, end, input, output }: Work): string => `${first}-${end}-${input.slice(0, 8)}${output.slice(0, 8)}`;
+export const nameOf = ({ first, end, input, output }: Work): string =>
+  `${first}-${end}-${input.slice(0, 8)}${output.slice(0, 8)}`;
 
 /** Splits items into those that the names mean, one for each name and in their order, and the others. */
-export function splitByNames<Step extends Work>(steps: readonly Step[], names: readonly string[]): { named: Step[]; others: Step[] } {
+export function splitByNames<Step extends Work>(
+  steps: readonly Step[],
+  names: readonly string[],
+): { named: Step[]; others: Step[] } {
   const [others, known] = [[...steps], steps.map(nameOf)];
   const named = names.flatMap((name) => {
     const index = known.indexOf(name);
@@ -63,10 +92,18 @@ export function splitByNames<Step extends Work>(steps: readonly Step[], names: r
   return { named, others };
 }
 
-/** The hash chains begin with a `salt` that only the two parties know, so that a reader of the ledger cannot test guesses of the prompt. */
+/**
+ * The hash chains begin with a `salt` that only the two parties know, so that a reader of the ledger cannot test
+ * guesses of the prompt.
+ */
 export type Salted = Share & { readonly salt: string };
 
-export function emptyReceipt({ client, server }: Parties, { session, from, to, salt }: Salted, model: string, serial: number): Receipt {
+export function emptyReceipt(
+  { client, server }: Parties,
+  { session, from, to, salt }: Salted,
+  model: string,
+  serial: number,
+): Receipt {
   const nothing = { first: 0, end: 0, positions: 0, units: 0, amount: 0, inputs: salt, outputs: salt };
   return { client, server, session, from, to, model, serial, ...nothing };
 }
@@ -91,7 +128,8 @@ export function mismatchOf(given: Receipt, expected: Receipt): string | undefine
   if (given.server !== expected.server) return 'otherServer';
   if (given.model !== expected.model) return 'otherModel';
   if (!isSameShare(given, expected)) return 'otherShare';
-  if (given.positions > expected.positions || given.units > expected.units || given.amount > expected.amount) return 'inflatedReceipt';
+  if (given.positions > expected.positions || given.units > expected.units || given.amount > expected.amount)
+    return 'inflatedReceipt';
   return digestOf(given) === digestOf(expected) ? undefined : 'otherWork';
 }
 

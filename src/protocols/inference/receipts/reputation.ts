@@ -1,9 +1,10 @@
-/** What a client has learnt about each server from its own dealings. It takes no other node's word, so no server can talk itself up. */
+/**
+ * What a client has learnt about each server from its own dealings. It takes no other node's word, so no server can
+ * talk itself up.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { compareText } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { recordsUnder } from './turn.ts';
-import type { Terms, Turn } from './turn.ts';
+import { compareText, type NodeId } from '../../../kernel/ids.ts';
+import { recordsUnder, type Terms, type Turn } from './turn.ts';
 
 export const scoreMax = 1_000;
 export const reputationsMax = 1_024;
@@ -12,7 +13,11 @@ export const points = { receipt: 10, writeOff: -50, falseReceipt: -250 } as cons
 
 /** `units` were countersigned. `lost` counts accepted positions for which the server has not signed. */
 export type Reputation = {
-  readonly version: 1; readonly score: number; readonly units: number; readonly lost: number; readonly isConvicted: boolean;
+  readonly version: 1;
+  readonly score: number;
+  readonly units: number;
+  readonly lost: number;
+  readonly isConvicted: boolean;
 };
 
 export type Reputations = { readonly [server: NodeId]: Reputation };
@@ -21,8 +26,10 @@ type WithReputations = { readonly terms: Terms; readonly reputations: Reputation
 const prefix = 'reputation-';
 const stranger: Reputation = { version: 1, score: 0, units: 0, lost: 0, isConvicted: false };
 
-export const reputationsIn = (records: ValueMap): Reputations => Object.fromEntries(recordsUnder<Reputation>(records, prefix));
-export const reputationOf = ({ reputations }: WithReputations, server: NodeId): Reputation => reputations[server] ?? stranger;
+export const reputationsIn = (records: ValueMap): Reputations =>
+  Object.fromEntries(recordsUnder<Reputation>(records, prefix));
+export const reputationOf = ({ reputations }: WithReputations, server: NodeId): Reputation =>
+  reputations[server] ?? stranger;
 
 /** A route takes the best server for up to a tenth faster than a stranger, and the worst for four times slower. */
 export const costFactorOfScore = (score: number): number => 1 - ((score < 0 ? 3 : 0.1) * score) / scoreMax;
@@ -38,10 +45,18 @@ function makeRoom<State extends WithReputations>(turn: Turn<State>): void {
   const weightOf = ({ score, isConvicted }: Reputation): number => (isConvicted ? 2 * scoreMax : Math.abs(score));
   const all = Object.entries(turn.state.reputations);
   if (all.length < reputationsMax) return;
-  forgetServer(turn, all.sort(([a, first], [b, second]) => weightOf(first) - weightOf(second) || compareText(a, b))[0]![0]);
+  forgetServer(
+    turn,
+    all.sort(([a, first], [b, second]) => weightOf(first) - weightOf(second) || compareText(a, b))[0]![0],
+  );
 }
 
-export function rate<State extends WithReputations>(turn: Turn<State>, server: NodeId, gain: number, changes: Partial<Reputation>): void {
+export function rate<State extends WithReputations>(
+  turn: Turn<State>,
+  server: NodeId,
+  gain: number,
+  changes: Partial<Reputation>,
+): void {
   if (turn.state.reputations[server] === undefined) makeRoom(turn);
   const changed = { ...reputationOf(turn.state, server), ...changes };
   const score = changed.isConvicted ? -scoreMax : Math.max(-scoreMax, Math.min(scoreMax, changed.score + gain));

@@ -1,4 +1,7 @@
-/** One input to a server's or a client's receipts: the state, which is replaced and never changed in place, and the commands so far. */
+/**
+ * One input to a server's or a client's receipts: the state, which is replaced and never changed in place, and the
+ * commands so far.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -12,7 +15,11 @@ import type { ReceiptsOptions } from './options.ts';
 import type { Receipt } from './receipt.ts';
 
 /** What stays the same during an incarnation. `keys` are those of the genesis; null without a ledger. */
-export type Terms = Required<ReceiptsOptions> & { readonly self: NodeId; readonly model: string; readonly keys: NamedKeys | null };
+export type Terms = Required<ReceiptsOptions> & {
+  readonly self: NodeId;
+  readonly model: string;
+  readonly keys: NamedKeys | null;
+};
 
 /** What the tickets of all its vault commands begin with. */
 export const receiptsTicket = 'receipts';
@@ -58,17 +65,26 @@ export class Turn<State extends { readonly terms: Terms }> {
 
   signable(receipt: Receipt): Signable {
     const { keys } = this.terms;
-    const named = [receipt.client, receipt.server].flatMap((node) => (keys?.[node] === undefined ? [] : [[node, keys[node]] as const]));
+    const named = [receipt.client, receipt.server].flatMap((node) =>
+      keys?.[node] === undefined ? [] : [[node, keys[node]] as const],
+    );
     return { receipt, keys: keys === null ? null : Object.fromEntries(named) };
   }
 }
 
 /** The records whose keys begin with `prefix`, by the rest of their keys, in order. */
 export function recordsUnder<Kept extends Value>(records: ValueMap, prefix: string): [string, Kept][] {
-  return Object.keys(records).filter((key) => key.startsWith(prefix)).sort().map((key) => [key.slice(prefix.length), records[key] as Kept]);
+  return Object.keys(records)
+    .filter((key) => key.startsWith(prefix))
+    .sort()
+    .map((key) => [key.slice(prefix.length), records[key] as Kept]);
 }
 
-/** Each position that a peer signs for makes up for this part of one that was written off, so that honest losses do not add up. */
+/**
+ * Each position that a peer signs for makes up for this part of one that was written off, so that honest losses do not
+ * add up.
+ */
 const madeUpShare = 1 / 8;
 
-export const lostAfter = (lost: number, signedPositions: number): number => Math.max(0, lost - Math.floor(signedPositions * madeUpShare));
+export const lostAfter = (lost: number, signedPositions: number): number =>
+  Math.max(0, lost - Math.floor(signedPositions * madeUpShare));

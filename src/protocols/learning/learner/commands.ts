@@ -1,15 +1,21 @@
-/** The computations of a node that trains, as commands, and the types of their results. `key` is the role's own name for each. */
+/**
+ * The computations of a node that trains, as commands, and the types of their results. `key` is the role's own name for
+ * each.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
-import { learnersOf } from './options.ts';
-import type { LearnerOptions } from './options.ts';
+import { learnersOf, type LearnerOptions } from './options.ts';
 
-const command = (name: string, key: string, input: object): ComputeCommand =>
-  ({ type: 'compute', task: `learning/${name}`, key, input: input as ValueMap });
+const command = (name: string, key: string, input: object): ComputeCommand => ({
+  type: 'compute',
+  task: `learning/${name}`,
+  key,
+  input: input as ValueMap,
+});
 
 /** Gives `{ weights }`, the same at every node. */
 export const firstWeightsCommand = ({ model, seed, start }: LearnerOptions, key: string): ComputeCommand =>
@@ -47,7 +53,13 @@ export function trainCommand(options: LearnerOptions, key: string, steps: LocalS
   const { worker, weights, shard, round, turn = round, optimizerState } = steps;
   const hasState = optimizerState !== undefined && (optimizer !== 'sgd' || momentum > 0);
   return command('train', key, {
-    model, seed, worker, weights, shard, round: turn, steps: localSteps,
+    model,
+    seed,
+    worker,
+    weights,
+    shard,
+    round: turn,
+    steps: localSteps,
     ...hyperparametersOf({ ...options, localEpochs: 1 }, round),
     ...(hasState && { optimizerState }),
   });
@@ -70,5 +82,8 @@ export interface UpdateToSend {
 }
 
 /** Gives a `Compressed`. Only for options with a `compression`: without one, the update is sent as it is. */
-export const compressCommand = ({ model, seed, compression }: LearnerOptions, key: string, update: UpdateToSend): ComputeCommand =>
-  command('compress-update', key, { model, seed, compression, ...update });
+export const compressCommand = (
+  { model, seed, compression }: LearnerOptions,
+  key: string,
+  update: UpdateToSend,
+): ComputeCommand => command('compress-update', key, { model, seed, compression, ...update });

@@ -1,4 +1,7 @@
-/** What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve them all. */
+/**
+ * What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve
+ * them all.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
@@ -12,21 +15,36 @@ export const commonRecords = {
   'task-failed': 'a task of the training was refused, and why',
 } as const;
 
-export const learnerRecords = { ...commonRecords, 'round-finished': 'a node has the model that a round of training gave' } as const;
+export const learnerRecords = {
+  ...commonRecords,
+  'round-finished': 'a node has the model that a round of training gave',
+} as const;
 
 export const learnerMeasures: readonly Measure[] = [
   {
-    name: 'accuracy', about: 'Share of right answers on the test set.', unit: 'share', bounds: { min: 0, max: 1 },
-    kind: 'round-evaluated', field: 'accuracy', roundField: 'round',
+    name: 'accuracy',
+    about: 'Share of right answers on the test set.',
+    unit: 'share',
+    bounds: { min: 0, max: 1 },
+    kind: 'round-evaluated',
+    field: 'accuracy',
+    roundField: 'round',
     measuredBy: { task: 'learning/evaluate', failed: 'task-failed' },
   },
   {
-    name: 'loss', about: 'Mean loss on the test set.', unit: 'nats', bounds: { min: 0 },
-    kind: 'round-evaluated', field: 'loss', roundField: 'round',
+    name: 'loss',
+    about: 'Mean loss on the test set.',
+    unit: 'nats',
+    bounds: { min: 0 },
+    kind: 'round-evaluated',
+    field: 'loss',
+    roundField: 'round',
   },
 ];
 
-/** The model of a run is the one that was evaluated last in the highest round. Its node must keep it until the run ends. */
+/**
+ * The model of a run is the one that was evaluated last in the highest round. Its node must keep it until the run ends.
+ */
 export const learnerOutcome: RunOutcome = {
   kind: 'round-evaluated',
   roundField: 'round',
@@ -36,9 +54,17 @@ export const learnerOutcome: RunOutcome = {
 };
 
 /** Rounds count from 1. */
-export const roundOpened = (round: number): RecordCommand => ({ type: 'record', kind: 'round-opened', data: { round } });
+export const roundOpened = (round: number): RecordCommand => ({
+  type: 'record',
+  kind: 'round-opened',
+  data: { round },
+});
 
-export const roundFinished = (round: number): RecordCommand => ({ type: 'record', kind: 'round-finished', data: { round } });
+export const roundFinished = (round: number): RecordCommand => ({
+  type: 'record',
+  kind: 'round-finished',
+  data: { round },
+});
 
 /** `result` is that of `evaluateCommand` for these weights. */
 export function roundEvaluated(round: number, weights: BlobRef, result: Value): RecordCommand {
@@ -48,5 +74,8 @@ export function roundEvaluated(round: number, weights: BlobRef, result: Value): 
 }
 
 /** The report lists these by their reason. */
-export const taskFailed = (task: string, reason: string, round: number): RecordCommand =>
-  ({ type: 'record', kind: 'task-failed', data: { task, reason, round } });
+export const taskFailed = (task: string, reason: string, round: number): RecordCommand => ({
+  type: 'record',
+  kind: 'task-failed',
+  data: { task, reason, round },
+});

@@ -1,8 +1,10 @@
-/** The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of `training`. */
+/**
+ * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
+ * `training`.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
@@ -10,12 +12,18 @@ import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { compressionOf, compressionWords } from '../../compression-options.ts';
-import { between, SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
 import { idleLearningKeys } from '../training/idle-keys.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from '../training/learning.ts';
-import type { LearningOptions } from '../training/learning.ts';
+import {
+  learningAdvice,
+  learningFiles,
+  learningWords,
+  notesOnData,
+  partitionAdvice,
+  prepareLearning,
+  type LearningOptions,
+} from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
 import { strategyWords } from '../training/strategy.ts';
 import { trainerProgram, trainerWords } from '../training/trainer.ts';
@@ -25,14 +33,26 @@ export const learnerWords = {
   ...learningWords,
   ...trainerWords,
   seed: described(withDefault(between(0, Number.MAX_SAFE_INTEGER), 1), 'Seed of data, first weights and batches.'),
-  rounds: described(withDefault(between(1, 1_000_000), 20), 'How many times the model is updated from what workers have learned.'),
-  localSteps: described(withDefault(between(1, localStepsMax), 10), 'Steps of its optimiser that a worker takes between two exchanges.'),
+  rounds: described(
+    withDefault(between(1, 1_000_000), 20),
+    'How many times the model is updated from what workers have learned.',
+  ),
+  localSteps: described(
+    withDefault(between(1, localStepsMax), 10),
+    'Steps of its optimiser that a worker takes between two exchanges.',
+  ),
   batch: described(withDefault(between(1, 65_536), 32), 'Samples of one step.'),
   optimizer: described(strategyWords.optimizer, 'The optimiser of the workers; sgd where it is left out.'),
-  momentum: described(withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9), 'Momentum of sgd.'),
+  momentum: described(
+    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9),
+    'Momentum of sgd.',
+  ),
   weightDecay: strategyWords.weightDecay,
   rateSchedule: strategyWords.rateSchedule,
-  evaluateEvery: described(withDefault(between(1, 1_000_000), 1), 'Rounds between two evaluations; the last round always has one.'),
+  evaluateEvery: described(
+    withDefault(between(1, 1_000_000), 1),
+    'Rounds between two evaluations; the last round always has one.',
+  ),
   ...compressionWords,
 } as const;
 
@@ -73,9 +93,13 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
   // Only keys are renamed: a sentence may also name a file such as training.csv.
   const renamed = (sentence: string): string =>
-    sentence.replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) => (Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole));
+    sentence.replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) =>
+      Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole,
+    );
   return {
-    key, about, schema,
+    key,
+    about,
+    schema,
     sizes: ['rounds'],
     files: (section) => learningFiles(wordsOf(section)),
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
@@ -92,7 +116,9 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     idleKeys: [...idleLearningKeys, ...(definition.idleKeys ?? [])],
     advise(section, counts) {
       const words = wordsOf(section);
-      return [...learningAdvice(words), ...partitionAdvice(words), ...(definition.advise?.(words, counts) ?? [])].map(renamed);
+      return [...learningAdvice(words), ...partitionAdvice(words), ...(definition.advise?.(words, counts) ?? [])].map(
+        renamed,
+      );
     },
   };
 }
@@ -111,7 +137,8 @@ function prepareLearner(words: LearnerWords, role: string, input: PrepareInput):
   const last = indices?.at(-1) ?? count - 1;
   const learners = { role, count, ...(indices !== undefined && last >= count && { indices }) };
   // A given partition assigns clients by a node's index, so each index must be among those that get some.
-  const partition = learning.partition.name === 'given' ? { ...learning.partition, workers: last + 1 } : learning.partition;
+  const partition =
+    learning.partition.name === 'given' ? { ...learning.partition, workers: last + 1 } : learning.partition;
   return { ...learning, partition, compression: compressionOf(words), learners };
 }
 
@@ -126,5 +153,7 @@ export const learnersOf = ({ learners: { role, count, indices } }: Pick<LearnerO
 /** How many numbers the model, and an update of it, has. */
 export const lengthOf = ({ model }: Pick<LearnerOptions, 'model'>): number => parameterCount(model);
 
-export const isEvaluated = ({ rounds, evaluateEvery }: Pick<LearnerOptions, 'rounds' | 'evaluateEvery'>, round: number): boolean =>
-  round % evaluateEvery === 0 || round >= rounds;
+export const isEvaluated = (
+  { rounds, evaluateEvery }: Pick<LearnerOptions, 'rounds' | 'evaluateEvery'>,
+  round: number,
+): boolean => round % evaluateEvery === 0 || round >= rounds;

@@ -1,3 +1,4 @@
+import { inIdOrder } from '../../../kernel/ids.ts';
 /**
  * The property that bootstraps come to agree on which nodes are present, judged from the views that they report.
  *
@@ -7,9 +8,15 @@
  * not count until it reports again. A network in which nodes join or leave faster than bootstraps exchange may never
  * show two equal views.
  */
-import type { Fact, Observation, Outcome, Property } from '../../../kernel/properties.ts';
-import { irrelevant, satisfied, unmet } from '../../../kernel/properties.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
+import {
+  irrelevant,
+  satisfied,
+  unmet,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
 /** This many exchanges may pass until bootstraps agree again, and until a silent one no longer counts. */
@@ -51,7 +58,8 @@ function conclude(state: Agreement, nowUs: Micros): Outcome {
     const { sequence, at, present, digest } = state.held[node]!;
     return { sequence, at, node, words: `${node} counted ${present} nodes as present, digest ${digest}` };
   });
-  if (!state.everAgreed) return { ...unmet, because: 'no two bootstraps ever counted the same nodes as present', facts };
+  if (!state.everAgreed)
+    return { ...unmet, because: 'no two bootstraps ever counted the same nodes as present', facts };
   if (state.differSinceUs === null) return satisfied;
   const differUs = nowUs - state.differSinceUs;
   const graceUs = nodes.reduce((longest, node) => Math.max(longest, state.held[node]!.graceUs), 0);

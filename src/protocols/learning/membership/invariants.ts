@@ -1,6 +1,5 @@
 /** Properties of membership. A bootstrap keeps what it knows in memory, so it starts again after each restart. */
-import type { Property } from '../../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { PeerEntry } from './messages.ts';
 import { compareVersions } from './rules.ts';
 
@@ -27,7 +26,10 @@ export const knowledgeOnlyGrows: Property<Versions> = {
     if (before === undefined || compareVersions(said, before) > 0) return satisfied;
     return violated(
       `${node} replaced what it knew of ${peer} by something older`,
-      factOf(observation, `life ${life} announcement ${announcement} came after life ${before.life} announcement ${before.announcement}`),
+      factOf(
+        observation,
+        `life ${life} announcement ${announcement} came after life ${before.life} announcement ${before.announcement}`,
+      ),
     );
   },
 };

@@ -67,7 +67,9 @@ const EntrySchema = Schema.Struct({
 });
 
 export const membershipMessages = [
-  defineMessage('PresenceAnnounced', { role: RoleSchema, life: CountSchema, announcement: CountSchema }, ['announcement']),
+  defineMessage('PresenceAnnounced', { role: RoleSchema, life: CountSchema, announcement: CountSchema }, [
+    'announcement',
+  ]),
   defineMessage('PresenceAcknowledged', { announcement: CountSchema }, ['announcement']),
   defineMessage('Departed', { role: RoleSchema, life: CountSchema, announcement: CountSchema }, ['announcement']),
   defineMessage('PeersRequested', { role: RoleSchema, attempt: CountSchema }, ['role', 'attempt']),

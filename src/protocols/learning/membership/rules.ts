@@ -7,8 +7,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { PassedEntry, PeerEntry } from './messages.ts';
-import { entriesPerExchangeMax, peersPerAnswerMax } from './messages.ts';
+import { entriesPerExchangeMax, peersPerAnswerMax, type PassedEntry, type PeerEntry } from './messages.ts';
 import type { MembershipOptions } from './options.ts';
 
 /**
@@ -83,8 +82,14 @@ export function exchangeParts(
 ): readonly (readonly PassedEntry[])[] {
   const passed = peers
     .filter(({ heardUs }) => presenceTimeoutUs === null || nowUs - heardUs <= presenceTimeoutUs)
-    .map(({ node, role, life, announcement, departed, heardUs }) =>
-      ({ node, role, life, announcement, departed, silentUs: nowUs - heardUs }));
+    .map(({ node, role, life, announcement, departed, heardUs }) => ({
+      node,
+      role,
+      life,
+      announcement,
+      departed,
+      silentUs: nowUs - heardUs,
+    }));
   const parts: PassedEntry[][] = [];
   for (let start = 0; start < passed.length; start += entriesPerExchangeMax) {
     parts.push(passed.slice(start, start + entriesPerExchangeMax));

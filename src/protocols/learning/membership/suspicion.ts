@@ -71,7 +71,11 @@ export function beat(pulse: Pulse, nowUs: Micros): Pulse {
 }
 
 /** φ at `nowUs`, from 0 to 1,000; without a further beat it never falls, up to a rounding of 1e-12. */
-export function phiOf(pulse: Pulse, nowUs: Micros, { deviationMinUs }: Pick<SuspicionOptions, 'deviationMinUs'>): number {
+export function phiOf(
+  pulse: Pulse,
+  nowUs: Micros,
+  { deviationMinUs }: Pick<SuspicionOptions, 'deviationMinUs'>,
+): number {
   assert(deviationMinUs >= 1, () => `a deviation of at least 1 µs is assumed, got ${deviationMinUs}`);
   const deviationUs = Math.max(Math.sqrt(pulse.varianceUs2), deviationMinUs);
   const silentUs = Math.max(0, nowUs - pulse.heardUs);
@@ -85,7 +89,10 @@ export function isSuspect(pulse: Pulse, nowUs: Micros, options: SuspicionOptions
   return phiOf(pulse, nowUs, options) >= options.suspectAt;
 }
 
-/** How long the watcher itself was paused, given its check period and its previous check at `checkedUs`; 0 if it is on time. */
+/**
+ * How long the watcher itself was paused, given its check period and its previous check at `checkedUs`; 0 if it is on
+ * time.
+ */
 export function watcherPauseUs(checkedUs: Micros, nowUs: Micros, checkEveryUs: Micros): Micros {
   return Math.max(0, nowUs - checkedUs - checkEveryUs);
 }
@@ -96,5 +103,7 @@ export function watcherPauseUs(checkedUs: Micros, nowUs: Micros, checkEveryUs: M
  * pause was noticed is not moved past `nowUs`.
  */
 export function resumeAfterPause(pulse: Pulse, pausedUs: Micros, nowUs: Micros): Pulse {
-  return pausedUs <= 0 ? pulse : { ...pulse, heardUs: Math.max(pulse.heardUs, Math.min(nowUs, pulse.heardUs + pausedUs)) };
+  return pausedUs <= 0
+    ? pulse
+    : { ...pulse, heardUs: Math.max(pulse.heardUs, Math.min(nowUs, pulse.heardUs + pausedUs)) };
 }

@@ -18,7 +18,9 @@ const utf8 = new TextEncoder();
 
 /** Views seldom change, and all bootstraps hash theirs at every exchange: that was 1.4 % of a run of fifty nodes. */
 const viewsRememberedMax = 16;
-const digestOfLines = rememberedByText(viewsRememberedMax, (lines) => toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes)));
+const digestOfLines = rememberedByText(viewsRememberedMax, (lines) =>
+  toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes)),
+);
 let latest: { readonly nodes: readonly NodeId[]; readonly digest: string } | undefined;
 
 /** The digest of some peers that are in id order: the first eight bytes of SHA-256 over their ids, one a line. */

@@ -3,17 +3,13 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
-import { CountSchema, DigestSchema } from '../../define.ts';
-import type { ArtifactDefinition } from '../../define.ts';
-import { boundWords, Delta, Epsilon, epsilonOf } from '../../personal-data/budget.ts';
-import type { Charge } from '../../personal-data/budget.ts';
+import { CountSchema, DigestSchema, type ArtifactDefinition } from '../../define.ts';
+import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
-import { chargeOf } from './options.ts';
-import type { PrivacyOptions } from './options.ts';
-import { isNoised, termsOf } from './terms.ts';
-import type { PrivateTerms } from './terms.ts';
+import { chargeOf, type PrivacyOptions } from './options.ts';
+import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
 
@@ -23,7 +19,10 @@ const Positive = Schema.Finite.check(Schema.isGreaterThan(0));
 
 const Guarantee = Schema.Struct({
   observer: described(Schema.Literals(['everyone', 'aggregators', 'outsider']), 'Against whom it holds.'),
-  unit: described(Schema.Literals(['person', 'worker']), 'Whose rows are added or removed: those of one person, or all of one worker.'),
+  unit: described(
+    Schema.Literals(['person', 'worker']),
+    'Whose rows are added or removed: those of one person, or all of one worker.',
+  ),
   epsilon: described(NotNegative, "An upper bound, at the artifact's δ."),
   amplified: described(Schema.Boolean, 'Whether it counts on secret sampling.'),
   assumes: described(Schema.Array(Text), 'What must be true for it to hold.'),
@@ -32,7 +31,10 @@ const Guarantee = Schema.Struct({
 export const Artifact = Schema.Struct({
   schema: Schema.Literal(artifactSchemaId),
   job: described(Text, 'The name of the training.'),
-  model: described(Schema.Struct({ name: Text, sha256: DigestSchema }), 'The kind of model, and the SHA-256 of its file.'),
+  model: described(
+    Schema.Struct({ name: Text, sha256: DigestSchema }),
+    'The kind of model, and the SHA-256 of its file.',
+  ),
   private: described(Schema.Boolean, 'Whether the guarantees hold for this model.'),
   notPrivateBecause: described(Schema.Array(Text), 'Empty exactly if the model is private.'),
   mechanism: described(Schema.Literals(['dp-sgd', 'dp-fedavg']), 'Where the noise is added.'),
@@ -42,10 +44,19 @@ export const Artifact = Schema.Struct({
   budget: described(Epsilon, 'The ε beyond which a worker releases nothing about a person.'),
   clip: described(Positive, 'The clipping norm; with adaptive clipping, the first one.'),
   noiseMultiplier: described(NotNegative, 'Deviation of the noise / clip.'),
-  samplingRate: described(Positive.check(Schema.isLessThanOrEqualTo(1)), 'Of persons under dp-sgd, and of workers under dp-fedavg.'),
+  samplingRate: described(
+    Positive.check(Schema.isLessThanOrEqualTo(1)),
+    'Of persons under dp-sgd, and of workers under dp-fedavg.',
+  ),
   guarantees: described(Schema.Array(Guarantee), 'The first holds against aggregators; empty without noise.'),
-  firstWeights: described(Schema.Literals(['drawn', 'given', 'resumed']), 'From the seed, a file or trainer, or an earlier run.'),
-  seedDigest: described(DigestSchema, 'SHA-256 of the training seed in decimal digits; of the first weights where they were not drawn.'),
+  firstWeights: described(
+    Schema.Literals(['drawn', 'given', 'resumed']),
+    'From the seed, a file or trainer, or an earlier run.',
+  ),
+  seedDigest: described(
+    DigestSchema,
+    'SHA-256 of the training seed in decimal digits; of the first weights where they were not drawn.',
+  ),
   createdAt: described(Timestamp, 'In a simulated run, the virtual time counted from 1970.'),
   hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
 });
@@ -57,11 +68,12 @@ type PrivateTraining = TrainingOptions & { readonly privacy: PrivacyOptions };
 
 /** The ε of so many rounds, whether or not a budget allows them. */
 export const epsilonOfRounds = (charge: Charge, rounds: number, delta: number): number =>
-  (rounds === 0 ? 0 : epsilonOf([{ ...charge, steps: charge.steps * rounds }], delta));
+  rounds === 0 ? 0 : epsilonOf([{ ...charge, steps: charge.steps * rounds }], delta);
 
 /** In how many rounds, up to `most`, a person with a fresh budget can take part. */
 export function roundsWithinBudget(privacy: PrivacyOptions, persons: number, most: number): number {
-  const fits = (rounds: number): boolean => epsilonOfRounds(chargeOf(privacy, persons), rounds, privacy.delta) <= privacy.epsilon;
+  const fits = (rounds: number): boolean =>
+    epsilonOfRounds(chargeOf(privacy, persons), rounds, privacy.delta) <= privacy.epsilon;
   if (fits(most)) return most;
   let [low, high] = [0, most];
   while (high - low > 1) {
@@ -87,7 +99,10 @@ function commonAssumptions({ origin, hasDataset }: PrivateTerms): string[] {
   ];
 }
 
-/** After so many rounds. The first is the largest, and holds against the aggregators. None is above the budget, where workers stop. */
+/**
+ * After so many rounds. The first is the largest, and holds against the aggregators. None is above the budget, where
+ * workers stop.
+ */
 export function guaranteesOf(options: PrivateTraining, rounds: number): readonly Guarantee[] {
   return guaranteesUnder(privateTermsOf(options), rounds);
 }
@@ -101,7 +116,8 @@ function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarante
   if (mechanism === 'dp-sgd') {
     const assumes = [
       "all of a person's rows are at one worker, which keeps its batches and noise secret",
-      'the numbers of persons and rows at a worker are public', ...commonAssumptions(terms),
+      'the numbers of persons and rows at a worker are public',
+      ...commonAssumptions(terms),
     ];
     return [{ observer: 'everyone', unit: 'person', epsilon, amplified: samplingRate < 1, assumes }];
   }
@@ -111,13 +127,19 @@ function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarante
   const whole = isEnrolled ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
   const ofWorker: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
   const ofPerson: Guarantee = {
-    ...ofWorker, unit: 'person', epsilon: cost(chargeOf(privacy, 2)),
+    ...ofWorker,
+    unit: 'person',
+    epsilon: cost(chargeOf(privacy, 2)),
     assumes: [...assumes, "all of a person's rows are at one worker, which holds other persons too"],
   };
-  const unseen = 'the observer learns neither who takes part nor how many, although the variance of the noise and skipped rounds '
-    + 'can betray the number';
+  const unseen =
+    'the observer learns neither who takes part nor how many, although the variance of the noise and skipped rounds ' +
+    'can betray the number';
   const ofOutsider = (): Guarantee => ({
-    observer: 'outsider', unit: 'worker', epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })), amplified: true,
+    observer: 'outsider',
+    unit: 'worker',
+    epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })),
+    amplified: true,
     assumes: [...whole, unseen],
   });
   return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
@@ -151,17 +173,33 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
 
 /** `doubts` are further reasons why the model is not private. */
 export function artifactUnder(
-  terms: PrivateTerms, modelName: string, finished: FinishedTraining, doubts: readonly string[],
+  terms: PrivateTerms,
+  modelName: string,
+  finished: FinishedTraining,
+  doubts: readonly string[],
 ): Artifact {
   const { job, modelDigest, round, charges = 0, isSimulated, atUs } = finished;
-  const { privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock }, origin } = terms;
+  const {
+    privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock },
+    origin,
+  } = terms;
   const rounds = Math.max(round - origin.earlierRounds, charges);
   const guarantees = guaranteesUnder(terms, rounds);
   const notPrivateBecause = [...doubts, ...whyNotPrivate(terms, isSimulated)];
   return withHash({
-    schema: artifactSchemaId, job, model: { name: modelName, sha256: modelDigest },
-    private: notPrivateBecause.length === 0, notPrivateBecause, mechanism, rounds,
-    epsilon: guarantees[0]?.epsilon ?? null, delta, budget, clip, noiseMultiplier: mock === true ? 0 : noiseMultiplier, samplingRate,
+    schema: artifactSchemaId,
+    job,
+    model: { name: modelName, sha256: modelDigest },
+    private: notPrivateBecause.length === 0,
+    notPrivateBecause,
+    mechanism,
+    rounds,
+    epsilon: guarantees[0]?.epsilon ?? null,
+    delta,
+    budget,
+    clip,
+    noiseMultiplier: mock === true ? 0 : noiseMultiplier,
+    samplingRate,
     guarantees,
     firstWeights: origin.firstWeights,
     seedDigest: origin.seedDigest,
@@ -171,11 +209,16 @@ export function artifactUnder(
 
 /** How fields that each pass the schema contradict each other; undefined if they do not. */
 export function contradictionIn(artifact: Artifact): string | undefined {
-  const { epsilon, guarantees: [first], notPrivateBecause } = artifact;
+  const {
+    epsilon,
+    guarantees: [first],
+    notPrivateBecause,
+  } = artifact;
   if (artifact.private !== (notPrivateBecause.length === 0)) return '"private" contradicts "notPrivateBecause"';
   if (epsilon !== (first?.epsilon ?? null)) return '"epsilon" is not that of the first guarantee';
   if (first?.observer === 'outsider') return 'its first guarantee does not hold against aggregators';
-  if ((epsilon === null) !== (artifact.noiseMultiplier === 0)) return '"epsilon" must be null exactly if there is no noise';
+  if ((epsilon === null) !== (artifact.noiseMultiplier === 0))
+    return '"epsilon" must be null exactly if there is no noise';
   if (artifact.private && epsilon === null) return 'it claims to be private without noise';
   return (epsilon ?? 0) > artifact.budget ? '"epsilon" is above "budget"' : undefined;
 }
@@ -201,12 +244,14 @@ export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact
 export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
   return guarantees.flatMap(({ observer, assumes }, index) => {
     const own = assumes.filter((words) => index === 0 || !guarantees[0]!.assumes.includes(words));
-    const lead = index === 0 ? '' : `For the ε ${observer === 'outsider' ? 'against an outsider' : "of a worker's whole data"}: `;
+    const lead =
+      index === 0 ? '' : `For the ε ${observer === 'outsider' ? 'against an outsider' : "of a worker's whole data"}: `;
     return own.map((words) => `  ${capitalized(lead + printable(words))}.`);
   });
 }
 
-export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTraining => section['privacy'] !== undefined;
+export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTraining =>
+  section['privacy'] !== undefined;
 
 export const trainingArtifact: ArtifactDefinition = {
   kind: 'budget-charged',

@@ -2,9 +2,8 @@
 import { counted } from '../../../kernel/plain-words.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { loadParts } from '../training/data.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
 import type { ConsentOptions, PrivacyOptions } from './options.ts';
 
 type Words = Parameters<typeof loadParts>[0] & {
@@ -20,7 +19,9 @@ const builtInRowsMax = 60_000;
 export function largeDelta(delta: number, count: number, unit: 'person' | 'worker'): string[] {
   if (delta < 1 / count) return [];
   const danger = `it would allow publishing a ${unit}'s whole data`;
-  return [`training.privacy.delta ${delta} is too large for ${counted(count, unit)}: ${danger}. Choose it well below 1/${count}.`];
+  return [
+    `training.privacy.delta ${delta} is too large for ${counted(count, unit)}: ${danger}. Choose it well below 1/${count}.`,
+  ];
 }
 
 /** Of dealt rows; undefined where a worker's whole share is one person's. */
@@ -34,8 +35,7 @@ export function deltaAdvice(words: Words, workers: number): string[] {
   const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
   if (ofWorkers.length > 0) return ofWorkers;
   if (words.consent?.rows === 'enrolled') {
-    const found =
-      `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
+    const found = `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
   }
   const rowsPerPerson = rowsPerPersonOf(words);

@@ -4,8 +4,7 @@
  * Aggregators cannot count those rows, and a round weighs less than `mergedSamplesMax`. So each worker has a limit:
  * the rows that the scenario declares for it, or else an equal part of what a round can weigh.
  */
-import { makeNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { SectionRefused } from '../../define.ts';
 
@@ -21,16 +20,24 @@ export type EnrolledWeights = {
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
 /** `declared` is the key `consent.rowsAt`, and `indices` are those of the workers. Throws `SectionRefused`. */
-export function prepareEnrolledWeights(declared: RowsByWorker | undefined, indices: readonly number[]): EnrolledWeights {
+export function prepareEnrolledWeights(
+  declared: RowsByWorker | undefined,
+  indices: readonly number[],
+): EnrolledWeights {
   const samplesMax = mergedSamplesMax - 1;
   if (declared === undefined) return { rowsPerSample: 1, rowsMax: Math.floor(samplesMax / indices.length) };
   const workers = new Set<string>(indices.map((index) => makeNodeId('worker', index)));
   const stranger = Object.keys(declared).find((name) => !workers.has(name));
   if (stranger !== undefined) {
-    throw new SectionRefused('the scenario has no such worker: write ids such as worker-00', ['consent', 'rowsAt', stranger]);
+    throw new SectionRefused('the scenario has no such worker: write ids such as worker-00', [
+      'consent',
+      'rowsAt',
+      stranger,
+    ]);
   }
   const missing = [...workers].find((worker) => declared[worker] === undefined);
-  if (missing !== undefined) throw new SectionRefused(`lacks ${missing}: give the rows of every worker`, ['consent', 'rowsAt']);
+  if (missing !== undefined)
+    throw new SectionRefused(`lacks ${missing}: give the rows of every worker`, ['consent', 'rowsAt']);
   const rows = sumOf(Object.values(declared));
   // Rounding up adds less than one sample for each worker.
   const rowsPerSample = rows <= samplesMax ? 1 : Math.ceil(rows / (samplesMax - workers.size));
@@ -38,7 +45,7 @@ export function prepareEnrolledWeights(declared: RowsByWorker | undefined, indic
 }
 
 export const rowsMaxOf = ({ rowsMax }: EnrolledWeights, worker: NodeId): number =>
-  (typeof rowsMax === 'number' ? rowsMax : rowsMax[worker] ?? 1);
+  typeof rowsMax === 'number' ? rowsMax : (rowsMax[worker] ?? 1);
 
 /** The weight of a worker's update from so many rows. Without `rows`, the most that the worker may claim. */
 export const enrolledWeightOf = (weights: EnrolledWeights, worker: NodeId, rows: number = Infinity): number =>

@@ -1,9 +1,11 @@
 /** Stretches one secret seed to all the random bytes that sampling and noise need. */
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import type { Entropy } from '../../../ml/privacy/samplers.ts';
 
-/** Each call takes the next key from its own stream (D. J. Bernstein, "Fast-key-erasure random-number generators", 2017). */
+/**
+ * Each call takes the next key from its own stream (D. J. Bernstein, "Fast-key-erasure random-number generators",
+ * 2017).
+ */
 export function entropyOf(primitives: Pick<Primitives, 'keystream'>, seed: Uint8Array): Entropy {
   let key = seed;
   return (bytes) => {

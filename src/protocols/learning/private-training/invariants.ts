@@ -1,7 +1,14 @@
 /** What a private training promises, judged by the observations of honest workers alone. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Fact as FactOfVerdict, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Fact as FactOfVerdict,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Revealed } from '../secure-sum/client.ts';
 
 /** As a plain value, which a property's state must be. */
@@ -29,7 +36,10 @@ export const neverBothShares: Property<ByRound<{ readonly survived: boolean; rea
     for (const worker of of) {
       const survived = survivors.includes(worker);
       if (known[worker]?.survived === survived) continue;
-      const fact = factOf(observation, `${observation.node} revealed its share of ${worker}'s ${survived ? 'own mask' : 'pairwise key'}`);
+      const fact = factOf(
+        observation,
+        `${observation.node} revealed its share of ${worker}'s ${survived ? 'own mask' : 'pairwise key'}`,
+      );
       if (known[worker] !== undefined) {
         return violated(`both secrets of ${worker} are being revealed in round ${round}`, known[worker].fact, fact);
       }
@@ -50,13 +60,16 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
     if (kind === 'update-masked') {
       const isAgain = (masked[node] ?? 0) >= round;
       masked[node] = round;
-      return isAgain ? violated(`${node} masked a second update`, factOf(observation, `${node} masked one in round ${round}`)) : satisfied;
+      return isAgain
+        ? violated(`${node} masked a second update`, factOf(observation, `${node} masked one in round ${round}`))
+        : satisfied;
     }
     const [known, list] = [ofRound(sums, round), survivors.join(', ')];
     const twice = survivors.find((worker) => (known[worker] ??= list) !== list);
     if (twice === undefined) return satisfied;
     return violated(
-      `${twice} is in two sums of round ${round}`, factOf(observation, `${node} helped to unmask ${list} after ${known[twice]}`),
+      `${twice} is in two sums of round ${round}`,
+      factOf(observation, `${node} helped to unmask ${list} after ${known[twice]}`),
     );
   },
 };
@@ -70,34 +83,46 @@ export const nothingBelowThreshold: Property<null> = {
     const { round, survivors, threshold } = observation.data as Revealing;
     if (survivors.length >= threshold) return satisfied;
     const fact = factOf(observation, `${observation.node} revealed shares for ${survivors.join(', ')}`);
-    return violated(`a sum of ${survivors.length} is being unmasked in round ${round}, and the threshold is ${threshold}`, fact);
+    return violated(
+      `a sum of ${survivors.length} is being unmasked in round ${round}, and the threshold is ${threshold}`,
+      fact,
+    );
   },
 };
 
-export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round: number; readonly isDue: boolean } }> = {
-  name: 'every release is charged first, within the budget',
-  kind: 'always',
-  watches: ['rows-opened', 'budget-charged', 'update-sent'],
-  start: () => ({}),
-  observe(state, observation) {
-    const { node, kind } = observation;
-    const { round, epsilon, budget, isCharged } = observation.data as {
-      round: number; epsilon: number; budget: number; isCharged: boolean;
-    };
-    if (kind === 'rows-opened') {
-      if (isCharged) state[node] = { round, isDue: true };
-      return irrelevant;
-    }
-    if (kind === 'budget-charged') {
-      state[node] = { round, isDue: false };
-      return epsilon <= budget ? satisfied : violated(`${node} exceeded a budget`, factOf(observation, `it spent ${epsilon} of ${budget}`));
-    }
-    const last = state[node];
-    if (last === undefined) return irrelevant;
-    if (last.round >= round && !last.isDue) return satisfied;
-    return violated(`${node} released an update without a charge`, factOf(observation, `${node} sent one in round ${round}`));
-  },
-};
+export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round: number; readonly isDue: boolean } }> =
+  {
+    name: 'every release is charged first, within the budget',
+    kind: 'always',
+    watches: ['rows-opened', 'budget-charged', 'update-sent'],
+    start: () => ({}),
+    observe(state, observation) {
+      const { node, kind } = observation;
+      const { round, epsilon, budget, isCharged } = observation.data as {
+        round: number;
+        epsilon: number;
+        budget: number;
+        isCharged: boolean;
+      };
+      if (kind === 'rows-opened') {
+        if (isCharged) state[node] = { round, isDue: true };
+        return irrelevant;
+      }
+      if (kind === 'budget-charged') {
+        state[node] = { round, isDue: false };
+        return epsilon <= budget
+          ? satisfied
+          : violated(`${node} exceeded a budget`, factOf(observation, `it spent ${epsilon} of ${budget}`));
+      }
+      const last = state[node];
+      if (last === undefined) return irrelevant;
+      if (last.round >= round && !last.isDue) return satisfied;
+      return violated(
+        `${node} released an update without a charge`,
+        factOf(observation, `${node} sent one in round ${round}`),
+      );
+    },
+  };
 
 export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: Fact } }> = {
   name: 'no row is used after its consent ended',
@@ -109,12 +134,17 @@ export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: F
     const { round, persons } = observation.data as { round: number; persons: readonly number[] };
     const ended = (state[node] ??= {});
     if (kind !== 'rows-opened') {
-      for (const person of persons) ended[`p${person}`] ??= factOf(observation, `the consent of person ${person} ended`);
+      for (const person of persons)
+        ended[`p${person}`] ??= factOf(observation, `the consent of person ${person} ended`);
       return irrelevant;
     }
     const used = persons.find((person) => `p${person}` in ended);
     if (used === undefined) return satisfied;
-    return violated(`${node} used rows of its person ${used}`, ended[`p${used}`]!, factOf(observation, `it opened them in round ${round}`));
+    return violated(
+      `${node} used rows of its person ${used}`,
+      ended[`p${used}`]!,
+      factOf(observation, `it opened them in round ${round}`),
+    );
   },
 };
 
@@ -123,5 +153,6 @@ export const unmaskedAfterDropouts: Property<null> = {
   kind: 'sometimes',
   watches: ['sum-unmasked'],
   start: () => null,
-  observe: (_, { data }) => (Number(data['revealers']) < Number(data['cohort']) && Number(data['groups']) > 0 ? satisfied : unmet),
+  observe: (_, { data }) =>
+    Number(data['revealers']) < Number(data['cohort']) && Number(data['groups']) > 0 ? satisfied : unmet,
 };

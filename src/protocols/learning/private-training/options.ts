@@ -1,48 +1,64 @@
-/** The keys `secureAggregation`, `privacy` and `consent` of the section `training`, and which combinations they refuse. */
+/**
+ * The keys `secureAggregation`, `privacy` and `consent` of the section `training`, and which combinations they refuse.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { noiseFor } from '../../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
-import { parameterCount } from '../../../ml/models/models.ts';
-import type { Model } from '../../../ml/models/models.ts';
-import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { SectionRefused } from '../../define.ts';
-import { Delta, Epsilon, isWithin } from '../../personal-data/budget.ts';
-import type { Charge } from '../../personal-data/budget.ts';
+import { Delta, Epsilon, isWithin, type Charge } from '../../personal-data/budget.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
 import { described, DurationUs, Share, switchable, withDefault } from '../../quantities.ts';
 import { rememberedByText } from '../../remembered.ts';
-import { prepareSecureSum, SecureSumWords } from '../secure-sum/options.ts';
-import type { SecureSumOptions } from '../secure-sum/options.ts';
-import { workersPerRound } from '../training/participation.ts';
-import type { SelectionOptions } from '../training/participation.ts';
+import { prepareSecureSum, SecureSumWords, type SecureSumOptions } from '../secure-sum/options.ts';
+import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });
-const number = (minimum: number, maximum: number): Schema.Finite => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+const number = (minimum: number, maximum: number): Schema.Finite =>
+  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 
 /** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
 const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
 
 const PrivacyWords = Schema.Struct({
-  mechanism: described(Schema.Literals(['dp-sgd', 'dp-fedavg']), 'Noise in each step of a worker, or in the secure sum of each round.'),
+  mechanism: described(
+    Schema.Literals(['dp-sgd', 'dp-fedavg']),
+    'Noise in each step of a worker, or in the secure sum of each round.',
+  ),
   epsilon: described(Epsilon, 'The budget of each person. A worker releases nothing that would exceed it.'),
   delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
-  clip: described(withDefault(number(clipRange.minimum, clipRange.maximum), 1), "The largest norm of a row's gradient, or of an update."),
-  noiseMultiplier: optional(number(...noiseRange), 'Deviation of the noise / clip; by default the least with which the budget lasts.'),
-  samplingRate: optional(Share, 'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons. dp-fedavg: of workers.'),
-  adaptiveClip: optional(switchable(Schema.Struct({
-    quantile: described(withDefault(Share, '50%'), 'The share of updates that are to stay unclipped.'),
-    rate: described(withDefault(number(0, 10), 0.2), 'How fast the norm moves.'),
-  }), { share: 'quantile' }), 'dp-fedavg: clip is only the first norm, which then follows a private estimate of a quantile.'),
+  clip: described(
+    withDefault(number(clipRange.minimum, clipRange.maximum), 1),
+    "The largest norm of a row's gradient, or of an update.",
+  ),
+  noiseMultiplier: optional(
+    number(...noiseRange),
+    'Deviation of the noise / clip; by default the least with which the budget lasts.',
+  ),
+  samplingRate: optional(
+    Share,
+    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons. dp-fedavg: of workers.',
+  ),
+  adaptiveClip: optional(
+    switchable(
+      Schema.Struct({
+        quantile: described(withDefault(Share, '50%'), 'The share of updates that are to stay unclipped.'),
+        rate: described(withDefault(number(0, 10), 0.2), 'How fast the norm moves.'),
+      }),
+      { share: 'quantile' },
+    ),
+    'dp-fedavg: clip is only the first norm, which then follows a private estimate of a quantile.',
+  ),
   mock: optional(Schema.Boolean, 'For development: no noise and no charges, so not private. MOCK_DP=1 sets it.'),
 });
 
@@ -66,12 +82,21 @@ const ConsentWords = Schema.Struct({
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
-  withdrawals: optional(Schema.Array(Withdrawal).check(Schema.isMaxLength(1_000)), 'Of dealt rows: persons who revoke their consent.'),
+  withdrawals: optional(
+    Schema.Array(Withdrawal).check(Schema.isMaxLength(1_000)),
+    'Of dealt rows: persons who revoke their consent.',
+  ),
 });
 
 export const privateWords = {
-  secureAggregation: optional(switchable(SecureSumWords, { word: 'protocol' }), 'Aggregators see only sums of updates.'),
-  privacy: optional(switchable(PrivacyWords, { word: 'mechanism' }), 'Differential privacy, with a budget for each person.'),
+  secureAggregation: optional(
+    switchable(SecureSumWords, { word: 'protocol' }),
+    'Aggregators see only sums of updates.',
+  ),
+  privacy: optional(
+    switchable(PrivacyWords, { word: 'mechanism' }),
+    'Differential privacy, with a budget for each person.',
+  ),
   consent: optional(
     switchable(ConsentWords, { word: 'rows' }),
     'Workers keep rows encrypted for each person, and train only on those that a consent covers.',
@@ -111,15 +136,21 @@ export const sumsSecurely = ({ secureAggregation, privacy }: PrivateWords): bool
   secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
 
 /**
- * What one round costs each of a worker's persons. An aggregator sees which workers take part, so their sampling amplifies nothing.
- * One of several persons can move a clipped update by twice the norm.
+ * What one round costs each of a worker's persons. An aggregator sees which workers take part, so their sampling
+ * amplifies nothing. One of several persons can move a clipped update by twice the norm.
  */
-export function chargeOf({ mechanism, samplingRate, noiseMultiplier, steps }: PrivacyOptions, persons: number = 1): Charge {
+export function chargeOf(
+  { mechanism, samplingRate, noiseMultiplier, steps }: PrivacyOptions,
+  persons: number = 1,
+): Charge {
   if (mechanism === 'dp-sgd') return { samplingRate, noiseMultiplier, steps };
   return { samplingRate: 1, noiseMultiplier: persons > 1 ? noiseMultiplier / 2 : noiseMultiplier, steps };
 }
 
-/** Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a whole. */
+/**
+ * Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a
+ * whole.
+ */
 export const maySharePersons = ({ consent }: Pick<PrivateOptions, 'consent'>): boolean =>
   consent?.rows === 'enrolled' || consent?.rowsPerPerson !== undefined;
 
@@ -150,10 +181,12 @@ function refuse(message: string, ...path: string[]): never {
 }
 
 function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: string): void {
-  if (selection?.by === 'oort') refuse(`Oort is told each worker's loss, which ${promise} hides: select by random`, 'selection', 'by');
+  if (selection?.by === 'oort')
+    refuse(`Oort is told each worker's loss, which ${promise} hides: select by random`, 'selection', 'by');
   if (promise !== 'privacy' || !(clientMetrics || clientTest)) return;
   refuse(
-    "a worker's own metrics have no noise, and no budget covers them: remove this key", clientMetrics ? 'clientMetrics' : 'clientTest',
+    "a worker's own metrics have no noise, and no budget covers them: remove this key",
+    clientMetrics ? 'clientMetrics' : 'clientTest',
   );
 }
 
@@ -162,7 +195,11 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
   if (consent.rows === 'enrolled') {
     const idle = (['rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
     if (idle !== undefined) {
-      refuse('enrolled rows have real persons and consents, which `orrery privacy` manages: remove this key', 'consent', idle);
+      refuse(
+        'enrolled rows have real persons and consents, which `orrery privacy` manages: remove this key',
+        'consent',
+        idle,
+      );
     }
     return consent;
   }
@@ -170,11 +207,14 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
     const index = parseNodeId(worker)?.index ?? workers;
     if (index < workers && worker === makeNodeId('worker', index)) continue;
     refuse(
-      `there is no worker ${JSON.stringify(worker)}: expected worker-00 to ${makeNodeId('worker', workers - 1)}`, 'consent', 'withdrawals',
+      `there is no worker ${JSON.stringify(worker)}: expected worker-00 to ${makeNodeId('worker', workers - 1)}`,
+      'consent',
+      'withdrawals',
     );
   }
   const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
-  if (late !== undefined) refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
+  if (late !== undefined)
+    refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
   const { rowsPerPerson = words.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
   if (rowsPerPerson !== undefined && rowsPerWorker / rowsPerPerson > personsMax) {
     refuse(`a worker holds at most ${personsMax} persons: use more workers, or more rowsPerPerson`, 'consent');
@@ -190,16 +230,24 @@ function roundsOfWorker({ rounds }: Words, share: number): number {
   return Math.min(rounds, Math.ceil(rounds * share + 2 * Math.sqrt(rounds * share * (1 - share))));
 }
 
-function samplingOf(words: Words, { model, rowsPerWorker }: Training, consent: ConsentOptions): Omit<Charge, 'noiseMultiplier'> {
+function samplingOf(
+  words: Words,
+  { model, rowsPerWorker }: Training,
+  consent: ConsentOptions,
+): Omit<Charge, 'noiseMultiplier'> {
   const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
-  if (samplingRate !== undefined && samplingRate < 1e-6) refuse('a sampling rate must be at least 0.0001%', 'privacy', 'samplingRate');
+  if (samplingRate !== undefined && samplingRate < 1e-6)
+    refuse('a sampling rate must be at least 0.0001%', 'privacy', 'samplingRate');
   if (mechanism === 'dp-fedavg') {
-    if (samplingRate === undefined || words.selection === undefined) return { samplingRate: samplingRate ?? 1, steps: 1 };
+    if (samplingRate === undefined || words.selection === undefined)
+      return { samplingRate: samplingRate ?? 1, steps: 1 };
     refuse(
-      'the accountant assumes Poisson sampling, but `selection` draws a fixed number by a public seed: remove one of the two', 'selection',
+      'the accountant assumes Poisson sampling, but `selection` draws a fixed number by a public seed: remove one of the two',
+      'selection',
     );
   }
-  if (adaptiveClip !== undefined) refuse('only dp-fedavg adapts its clipping norm: remove this key', 'privacy', 'adaptiveClip');
+  if (adaptiveClip !== undefined)
+    refuse('only dp-fedavg adapts its clipping norm: remove this key', 'privacy', 'adaptiveClip');
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
   if (samplingRate === undefined && consent.rows === 'enrolled') {
@@ -216,52 +264,85 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   const sampling = samplingOf(words, training, consent);
   const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, maySharePersons({ consent }) ? 2 : 1);
   const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
-  if (steps > accountingRanges.steps[1]) refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
+  if (steps > accountingRanges.steps[1])
+    refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
   const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
   const least = given.noiseMultiplier ?? leastNoise(JSON.stringify(planned)) / unit.noiseMultiplier;
   if (least === 0 || least > noiseRange[1]) {
-    refuse(`no noise multiplier up to ${noiseRange[1]} keeps this budget: raise it, or train fewer rounds`, 'privacy', 'epsilon');
+    refuse(
+      `no noise multiplier up to ${noiseRange[1]} keeps this budget: raise it, or train fewer rounds`,
+      'privacy',
+      'epsilon',
+    );
   }
   const privacy = { ...given, ...sampling, noiseMultiplier: Math.max(least, noiseRange[0]) };
   if (given.mock !== true && !isWithin([chargeOf(privacy)], { epsilon, delta })) {
-    refuse(`one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`, 'privacy', 'epsilon');
+    refuse(
+      `one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`,
+      'privacy',
+      'epsilon',
+    );
   }
   if (mechanism === 'dp-sgd') return privacy;
-  if (training.vectors > 1) refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
+  if (training.vectors > 1)
+    refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
   if (training.keepsState && maySharePersons({ consent })) {
     const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
-    refuse(`${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`, 'privacy', 'mechanism');
+    refuse(
+      `${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`,
+      'privacy',
+      'mechanism',
+    );
   }
   const expected = perRound / (words.secureAggregation?.groups ?? 1);
-  return { ...privacy, expected, ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }) };
+  return {
+    ...privacy,
+    expected,
+    ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }),
+  };
 }
 
-function prepareSums(words: Words, { aggregate, workers, model, vectors }: Training, perRound: number): SecureSumOptions {
+function prepareSums(
+  words: Words,
+  { aggregate, workers, model, vectors }: Training,
+  perRound: number,
+): SecureSumOptions {
   refuseLeaks(words, 'secure aggregation');
   if (words.selection?.availability !== undefined) {
-    refuse('secure aggregation does not read availability traces: take workers away by faults', 'selection', 'availability');
+    refuse(
+      'secure aggregation does not read availability traces: take workers away by faults',
+      'selection',
+      'availability',
+    );
   }
   if (words.selection?.devices !== undefined) {
     refuse('secure aggregation draws its workers without their reports: remove this key', 'selection', 'devices');
   }
-  if (words.trustedWorker !== undefined) refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
+  if (words.trustedWorker !== undefined)
+    refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   const given = words.secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({});
   const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');
   if (unservable !== undefined || (aggregate.name !== 'mean' && given.groups === 1)) {
     const why = unservable ?? 'one sum leaves it nothing to compare';
     refuse(
-      `the rule takes each group's sum as one update, and one worker can spoil a group (${why}): set more groups`, 'secureAggregation',
+      `the rule takes each group's sum as one update, and one worker can spoil a group (${why}): set more groups`,
+      'secureAggregation',
     );
   }
   // A Poisson sample is next to never six deviations above its mean.
-  const most = words.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
+  const most =
+    words.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
   return prepareSecureSum(given, Math.round(perRound), most, contributionLength(vectors * parameterCount(model)));
 }
 
 /** Throws `SectionRefused`. Each round of a secure sum has a selection, which lists the workers that hold keys. */
-export function preparePrivate(words: Words, training: Training): PrivateOptions & { readonly selection?: SelectionOptions } {
+export function preparePrivate(
+  words: Words,
+  training: Training,
+): PrivateOptions & { readonly selection?: SelectionOptions } {
   const poissonRate = words.privacy?.mechanism === 'dp-fedavg' ? words.privacy.samplingRate : undefined;
-  const perRound = poissonRate === undefined ? workersPerRound(words, training.workers) : poissonRate * training.workers;
+  const perRound =
+    poissonRate === undefined ? workersPerRound(words, training.workers) : poissonRate * training.workers;
   const consent = (words.consent ?? words.privacy) && prepareConsent(words, training);
   return {
     ...(consent && { consent }),
@@ -281,5 +362,7 @@ export function whyUndeployable({ privacy, consent }: PrivateWords): string | un
 }
 
 export function privateAdvice({ privacy }: PrivateWords): readonly string[] {
-  return privacy?.mock === true ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.'] : [];
+  return privacy?.mock === true
+    ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.']
+    : [];
 }

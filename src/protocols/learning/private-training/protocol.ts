@@ -3,7 +3,12 @@ import { defineProtocol } from '../../define.ts';
 import { secureSumMessages } from '../secure-sum/messages.ts';
 import { largestOfSecureSum } from '../training/blob-sizes.ts';
 import {
-  chargedBeforeRelease, neverBothShares, nothingBelowThreshold, oneSumPerUpdate, onlyWithConsent, unmaskedAfterDropouts,
+  chargedBeforeRelease,
+  neverBothShares,
+  nothingBelowThreshold,
+  oneSumPerUpdate,
+  onlyWithConsent,
+  unmaskedAfterDropouts,
 } from './invariants.ts';
 import { isPrivate } from './options.ts';
 
@@ -15,7 +20,8 @@ export const privateTrainingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'workers down to the threshold; below it a round is skipped, and nothing is revealed',
-    byzantine: 'secrets withstand all aggregators with secureAggregation.colluders workers; one worker can spoil the sum of its group',
+    byzantine:
+      'secrets withstand all aggregators with secureAggregation.colluders workers; one worker can spoil the sum of its group',
     liars: ['worker', 'aggregator'],
   },
   messages: secureSumMessages(largestOfSecureSum),
@@ -39,9 +45,21 @@ export const privateTrainingProtocol = defineProtocol({
   phrases: [unmaskedAfterDropouts],
   measures: [
     {
-      name: 'epsilon', about: 'The ε that a person has spent, against the aggregators.', bounds: { min: 0 },
-      kind: 'budget-charged', field: 'epsilon', roundField: 'round', summary: 'largest',
+      name: 'epsilon',
+      about: 'The ε that a person has spent, against the aggregators.',
+      bounds: { min: 0 },
+      kind: 'budget-charged',
+      field: 'epsilon',
+      roundField: 'round',
+      summary: 'largest',
     },
-    { name: 'clip', about: 'The adaptive clipping norm.', bounds: { min: 0 }, kind: 'clip-adapted', field: 'clip', roundField: 'round' },
+    {
+      name: 'clip',
+      about: 'The adaptive clipping norm.',
+      bounds: { min: 0 },
+      kind: 'clip-adapted',
+      field: 'clip',
+      roundField: 'round',
+    },
   ],
 });

@@ -1,4 +1,7 @@
-/** A restored worker cannot know who withdrew, what was spent or which rounds it masked after its backup, so it releases nothing. */
+/**
+ * A restored worker cannot know who withdrew, what was spent or which rounds it masked after its backup, so it releases
+ * nothing.
+ */
 import type { RecoveryRule } from '../../../kernel/recovery.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
@@ -8,6 +11,8 @@ export const workerRecovery: RecoveryRule = {
   about: 'trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum',
   // A backup with a person's key would undo the deletion of that person.
   omits: ['personal/', personalRowsKey],
-  amend: ({ records, vault }, { atUs }) =>
-    ({ records, vault: { ...vault, ...entriesAfterRestore(timestampOf(atUs)), ...everyRoundMasked } }),
+  amend: ({ records, vault }, { atUs }) => ({
+    records,
+    vault: { ...vault, ...entriesAfterRestore(timestampOf(atUs)), ...everyRoundMasked },
+  }),
 };

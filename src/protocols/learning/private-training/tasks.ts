@@ -1,14 +1,14 @@
-/** The tasks of a private training: DP-SGD at a worker, adding masked updates at a member, and making a model of unmasked totals. */
+/**
+ * The tasks of a private training: DP-SGD at a worker, adding masked updates at a member, and making a model of
+ * unmasked totals.
+ */
 import * as Schema from 'effect/Schema';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { makeNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
-import { addSums, mergeableMean } from '../../../ml/merging/merge.ts';
-import type { PartialSum, WeightedUpdate } from '../../../ml/merging/merge.ts';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount } from '../../../ml/models/models.ts';
 import { clearRanges, unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
@@ -17,16 +17,16 @@ import { trainPrivately } from '../../../ml/privacy/dp-sgd.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { beginTraining, finishTraining } from '../../../ml/tasks/local-training.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
+import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
-import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
-import { clientsMax } from '../secure-sum/options.ts';
-import type { SecureSumOptions } from '../secure-sum/options.ts';
+import { clientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
 import { addMasked } from '../secure-sum/server.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 import { entropyOf } from './entropy.ts';
 
-const number = (minimum: number, maximum: number): Schema.Finite => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+const number = (minimum: number, maximum: number): Schema.Finite =>
+  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Clip = number(clipRange.minimum, clipRange.maximum);
 
 /** Drawing one integer of noise takes as long as this many floating-point operations of a kernel. */
@@ -39,8 +39,12 @@ export const trainPrivatelyTask = defineLearningTask({
   input: Schema.Struct({
     ...TrainInput.fields,
     privacy: Schema.Struct({
-      clip: Clip, noiseMultiplier: number(0, 1_000), samplingRate: number(0, 1), steps: integer(1, 100_000_000),
-      rowsOfPersons: Schema.Array(integer(1, 10_000_000)), entropy: Blob,
+      clip: Clip,
+      noiseMultiplier: number(0, 1_000),
+      samplingRate: number(0, 1),
+      steps: integer(1, 100_000_000),
+      rowsOfPersons: Schema.Array(integer(1, 10_000_000)),
+      entropy: Blob,
     }),
   }),
   work({ model, privacy: { steps, samplingRate, rowsOfPersons } }) {
@@ -52,7 +56,8 @@ export const trainPrivatelyTask = defineLearningTask({
     const begun = beginTraining(input, context);
     const rows = privacy.rowsOfPersons.reduce((sum, count) => sum + count, 0);
     if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    if (rows !== (begun.data?.labels.length ?? rows)) throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
+    if (rows !== (begun.data?.labels.length ?? rows))
+      throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
     const entropy = entropyOf(primitivesPure, context.read(privacy.entropy));
     const trained = trainPrivately(input.model, begun.weights, begun.data, begun.options, { ...privacy, entropy });
     return finishTraining(input, begun, trained, context);
@@ -65,14 +70,22 @@ type AddMaskedInput = {
   readonly updates: readonly { readonly worker: NodeId; readonly update: BlobRef }[];
 };
 
-/** A member's part, with the result of `learning/sum-updates`. It stays masked: masks cancel only in the sum of all parts. */
+/**
+ * A member's part, with the result of `learning/sum-updates`. It stays masked: masks cancel only in the sum of all
+ * parts.
+ */
 export const addMaskedTask: TaskDefinition = {
   name: 'learning/add-masked',
   version: 1,
   small: () => true,
   work: ({ updates }: AddMaskedInput) => updates.reduce((sum, { update }) => sum + update.bytes / wordBytes, 0),
   run({ options, transcript, updates }: AddMaskedInput, context: TaskContext) {
-    const sum = addMasked(options, transcript, Object.fromEntries(updates.map(({ worker, update }) => [worker, update])), context);
+    const sum = addMasked(
+      options,
+      transcript,
+      Object.fromEntries(updates.map(({ worker, update }) => [worker, update])),
+      context,
+    );
     return { sum, samples: updates.length, fingerprint: 0, counted: updates.map(({ worker }) => worker), refused: [] };
   },
 };
@@ -89,10 +102,13 @@ const MergeTotalsInput = Schema.Struct({
 });
 
 function readTotal(
-  input: typeof MergeTotalsInput.Type, total: BlobRef, context: TaskContext,
+  input: typeof MergeTotalsInput.Type,
+  total: BlobRef,
+  context: TaskContext,
 ): { sum: PartialSum; unclipped: number | null } {
   const bytes = wordBytes * contributionLength(lengthOf(input));
-  if (total.bytes !== bytes) throw new TaskRefused(`a total has ${total.bytes} bytes, but one of this model has ${bytes}`);
+  if (total.bytes !== bytes)
+    throw new TaskRefused(`a total has ${total.bytes} bytes, but one of this model has ${bytes}`);
   const integers = new Float64Array(new Uint8Array(context.read(total)).buffer);
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
   const { clipping } = input;
@@ -101,7 +117,10 @@ function readTotal(
   return decodeClipped(clearRanges(integers, unreleasedRangesOf(input.model)), clipping, clipping.expected);
 }
 
-/** `learning/merge` for the totals of groups. With adaptive clipping it also gives the noisy share of `unclipped` updates. */
+/**
+ * `learning/merge` for the totals of groups. With adaptive clipping it also gives the noisy share of `unclipped`
+ * updates.
+ */
 export const mergeTotalsTask = defineLearningTask({
   name: 'merge-totals',
   version: 1,
@@ -115,11 +134,15 @@ export const mergeTotalsTask = defineLearningTask({
     if (refusal !== undefined) throw new TaskRefused(refusal);
     const groups = input.totals.map((total) => readTotal(input, total, context));
     const sums = groups.map(({ sum }) => sum);
-    const asUpdate = (sum: PartialSum, index: number): WeightedUpdate =>
-      ({ worker: makeNodeId('group', index), samples: sum.samples, delta: mergeableMean(sum) });
-    const next = rule.name === 'mean'
-      ? applyMean(input, sums.reduce(addSums), context)
-      : applyRule(rule, input, sums.map(asUpdate), context);
+    const asUpdate = (sum: PartialSum, index: number): WeightedUpdate => ({
+      worker: makeNodeId('group', index),
+      samples: sum.samples,
+      delta: mergeableMean(sum),
+    });
+    const next =
+      rule.name === 'mean'
+        ? applyMean(input, sums.reduce(addSums), context)
+        : applyRule(rule, input, sums.map(asUpdate), context);
     if (groups[0]!.unclipped === null) return next;
     return { ...next, unclipped: groups.reduce((sum, { unclipped }) => sum + unclipped!, 0) / groups.length };
   },

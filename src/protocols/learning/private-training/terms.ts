@@ -76,7 +76,7 @@ export function termsOf(options: TrainingOptions): Terms {
 export const withoutNoise = 'none';
 
 export const termsText = (all: readonly RecordedTerms[]): string =>
-  (all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all));
+  all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all);
 
 /** The model file of federated rounds that all had the terms of these options. */
 export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>

@@ -1,38 +1,54 @@
 /** What a worker does with personal rows and with its update, in its vault. */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext, AnyAct } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, selectSamples, withSalt } from '../../../ml/data/dataset.ts';
+import {
+  DatasetRefused,
+  decodeDataset,
+  encodeDataset,
+  joinDatasets,
+  selectSamples,
+  withSalt,
+} from '../../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { UpdateRefused } from '../../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
-import type { Range } from '../../../ml/models/tensor-kinds.ts';
-import { clearRanges } from '../../../ml/models/tensor-kinds.ts';
+import { clearRanges, type Range } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { encodeClipped, encodeWeighted, noiseDeviation } from '../../../ml/privacy/contribution.ts';
 import { addDiscreteGaussian } from '../../../ml/privacy/samplers.ts';
-import { epsilonOf } from '../../personal-data/budget.ts';
-import type { Budget } from '../../personal-data/budget.ts';
+import { epsilonOf, type Budget } from '../../personal-data/budget.ts';
 import { grantConsent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import {
-  chargedBudget, deleteExpired, deletePerson, enrolPerson, exclusions, hasPersonalData, openRows, personalHandles, personsMax,
-  readSealedRows, revokePerson, sealRows, writeSealedRows,
+  chargedBudget,
+  deleteExpired,
+  deletePerson,
+  enrolPerson,
+  exclusions,
+  hasPersonalData,
+  openRows,
+  personalHandles,
+  personsMax,
+  readSealedRows,
+  revokePerson,
+  sealRows,
+  writeSealedRows,
+  type Exclusion,
+  type SealedRows,
 } from '../../personal-data/store.ts';
-import type { Exclusion, SealedRows } from '../../personal-data/store.ts';
 import { answerRequest, awaitingVector, maskVector, sumRefusals } from '../secure-sum/client.ts';
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { quorumOf } from '../training/rules.ts';
 import { entropyOf } from './entropy.ts';
-import { chargeOf } from './options.ts';
-import type { ConsentOptions, PrivacyOptions } from './options.ts';
+import { chargeOf, type ConsentOptions, type PrivacyOptions } from './options.ts';
 
 const refusals: Readonly<Record<string, string>> = {
-  ...sumRefusals, ...exclusions,
+  ...sumRefusals,
+  ...exclusions,
   noRows: 'no rows are enrolled at this worker (a simulated run needs `rows: dealt`), or they have too many persons',
   unfitRows: "the persons' rows are damaged or differ in their layout",
   unfitUpdate: 'the update has numbers that are not finite, or too large to be summed',
@@ -41,7 +57,8 @@ const refusals: Readonly<Record<string, string>> = {
 };
 
 /** The reason of a refusal of these acts, as the aggregators are told it. */
-export const refusalWords = (reason: string): string => `${refusals[reason] ?? `the vault refused (${reason})`}, so nothing is released`;
+export const refusalWords = (reason: string): string =>
+  `${refusals[reason] ?? `the vault refused (${reason})`}, so nothing is released`;
 
 function refusing<Result>(reason: string, work: () => Result): Result {
   try {
@@ -64,26 +81,56 @@ export type Holding = Terms & { readonly rows: BlobRef | null };
 const dayUs = 86_400_000_000;
 const none = new Uint8Array(0);
 
-/** Divides a dealt shard among made-up persons, and gives the blob of their sealed rows. Only the first call enrols them. */
-export const sealShard = defineAct('privacy/seal-shard', (input: Terms & { readonly shard: BlobRef | null }, vault): BlobRef => {
-  const { node, shard, privacy, atUs, consent: { purpose, dataProduct, retention = 365 * dayUs, rowsPerPerson } } = input;
-  const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
-  const count = data?.labels.length ?? quadraticSamplesPerWorker;
-  const each = rowsPerPerson ?? count;
-  if (count / each > personsMax) throw new ActRefused('noRows');
-  const isNew = !hasPersonalData(vault);
-  // A day earlier, because a simulated clock may jump back.
-  const terms = { purpose, dataProduct, retention: { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retention) } };
-  const sealed = Array.from({ length: Math.ceil(count / each) }, (_, place): SealedRows => {
-    const person = { subject: `${node}.person-${place}`, dataProduct };
-    if (isNew) {
-      enrolPerson(vault, node, grantConsent({ ...terms, ...person }), privacy && { epsilon: privacy.epsilon, delta: privacy.delta });
-    }
-    const indices = Array.from({ length: Math.min(each, count - place * each) }, (_row, index) => place * each + index);
-    return sealRows(vault, person, data ? encodeDataset(selectSamples(data, indices)) : none) ?? { ...person, nonce: none, sealed: none };
-  });
-  return vault.blobs.write(writeSealedRows(sealed));
-});
+/**
+ * Divides a dealt shard among made-up persons, and gives the blob of their sealed rows. Only the first call enrols
+ * them.
+ */
+export const sealShard = defineAct(
+  'privacy/seal-shard',
+  (input: Terms & { readonly shard: BlobRef | null }, vault): BlobRef => {
+    const {
+      node,
+      shard,
+      privacy,
+      atUs,
+      consent: { purpose, dataProduct, retention = 365 * dayUs, rowsPerPerson },
+    } = input;
+    const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
+    const count = data?.labels.length ?? quadraticSamplesPerWorker;
+    const each = rowsPerPerson ?? count;
+    if (count / each > personsMax) throw new ActRefused('noRows');
+    const isNew = !hasPersonalData(vault);
+    // A day earlier, because a simulated clock may jump back.
+    const terms = {
+      purpose,
+      dataProduct,
+      retention: { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retention) },
+    };
+    const sealed = Array.from({ length: Math.ceil(count / each) }, (_, place): SealedRows => {
+      const person = { subject: `${node}.person-${place}`, dataProduct };
+      if (isNew) {
+        enrolPerson(
+          vault,
+          node,
+          grantConsent({ ...terms, ...person }),
+          privacy && { epsilon: privacy.epsilon, delta: privacy.delta },
+        );
+      }
+      const indices = Array.from(
+        { length: Math.min(each, count - place * each) },
+        (_row, index) => place * each + index,
+      );
+      return (
+        sealRows(vault, person, data ? encodeDataset(selectSamples(data, indices)) : none) ?? {
+          ...person,
+          nonce: none,
+          sealed: none,
+        }
+      );
+    });
+    return vault.blobs.write(writeSealedRows(sealed));
+  },
+);
 
 function sealedRowsOf({ rows }: Holding, vault: ActContext): readonly SealedRows[] {
   if (rows === null) throw new ActRefused('noRows');
@@ -95,34 +142,58 @@ function sealedRowsOf({ rows }: Holding, vault: ActContext): readonly SealedRows
 
 export type Withdrawn = { readonly revoked: readonly number[]; readonly deleted: readonly number[] };
 
-/** Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives those that are new. */
-export const applyWithdrawals = defineAct('privacy/withdraw', (input: Holding & { readonly round: number }, vault): Withdrawn => {
-  const { node, round, consent: { withdrawals = [] } } = input;
-  const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
-  const due = withdrawals.filter((one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true));
-  const expired = deleteExpired(vault, at);
-  const [revoked, deleted]: [number[], number[]] = [[], []];
-  for (const [place, person] of sealed.entries()) {
-    const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
-    if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
-    if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) deleted.push(place);
-  }
-  return { revoked, deleted };
-});
+/**
+ * Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives those that
+ * are new.
+ */
+export const applyWithdrawals = defineAct(
+  'privacy/withdraw',
+  (input: Holding & { readonly round: number }, vault): Withdrawn => {
+    const {
+      node,
+      round,
+      consent: { withdrawals = [] },
+    } = input;
+    const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
+    const due = withdrawals.filter(
+      (one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true),
+    );
+    const expired = deleteExpired(vault, at);
+    const [revoked, deleted]: [number[], number[]] = [[], []];
+    for (const [place, person] of sealed.entries()) {
+      const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
+      if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
+      if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at)))
+        deleted.push(place);
+    }
+    return { revoked, deleted };
+  },
+);
 
-type Usable = { readonly place: number; readonly person: SealedRows; readonly rows: Uint8Array; readonly budget: Budget | null };
+type Usable = {
+  readonly place: number;
+  readonly person: SealedRows;
+  readonly rows: Uint8Array;
+  readonly budget: Budget | null;
+};
 
 /** Up to `most` persons that a consent and a budget cover. Without any, it refuses with the most common reason. */
 function usablePersons(input: Holding, vault: ActContext, most: number): readonly Usable[] {
-  const { node, privacy, consent: { purpose, dataProduct } } = input;
+  const {
+    node,
+    privacy,
+    consent: { purpose, dataProduct },
+  } = input;
   const sealed = sealedRowsOf(input, vault);
   const use = { purpose, dataProduct, at: timestampOf(input.atUs) };
-  const charge = privacy && !privacy.mock && chargeOf(privacy, sealed.filter((one) => one.dataProduct === dataProduct).length);
+  const charge =
+    privacy && !privacy.mock && chargeOf(privacy, sealed.filter((one) => one.dataProduct === dataProduct).length);
   const usable: Usable[] = [];
   const excluded = new Map<Exclusion, number>();
   for (const [place, person] of sealed.entries()) {
     const rows = openRows(vault, person, use);
-    const budget = typeof rows === 'string' ? rows : charge ? chargedBudget(vault, node, person, charge, privacy) : null;
+    const budget =
+      typeof rows === 'string' ? rows : charge ? chargedBudget(vault, node, person, charge, privacy) : null;
     if (typeof budget === 'string') excluded.set(budget, (excluded.get(budget) ?? 0) + 1);
     else if (usable.push({ place, person, rows: rows as Uint8Array, budget }) === most) break;
   }
@@ -148,7 +219,10 @@ export type OpenedShard = {
 
 const saltLabel = new TextEncoder().encode('orrery/shard-salt');
 
-/** Charges one round to every person that can pay it, and decrypts their rows. The charges are on disk before the actor learns of them. */
+/**
+ * Charges one round to every person that can pay it, and decrypts their rows. The charges are on disk before the actor
+ * learns of them.
+ */
 export const openShard = defineAct('privacy/open-shard', (input: Holding, vault): OpenedShard => {
   const usable = usablePersons(input, vault, Infinity);
   let epsilon: number | null = null;
@@ -178,7 +252,8 @@ export type Basis = { readonly round: number; readonly model: string; readonly b
 /** A server that gave each worker another model could make all updates but one zero (Pasquini et al., CCS 2022). */
 function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnType<typeof awaitingVector> {
   const awaiting = awaitingVector(vault, round);
-  if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast) throw new ActRefused('otherModel');
+  if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast)
+    throw new ActRefused('otherModel');
   return awaiting;
 }
 
@@ -188,12 +263,23 @@ export const checkSum = defineAct('privacy/check-sum', (basis: Basis, vault): nu
   return null;
 });
 
-function noisyContribution(delta: Float32Array, privacy: PrivacyOptions, { about }: Sum, honest: number, vault: ActContext): Float64Array {
+function noisyContribution(
+  delta: Float32Array,
+  privacy: PrivacyOptions,
+  { about }: Sum,
+  honest: number,
+  vault: ActContext,
+): Float64Array {
   const clip = privacy.countShare === undefined ? privacy.clip : about['clip'];
-  if (typeof clip !== 'number' || clip < clipRange.minimum || clip > clipRange.maximum) throw new ActRefused('malformedRequest');
+  if (typeof clip !== 'number' || clip < clipRange.minimum || clip > clipRange.maximum)
+    throw new ActRefused('malformedRequest');
   const contribution = encodeClipped(delta, { ...privacy, clip });
   if (privacy.mock === true) return contribution;
-  addDiscreteGaussian(contribution, noiseDeviation(privacy.noiseMultiplier, honest), entropyOf(vault.primitives, vault.random(keyBytes)));
+  addDiscreteGaussian(
+    contribution,
+    noiseDeviation(privacy.noiseMultiplier, honest),
+    entropyOf(vault.primitives, vault.random(keyBytes)),
+  );
   return contribution;
 }
 
@@ -211,10 +297,26 @@ export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vaul
   const { sum, group } = sumOf(input, vault);
   if (update.bytes !== 4 * (sum.length - 1)) throw new ActRefused('unfitUpdate');
   const delta = floatsOfBytes(vault.blobs.read(update));
-  const contribution = refusing('unfitUpdate', () => (privacy?.mechanism === 'dp-fedavg'
-    ? noisyContribution(clearRanges(delta.slice(), unreleased), privacy, sum, group.threshold - group.colluders, vault)
-    : encodeWeighted(delta, samples)));
+  const contribution = refusing('unfitUpdate', () =>
+    privacy?.mechanism === 'dp-fedavg'
+      ? noisyContribution(
+          clearRanges(delta.slice(), unreleased),
+          privacy,
+          sum,
+          group.threshold - group.colluders,
+          vault,
+        )
+      : encodeWeighted(delta, samples),
+  );
   return maskVector(vault, round, wordsOfIntegers(contribution));
 });
 
-export const workerActs: readonly AnyAct[] = [answerRequest, sealShard, applyWithdrawals, checkRows, openShard, checkSum, maskUpdate];
+export const workerActs: readonly AnyAct[] = [
+  answerRequest,
+  sealShard,
+  applyWithdrawals,
+  checkRows,
+  openShard,
+  checkSum,
+  maskUpdate,
+];

@@ -3,13 +3,17 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { BlobRefSchema, CountSchema } from '../../define.ts';
-import { BestSchema } from '../training/early-stopping.ts';
-import type { Best } from '../training/early-stopping.ts';
+import { BestSchema, type Best } from '../training/early-stopping.ts';
 
-/** What a strategy's merge gives beside the model: its state for the next merge, and what workers get with the model. */
+/**
+ * What a strategy's merge gives beside the model: its state for the next merge, and what workers get with the model.
+ */
 export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobRef };
 
-/** All that a round hands to the next. `history` is what selection by utility knows of the workers, `clip` the adaptive norm. */
+/**
+ * All that a round hands to the next. `history` is what selection by utility knows of the workers, `clip` the adaptive
+ * norm.
+ */
 export type Carried = ServerState & { readonly history?: BlobRef; readonly best?: Best; readonly clip?: number };
 
 /** The workers of a round. Draw 1 selects them; each later draw adds workers in place of missing ones. */
@@ -31,10 +35,19 @@ const optionalBlob = Schema.optionalKey(BlobRefSchema);
 export const serverStateFields = { state: optionalBlob, broadcast: optionalBlob } as const;
 export const optionalClip = Schema.optionalKey(Schema.Finite.check(Schema.isBetween(clipRange)));
 export const CarriedSchema = Schema.Struct({
-  ...serverStateFields, history: optionalBlob, best: Schema.optionalKey(BestSchema), clip: optionalClip,
+  ...serverStateFields,
+  history: optionalBlob,
+  best: Schema.optionalKey(BestSchema),
+  clip: optionalClip,
 });
 export const SelectionSchema = Schema.Struct({
-  round: CountSchema, draw: CountSchema, size: CountSchema, count: CountSchema, list: BlobRefSchema, atUs: CountSchema, sum: optionalBlob,
+  round: CountSchema,
+  draw: CountSchema,
+  size: CountSchema,
+  count: CountSchema,
+  list: BlobRefSchema,
+  atUs: CountSchema,
+  sum: optionalBlob,
 });
 
 type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> };

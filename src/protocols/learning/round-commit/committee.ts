@@ -13,27 +13,40 @@ import type { HeldEntry as RaftEntry, Outcome as RaftOutcome, RaftState } from '
 import { raftOf } from '../../raft/raft.ts';
 import { firstUnverified } from '../../raft/rules.ts';
 import { change, note } from '../../raft/turn.ts';
-import { defined, serverStateOf } from './carried.ts';
-import type { ServerState } from './carried.ts';
+import { defined, serverStateOf, type ServerState } from './carried.ts';
 import { firstLedger, rowsOf, workersIn } from './ledger.ts';
-import { namesModel, roundCommitMessages } from './messages.ts';
-import type { Bulletin, CheckpointState, LogCommand, EntriesAppended, Entry, Evidence } from './messages.ts';
+import {
+  namesModel,
+  roundCommitMessages,
+  type Bulletin,
+  type CheckpointState,
+  type LogCommand,
+  type EntriesAppended,
+  type Entry,
+  type Evidence,
+} from './messages.ts';
 
 /** An entry of the log as one member holds it; the strategy's state comes with the model. */
-export type HeldEntry = RaftEntry & Entry & ServerState & {
-  /** The inputs for recomputing the entry's model; null if none are needed or none were received. */
-  readonly evidence: Evidence | null;
-  /** The model that the entry names, once this member holds it; null for entries that name none. */
-  readonly model: BlobRef | null;
-  /** Whether this member recomputed it and found something else; it is never verified then. */
-  readonly disputed: boolean;
-};
+export type HeldEntry = RaftEntry &
+  Entry &
+  ServerState & {
+    /** The inputs for recomputing the entry's model; null if none are needed or none were received. */
+    readonly evidence: Evidence | null;
+    /** The model that the entry names, once this member holds it; null for entries that name none. */
+    readonly model: BlobRef | null;
+    /** Whether this member recomputed it and found something else; it is never verified then. */
+    readonly disputed: boolean;
+  };
 
 export type RoundCommitState = RaftState<HeldEntry, CheckpointState> & { readonly bulletin: Bulletin };
 export type Outcome = RaftOutcome<RoundCommitState>;
 
-const fieldsOf = (decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {}): FieldsOf<HeldEntry> =>
-  ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
+const fieldsOf = (
+  decree: LogCommand,
+  evidence: Evidence | null,
+  model: BlobRef | null,
+  server: ServerState = {},
+): FieldsOf<HeldEntry> => ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
 
 /**
  * The evidence sent with an entry, or the model itself if the evidence is gone or the entry is committed. Committed
@@ -42,7 +55,9 @@ const fieldsOf = (decree: LogCommand, evidence: Evidence | null, model: BlobRef 
 function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
   const { index, decree, evidence, model } = entry;
   if (evidence !== null && (index > commitIndex || model === null)) return [{ index, evidence: asSent(evidence) }];
-  return namesModel(decree) && model !== null ? [{ index, evidence: { kind: 'model', model, ...serverStateOf(entry) } }] : [];
+  return namesModel(decree) && model !== null
+    ? [{ index, evidence: { kind: 'model', model, ...serverStateOf(entry) } }]
+    : [];
 }
 
 /** Evidence without the rows that its lists hold. */
@@ -73,8 +88,9 @@ export const committeeLog: LogContents<RoundCommitState> = {
   mustVerify: ({ decree }) => namesModel(decree),
 
   announced: ({ bulletin }) => ({ bulletin }),
-  sentWith: (entries, commitIndex) =>
-    ({ evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)) }),
+  sentWith: (entries, commitIndex) => ({
+    evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)),
+  }),
   heard({ leader, bulletin: known }, from, frame) {
     const { bulletin } = frame as EntriesAppended;
     // A heartbeat can overtake earlier frames, which then arrive with an older list of serving members.
@@ -89,18 +105,33 @@ export const committeeLog: LogContents<RoundCommitState> = {
   describeCheckpoint: ({ round }) => ({ round }),
 
   split({ round, model, modelBefore, stopReason, workers, list, carried, selection, earlyEnd }) {
-    return { header: { round, model, modelBefore, stopReason, ...defined({ list, carried, selection, earlyEnd }) }, rows: rowsOf(workers) };
+    return {
+      header: { round, model, modelBefore, stopReason, ...defined({ list, carried, selection, earlyEnd }) },
+      rows: rowsOf(workers),
+    };
   },
   joined(place, { header, rows }) {
-    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd } = header as unknown as CheckpointState;
+    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd } =
+      header as unknown as CheckpointState;
     const optional = defined({ list, carried, selection, earlyEnd });
     return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...optional };
   },
 };
 
 export const {
-  turnOf, firstMember, restoreMember, receive, electionTimedOut, heartbeatDue, askStandings, giveUpLead, saveCheckpoint, takeSaved,
-  takeSaveFailed, saveAgain, propose: proposeFields,
+  turnOf,
+  firstMember,
+  restoreMember,
+  receive,
+  electionTimedOut,
+  heartbeatDue,
+  askStandings,
+  giveUpLead,
+  saveCheckpoint,
+  takeSaved,
+  takeSaveFailed,
+  saveAgain,
+  propose: proposeFields,
 } = raftOf(committeeLog);
 
 const kinds: ReadonlySet<string> = new Set(roundCommitMessages.map(({ kind }) => kind));
@@ -111,7 +142,11 @@ export function isRoundCommitKind(kind: string): boolean {
 
 /** Proposes a command, while this member leads. `model` is the blob of the model that it names. */
 export function propose(
-  state: RoundCommitState, decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {},
+  state: RoundCommitState,
+  decree: LogCommand,
+  evidence: Evidence | null,
+  model: BlobRef | null,
+  server: ServerState = {},
 ): Outcome {
   return proposeFields(state, fieldsOf(decree, evidence, model, server));
 }
@@ -140,7 +175,13 @@ export function toVerify(state: RoundCommitState): HeldEntry | undefined {
  * The application recomputed an entry and holds `model`, which is what the entry names. An entry that
  * was replaced in the meantime is left as it is.
  */
-export function verify(state: RoundCommitState, index: number, term: number, model: BlobRef | null, server: ServerState = {}): Outcome {
+export function verify(
+  state: RoundCommitState,
+  index: number,
+  term: number,
+  model: BlobRef | null,
+  server: ServerState = {},
+): Outcome {
   return turnOf(state, (turn) => {
     const entry = toVerify(state);
     if (entry === undefined || entry.index !== index || entry.term !== term) return;
@@ -169,7 +210,8 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
 export function forgetUnverified(state: RoundCommitState): Outcome {
   return turnOf(state, (turn) => {
     const entry = firstUnverified(state);
-    if (entry === undefined || entry.disputed || entry.index > state.knownCommitted || state.standing === 'leader') return;
+    if (entry === undefined || entry.disputed || entry.index > state.knownCommitted || state.standing === 'leader')
+      return;
     const agreedIndex = Math.min(state.agreedIndex, entry.index - 1);
     change(turn, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
   });

@@ -7,8 +7,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { defined } from './carried.ts';
-import type { Selection } from './carried.ts';
+import { defined, type Selection } from './carried.ts';
 import type { HeldEntry } from './committee.ts';
 import type { AdmittedWorker, CheckpointState } from './messages.ts';
 import { workersMax } from './sizes.ts';
@@ -18,7 +17,10 @@ export function firstLedger(): CheckpointState {
 }
 
 /** Applies the committed entry that directly follows those already in `ledger`. */
-export function applyEntry(ledger: CheckpointState, { index, term, decree, model, state, broadcast }: HeldEntry): CheckpointState {
+export function applyEntry(
+  ledger: CheckpointState,
+  { index, term, decree, model, state, broadcast }: HeldEntry,
+): CheckpointState {
   const next = { ...ledger, index, term };
   if (ledger.stopReason !== null) return next;
   switch (decree.kind) {
@@ -52,10 +54,11 @@ export function applyEntry(ledger: CheckpointState, { index, term, decree, model
 
 /** The selection of the open round; undefined until one is decided, and where all workers train in every round. */
 export const openSelection = ({ selection, round }: CheckpointState): Selection | undefined =>
-  (selection?.round === round + 1 ? selection : undefined);
+  selection?.round === round + 1 ? selection : undefined;
 
 /** The number of workers of which the open round's quorum is a share. */
-export const quorumBaseOf = (ledger: CheckpointState): number => Math.min(countTakingPart(ledger), openSelection(ledger)?.size ?? Infinity);
+export const quorumBaseOf = (ledger: CheckpointState): number =>
+  Math.min(countTakingPart(ledger), openSelection(ledger)?.size ?? Infinity);
 
 type Workers = readonly AdmittedWorker[];
 
@@ -119,7 +122,8 @@ export function admissionOf({ workers }: CheckpointState, worker: NodeId): Admit
   return place === undefined ? undefined : workers[place];
 }
 
-export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean => admissionOf(ledger, worker)?.removed === '';
+export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean =>
+  admissionOf(ledger, worker)?.removed === '';
 export const countTakingPart = ({ workers }: CheckpointState): number => indexOf(workers).takingPart;
 
 /** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */

@@ -10,13 +10,32 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { BlobRefSchema, CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
 import type { Checkpoint, Entry as RaftEntry } from '../../raft/member.ts';
-import { entriesPerFrameMax, membersMax, raftMessages } from '../../raft/messages.ts';
-import type { CheckpointSent as RaftCheckpointSent, EntriesAppended as RaftEntriesAppended, RaftMessage } from '../../raft/messages.ts';
+import {
+  entriesPerFrameMax,
+  membersMax,
+  raftMessages,
+  type CheckpointSent as RaftCheckpointSent,
+  type EntriesAppended as RaftEntriesAppended,
+  type RaftMessage,
+} from '../../raft/messages.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
-import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
-import type { Best, EarlyEnd, Evaluation } from '../training/early-stopping.ts';
-import { CarriedSchema, optionalClip, SelectionSchema, serverStateFields } from './carried.ts';
-import type { Carried, Selection, ServerState } from './carried.ts';
+import {
+  BestSchema,
+  EarlyEndSchema,
+  EvaluationSchema,
+  type Best,
+  type EarlyEnd,
+  type Evaluation,
+} from '../training/early-stopping.ts';
+import {
+  CarriedSchema,
+  optionalClip,
+  SelectionSchema,
+  serverStateFields,
+  type Carried,
+  type Selection,
+  type ServerState,
+} from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
 export { workersPerCheckpointMax, workersPerFrameMax };
@@ -57,13 +76,13 @@ export type LogCommand =
   | { readonly kind: 'workerRemoved'; readonly worker: NodeId; readonly reason: RemovalReason }
   | { readonly kind: 'workersSelected'; readonly selection: Selection }
   /** The one model of a round, learned from the updates of `attendance` of `admitted` workers. */
-  | RoundFindings & {
+  | (RoundFindings & {
       readonly kind: 'roundClosed';
       readonly round: number;
       readonly model: ModelName;
       readonly attendance: number;
       readonly admitted: number;
-    }
+    })
   /** The training ends before its last round. */
   | { readonly kind: 'trainingStopped'; readonly reason: string };
 
@@ -96,16 +115,16 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
  * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
  */
 export type Evidence =
-  | Listed & {
+  | (Listed & {
       readonly kind: 'sums';
       readonly total: BlobRef;
       readonly samples: number;
       readonly parts: readonly CollectedPart[];
       readonly counted: readonly CountedUpdate[];
-    }
-  | Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
+    })
+  | (Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] })
   | { readonly kind: 'totals'; readonly totals: readonly BlobRef[]; readonly exposed: number; readonly clip?: number }
-  | ServerState & { readonly kind: 'model'; readonly model: BlobRef };
+  | (ServerState & { readonly kind: 'model'; readonly model: BlobRef });
 
 /** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
 type Listed = {
@@ -156,7 +175,9 @@ export const LogCommandSchema = Schema.Union([
   Schema.Struct({
     kind: Schema.Literal('trainingBegun'),
     model: ModelNameSchema,
-    resumed: Schema.optionalKey(Schema.Struct({ round: CountSchema, modelBefore: Schema.NullOr(BlobRefSchema), carried: CarriedSchema })),
+    resumed: Schema.optionalKey(
+      Schema.Struct({ round: CountSchema, modelBefore: Schema.NullOr(BlobRefSchema), carried: CarriedSchema }),
+    ),
   }),
   Schema.Struct({ kind: Schema.Literal('workersSelected'), selection: SelectionSchema }),
   Schema.Struct({
@@ -188,7 +209,9 @@ export const LogCommandSchema = Schema.Union([
 
 export const CountedUpdateSchema = Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema });
 export const AdmittedWorkerSchema = Schema.Struct({
-  worker: NodeIdSchema, among: CountSchema, removed: Schema.String.check(Schema.isMaxLength(32)),
+  worker: NodeIdSchema,
+  among: CountSchema,
+  removed: Schema.String.check(Schema.isMaxLength(32)),
 });
 
 const lists = Schema.optionalKey(listOf(BlobRefSchema, membersMax));
@@ -211,7 +234,10 @@ export const EvidenceSchema = Schema.Union([
     lists,
   }),
   Schema.Struct({
-    kind: Schema.Literal('totals'), totals: listOf(BlobRefSchema, workersPerCheckpointMax), exposed: CountSchema, clip: optionalClip,
+    kind: Schema.Literal('totals'),
+    totals: listOf(BlobRefSchema, workersPerCheckpointMax),
+    exposed: CountSchema,
+    clip: optionalClip,
   }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);

@@ -1,8 +1,7 @@
 /** What a scenario may set under `committee`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { withDefault } from '../../quantities.ts';
 import type { RaftOptions } from '../../raft/member.ts';
 import { membersMax } from '../../raft/messages.ts';
@@ -25,10 +24,13 @@ export const committeeSection: SectionDefinition = {
   schema: Schema.Struct({
     electionTimeout: raftOptionFields.electionTimeout,
     heartbeatEvery: raftOptionFields.heartbeatEvery,
-    checkpointEvery: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })), 5)
-      .annotateKey(about('Rounds between two checkpoints on disk.')),
-    quorum: withDefault(Schema.Union([Schema.Literal('majority'), Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))]), 'majority')
-      .annotateKey(about('How many aggregators decide; a majority is the fewest of whom any two groups share one.')),
+    checkpointEvery: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })), 5).annotateKey(
+      about('Rounds between two checkpoints on disk.'),
+    ),
+    quorum: withDefault(
+      Schema.Union([Schema.Literal('majority'), Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))]),
+      'majority',
+    ).annotateKey(about('How many aggregators decide; a majority is the fewest of whom any two groups share one.')),
     trustDisk: raftOptionFields.trustDisk,
   }),
   prepare: prepareCommittee,
@@ -43,10 +45,14 @@ function prepareCommittee(section: ValueMap, { counts }: PrepareInput): ValueMap
   if (members > membersMax) {
     throw new SectionRefused(`a committee has at most ${membersMax} aggregators, and the scenario has ${members}`, []);
   }
-  if (quorum > members) throw new SectionRefused(`a quorum of ${group} can never be met: ${quorum} > ${members}`, ['quorum']);
+  if (quorum > members)
+    throw new SectionRefused(`a quorum of ${group} can never be met: ${quorum} > ${members}`, ['quorum']);
   if (2 * quorum <= members) {
     const sum = `${quorum} + ${quorum} <= ${members}`;
-    throw new SectionRefused(`two quorums of ${group} need not share one (${sum}), and could commit two models of one round`, ['quorum']);
+    throw new SectionRefused(
+      `two quorums of ${group} need not share one (${sum}), and could commit two models of one round`,
+      ['quorum'],
+    );
   }
   return { ...section, quorum };
 }

@@ -1,6 +1,5 @@
 /** The round-commit protocol: a committee decides on one model per round, as long as a majority is up. */
-import { factOf, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../raft/invariants.ts';
 import { roundCommitMessages } from './messages.ts';
@@ -15,7 +14,10 @@ export const noResultDisputed: Property<null> = {
   observe(_, observation) {
     if (observation.kind === 'entry-committed') return satisfied;
     const { round, leader, reason } = observation.data;
-    return violated(`${observation.node} recomputed round ${String(round)} of ${String(leader)}`, factOf(observation, String(reason)));
+    return violated(
+      `${observation.node} recomputed round ${String(round)} of ${String(leader)}`,
+      factOf(observation, String(reason)),
+    );
   },
 };
 export const roundCommitProtocol = defineProtocol({
@@ -28,7 +30,10 @@ export const roundCommitProtocol = defineProtocol({
     byzantine: 'none: a Byzantine aggregator breaks it',
   },
   messages: roundCommitMessages,
-  records: { ...raftObservations, 'result-disputed': 'a member recomputed what a leader proposed and found something else' },
+  records: {
+    ...raftObservations,
+    'result-disputed': 'a member recomputed what a leader proposed and found something else',
+  },
   section: committeeSection,
   invariants: [...raftInvariants, noResultDisputed],
   phrases: raftPhrases,

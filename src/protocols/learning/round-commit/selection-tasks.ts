@@ -2,18 +2,19 @@
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
-import { isAvailable, spansOf } from '../../../ml/selection/availability.ts';
-import type { Availability } from '../../../ml/selection/availability.ts';
-import { firstHistory, historyAfter, selectByUtility } from '../../../ml/selection/oort.ts';
-import type { OortHistory, Trial } from '../../../ml/selection/oort.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { isAvailable, spansOf, type Availability } from '../../../ml/selection/availability.ts';
+import {
+  firstHistory,
+  historyAfter,
+  selectByUtility,
+  type OortHistory,
+  type Trial,
+} from '../../../ml/selection/oort.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
 import { CountSchema, NodeIdSchema } from '../../define.ts';
-import { costFactorOf, fitReport } from '../../device-policy/rules.ts';
-import type { DeviceReport } from '../../device-policy/rules.ts';
+import { costFactorOf, fitReport, type DeviceReport } from '../../device-policy/rules.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 import type { SelectionOptions } from '../training/participation.ts';
 import { listBytesMax } from './sizes.ts';
@@ -44,12 +45,16 @@ export type NoteTrialsInput = {
   readonly waitedUs: number;
 };
 
-const isHistory = Schema.is(Schema.Struct({
-  trials: Schema.Array(Schema.Tuple([NodeIdSchema, Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)), Schema.Finite, CountSchema])),
-  percentile: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
-  gained: Schema.Finite,
-  gainedBefore: Schema.Finite,
-}));
+const isHistory = Schema.is(
+  Schema.Struct({
+    trials: Schema.Array(
+      Schema.Tuple([NodeIdSchema, Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)), Schema.Finite, CountSchema]),
+    ),
+    percentile: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
+    gained: Schema.Finite,
+    gainedBefore: Schema.Finite,
+  }),
+);
 
 function readHistory(blob: BlobRef | null, context: TaskContext): OortHistory {
   if (blob === null) return firstHistory;
@@ -75,20 +80,26 @@ export const selectTask: TaskDefinition = {
   version: 1,
   small: () => true,
   work: ({ admitted }: SelectInput) => operationsPerWorker * admitted.length,
-  run({ options, seed, round, atUs, admitted, earlier, wanted, history, devices = [] }: SelectInput, context: TaskContext): Drawn {
+  run(
+    { options, seed, round, atUs, admitted, earlier, wanted, history, devices = [] }: SelectInput,
+    context: TaskContext,
+  ): Drawn {
     const { by, availability, stragglerPenalty = stragglerPenaltyByDefault } = options;
     const traces = availability === undefined ? undefined : availabilityOf(context.read(availability));
     const taken = new Set(earlier === null ? [] : readSelected(earlier, context));
-    const others = admitted.filter((worker) => !taken.has(worker) && (traces === undefined || spansOf(traces, worker).length > 0));
+    const others = admitted.filter(
+      (worker) => !taken.has(worker) && (traces === undefined || spansOf(traces, worker).length > 0),
+    );
     const candidates = others.filter((worker) => traces === undefined || isAvailable(traces, worker, atUs));
     const key = selectionKey(seed, round);
     const reports = new Map(devices.map(({ node, device }) => [node, device]));
     const reportOf = (worker: NodeId): DeviceReport => reports.get(worker) ?? fitReport;
     const weightOf = (worker: NodeId): number => 1 / costFactorOf(reportOf(worker), options.devices ?? null);
     const willing = candidates.filter((worker) => reportOf(worker).duty === 'serving');
-    const chosen = by === 'oort'
-      ? selectByUtility(willing, wanted, key, readHistory(history, context), round, stragglerPenalty, weightOf)
-      : sampleWorkers(willing, wanted, key, weightOf);
+    const chosen =
+      by === 'oort'
+        ? selectByUtility(willing, wanted, key, readHistory(history, context), round, stragglerPenalty, weightOf)
+        : sampleWorkers(willing, wanted, key, weightOf);
     // Workers that decline fill the places that are left, so that reports cannot stop a training.
     const declining = candidates.filter((worker) => reportOf(worker).duty !== 'serving');
     const added = [...chosen, ...sampleWorkers(declining, wanted - chosen.length, key, weightOf)];
@@ -105,7 +116,9 @@ export const noteTrialsTask: TaskDefinition = {
   work: ({ history, selected }: NoteTrialsInput) => (history?.bytes ?? 0) + selected.bytes,
   run({ history, round, selected, trials, waitedUs }: NoteTrialsInput, context: TaskContext) {
     const delivered = new Map(trials.map((trial) => [trial[0], trial]));
-    const all = readSelected(selected, context).map((worker): Trial => delivered.get(worker) ?? [worker, round, 0, waitedUs]);
+    const all = readSelected(selected, context).map(
+      (worker): Trial => delivered.get(worker) ?? [worker, round, 0, waitedUs],
+    );
     return { history: context.write(encode(historyAfter(readHistory(history, context), round, all))) };
   },
 };

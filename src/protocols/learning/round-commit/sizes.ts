@@ -22,20 +22,27 @@ const membersOfVersion1Max = 15;
 /** Whether the lists of a training with this many workers travel as blobs. */
 export const listsAreBlobs = (workers: number): boolean => workers > workersPerFrameMax;
 
-const countOf = (config: ValueMap, role: string): number => (config['counts'] as Record<string, number> | undefined)?.[role] ?? 0;
+const countOf = (config: ValueMap, role: string): number =>
+  (config['counts'] as Record<string, number> | undefined)?.[role] ?? 0;
 
 /** For the definitions of both protocols: a network speaks the oldest version that can serve it. */
 export const versionBySize = {
   version: 1,
   versionFor: (config: ValueMap): number =>
-    (listsAreBlobs(countOf(config, 'worker')) || countOf(config, 'aggregator') > membersOfVersion1Max ? 2 : 1),
+    listsAreBlobs(countOf(config, 'worker')) || countOf(config, 'aggregator') > membersOfVersion1Max ? 2 : 1,
 } as const;
 
 /** A row with the longest id, a digest and a count has 126 bytes. */
 export const listBytesMax = 128 * workersMax;
 
-const selects = (config: ValueMap): boolean => (config['training'] as ValueMap | undefined)?.['selection'] !== undefined;
+const selects = (config: ValueMap): boolean =>
+  (config['training'] as ValueMap | undefined)?.['selection'] !== undefined;
 
 /** The bound on the blobs of a message that may name a list of workers as well. */
-export const orList = (...bounds: readonly LargestBlob[]): LargestBlob => (config) =>
-  Math.max(...bounds.map((largest) => largest(config)), listsAreBlobs(countOf(config, 'worker')) || selects(config) ? listBytesMax : 0);
+export const orList =
+  (...bounds: readonly LargestBlob[]): LargestBlob =>
+  (config) =>
+    Math.max(
+      ...bounds.map((largest) => largest(config)),
+      listsAreBlobs(countOf(config, 'worker')) || selects(config) ? listBytesMax : 0,
+    );

@@ -7,11 +7,9 @@
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { NodeIdSchema } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
@@ -33,7 +31,12 @@ type Reading = { readonly lists: readonly BlobRef[]; readonly only: readonly Nod
 /** Copying a byte counts as one operation, and a row has about this many. */
 const operationsPerRow = 80;
 
-function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, columns: readonly string[], mayBeEmpty: boolean): ListTasks {
+function listTasks(
+  name: string,
+  schema: Schema.Struct<Schema.Struct.Fields>,
+  columns: readonly string[],
+  mayBeEmpty: boolean,
+): ListTasks {
   const accepts = acceptanceOf(schema);
   const refusal = (words: string): TaskRefused => new TaskRefused(`a list of ${name} workers ${words}`);
   const rowOf = (cells: Value, place: number): Row => {
@@ -57,8 +60,9 @@ function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, co
       ...common,
       name: `learning/write-${name}`,
       work: ({ rows }: Writing) => operationsPerRow * rows.length,
-      run: ({ rows }: Writing, context: TaskContext) =>
-        ({ list: context.write(encode(rows.map((row) => columns.map((column) => row[column]!)))) }),
+      run: ({ rows }: Writing, context: TaskContext) => ({
+        list: context.write(encode(rows.map((row) => columns.map((column) => row[column]!)))),
+      }),
     },
     read: {
       ...common,

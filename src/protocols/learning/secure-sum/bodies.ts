@@ -4,26 +4,30 @@ import type { ActContext } from '../../../crypto/acts.ts';
 import { signatureBytes } from '../../../crypto/identity.ts';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { CountSchema, NodeIdSchema } from '../../define.ts';
 import { codedMasks } from './coded-masks.ts';
-import { clientsMax } from './options.ts';
-import type { SecureSumOptions } from './options.ts';
+import { clientsMax, type SecureSumOptions } from './options.ts';
 import { pairwiseMasks } from './pairwise-masks.ts';
 import type { Group, Sum } from './rules.ts';
 import type { BySeat, Commitment, Scheme } from './scheme.ts';
 
-export const schemeOf = ({ protocol }: SecureSumOptions): Scheme => (protocol === 'lightsecagg' ? codedMasks : pairwiseMasks);
+export const schemeOf = ({ protocol }: SecureSumOptions): Scheme =>
+  protocol === 'lightsecagg' ? codedMasks : pairwiseMasks;
 
-export const sealedShareBytes = (options: SecureSumOptions, group: Group): number => schemeOf(options).shareBytes(group) + tagBytes;
+export const sealedShareBytes = (options: SecureSumOptions, group: Group): number =>
+  schemeOf(options).shareBytes(group) + tagBytes;
 
-const isSum = Schema.is(Schema.Struct({
-  round: CountSchema, attempt: CountSchema, length: CountSchema,
-  clients: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(clientsMax)),
-  about: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String])),
-}));
+const isSum = Schema.is(
+  Schema.Struct({
+    round: CountSchema,
+    attempt: CountSchema,
+    length: CountSchema,
+    clients: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(clientsMax)),
+    about: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String])),
+  }),
+);
 
 const sumBytesMax = 65_536;
 
@@ -59,25 +63,42 @@ export type Advert = Commitment & { readonly cipherKey: Uint8Array };
 const keysBytes = 3 * keyBytes;
 export const advertBytes = keysBytes + signatureBytes;
 
-const keysStatement = (sumDigest: Uint8Array, keys: Uint8Array): Uint8Array => encode(['secure-sum/keys', sumDigest, keys]);
+const keysStatement = (sumDigest: Uint8Array, keys: Uint8Array): Uint8Array =>
+  encode(['secure-sum/keys', sumDigest, keys]);
 
-export function writeAdvert({ signatures }: ActContext, sumDigest: Uint8Array, { cipherKey, maskKey, seedDigest }: Advert): Uint8Array {
+export function writeAdvert(
+  { signatures }: ActContext,
+  sumDigest: Uint8Array,
+  { cipherKey, maskKey, seedDigest }: Advert,
+): Uint8Array {
   const keys = concatBytes(cipherKey, maskKey, seedDigest);
   return concatBytes(keys, signatures.sign(keysStatement(sumDigest, keys)));
 }
 
-export const readAdvert = (bytes: Uint8Array): Advert =>
-  ({ cipherKey: bytes.slice(0, keyBytes), maskKey: bytes.slice(keyBytes, 2 * keyBytes), seedDigest: bytes.slice(2 * keyBytes, keysBytes) });
+export const readAdvert = (bytes: Uint8Array): Advert => ({
+  cipherKey: bytes.slice(0, keyBytes),
+  maskKey: bytes.slice(keyBytes, 2 * keyBytes),
+  seedDigest: bytes.slice(2 * keyBytes, keysBytes),
+});
 
-export const isSignedAdvert = ({ signatures }: ActContext, sumDigest: Uint8Array, client: NodeId, bytes: Uint8Array): boolean =>
-  bytes.length === advertBytes
-  && signatures.verify(client, keysStatement(sumDigest, bytes.subarray(0, keysBytes)), bytes.subarray(keysBytes));
+export const isSignedAdvert = (
+  { signatures }: ActContext,
+  sumDigest: Uint8Array,
+  client: NodeId,
+  bytes: Uint8Array,
+): boolean =>
+  bytes.length === advertBytes &&
+  signatures.verify(client, keysStatement(sumDigest, bytes.subarray(0, keysBytes)), bytes.subarray(keysBytes));
 
-/** Names a group's table of keys. Each client's own fresh keys are in it, so nothing of another sum can be replayed under it. */
+/**
+ * Names a group's table of keys. Each client's own fresh keys are in it, so nothing of another sum can be replayed
+ * under it.
+ */
 export const contextOf = ({ primitives }: ActContext, sumDigest: Uint8Array, keys: Uint8Array): Uint8Array =>
   primitives.hash('SHA256', concatBytes(sumDigest, keys));
 
-export const writeSurvivors = (seats: readonly number[]): Uint8Array => writeTable(new Map(seats.map((seat) => [seat, new Uint8Array(0)])));
+export const writeSurvivors = (seats: readonly number[]): Uint8Array =>
+  writeTable(new Map(seats.map((seat) => [seat, new Uint8Array(0)])));
 
 export const survivorsStatement = (context: Uint8Array, seats: readonly number[]): Uint8Array =>
   encode(['secure-sum/survivors', context, seats]);

@@ -1,30 +1,38 @@
 /**
  * The client of a secure sum, as acts of its vault. It assumes that the server lies, and keeps three rules:
  *
- * 1. It masks one vector in a round, also across restarts. A second one could enter a second sum, and the difference would reveal it.
+ * 1. It masks one vector in a round, also across restarts. A second one could enter a second sum, and the difference
+ *    would reveal it.
  * 2. It signs one list of survivors for that vector.
- * 3. It reveals shares only for that list, and only if a quorum signed it (the consistency round of Bonawitz et al., CCS 2017).
+ * 3. It reveals shares only for that list, and only if a quorum signed it (the consistency round of Bonawitz et al.,
+ *    CCS 2017).
  *
  * Masks and their secrets stay in memory, so a client that restarts drops out of the sum.
  */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { signatureBytes } from '../../../crypto/identity.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import {
-  advertBytes, contextOf, digestOfSum, isSignedAdvert, readAdvert, readSum, readTable, schemeOf, sealedShareBytes, survivorsStatement,
+  advertBytes,
+  contextOf,
+  digestOfSum,
+  isSignedAdvert,
+  readAdvert,
+  readSum,
+  readTable,
+  schemeOf,
+  sealedShareBytes,
+  survivorsStatement,
   writeAdvert,
 } from './bodies.ts';
 import type { SumAsked, SumStep } from './messages.ts';
 import type { SecureSumOptions } from './options.ts';
-import { groupsOf, holdersOf, isQuorum } from './rules.ts';
-import type { Group, Sum } from './rules.ts';
+import { groupsOf, holdersOf, isQuorum, type Group, type Sum } from './rules.ts';
 import type { BySeat, Commitment, Secrets } from './scheme.ts';
 import { bytesOfWords } from './words.ts';
 
@@ -90,13 +98,16 @@ function advertise({ options, self, length, request }: ClientInput, vault: ActCo
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
   const group = groupsOf(options, sum).find(({ members }) => members.includes(self));
-  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role)) refuse('foreignSum');
+  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role))
+    refuse('foreignSum');
   if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
   if (!isQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
   const { primitives } = vault;
   const [seed, maskSecret, cipherSecret] = [vault.random(keyBytes), vault.random(keyBytes), vault.random(keyBytes)];
   const answer = writeAdvert(vault, digestOfSum(vault, options, sum), {
-    cipherKey: primitives.publicKey(cipherSecret), maskKey: primitives.publicKey(maskSecret), seedDigest: primitives.hash('SHA256', seed),
+    cipherKey: primitives.publicKey(cipherSecret),
+    maskKey: primitives.publicKey(maskSecret),
+    seedDigest: primitives.hash('SHA256', seed),
   });
   const secrets = { seed, maskSecret, cipherSecret };
   return { session: { options, sum, group, seat: group.members.indexOf(self), secrets, answered: {} }, answer };
@@ -117,22 +128,36 @@ function deal(session: Session, request: Uint8Array, vault: ActContext): Step {
     const advert = adverts.get(holder);
     if (advert === undefined) return [];
     const { cipherKey, ...commitment } = readAdvert(advert);
-    const shared = isSignedAdvert(vault, sumDigest, group.members[holder]!, advert) && primitives.agree(secrets.cipherSecret, cipherKey);
+    const shared =
+      isSignedAdvert(vault, sumDigest, group.members[holder]!, advert) &&
+      primitives.agree(secrets.cipherSecret, cipherKey);
     if (!shared) refuse('badKeys');
-    const [upwards, downwards] = primitives.deriveKeys('SHA256', context, shared, encode([seat, holder].sort((a, b) => a - b)), 2);
+    const [upwards, downwards] = primitives.deriveKeys(
+      'SHA256',
+      context,
+      shared,
+      encode([seat, holder].sort((a, b) => a - b)),
+      2,
+    );
     neighbours.push({ ...commitment, seat: holder, receivingKey: holder <= seat ? upwards! : downwards! });
     return [primitives.seal('ChaChaPoly', seat <= holder ? upwards! : downwards!, nonce, none, shares[index]!)];
   });
   return { session: { ...session, context, neighbours }, answer: concatBytes(...sealed) };
 }
 
-function openShares({ options, group, neighbours }: Session, request: Uint8Array, { primitives }: ActContext): BySeat<Uint8Array> {
+function openShares(
+  { options, group, neighbours }: Session,
+  request: Uint8Array,
+  { primitives }: ActContext,
+): BySeat<Uint8Array> {
   if (neighbours === undefined) refuse('outOfOrder');
   const sealed = readTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
-  return new Map(Array.from(sealed, ([dealer, bytes]) => {
-    const key = neighbours.find(({ seat }) => seat === dealer)?.receivingKey;
-    return [dealer, (key && primitives.open('ChaChaPoly', key, nonce, none, bytes)) ?? refuse('badShare')];
-  }));
+  return new Map(
+    Array.from(sealed, ([dealer, bytes]) => {
+      const key = neighbours.find(({ seat }) => seat === dealer)?.receivingKey;
+      return [dealer, (key && primitives.open('ChaChaPoly', key, nonce, none, bytes)) ?? refuse('badShare')];
+    }),
+  );
 }
 
 /** The shares stay in their encrypted blob, because those of LightSecAgg are larger than the vector. */
@@ -141,7 +166,10 @@ function receive(session: Session, request: Uint8Array, vault: ActContext): Step
   if (!held.has(session.seat)) refuse('badShare');
   // With fewer, a server could name all of them as dropped out, and so remove every pairwise mask.
   if (held.size < session.group.sharesNeeded) refuse('belowThreshold');
-  return { session: { ...session, neighbours: session.neighbours!.filter(({ seat }) => held.has(seat)) }, answer: none };
+  return {
+    session: { ...session, neighbours: session.neighbours!.filter(({ seat }) => held.has(seat)) },
+    answer: none,
+  };
 }
 
 function confirm(session: Session, request: Uint8Array, vault: ActContext): Step {
@@ -149,7 +177,8 @@ function confirm(session: Session, request: Uint8Array, vault: ActContext): Step
   if (secrets !== null) refuse('outOfOrder');
   const survivors = [...(readTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
   if (!isQuorum(group, survivors)) refuse('belowThreshold');
-  const isKnown = (holder: number): boolean => !survivors.includes(holder) || neighbours!.some((one) => one.seat === holder);
+  const isKnown = (holder: number): boolean =>
+    !survivors.includes(holder) || neighbours!.some((one) => one.seat === holder);
   if (!survivors.includes(seat) || !holdersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
   return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
 }
@@ -183,7 +212,10 @@ export type ClientAnswer = { readonly body: BlobRef; readonly revealed?: Reveale
 
 function revealedBy({ group: { members, threshold, sharesNeeded }, neighbours, survivors }: Session): Revealed {
   return {
-    of: neighbours!.map(({ seat }) => members[seat]!), survivors: survivors!.map((seat) => members[seat]!), threshold, sharesNeeded,
+    of: neighbours!.map(({ seat }) => members[seat]!),
+    survivors: survivors!.map((seat) => members[seat]!),
+    threshold,
+    sharesNeeded,
   };
 }
 
@@ -197,9 +229,14 @@ export const answerRequest = defineAct('secure-sum/answer', (input: ClientInput,
   if (earlier?.request.blob === body.blob) return { body: earlier.answer };
   // Another leader may bring other signatures of the same list, which lead to the same answer.
   if (earlier !== undefined && step !== 'unmask') refuse('changedRequest');
-  const { session, answer } = step === 'keys' ? advertise(input, vault) : laterSteps[step](known!, vault.blobs.read(body), vault);
+  const { session, answer } =
+    step === 'keys' ? advertise(input, vault) : laterSteps[step](known!, vault.blobs.read(body), vault);
   const written = vault.blobs.write(answer);
-  vault.put(handles.session, { ...session, answered: { ...session.answered, [step]: { request: body, answer: written } } }, 'memory');
+  vault.put(
+    handles.session,
+    { ...session, answered: { ...session.answered, [step]: { request: body, answer: written } } },
+    'memory',
+  );
   return step === 'unmask' ? { body: written, revealed: revealedBy(session) } : { body: written };
 });
 
@@ -213,7 +250,9 @@ export function awaitingVector(vault: ActContext, round: number): Pick<Session, 
   return session?.sum.round === round && session.answered.deliver !== undefined ? session : refuse('unknownSum');
 }
 
-/** Masks `vector` in place, within an act. The round is on disk before the result leaves the vault. Throws `ActRefused`. */
+/**
+ * Masks `vector` in place, within an act. The round is on disk before the result leaves the vault. Throws `ActRefused`.
+ */
 export function maskVector(vault: ActContext, round: number, vector: BigUint64Array): BlobRef {
   const session = awaitingVector(vault, round) as Session;
   const { options, group, seat, secrets, neighbours } = session;

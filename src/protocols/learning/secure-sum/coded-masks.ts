@@ -1,11 +1,12 @@
 /**
- * LightSecAgg (J. So et al., MLSys 2022). A client cuts its one mask into U − T pieces, adds T random ones, and gives each holder one
- * symbol of an MDS code of them. Holders add up the survivors' symbols, and any U such sums decode to the sum of their masks. U is the
- * threshold and T the number of colluders.
+ * LightSecAgg (J. So et al., MLSys 2022). A client cuts its one mask into U − T pieces, adds T random ones, and gives
+ * each holder one symbol of an MDS code of them. Holders add up the survivors' symbols, and any U such sums decode to
+ * the sum of their masks. U is the threshold and T the number of colluders.
  *
- * The paper's code needs a field, and masks here are modulo 2^64. So the code is that of Blaum and Roth ("New Array Codes for Multiple
- * Phased Burst Correction", 1993): polynomials over the ring Z[x] / (2^64, 1 + x + … + x^(p−1)), evaluated at the powers of x. For an
- * odd prime p their differences are invertible, and multiplying by one is a rotation, so encoding only adds.
+ * The paper's code needs a field, and masks here are modulo 2^64. So the code is that of Blaum and Roth ("New Array
+ * Codes for Multiple Phased Burst Correction", 1993): polynomials over the ring Z[x] / (2^64, 1 + x + … + x^(p−1)),
+ * evaluated at the powers of x. For an odd prime p their differences are invertible, and multiplying by one is a
+ * rotation, so encoding only adds.
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
@@ -13,7 +14,9 @@ import type { Group } from './rules.ts';
 import type { Scheme } from './scheme.ts';
 import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, wordsOf } from './words.ts';
 
-/** `width` ring elements side by side, as `prime` rows of coefficients. Adding one row to all rows does not change them. */
+/**
+ * `width` ring elements side by side, as `prime` rows of coefficients. Adding one row to all rows does not change them.
+ */
 type Symbols = BigUint64Array;
 
 function isPrime(number: number): boolean {
@@ -77,7 +80,10 @@ class ArrayCode {
     const prime = this.#prime;
     const sum = new BigUint64Array(this.#width);
     for (let row = 0; row < prime; row += 1) addWords(sum, this.#row(symbols, row));
-    this.#subtractFromRows(symbols, sum.map((word) => BigInt.asUintN(64, word * this.#inverse)));
+    this.#subtractFromRows(
+      symbols,
+      sum.map((word) => BigInt.asUintN(64, word * this.#inverse)),
+    );
     const quotient = this.#zero();
     sum.fill(0n);
     for (let step = 1; step < prime; step += 1) {
@@ -146,6 +152,8 @@ export const codedMasks: Scheme = {
     const pieces = code.decode(shares.slice(0, group.threshold).map(([seat, bytes]) => [seat, wordsOf(bytes)]));
     subtractWords(total, pieces.subarray(0, total.length));
     // No client has committed to its mask, so only the spare shares can show a wrong one.
-    return shares.slice(group.threshold).every(([seat, bytes]) => equalBytes(bytesOfWords(code.encode(pieces, seat)), bytes));
+    return shares
+      .slice(group.threshold)
+      .every(([seat, bytes]) => equalBytes(bytesOfWords(code.encode(pieces, seat)), bytes));
   },
 };

@@ -1,5 +1,6 @@
 /**
- * The messages of a secure sum. In each step the server asks and the client answers. Bodies are blobs, and only acts read them.
+ * The messages of a secure sum. In each step the server asks and the client answers. Bodies are blobs, and only acts
+ * read them.
  *
  * | step    | request                            | answer                                 |
  * | keys    | the `Sum`                          | fresh public keys, signed              |
@@ -8,12 +9,12 @@
  * | confirm | the survivors of its group         | a signature of that list               |
  * | unmask  | the signatures of the group        | the shares that unmask the list's sum  |
  *
- * Between `deliver` and `confirm`, the application brings the masked vectors to the server, by any route that adds them up.
+ * Between `deliver` and `confirm`, the application brings the masked vectors to the server, by any route that adds them
+ * up.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { BlobRefSchema, CountSchema, defineMessage } from '../../define.ts';
-import type { LargestBlob, MessageDefinition } from '../../define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, type LargestBlob, type MessageDefinition } from '../../define.ts';
 
 export const sumSteps = ['keys', 'shares', 'deliver', 'confirm', 'unmask'] as const;
 export type SumStep = (typeof sumSteps)[number];

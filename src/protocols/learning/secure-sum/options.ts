@@ -14,13 +14,23 @@ const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween
 const about = (description: string): { description: string } => ({ description });
 
 export const SecureSumWords = Schema.Struct({
-  protocol: withDefault(Schema.Literals(['secagg', 'secagg+', 'lightsecagg']), 'secagg')
-    .annotateKey(about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.')),
-  threshold: Schema.optionalKey(count(2))
-    .annotateKey(about('How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number.')),
-  colluders: withDefault(count(0), 0).annotateKey(about('How many workers may give all their secrets to the aggregators.')),
-  neighbours: Schema.optionalKey(count(2)).annotateKey(about('Of secagg+: with how many others a worker shares masks; an even number.')),
-  groups: withDefault(count(1), 1).annotateKey(about('How many separate sums a round has, for a robust rule to compare.')),
+  protocol: withDefault(Schema.Literals(['secagg', 'secagg+', 'lightsecagg']), 'secagg').annotateKey(
+    about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.'),
+  ),
+  threshold: Schema.optionalKey(count(2)).annotateKey(
+    about(
+      'How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number.',
+    ),
+  ),
+  colluders: withDefault(count(0), 0).annotateKey(
+    about('How many workers may give all their secrets to the aggregators.'),
+  ),
+  neighbours: Schema.optionalKey(count(2)).annotateKey(
+    about('Of secagg+: with how many others a worker shares masks; an even number.'),
+  ),
+  groups: withDefault(count(1), 1).annotateKey(
+    about('How many separate sums a round has, for a robust rule to compare.'),
+  ),
   stepTimeout: withDefault(DurationUs, '2s').annotateKey(
     about('After how long without any answer a step goes on without the missing ones.'),
   ),
@@ -38,13 +48,16 @@ function refuse(key: string, message: string): never {
 function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, size: number): number {
   const least = 2 * (colluders + 1);
   const chosen = neighbours ?? least + 2 * (32 - Math.clz32(size));
-  if (chosen % 2 === 1) refuse('neighbours', `a worker has as many neighbours on its left as on its right: use ${chosen + 1}`);
+  if (chosen % 2 === 1)
+    refuse('neighbours', `a worker has as many neighbours on its left as on its right: use ${chosen + 1}`);
   if (chosen < least) {
     refuse(
-      'neighbours', `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
+      'neighbours',
+      `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
     );
   }
-  if (chosen >= holdersMax) refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
+  if (chosen >= holdersMax)
+    refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
   return chosen;
 }
 
@@ -52,56 +65,81 @@ function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, si
 export const tablesBytesMax = 1_024 * clientsMax;
 
 /**
- * The most bytes of a request or answer, for vectors of `length` words. LightSecAgg gives each of fewer than 2U holders a share of
- * 1 / (U − T) of the vector. A larger group has a larger U, and so stays below the bound.
+ * The most bytes of a request or answer, for vectors of `length` words. LightSecAgg gives each of fewer than 2U holders
+ * a share of 1 / (U − T) of the vector. A larger group has a larger U, and so stays below the bound.
  */
-export function largestBodyOf(options: Pick<SecureSumOptions, 'protocol' | 'threshold' | 'colluders'>, length: number): number {
+export function largestBodyOf(
+  options: Pick<SecureSumOptions, 'protocol' | 'threshold' | 'colluders'>,
+  length: number,
+): number {
   const { protocol, threshold, colluders } = options;
-  return tablesBytesMax + (protocol === 'lightsecagg' ? Math.ceil((2 * threshold * length * wordBytes) / (threshold - colluders)) : 0);
+  return (
+    tablesBytesMax +
+    (protocol === 'lightsecagg' ? Math.ceil((2 * threshold * length * wordBytes) / (threshold - colluders)) : 0)
+  );
 }
 
 function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
-  const beyond = (bytes: number): string => `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${limits.blobBytesMax / 1_048_576}`;
+  const beyond = (bytes: number): string =>
+    `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${limits.blobBytesMax / 1_048_576}`;
   const [sums, body] = [options.groups * length * wordBytes, largestBodyOf(options, length)];
   if (sums > limits.blobBytesMax) {
-    refuse('groups', `the masked sums of ${options.groups} groups take ${beyond(sums)}: use fewer groups or a smaller model`);
+    refuse(
+      'groups',
+      `the masked sums of ${options.groups} groups take ${beyond(sums)}: use fewer groups or a smaller model`,
+    );
   }
   if (body > limits.blobBytesMax) {
-    refuse('protocol', `the shares of one worker could take ${beyond(body)}: raise threshold − colluders, or use secagg`);
+    refuse(
+      'protocol',
+      `the shares of one worker could take ${beyond(body)}: raise threshold − colluders, or use secagg`,
+    );
   }
 }
 
 /**
- * Fills in the defaults for sums of `length` words that are planned for `clients` clients, and have `most` at most. A larger group than
- * planned raises its own threshold. Throws `SectionRefused`.
+ * Fills in the defaults for sums of `length` words that are planned for `clients` clients, and have `most` at most. A
+ * larger group than planned raises its own threshold. Throws `SectionRefused`.
  */
 export function prepareSecureSum(
-  words: typeof SecureSumWords.Type, clients: number, most: number = clients, length: number = 0,
+  words: typeof SecureSumWords.Type,
+  clients: number,
+  most: number = clients,
+  length: number = 0,
 ): SecureSumOptions {
   const { protocol, colluders, groups } = words;
   const [size, largest] = [Math.floor(clients / groups), Math.ceil(most / groups)];
-  if (most > clientsMax) refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
+  if (most > clientsMax)
+    refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
   if (size < colluders + 2) {
     const key = groups > 1 ? 'groups' : 'colluders';
     refuse(
-      key, `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`,
+      key,
+      `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`,
     );
   }
   if (words.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
   const least = safeThreshold(size, colluders);
   const { threshold = least } = words;
   if (threshold < least) {
-    refuse('threshold', `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, `
-      + `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`);
+    refuse(
+      'threshold',
+      `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, ` +
+        `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`,
+    );
   }
-  if (threshold > size) refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
+  if (threshold > size)
+    refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
   refuseLargeBlobs({ ...words, threshold }, length);
   if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
   if (words.neighbours !== undefined) {
     refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
   }
   if (largest > holdersMax) {
-    refuse('protocol', `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`);
+    refuse(
+      'protocol',
+      `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`,
+    );
   }
   return { ...words, threshold };
 }

@@ -1,27 +1,32 @@
 /**
- * Double masking (K. Bonawitz et al., "Practical Secure Aggregation for Privacy-Preserving Machine Learning", CCS 2017, figure 4), on
- * the complete graph or on that of SecAgg+ (J. Bell et al., CCS 2020).
+ * Double masking (K. Bonawitz et al., "Practical Secure Aggregation for Privacy-Preserving Machine Learning", CCS 2017,
+ * figure 4), on the complete graph or on that of SecAgg+ (J. Bell et al., CCS 2020).
  *
- * A client adds a mask of its own, and one for each neighbour, which that neighbour subtracts. Holders reveal their share of the seed
- * of a survivor's own mask, and of the pairwise key of a client that dropped out. Both secrets of one client would unmask its vector.
+ * A client adds a mask of its own, and one for each neighbour, which that neighbour subtracts. Holders reveal their
+ * share of the seed of a survivor's own mask, and of the pairwise key of a client that dropped out. Both secrets of one
+ * client would unmask its vector.
  */
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { joinShares, splitSecret } from '../../../crypto/shamir.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
-import { holdersOf } from './rules.ts';
-import type { Group } from './rules.ts';
+import { holdersOf, type Group } from './rules.ts';
 import type { Scheme, Unmasking } from './scheme.ts';
 import { applyMask } from './words.ts';
 
 const none = new Uint8Array(0);
 
-type Pair = { readonly seat: number; readonly secret: Uint8Array; readonly other: number; readonly otherKey: Uint8Array };
+type Pair = {
+  readonly seat: number;
+  readonly secret: Uint8Array;
+  readonly other: number;
+  readonly otherKey: Uint8Array;
+};
 
 /**
- * The client with the lower seat adds the mask of a pair. False for a key of low order. The seats enter the seed: otherwise a colluder
- * could advertise the key of an honest client as its own, and the two masks would cancel in the vector of a client seated between them.
+ * The client with the lower seat adds the mask of a pair. False for a key of low order. The seats enter the seed:
+ * otherwise a colluder could advertise the key of an honest client as its own, and the two masks would cancel in the
+ * vector of a client seated between them.
  */
 function addPairMask(primitives: Primitives, { seat, secret, other, otherKey }: Pair, vector: BigUint64Array): boolean {
   const shared = primitives.agree(secret, otherKey);
@@ -36,7 +41,9 @@ function addPairMask(primitives: Primitives, { seat, secret, other, otherKey }: 
 function sharesByDealer(group: Group, { dealers, revealed }: Unmasking): ReadonlyMap<number, Map<number, Uint8Array>> {
   const shares = new Map([...dealers.keys()].map((dealer) => [dealer, new Map<number, Uint8Array>()]));
   for (const [holder, bytes] of revealed) {
-    const held = holdersOf(group, holder).filter((dealer) => dealers.has(dealer)).sort((a, b) => a - b);
+    const held = holdersOf(group, holder)
+      .filter((dealer) => dealers.has(dealer))
+      .sort((a, b) => a - b);
     if (bytes.length !== held.length * keyBytes) continue;
     for (const [place, dealer] of held.entries()) {
       const known = shares.get(dealer)!;
@@ -56,11 +63,16 @@ export const pairwiseMasks: Scheme = {
   mask(primitives, _group, seat, { seed, maskSecret }, neighbours, vector) {
     applyMask(primitives, seed, 'add', vector);
     return [...neighbours].every(([other, { maskKey }]) =>
-      addPairMask(primitives, { seat, secret: maskSecret, other, otherKey: maskKey }, vector));
+      addPairMask(primitives, { seat, secret: maskSecret, other, otherKey: maskKey }, vector),
+    );
   },
 
   reveal: (_group, held, survivors) =>
-    concatBytes(...Array.from(held, ([dealer, share]) => (survivors.includes(dealer) ? share.slice(0, keyBytes) : share.slice(keyBytes)))),
+    concatBytes(
+      ...Array.from(held, ([dealer, share]) =>
+        survivors.includes(dealer) ? share.slice(0, keyBytes) : share.slice(keyBytes),
+      ),
+    ),
 
   unmask(primitives, group, unmasking, total) {
     const { dealers, survivors } = unmasking;
@@ -76,7 +88,8 @@ export const pairwiseMasks: Scheme = {
       if (!equalBytes(primitives.publicKey(secret), maskKey)) return false;
       // The masks that this client would have added cancel those of its neighbours.
       for (const other of holdersOf(group, dealer).filter((seat) => survivors.includes(seat))) {
-        if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total)) return false;
+        if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total))
+          return false;
       }
     }
     return true;

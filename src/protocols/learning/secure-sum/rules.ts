@@ -1,11 +1,14 @@
-/** The groups of a secure sum, their graphs and their thresholds. Each client computes them itself, from its own options. */
+/**
+ * The groups of a secure sum, their graphs and their thresholds. Each client computes them itself, from its own
+ * options.
+ */
 import { childKey, drawUniform, numberedKey, seedKey } from '../../../kernel/draws.ts';
-import { compareText } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { holdersMax, safeThreshold } from './options.ts';
-import type { SecureSumOptions } from './options.ts';
+import { compareText, type NodeId } from '../../../kernel/ids.ts';
+import { holdersMax, safeThreshold, type SecureSumOptions } from './options.ts';
 
-/** A client masks one vector in a round, in one of its attempts. A vector has `length` little-endian words of 64 bits. */
+/**
+ * A client masks one vector in a round, in one of its attempts. A vector has `length` little-endian words of 64 bits.
+ */
 export type Sum = {
   readonly round: number;
   readonly attempt: number;
@@ -29,20 +32,35 @@ export type Group = {
 };
 
 /** Neither the attempt nor the order of `clients` has a part in the result. */
-export function groupsOf(options: SecureSumOptions, { round, clients, length }: Pick<Sum, 'round' | 'clients' | 'length'>): Group[] {
+export function groupsOf(
+  options: SecureSumOptions,
+  { round, clients, length }: Pick<Sum, 'round' | 'clients' | 'length'>,
+): Group[] {
   const { groups, colluders, neighbours = Infinity } = options;
   const key = numberedKey(seedKey(0, 0), round >>> 0);
-  const ring = [...new Set(clients)].map((client) => ({ client, rank: drawUniform(childKey(key, client), 0) }))
-    .sort((a, b) => a.rank - b.rank || compareText(a.client, b.client)).map(({ client }) => client);
+  const ring = [...new Set(clients)]
+    .map((client) => ({ client, rank: drawUniform(childKey(key, client), 0) }))
+    .sort((a, b) => a.rank - b.rank || compareText(a.client, b.client))
+    .map(({ client }) => client);
   return Array.from({ length: groups }, (_, group) => {
     const members = ring.filter((_client, index) => index % groups === group);
     const threshold = Math.max(options.threshold, safeThreshold(members.length, colluders));
-    if (neighbours >= members.length - 1) return { members, length, colluders, threshold, reach: null, sharesNeeded: threshold };
-    return { members, length, colluders, threshold, reach: neighbours / 2, sharesNeeded: safeThreshold(neighbours + 1, colluders) };
+    if (neighbours >= members.length - 1)
+      return { members, length, colluders, threshold, reach: null, sharesNeeded: threshold };
+    return {
+      members,
+      length,
+      colluders,
+      threshold,
+      reach: neighbours / 2,
+      sharesNeeded: safeThreshold(neighbours + 1, colluders),
+    };
   });
 }
 
-/** The seats that hold shares of a seat's secrets: itself and its neighbours in a Harary graph (Bell et al., CCS 2020). */
+/**
+ * The seats that hold shares of a seat's secrets: itself and its neighbours in a Harary graph (Bell et al., CCS 2020).
+ */
 export function holdersOf({ members, reach }: Group, seat: number): number[] {
   if (reach === null) return [...members.keys()];
   return Array.from({ length: 2 * reach + 1 }, (_, index) => (seat - reach + index + members.length) % members.length);
@@ -54,8 +72,9 @@ export function seatsOf({ members }: Group, clients: readonly NodeId[]): number[
 }
 
 /**
- * Whether a sum may go on with these seats. On a graph, every `reach` seats in a row must include an honest one of them. The honest
- * ones are then connected wherever the colluders sit, so that no part of the sum can be unmasked alone.
+ * Whether a sum may go on with these seats. On a graph, every `reach` seats in a row must include an honest one of
+ * them. The honest ones are then connected wherever the colluders sit, so that no part of the sum can be unmasked
+ * alone.
  */
 export function isQuorum(group: Group, seats: readonly number[]): boolean {
   const { members, threshold, reach, colluders, sharesNeeded } = group;
@@ -64,9 +83,12 @@ export function isQuorum(group: Group, seats: readonly number[]): boolean {
   for (const seat of seats) isPresent[seat] = 1;
   // before[i]: how many of the first i seats are present, going round the ring twice.
   const before = new Uint16Array(2 * members.length + 1);
-  for (let seat = 0; seat < 2 * members.length; seat += 1) before[seat + 1] = before[seat]! + isPresent[seat % members.length]!;
+  for (let seat = 0; seat < 2 * members.length; seat += 1)
+    before[seat + 1] = before[seat]! + isPresent[seat % members.length]!;
   const countFrom = (first: number, length: number): number => before[first + length]! - before[first]!;
   if (countFrom(0, members.length) < threshold) return false;
   if (reach === null) return members.length <= holdersMax;
-  return members.every((_, first) => countFrom(first, 2 * reach + 1) >= sharesNeeded && countFrom(first, reach) > colluders);
+  return members.every(
+    (_, first) => countFrom(first, 2 * reach + 1) >= sharesNeeded && countFrom(first, reach) > colluders,
+  );
 }

@@ -1,9 +1,15 @@
-/** What differs between the protocols: how masks are made, shared and removed. Keys, encryption and all guards are common. */
+/**
+ * What differs between the protocols: how masks are made, shared and removed. Keys, encryption and all guards are
+ * common.
+ */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { Group } from './rules.ts';
 
-/** A client's fresh secrets for one sum, of 32 bytes each: the seed of its own mask, and the X25519 key of its pairwise masks. */
+/**
+ * A client's fresh secrets for one sum, of 32 bytes each: the seed of its own mask, and the X25519 key of its pairwise
+ * masks.
+ */
 export type Secrets = { readonly seed: Uint8Array; readonly maskSecret: Uint8Array };
 
 /** What a client publishes of its secrets. */
@@ -22,10 +28,20 @@ export interface Unmasking {
 export interface Scheme {
   shareBytes(group: Group): number;
   /** One share for each of `holdersOf(group, seat)`. */
-  deal(vault: Pick<ActContext, 'primitives' | 'random'>, group: Group, seat: number, secrets: Secrets): readonly Uint8Array[];
+  deal(
+    vault: Pick<ActContext, 'primitives' | 'random'>,
+    group: Group,
+    seat: number,
+    secrets: Secrets,
+  ): readonly Uint8Array[];
   /** Masks `vector` in place. `neighbours` are the other holders that dealt. False if the key of one is invalid. */
   mask(
-    primitives: Primitives, group: Group, seat: number, secrets: Secrets, neighbours: BySeat<Commitment>, vector: BigUint64Array,
+    primitives: Primitives,
+    group: Group,
+    seat: number,
+    secrets: Secrets,
+    neighbours: BySeat<Commitment>,
+    vector: BigUint64Array,
   ): boolean;
   /** `held` has the client's shares by dealer, in the order of seats, its own too. */
   reveal(group: Group, held: BySeat<Uint8Array>, survivors: readonly number[]): Uint8Array;

@@ -1,8 +1,8 @@
 /**
  * The server of a secure sum. It has no secrets, and runs in acts only for their cryptography.
  *
- * `openSum` and three `closeStep` lead to a public transcript. With it, any node can add masked vectors (`addMasked`), and any server
- * can finish the sum: `openUnmasking` and two `closeStep` lead to the totals.
+ * `openSum` and three `closeStep` lead to a public transcript. With it, any node can add masked vectors (`addMasked`),
+ * and any server can finish the sum: `openUnmasking` and two `closeStep` lead to the totals.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
@@ -11,12 +11,19 @@ import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TaskContext } from '../../../kernel/tasks.ts';
 import {
-  contextOf, digestOfSum, isSignedAdvert, readAdvert, schemeOf, sealedShareBytes, survivorsStatement, writeSurvivors, writeTable,
+  contextOf,
+  digestOfSum,
+  isSignedAdvert,
+  readAdvert,
+  schemeOf,
+  sealedShareBytes,
+  survivorsStatement,
+  writeSurvivors,
+  writeTable,
 } from './bodies.ts';
 import type { Place, SumStep } from './messages.ts';
 import type { SecureSumOptions } from './options.ts';
-import { groupsOf, holdersOf, isQuorum, seatsOf } from './rules.ts';
-import type { Group, Sum } from './rules.ts';
+import { groupsOf, holdersOf, isQuorum, seatsOf, type Group, type Sum } from './rules.ts';
 import type { BySeat } from './scheme.ts';
 import { addWords, bytesOfWords, wordBytes, wordsOf } from './words.ts';
 
@@ -28,7 +35,11 @@ export type MaskedSum = { readonly survivors: readonly NodeId[]; readonly parts:
 /** A step under way: the body of the request to each client. */
 export type Serving = Place & { readonly transcript: BlobRef; readonly asked: Bodies; readonly masked?: MaskedSum };
 
-export type GroupTotal = { readonly group: number; readonly survivors: readonly NodeId[]; readonly total: BigUint64Array };
+export type GroupTotal = {
+  readonly group: number;
+  readonly survivors: readonly NodeId[];
+  readonly total: BigUint64Array;
+};
 
 export type StepResult =
   | { readonly kind: 'serving'; readonly serving: Serving }
@@ -39,8 +50,14 @@ export type StepResult =
   | { readonly kind: 'belowThreshold' };
 
 type Rows = readonly (readonly [seat: number, bytes: Uint8Array])[];
-/** For each group: the context of its signatures, and the adverts of its clients; after `shares`, only of those that dealt. */
-type Transcript = { readonly sum: Sum; readonly groups: readonly { readonly context: Uint8Array; readonly adverts: Rows }[] };
+/**
+ * For each group: the context of its signatures, and the adverts of its clients; after `shares`, only of those that
+ * dealt.
+ */
+type Transcript = {
+  readonly sum: Sum;
+  readonly groups: readonly { readonly context: Uint8Array; readonly adverts: Rows }[];
+};
 
 /** Only servers write transcripts. */
 const readTranscript = (blobs: TaskContext, ref: BlobRef): Transcript => decode(blobs.read(ref)) as Transcript;
@@ -48,7 +65,12 @@ const readTranscript = (blobs: TaskContext, ref: BlobRef): Transcript => decode(
 const toAll = ({ members }: Group, seats: Iterable<number>, body: BlobRef): [NodeId, BlobRef][] =>
   Array.from(seats, (seat) => [members[seat]!, body]);
 
-function serve({ round, attempt }: Sum, step: SumStep, asked: [NodeId, BlobRef][], rest: Omit<Serving, keyof Place | 'asked'>): StepResult {
+function serve(
+  { round, attempt }: Sum,
+  step: SumStep,
+  asked: [NodeId, BlobRef][],
+  rest: Omit<Serving, keyof Place | 'asked'>,
+): StepResult {
   if (asked.length === 0) return { kind: 'belowThreshold' };
   return { kind: 'serving', serving: { round, attempt, step, asked: Object.fromEntries(asked), ...rest } };
 }
@@ -61,18 +83,30 @@ export function openSum(options: SecureSumOptions, sum: Sum, { blobs }: ActConte
 }
 
 /** The sums of masked vectors, one for each group. Vectors must have the length of the sum. */
-export function addMasked(options: SecureSumOptions, transcript: BlobRef, vectors: Bodies, blobs: TaskContext): BlobRef {
+export function addMasked(
+  options: SecureSumOptions,
+  transcript: BlobRef,
+  vectors: Bodies,
+  blobs: TaskContext,
+): BlobRef {
   const { sum } = readTranscript(blobs, transcript);
   const sums = new BigUint64Array(options.groups * sum.length);
   for (const [index, { members }] of groupsOf(options, sum).entries()) {
-    for (const member of members) if (member in vectors) addWords(sums.subarray(index * sum.length), wordsOf(blobs.read(vectors[member]!)));
+    for (const member of members)
+      if (member in vectors) addWords(sums.subarray(index * sum.length), wordsOf(blobs.read(vectors[member]!)));
   }
   return blobs.write(bytesOfWords(sums));
 }
 
-export function openUnmasking(options: SecureSumOptions, transcript: BlobRef, masked: MaskedSum, { blobs }: ActContext): StepResult {
+export function openUnmasking(
+  options: SecureSumOptions,
+  transcript: BlobRef,
+  masked: MaskedSum,
+  { blobs }: ActContext,
+): StepResult {
   const { sum, groups } = readTranscript(blobs, transcript);
-  if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes)) return { kind: 'belowThreshold' };
+  if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes))
+    return { kind: 'belowThreshold' };
   const asked = groupsOf(options, sum).flatMap((group, index) => {
     const [seats, dealers] = [seatsOf(group, masked.survivors), new Map(groups[index]?.adverts)];
     // Nothing can unmask the vector of a client that dealt no shares.
@@ -103,11 +137,17 @@ function publishKeys({ group, answers }: Closing, sumDigest: Uint8Array, vault: 
   });
   const table = writeTable(adverts);
   return {
-    context: contextOf(vault, sumDigest, table), adverts: [...adverts], asked: toAll(group, adverts.keys(), vault.blobs.write(table)),
+    context: contextOf(vault, sumDigest, table),
+    adverts: [...adverts],
+    asked: toAll(group, adverts.keys(), vault.blobs.write(table)),
   };
 }
 
-function routeShares({ group, context, adverts, answers }: Closing, options: SecureSumOptions, { blobs }: ActContext): Published {
+function routeShares(
+  { group, context, adverts, answers }: Closing,
+  options: SecureSumOptions,
+  { blobs }: ActContext,
+): Published {
   const size = sealedShareBytes(options, group);
   const holders = (dealer: number): number[] => holdersOf(group, dealer).filter((seat) => adverts.has(seat));
   const dealt = answers((bytes, seat) => bytes.length === size * holders(seat).length);
@@ -117,17 +157,28 @@ function routeShares({ group, context, adverts, answers }: Closing, options: Sec
       inboxes.get(holder)?.set(dealer, bytes.subarray(index * size, (index + 1) * size));
     }
   }
-  const asked = Array.from(inboxes, ([seat, inbox]): [NodeId, BlobRef] => [group.members[seat]!, blobs.write(writeTable(inbox))]);
+  const asked = Array.from(inboxes, ([seat, inbox]): [NodeId, BlobRef] => [
+    group.members[seat]!,
+    blobs.write(writeTable(inbox)),
+  ]);
   return { context, adverts: [...adverts].filter(([seat]) => dealt.has(seat)), asked };
 }
 
-function spreadSignatures({ group, context, survivors, answers }: Closing, { signatures, blobs }: ActContext): [NodeId, BlobRef][] {
+function spreadSignatures(
+  { group, context, survivors, answers }: Closing,
+  { signatures, blobs }: ActContext,
+): [NodeId, BlobRef][] {
   const statement = survivorsStatement(context, survivors);
   const signed = answers((bytes, seat) => signatures.verify(group.members[seat]!, statement, bytes));
   return toAll(group, signed.keys(), blobs.write(writeTable(signed)));
 }
 
-function unmask(closings: readonly Closing[], options: SecureSumOptions, { parts }: MaskedSum, vault: ActContext): StepResult {
+function unmask(
+  closings: readonly Closing[],
+  options: SecureSumOptions,
+  { parts }: MaskedSum,
+  vault: ActContext,
+): StepResult {
   const totals: GroupTotal[] = [];
   let misfits = 0;
   for (const [index, { group, adverts, survivors, answers }] of closings.entries()) {
@@ -135,7 +186,8 @@ function unmask(closings: readonly Closing[], options: SecureSumOptions, { parts
     if (revealed.size === 0) continue;
     const total = new BigUint64Array(group.length);
     const bytes = group.length * wordBytes;
-    for (const part of parts) addWords(total, wordsOf(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
+    for (const part of parts)
+      addWords(total, wordsOf(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
     const dealers = new Map(Array.from(adverts, ([seat, advert]) => [seat, readAdvert(advert)]));
     if (schemeOf(options).unmask(vault.primitives, group, { dealers, survivors, revealed }, total)) {
       totals.push({ group: index, survivors: survivors.map((seat) => group.members[seat]!), total });
@@ -154,20 +206,48 @@ export function closeStep(options: SecureSumOptions, serving: Serving, bodies: B
     adverts: new Map(groups[index]?.adverts),
     survivors: seatsOf(group, masked.survivors),
     answers(isValid) {
-      const seats = seatsOf(group, Object.keys(bodies).filter((client) => client in asked));
-      const valid = seats.map((seat) => [seat, vault.blobs.read(bodies[group.members[seat]!]!)] as const)
+      const seats = seatsOf(
+        group,
+        Object.keys(bodies).filter((client) => client in asked),
+      );
+      const valid = seats
+        .map((seat) => [seat, vault.blobs.read(bodies[group.members[seat]!]!)] as const)
         .filter(([seat, bytes]) => isValid(bytes, seat));
-      return new Map(isQuorum(group, valid.map(([seat]) => seat)) ? valid : []);
+      return new Map(
+        isQuorum(
+          group,
+          valid.map(([seat]) => seat),
+        )
+          ? valid
+          : [],
+      );
     },
   }));
   if (step === 'unmask') return unmask(closings, options, masked, vault);
-  if (step === 'confirm') return serve(sum, 'unmask', closings.flatMap((one) => spreadSignatures(one, vault)), { transcript, masked });
+  if (step === 'confirm')
+    return serve(
+      sum,
+      'unmask',
+      closings.flatMap((one) => spreadSignatures(one, vault)),
+      { transcript, masked },
+    );
   if (step === 'deliver') {
-    const clients = closings.flatMap(({ group, answers }) => Array.from(answers(() => true).keys(), (seat) => group.members[seat]!));
+    const clients = closings.flatMap(({ group, answers }) =>
+      Array.from(answers(() => true).keys(), (seat) => group.members[seat]!),
+    );
     return clients.length === 0 ? { kind: 'belowThreshold' } : { kind: 'prepared', transcript, clients };
   }
   const sumDigest = digestOfSum(vault, options, sum);
-  const published = closings.map((one) => (step === 'keys' ? publishKeys(one, sumDigest, vault) : routeShares(one, options, vault)));
-  const next = vault.blobs.write(encode({ sum, groups: published.map(({ context, adverts }) => ({ context, adverts })) }));
-  return serve(sum, step === 'keys' ? 'shares' : 'deliver', published.flatMap((one) => one.asked), { transcript: next });
+  const published = closings.map((one) =>
+    step === 'keys' ? publishKeys(one, sumDigest, vault) : routeShares(one, options, vault),
+  );
+  const next = vault.blobs.write(
+    encode({ sum, groups: published.map(({ context, adverts }) => ({ context, adverts })) }),
+  );
+  return serve(
+    sum,
+    step === 'keys' ? 'shares' : 'deliver',
+    published.flatMap((one) => one.asked),
+    { transcript: next },
+  );
 }

@@ -1,4 +1,6 @@
-/** Vectors of integers modulo 2^64, as little-endian bytes. Sums of updates reach 2^53, so 32 bits would not hold them. */
+/**
+ * Vectors of integers modulo 2^64, as little-endian bytes. Sums of updates reach 2^53, so 32 bits would not hold them.
+ */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { assertLittleEndian } from '../../../ml/floats.ts';
@@ -15,7 +17,8 @@ export function wordsOf(bytes: Uint8Array): BigUint64Array {
   return new BigUint64Array(aligned.buffer, aligned.byteOffset, aligned.length / wordBytes);
 }
 
-export const bytesOfWords = (words: BigUint64Array): Uint8Array => new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
+export const bytesOfWords = (words: BigUint64Array): Uint8Array =>
+  new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
 
 type Kernels = Readonly<Record<'add' | 'subtract', (source: number, bytes: number) => void>>;
 
@@ -30,7 +33,10 @@ function loadKernels(): Kernels {
   return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Kernels;
 }
 
-/** Not in JavaScript, where a loop allocates a BigInt for each word unless the engine's best compiler happens to take it. */
+/**
+ * Not in JavaScript, where a loop allocates a BigInt for each word unless the engine's best compiler happens to take
+ * it.
+ */
 function combine(kernel: keyof Kernels, target: BigUint64Array, source: BigUint64Array): void {
   assert(source.length <= target.length, 'a vector is no longer than the sum that it enters');
   kernels ??= loadKernels();
@@ -44,10 +50,19 @@ function combine(kernel: keyof Kernels, target: BigUint64Array, source: BigUint6
 }
 
 export const addWords = (target: BigUint64Array, source: BigUint64Array): void => combine('add', target, source);
-export const subtractWords = (target: BigUint64Array, source: BigUint64Array): void => combine('subtract', target, source);
+export const subtractWords = (target: BigUint64Array, source: BigUint64Array): void =>
+  combine('subtract', target, source);
 
-/** Adds or subtracts the stream of a seed. It is freed at once: left to the collector, the streams of one round cause dozens of passes. */
-export function applyMask(primitives: Primitives, seed: Uint8Array, kernel: keyof Kernels, vector: BigUint64Array): void {
+/**
+ * Adds or subtracts the stream of a seed. It is freed at once: left to the collector, the streams of one round cause
+ * dozens of passes.
+ */
+export function applyMask(
+  primitives: Primitives,
+  seed: Uint8Array,
+  kernel: keyof Kernels,
+  vector: BigUint64Array,
+): void {
   const stream = primitives.keystream(seed, vector.byteLength);
   combine(kernel, vector, wordsOf(stream));
   (stream.buffer as ArrayBuffer).transfer(0);

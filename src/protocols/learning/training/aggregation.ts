@@ -11,20 +11,28 @@ import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { isModulePath } from '../../../kernel/modules.ts';
 import { TaskRefused } from '../../../kernel/tasks.ts';
 import { decodeDataset, encodeDataset, selectSamples } from '../../../ml/data/dataset.ts';
-import { parameterCount } from '../../../ml/models/models.ts';
-import type { Model } from '../../../ml/models/models.ts';
+import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import {
-  aggregationFields, aggregationRuleNames, aggregationRuleOf, hasBuckets, leastUpdates, preAggregationNames, preAggregationsMax, refusalOf,
+  aggregationFields,
+  aggregationRuleNames,
+  aggregationRuleOf,
+  hasBuckets,
+  leastUpdates,
+  preAggregationNames,
+  preAggregationsMax,
+  refusalOf,
+  type AggregationRule,
+  type AggregationRuleName,
+  type PreAggregation,
+  type RobustRule,
 } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule, AggregationRuleName, PreAggregation, RobustRule } from '../../../ml/rules/aggregation-rule.ts';
 import { leastOfOwnRule, tryOwnRule } from '../../../ml/rules/own-rule.ts';
 import type { RootTraining } from '../../../ml/rules/root-training.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import type { LocalOptions } from '../../../ml/strategies/schedules.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { withDefault } from '../../quantities.ts';
 import { quorumOf } from './rules.ts';
 
@@ -35,32 +43,49 @@ const optional = <Word extends Schema.Top>(word: Word, text: string): Schema.opt
   Schema.optionalKey(word).annotateKey(about(text));
 
 const fileForm = 'the path of a TypeScript file';
-const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileForm })
-  .check(Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }));
+const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileForm }).check(
+  Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }),
+);
 const Step = Schema.Literals(preAggregationNames);
 
 /** The part of the section `training` that is about the rule. */
 export const aggregationWords = {
-  aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean')
-    .annotateKey(about('The rule by which updates become one.')),
-  byzantine: withDefault(aggregationFields.byzantine, 0)
-    .annotateKey(about('f: how many of the updates may be Byzantine. Every rule but the mean uses it.')),
-  clippingRadius: withDefault(aggregationFields.clippingRadius, 1)
-    .annotateKey(about('Centered clipping: how far from the last aggregate an update counts in full.')),
-  clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(about('Centered clipping: steps a round.')),
-  smoothing: withDefault(aggregationFields.smoothing, 1e-6)
-    .annotateKey(about('Geometric median: the lower bound on distances.')),
-  smoothingIterations: withDefault(aggregationFields.smoothingIterations, 8).annotateKey(about('Geometric median: steps a round.')),
+  aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean').annotateKey(
+    about('The rule by which updates become one.'),
+  ),
+  byzantine: withDefault(aggregationFields.byzantine, 0).annotateKey(
+    about('f: how many of the updates may be Byzantine. Every rule but the mean uses it.'),
+  ),
+  clippingRadius: withDefault(aggregationFields.clippingRadius, 1).annotateKey(
+    about('Centered clipping: how far from the last aggregate an update counts in full.'),
+  ),
+  clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(
+    about('Centered clipping: steps a round.'),
+  ),
+  smoothing: withDefault(aggregationFields.smoothing, 1e-6).annotateKey(
+    about('Geometric median: the lower bound on distances.'),
+  ),
+  smoothingIterations: withDefault(aggregationFields.smoothingIterations, 8).annotateKey(
+    about('Geometric median: steps a round.'),
+  ),
   preAggregate: optional(
-    Schema.Union([Step, Schema.Array(Step).check(Schema.isMaxLength(preAggregationsMax))]), 'Steps that updates pass before the rule.',
+    Schema.Union([Step, Schema.Array(Step).check(Schema.isMaxLength(preAggregationsMax))]),
+    'Steps that updates pass before the rule.',
   ),
   bucketSize: optional(aggregationFields.bucketSize, 'Bucketing: updates in a bucket; 2 by default.'),
   dncFilter: optional(aggregationFields.dncFilter, 'DnC: an iteration drops this multiple of byzantine; 1 by default.'),
-  dncCoordinates: optional(aggregationFields.dncCoordinates, 'DnC: coordinates that an iteration draws; 10000 by default.'),
+  dncCoordinates: optional(
+    aggregationFields.dncCoordinates,
+    'DnC: coordinates that an iteration draws; 10000 by default.',
+  ),
   dncIterations: optional(aggregationFields.dncIterations, 'DnC: iterations a round; 1 by default.'),
-  trustedWorker: optional(Schema.String, 'MoNNA: the worker whose update is trusted; by default the one nearest to the median.'),
+  trustedWorker: optional(
+    Schema.String,
+    'MoNNA: the worker whose update is trusted; by default the one nearest to the median.',
+  ),
   rootSamples: optional(
-    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })), 'FLTrust: samples of the root data set; 100 by default.',
+    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })),
+    'FLTrust: samples of the root data set; 100 by default.',
   ),
   aggregateOptions: optional(aggregationFields.options, 'What the rule of a TypeScript file gets as its options.'),
 } as const;
@@ -71,7 +96,9 @@ type AggregationWords = typeof AggregationWords.Type;
 /** The rule that a section describes, without what `prepareAggregation` takes from data and files. */
 export function ruleOf(words: AggregationWords): AggregationRule {
   const { aggregate, byzantine, bucketSize: size = 2, aggregateOptions: options = {} } = words;
-  const steps = [words.preAggregate ?? []].flat().map((name): PreAggregation => (name === 'bucketing' ? { name, size } : { name }));
+  const steps = [words.preAggregate ?? []]
+    .flat()
+    .map((name): PreAggregation => (name === 'bucketing' ? { name, size } : { name }));
   const rule: AggregationRule = isModulePath(aggregate)
     ? { name: 'file', byzantine, file: aggregate, module: '', options, least: 1 }
     : aggregationRuleOf(aggregate as AggregationRuleName, words);
@@ -95,10 +122,22 @@ interface Training extends LocalOptions {
 type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
 
 /** Scenarios may use these at any size, as long as no step comes before them (docs/compatibility.md). */
-const unlimited: ReadonlySet<string> = new Set(['median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping']);
+const unlimited: ReadonlySet<string> = new Set([
+  'median',
+  'trimmed-mean',
+  'krum',
+  'multi-krum',
+  'geometric-median',
+  'centered-clipping',
+]);
 
 /** The rule as the committee runs it on up to this many `updates` a round. Throws `SectionRefused`. */
-export function prepareAggregation(words: AggregationWords, training: Training, updates: number, input: Input): AggregationRule {
+export function prepareAggregation(
+  words: AggregationWords,
+  training: Training,
+  updates: number,
+  input: Input,
+): AggregationRule {
   const rule = ruleOf(words);
   if (rule.name === 'mean' || (unlimited.has(rule.name) && rule.preAggregate === undefined)) return rule;
   const { seed, model } = training;
@@ -115,27 +154,47 @@ function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers
   const parts = parseNodeId(trustedWorker);
   if (parts === undefined || parts.index >= workers || makeNodeId('worker', parts.index) !== trustedWorker) {
     const known = `${makeNodeId('worker', 0)} to ${makeNodeId('worker', workers - 1)}`;
-    throw new SectionRefused(`there is no worker ${JSON.stringify(trustedWorker)}: expected one of ${known}`, ['trustedWorker']);
+    throw new SectionRefused(`there is no worker ${JSON.stringify(trustedWorker)}: expected one of ${known}`, [
+      'trustedWorker',
+    ]);
   }
   if (!hasBuckets(rule)) return;
-  throw new SectionRefused(`bucketing mixes the update of ${trustedWorker} with others: remove it or trustedWorker`, ['trustedWorker']);
+  throw new SectionRefused(`bucketing mixes the update of ${trustedWorker} with others: remove it or trustedWorker`, [
+    'trustedWorker',
+  ]);
 }
 
-/** Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker. */
-function rootTrainingOf({ rootSamples }: AggregationWords, training: Training, { counts, read, write }: Input): RootTraining {
-  const { model, train, seed, rounds, localEpochs, batch, rate, momentum, rateSchedule, optimizer, weightDecay } = training;
+/**
+ * Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker.
+ */
+function rootTrainingOf(
+  { rootSamples }: AggregationWords,
+  training: Training,
+  { counts, read, write }: Input,
+): RootTraining {
+  const { model, train, seed, rounds, localEpochs, batch, rate, momentum, rateSchedule, optimizer, weightDecay } =
+    training;
   if (model.name === 'process') {
-    throw new SectionRefused('FLTrust trains at the committee, which runs no trainer process: take another rule or model', ['aggregate']);
+    throw new SectionRefused(
+      'FLTrust trains at the committee, which runs no trainer process: take another rule or model',
+      ['aggregate'],
+    );
   }
   const options = {
-    rounds, batch, rate, momentum, ...(rateSchedule && { rateSchedule }), ...(optimizer && { optimizer }),
+    rounds,
+    batch,
+    rate,
+    momentum,
+    ...(rateSchedule && { rateSchedule }),
+    ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
   };
   if (train === null) return { ...options, localEpochs, data: null, samples: quadraticSamplesPerWorker };
   const dataset = decodeDataset(read(train), 'training set');
   const all = dataset.labels.length;
   const samples = rootSamples ?? Math.min(100, all);
-  if (samples > all) throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
+  if (samples > all)
+    throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
   const drawn = [...permutation(all, streamOf(childKey(seedKey(seed, 0), 'root data'))).subarray(0, samples)];
   const steps = localEpochs * Math.ceil(all / (counts['worker'] ?? 1) / batch);
   const epochs = Math.min(1_000, Math.max(1, Math.round(steps / Math.ceil(samples / batch))));
@@ -172,7 +231,9 @@ export function aggregationAdvice(words: AggregationWords & { readonly quorum: n
   const advice: string[] = [];
   if (rule.name === 'mean') return advice;
   if (rule.byzantine === 0 && !used.every((name) => blindToByzantine.has(name))) {
-    advice.push(`training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`);
+    advice.push(
+      `training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`,
+    );
   }
   const [least, quorum] = [leastUpdates(rule), quorumOf(words.quorum, workers)];
   if (least > quorum && least <= workers) {

@@ -1,4 +1,6 @@
-/** Size limits of the blobs that honest nodes of a training reference. Every node derives them from its configuration. */
+/**
+ * Size limits of the blobs that honest nodes of a training reference. Every node derives them from its configuration.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { packedSumBytesMax } from '../../../ml/merging/packed-sums.ts';
@@ -10,16 +12,20 @@ import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 import type { CompressionOptions } from './compression.ts';
 import type { LearningOptions } from './learning.ts';
-import { vectorsOfUpdate } from './strategy.ts';
-import type { StrategyOptions } from './strategy.ts';
+import { vectorsOfUpdate, type StrategyOptions } from './strategy.ts';
 
-type Learned = Pick<LearningOptions, 'model' | 'train'> & StrategyOptions & CompressionOptions & Pick<PrivateOptions, 'secureAggregation'>;
+type Learned = Pick<LearningOptions, 'model' | 'train'> &
+  StrategyOptions &
+  CompressionOptions &
+  Pick<PrivateOptions, 'secureAggregation'>;
 
 /** Falls back to the global limit: a role may use these messages without a `training` section. */
-const boundBy = (bytesOf: (learned: Learned) => number): LargestBlob => (config: ValueMap) => {
-  const learned = config['training'] as unknown as Learned | undefined;
-  return learned === undefined ? limits.blobBytesMax : Math.min(limits.blobBytesMax, bytesOf(learned));
-};
+const boundBy =
+  (bytesOf: (learned: Learned) => number): LargestBlob =>
+  (config: ValueMap) => {
+    const learned = config['training'] as unknown as Learned | undefined;
+    return learned === undefined ? limits.blobBytesMax : Math.min(limits.blobBytesMax, bytesOf(learned));
+  };
 
 const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);
 
@@ -28,14 +34,20 @@ export const maskedLengthOf = (learned: Learned): number => contributionLength(n
 
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
 
-/** A model, or an update of one, which top-k of 100% makes longer. A checkpoint of a secure sum also names its transcript. */
-export const largestModel = boundBy((learned) => (learned.secureAggregation === undefined
-  ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0)
-  : Math.max(maskedBytesOf(learned), tablesBytesMax)));
+/**
+ * A model, or an update of one, which top-k of 100% makes longer. A checkpoint of a secure sum also names its
+ * transcript.
+ */
+export const largestModel = boundBy((learned) =>
+  learned.secureAggregation === undefined
+    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0)
+    : Math.max(maskedBytesOf(learned), tablesBytesMax),
+);
 
 /** A request or answer of a secure sum. */
 export const largestOfSecureSum = boundBy((learned) =>
-  (learned.secureAggregation === undefined ? 0 : largestBodyOf(learned.secureAggregation, maskedLengthOf(learned))));
+  learned.secureAggregation === undefined ? 0 : largestBodyOf(learned.secureAggregation, maskedLengthOf(learned)),
+);
 
 /** What a strategy keeps beside the model, or the part of it that workers get. */
 export const largestState = boundBy(({ model, strategy }) => 4 * parameterCount(model) * (strategy?.stateVectors ?? 0));
@@ -44,6 +56,8 @@ export const largestState = boundBy(({ model, strategy }) => 4 * parameterCount(
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);
 
 /** A sum of updates, which is longer than a model. */
-export const largestSum = boundBy((learned) => (learned.secureAggregation === undefined
-  ? packedSumBytesMax(numbersOfUpdate(learned))
-  : Math.max(learned.secureAggregation.groups * maskedBytesOf(learned), tablesBytesMax)));
+export const largestSum = boundBy((learned) =>
+  learned.secureAggregation === undefined
+    ? packedSumBytesMax(numbersOfUpdate(learned))
+    : Math.max(learned.secureAggregation.groups * maskedBytesOf(learned), tablesBytesMax),
+);

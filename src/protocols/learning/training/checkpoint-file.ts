@@ -1,16 +1,15 @@
 /**
  * The file of a training's checkpoint.
  *
- * It has the line "orrery checkpoint 1", the length of the header in four bytes (little-endian), the header's SHA-256, the
- * header in canonical bytes, the model as a safetensors file, and then the blobs that the header names, in the order of their names.
+ * It has the line "orrery checkpoint 1", the length of the header in four bytes (little-endian), the header's SHA-256,
+ * the header in canonical bytes, the model as a safetensors file, and then the blobs that the header names, in the
+ * order of their names.
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { acceptanceOf } from '../../acceptance.ts';
@@ -45,8 +44,12 @@ const Fields = Schema.Record(Schema.String, Schema.Unknown);
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 const Header = Schema.Struct({
   checkpoint: Schema.Struct({
-    round: Count, weights: Schema.String, modelBefore: Schema.NullOr(BlobRefSchema), carried: Fields,
-    workers: Schema.Record(Schema.String, Fields), strategy: Schema.String,
+    round: Count,
+    weights: Schema.String,
+    modelBefore: Schema.NullOr(BlobRefSchema),
+    carried: Fields,
+    workers: Schema.Record(Schema.String, Fields),
+    strategy: Schema.String,
     bestModel: Schema.optionalKey(BlobRefSchema),
   }),
   modelBytes: Count,
@@ -60,7 +63,11 @@ export function blobsIn(value: Value): BlobRef[] {
 }
 
 /** The file in chunks; undefined where a blob is gone. */
-export function writeCheckpoint(checkpoint: Checkpoint, modelFile: Uint8Array, named: BlobsByName): Uint8Array[] | undefined {
+export function writeCheckpoint(
+  checkpoint: Checkpoint,
+  modelFile: Uint8Array,
+  named: BlobsByName,
+): Uint8Array[] | undefined {
   const blobs = blobsIn(checkpoint).map(({ blob }) => named(blob));
   if (!blobs.every((bytes) => bytes !== undefined)) return undefined;
   const header = encode({ checkpoint, modelBytes: modelFile.length });
@@ -78,8 +85,11 @@ export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   let at = headerStart;
   const take = (count: number): Uint8Array => file.subarray(at, (at += count));
   const bytes = take(new DataView(file.buffer, file.byteOffset).getUint32(mark.length, true));
-  const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart)) ? decode(bytes) : undefined;
-  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried)) return 'is damaged: its header cannot be read';
+  const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart))
+    ? decode(bytes)
+    : undefined;
+  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried))
+    return 'is damaged: its header cannot be read';
   const checkpoint = header.checkpoint as Checkpoint;
   const refs = blobsIn(checkpoint);
   if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.blobBytesMax)) {
@@ -87,5 +97,7 @@ export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   }
   const modelFile = take(header.modelBytes);
   const blobs = refs.map((ref) => ({ name: ref.blob, bytes: take(ref.bytes) }));
-  return at === file.length ? { checkpoint, modelFile, blobs } : `is damaged: it has ${file.length} bytes, and its header says ${at}`;
+  return at === file.length
+    ? { checkpoint, modelFile, blobs }
+    : `is damaged: it has ${file.length} bytes, and its header says ${at}`;
 }

@@ -1,4 +1,6 @@
-/** Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them. */
+/**
+ * Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them.
+ */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -22,7 +24,10 @@ interface Held {
 
 type ClosedRound = Held & { readonly weights: string };
 
-/** A live worker's disk has only its last two residuals, or is gone. The loss of a residual must not cost the whole checkpoint. */
+/**
+ * A live worker's disk has only its last two residuals, or is gone. The loss of a residual must not cost the whole
+ * checkpoint.
+ */
 function withoutLostResidual(state: ValueMap, named: BlobsByName): ValueMap {
   const { residual = null, ...rest } = state;
   return blobsIn(residual).every(({ blob }) => named(blob) !== undefined) ? state : rest;
@@ -54,7 +59,8 @@ class TrainingCheckpoints implements CheckpointWatch {
     const best = isBestRound(resumed) ? start : this.#options.modelProvenance?.bestModel;
     if (best !== undefined) this.#best = this.#holdRound(round, {}, best.blob);
     if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
-    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) this.#workers.set(worker, this.#hold(round, kept));
+    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {}))
+      this.#workers.set(worker, this.#hold(round, kept));
   }
 
   #hold(round: number, value: Value | undefined, ...more: readonly string[]): Held {
@@ -75,7 +81,10 @@ class TrainingCheckpoints implements CheckpointWatch {
     return { round: 0, value: {}, weights, blobs: [[weights, bytes]] };
   }
 
-  /** Keeps a worker's state of a closed round. If its update missed that round, the worker returns to its residual before. */
+  /**
+   * Keeps a worker's state of a closed round. If its update missed that round, the worker returns to its residual
+   * before.
+   */
   #settle(worker: NodeId, held: Held): void {
     const { residual, ...rest } = held.value;
     if (residual === undefined || this.#taken.get(worker) === held.round) return void this.#workers.set(worker, held);
@@ -117,14 +126,19 @@ class TrainingCheckpoints implements CheckpointWatch {
     const model = named(weights);
     if (model === undefined) return undefined;
     const before = this.#before?.weights;
-    const modelBefore = before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
-    const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]));
+    const modelBefore =
+      before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
+    const workers = Object.fromEntries(
+      Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]),
+    );
     const modelFile = federatedModelFile(this.#options, model);
     const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
     const best = this.#best && 'best' in carried ? named(this.#best.weights) : undefined;
     const bestModel = best && { bestModel: { blob: this.#best!.weights, bytes: best.length } };
     const pieces = writeCheckpoint({ ...checkpoint, ...bestModel }, modelFile, named);
-    return pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) };
+    return (
+      pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) }
+    );
   }
 }
 

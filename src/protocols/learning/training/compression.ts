@@ -1,11 +1,8 @@
 /** What the key `compression` means for federated rounds, and which combinations it refuses. */
 import { limits } from '../../../kernel/limits.ts';
-import { compressionName } from '../../../ml/compression/compression.ts';
-import type { Compression } from '../../../ml/compression/compression.ts';
-import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
-import type { UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
-import { compressionOf } from '../../compression-options.ts';
-import type { CompressionWords } from '../../compression-options.ts';
+import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
+import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
+import { compressionOf, type CompressionWords } from '../../compression-options.ts';
 import { SectionRefused } from '../../define.ts';
 import { sumsSecurely } from '../private-training/options.ts';
 
@@ -27,25 +24,34 @@ export function prepareCompression(words: Words, form: UpdateForm): CompressionO
   const compression = compressionOf(words);
   if (compression === null) return {};
   if (sumsSecurely(words)) {
-    const other = words.secureAggregation === undefined ? 'dp-fedavg adds its noise inside a secure sum' : 'secure aggregation is set';
+    const other =
+      words.secureAggregation === undefined
+        ? 'dp-fedavg adds its noise inside a secure sum'
+        : 'secure aggregation is set';
     const remedy = words.secureAggregation === undefined ? 'use dp-sgd' : 'remove secureAggregation';
-    refuse(`${other}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`);
+    refuse(
+      `${other}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`,
+    );
   }
   // Under dp-sgd the residual is made of updates that have their noise, and have been charged for.
   if (compression.errorFeedback && words.consent !== undefined && words.privacy === undefined) {
     const remedy = `write { name: ${compression.name}, errorFeedback: false }, or add privacy with dp-sgd`;
-    refuse(`the residual of error feedback would carry a person's rows into updates after their consent has ended: ${remedy}`);
+    refuse(
+      `the residual of error feedback would carry a person's rows into updates after their consent has ended: ${remedy}`,
+    );
   }
   const compressedBytes = updateBytes({ ...form, compression });
   if (compressedBytes > limits.blobBytesMax) {
-    refuse(`an update in ${compressionName(compression)} has ${compressedBytes} bytes, and a blob holds ${limits.blobBytesMax}: keep less`);
+    refuse(
+      `an update in ${compressionName(compression)} has ${compressedBytes} bytes, and a blob holds ${limits.blobBytesMax}: keep less`,
+    );
   }
   return { compression, compressedBytes };
 }
 
 /** The input field of tasks that read workers' updates. */
 export const compressionField = ({ compression }: CompressionOptions): Pick<CompressionOptions, 'compression'> =>
-  (compression === undefined ? {} : { compression });
+  compression === undefined ? {} : { compression };
 
 /** Why an update of another length is refused. */
 export const wrongLengthWords = ({ compression, compressedBytes }: CompressionOptions, bytes: number): string =>

@@ -2,25 +2,34 @@
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import { DatasetRefused, encodeDataset } from '../../../ml/data/dataset.ts';
-import type { Dataset, DatasetSplit } from '../../../ml/data/dataset.ts';
+import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
-import { encodingOf, fitTo } from '../../../ml/data/encoding.ts';
-import type { Encoding } from '../../../ml/data/encoding.ts';
+import { encodingOf, fitTo, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
-import { ownOptionsOf, requireFittingWords } from '../../data-words.ts';
-import type { ReadingWords, WrittenData } from '../../data-words.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
-import { earlierMarks, encodingIn, isPersonal, provenanceMarks } from './provenance.ts';
-import type { SectionProvenance, StartWords } from './provenance.ts';
+import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-words.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import {
+  earlierMarks,
+  encodingIn,
+  isPersonal,
+  provenanceMarks,
+  type SectionProvenance,
+  type StartWords,
+} from './provenance.ts';
 
 // Programs import these too as orrery/protocols/data-options.
-export { dataWords, filePath, imageSideMax, ownOptionsOf, requireFittingWords, tableAdvice } from '../../data-words.ts';
-export type { ReadingWords } from '../../data-words.ts';
+export {
+  dataWords,
+  filePath,
+  imageSideMax,
+  ownOptionsOf,
+  requireFittingWords,
+  tableAdvice,
+  type ReadingWords,
+} from '../../data-words.ts';
 
 type DataWords = WrittenData & StartWords & { readonly seed: number; readonly model: unknown };
 
@@ -39,7 +48,9 @@ export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): reado
 
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
 export function prepareData(
-  words: DataWords, input: PrepareInput, workers: number,
+  words: DataWords,
+  input: PrepareInput,
+  workers: number,
 ): { readonly options: DataOptions; readonly train?: Dataset } {
   const partition = partitionOf(words, workers);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
@@ -50,11 +61,19 @@ export function prepareData(
     ...(isPersonal(earlierMarks(words, input.files) ?? {}) && { startsPersonal: true }),
   };
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
-  return { options: { partition, ...parts, ...(Object.keys(modelProvenance).length > 0 && { modelProvenance }) }, train };
+  return {
+    options: { partition, ...parts, ...(Object.keys(modelProvenance).length > 0 && { modelProvenance }) },
+    train,
+  };
 }
 
-/** Notes on how the data were interpreted and what was skipped. Empty for unreadable data, which `prepareData` reports. */
-export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
+/**
+ * Notes on how the data were interpreted and what was skipped. Empty for unreadable data, which `prepareData` reports.
+ */
+export function notesOnData(
+  words: DataWords,
+  { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>,
+): readonly string[] {
   if (words.model === 'bowl') return [];
   try {
     const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
@@ -123,7 +142,10 @@ export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput
 /** Updates are weighted by sample count, so beyond this limit no round could merge the updates of all workers. */
 function refuseTooMany(samples: number): void {
   if (samples < mergedSamplesMax) return;
-  throw new SectionRefused(`${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`, ['dataset']);
+  throw new SectionRefused(
+    `${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`,
+    ['dataset'],
+  );
 }
 
 function partitionOf({ partition, alpha, gamma }: DataWords, workers: number): Partition {

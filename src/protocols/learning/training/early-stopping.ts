@@ -1,4 +1,6 @@
-/** When a training finishes before its last round: its model has reached a target, or has not improved for some rounds. */
+/**
+ * When a training finishes before its last round: its model has reached a target, or has not improved for some rounds.
+ */
 import * as Schema from 'effect/Schema';
 import { counted } from '../../../kernel/plain-words.ts';
 import { CountSchema, SectionRefused } from '../../define.ts';
@@ -9,17 +11,21 @@ const MetricSchema = Schema.Literals(['loss', 'accuracy']);
 const NotNegative = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
 
 const EarlyStoppingWords = Schema.Struct({
-  metric: Schema.optionalKey(MetricSchema).annotateKey(about('What is watched on the test set; the loss unless it is set.')),
-  patience: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)))
-    .annotateKey(about('Rounds without improvement after which the training finishes.')),
+  metric: Schema.optionalKey(MetricSchema).annotateKey(
+    about('What is watched on the test set; the loss unless it is set.'),
+  ),
+  patience: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))).annotateKey(
+    about('Rounds without improvement after which the training finishes.'),
+  ),
   minDelta: Schema.optionalKey(NotNegative).annotateKey(about('An improvement counts only if it is larger than this.')),
   target: Schema.optionalKey(NotNegative).annotateKey(about('The value of the metric at which the training finishes.')),
 });
 export type EarlyStopping = typeof EarlyStoppingWords.Type;
 
 export const earlyStoppingWords = {
-  earlyStopping: Schema.optionalKey(switchable(EarlyStoppingWords, { number: 'patience' }))
-    .annotateKey(about('When the training finishes before its last round.')),
+  earlyStopping: Schema.optionalKey(switchable(EarlyStoppingWords, { number: 'patience' })).annotateKey(
+    about('When the training finishes before its last round.'),
+  ),
 } as const;
 
 export const EvaluationSchema = Schema.Struct({ accuracy: Schema.Finite, loss: Schema.Finite });
@@ -37,13 +43,18 @@ export function refuseEndless({ metric, patience, target }: EarlyStopping): void
   }
   if (target === undefined) return;
   const path = ['earlyStopping', 'target'];
-  if (metric === undefined) throw new SectionRefused(`a target of ${target} needs metric: accuracy or metric: loss beside it`, path);
-  if (metric === 'accuracy' && target > 1) throw new SectionRefused(`an accuracy lies between 0 and 1, and never reaches ${target}`, path);
+  if (metric === undefined)
+    throw new SectionRefused(`a target of ${target} needs metric: accuracy or metric: loss beside it`, path);
+  if (metric === 'accuracy' && target > 1)
+    throw new SectionRefused(`an accuracy lies between 0 and 1, and never reaches ${target}`, path);
 }
 
 /** The best evaluation after one more round, and why that round is the last, if it is. */
 export function progressAfter(
-  { metric = 'loss', patience, minDelta = 0, target }: EarlyStopping, before: Best | undefined, round: number, evaluation: Evaluation,
+  { metric = 'loss', patience, minDelta = 0, target }: EarlyStopping,
+  before: Best | undefined,
+  round: number,
+  evaluation: Evaluation,
 ): { readonly best: Best; readonly earlyEnd?: EarlyEnd } {
   const score = evaluation[metric];
   const gainOver = (other: number): number => (metric === 'loss' ? other - score : score - other);

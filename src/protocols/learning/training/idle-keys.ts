@@ -2,8 +2,7 @@
 import { isModulePath } from '../../../kernel/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-words.ts';
-import { idleIf, notWith, onlyBeside, onlyWith, valueAt } from '../../idle-keys.ts';
-import type { IdleKeys, Settings } from '../../idle-keys.ts';
+import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';
 
 const formatOf = ({ at }: Settings): string | undefined => ownName(String(at('dataset')))?.format;
 
@@ -14,30 +13,40 @@ const hasOwnCode = ({ at }: Settings): boolean => (at('trainer') ?? at('strategi
 
 /** Rules for how data are read. */
 export const idleReadingKeys: readonly IdleKeys[] = [
-  ...wordsOfFormats.map(({ what, formats, words }) => idleIf(
-    words, (settings) => !formats.some((format) => format === formatOf(settings)),
-    `it applies only to ${what}`, 'change dataset',
-  )),
+  ...wordsOfFormats.map(({ what, formats, words }) =>
+    idleIf(
+      words,
+      (settings) => !formats.some((format) => format === formatOf(settings)),
+      `it applies only to ${what}`,
+      'change dataset',
+    ),
+  ),
   onlyWith('predict', ['numbers'], ['targets']),
 ];
 
 /** Rules for data, model, local optimiser and compression. */
 export const idleLearningKeys: readonly IdleKeys[] = [
   idleIf(
-    [...Object.keys(dataWords), 'trainer', 'trainerTimeout', 'trainerProcesses'], ({ at }) => at('model') === 'bowl',
-    'the quadratic model uses no data and no trainer', 'change model',
+    [...Object.keys(dataWords), 'trainer', 'trainerTimeout', 'trainerProcesses'],
+    ({ at }) => at('model') === 'bowl',
+    'the quadratic model uses no data and no trainer',
+    'change model',
   ),
   ...idleReadingKeys,
   onlyWith('partition', ['dirichlet'], ['alpha']),
   onlyWith('partition', ['similarity'], ['gamma']),
   idleIf(
-    ['hidden'], ({ at }) => at('model') !== 'mlp' || at('trainer') !== undefined, 'the model is not the built-in mlp',
+    ['hidden'],
+    ({ at }) => at('model') !== 'mlp' || at('trainer') !== undefined,
+    'the model is not the built-in mlp',
   ),
   idleIf(['dimensions'], ({ at }) => at('model') !== 'bowl', 'model is not quadratic', 'set model to quadratic'),
   onlyBeside('trainer', ['trainerTimeout', 'trainerProcesses']),
   idleIf(
-    ['momentum'], (settings) => (settings.at('optimizer') ?? 'sgd') !== 'sgd' && !hasOwnCode(settings),
-    'optimizer is not sgd', 'set optimizer to sgd',
+    ['momentum'],
+    (settings) => (settings.at('optimizer') ?? 'sgd') !== 'sgd' && !hasOwnCode(settings),
+    'optimizer is not sgd',
+    'set optimizer to sgd',
   ),
   notWith('compression.name', 'off', ['compression.keep', 'compression.levels', 'compression.errorFeedback']),
 ];
@@ -51,15 +60,18 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   onlyWith('aggregate', ['fltrust'], ['rootSamples']),
   onlyWith('preAggregate', ['bucketing'], ['bucketSize']),
   idleIf(
-    ['aggregateOptions'], ({ at }) => !isModulePath(String(at('aggregate'))),
-    'only a rule of your own reads it', 'set aggregate to a TypeScript file',
+    ['aggregateOptions'],
+    ({ at }) => !isModulePath(String(at('aggregate'))),
+    'only a rule of your own reads it',
+    'set aggregate to a TypeScript file',
   ),
   {
     on: 'the model',
     ...idleIf(
       ['byzantine'],
       ({ at }) => at('aggregate') === 'mean' && at('preAggregate') === undefined && at('byzantine') !== 0,
-      'the mean tolerates no Byzantine update', 'set aggregate to a robust rule such as median',
+      'the mean tolerates no Byzantine update',
+      'set aggregate to a robust rule such as median',
     ),
   },
 ];
@@ -69,26 +81,32 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
   ...idleRuleKeys,
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),
   idleIf(
-    ['batch'], ({ at }) => at('privacy.mechanism') === 'dp-sgd' && at('privacy.samplingRate') !== undefined
-      && at('aggregate') !== 'fltrust',
+    ['batch'],
+    ({ at }) =>
+      at('privacy.mechanism') === 'dp-sgd' && at('privacy.samplingRate') !== undefined && at('aggregate') !== 'fltrust',
     'privacy.samplingRate decides the size of a step',
   ),
   idleIf(
     ['averagePersonal'],
-    (settings) => (settings.at('personal.0') ?? settings.at('strategies')) === undefined
-      && strategyOf(settings) !== 'fedbn',
-    'no layer is personal', 'name layers under personal',
+    (settings) =>
+      (settings.at('personal.0') ?? settings.at('strategies')) === undefined && strategyOf(settings) !== 'fedbn',
+    'no layer is personal',
+    'name layers under personal',
   ),
   notWith('suspectAt', null, ['deviationMin']),
   onlyWith('consent.rows', ['enrolled'], ['consent.rowsAt']),
   idleIf(
-    ['consent.rowsAt'], ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',
+    ['consent.rowsAt'],
+    ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',
     'all workers weigh the same under dp-fedavg and with the quadratic model',
   ),
 ];
 
 /** A key of another section has an effect only if the training reaches the round that it names. */
-export const onlyWithinRounds = (key: string): IdleKeys => idleIf(
-  [key], ({ at, sections }) => Number(at(key)) > Number(valueAt(sections, 'training.rounds')),
-  'the training ends before that round', 'raise training.rounds',
-);
+export const onlyWithinRounds = (key: string): IdleKeys =>
+  idleIf(
+    [key],
+    ({ at, sections }) => Number(at(key)) > Number(valueAt(sections, 'training.rounds')),
+    'the training ends before that round',
+    'raise training.rounds',
+  );

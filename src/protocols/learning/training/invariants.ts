@@ -6,8 +6,7 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { Property } from '../../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 
 type Committed = { rounds: { [round: string]: { weights: string; node: string; sequence: number; at: number } } };
 
@@ -31,7 +30,12 @@ export const oneModelPerRound: Property<Committed> = {
     if (first.weights === weights) return satisfied;
     return violated(
       `round ${round} has two models`,
-      { sequence: first.sequence, at: first.at, node: first.node, words: `${first.node} closed round ${round} with ${first.weights}` },
+      {
+        sequence: first.sequence,
+        at: first.at,
+        node: first.node,
+        words: `${first.node} closed round ${round} with ${first.weights}`,
+      },
       factOf(observation, `${node} closed round ${round} with ${weights}`),
     );
   },
@@ -55,7 +59,10 @@ export const committedRoundsOnlyGrow: Property<Latest> = {
     const before = state.latest[node] ?? 0;
     state.latest[node] = round;
     if (round > before) return satisfied;
-    return violated(`${node} closed round ${round} after round ${before}`, factOf(observation, `${node} closed round ${round}`));
+    return violated(
+      `${node} closed round ${round} after round ${before}`,
+      factOf(observation, `${node} closed round ${round}`),
+    );
   },
 };
 
@@ -69,7 +76,8 @@ export const closedWithoutFullAttendance: Property<null> = {
   kind: 'sometimes',
   watches: ['round-closed'],
   start: () => null,
-  observe: (_, { data }) => (Number(data['attendance']) < Number(data['selected'] ?? data['admitted']) ? satisfied : unmet),
+  observe: (_, { data }) =>
+    Number(data['attendance']) < Number(data['selected'] ?? data['admitted']) ? satisfied : unmet,
 };
 
 /** What an observation `training-stopped` says. */

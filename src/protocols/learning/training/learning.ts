@@ -14,12 +14,10 @@ import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
-import { withDefault } from '../../quantities.ts';
 import { dataWords, filePath } from '../../data-words.ts';
-import { dataFiles, prepareData } from './data.ts';
-import type { DataOptions } from './data.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import { withDefault } from '../../quantities.ts';
+import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
 import { modelOfTrainer } from './trainer.ts';
@@ -39,14 +37,22 @@ const Start = Schema.String.annotate({ expected: startForm, description: startFo
 /** The part of the section `training` that is about what is learned. */
 export const learningWords = {
   ...dataWords,
-  model: withDefault(ModelWord, 'mlp')
-    .annotateKey(about('What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.')),
+  model: withDefault(ModelWord, 'mlp').annotateKey(
+    about(
+      'What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.',
+    ),
+  ),
   hidden: withDefault(integer(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
   dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
-  start: withDefault(Start, 'drawn')
-    .annotateKey(about('The first weights: drawn from the training seed, or those of a .safetensors file.')),
-  rate: withDefault(Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]), 'auto')
-    .annotateKey(about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.')),
+  start: withDefault(Start, 'drawn').annotateKey(
+    about('The first weights: drawn from the training seed, or those of a .safetensors file.'),
+  ),
+  rate: withDefault(
+    Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]),
+    'auto',
+  ).annotateKey(
+    about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.'),
+  ),
 } as const;
 
 const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
@@ -73,11 +79,15 @@ type RateWords = Pick<LearningWords, 'model' | 'rate' | 'momentum' | 'predict'> 
 /** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to oscillate. */
 const cnnStepMax = 0.6;
 
-/** A cnn's gradients sum over all positions of an image, so it gets a lower rate; so do custom layers, which may be as deep. */
+/**
+ * A cnn's gradients sum over all positions of an image, so it gets a lower rate; so do custom layers, which may be as
+ * deep.
+ */
 function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number {
   if (rate !== 'auto') return rate;
   if (optimizer !== 'sgd') return 0.001;
-  // The gradient of a squared error has no bound, and diverges at the classification rates where features are correlated.
+  // The gradient of a squared error has no bound, and diverges at the classification rates where features are
+  // correlated.
   if (predict === 'numbers' && (typeof model === 'string' || (model.loss ?? 'mse') === 'mse')) return 0.01;
   return model === 'cnn' || typeof model !== 'string' ? 0.03 : 0.1;
 }
@@ -91,7 +101,11 @@ export function learningAdvice(words: RateWords): readonly string[] {
 }
 
 /** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
-export function prepareLearning(words: LearningWords, input: PrepareInput, checkData?: (train: Dataset) => void): LearningOptions {
+export function prepareLearning(
+  words: LearningWords,
+  input: PrepareInput,
+  checkData?: (train: Dataset) => void,
+): LearningOptions {
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
   if (train !== undefined) checkData?.(train);
   if (train !== undefined && 'trainer' in words) {
@@ -99,7 +113,8 @@ export function prepareLearning(words: LearningWords, input: PrepareInput, check
     const start = startOf(words, model, options, input) ?? input.write(bytesOfFloats(weights));
     return { ...options, model, rate: rateOf(words), start };
   }
-  const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
+  const model: Model =
+    train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
   return { ...options, model, rate: rateOf(words), start: startOf(words, model, options, input), ...weight };
 }
@@ -110,7 +125,12 @@ function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'sampl
   return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
 }
 
-function startOf({ start }: LearningWords, model: Model, data: DataOptions, { files, write }: PrepareInput): BlobRef | null {
+function startOf(
+  { start }: LearningWords,
+  model: Model,
+  data: DataOptions,
+  { files, write }: PrepareInput,
+): BlobRef | null {
   if (start === 'drawn') return null;
   try {
     return write(bytesOfFloats(parametersOfFile(model, present(files.get(start), `the file ${start}`))));

@@ -9,8 +9,7 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BlobRefSchema, CountSchema, defineMessage, NodeIdSchema } from '../../define.ts';
-import { DeviceReportSchema } from '../../device-policy/rules.ts';
-import type { DeviceReport } from '../../device-policy/rules.ts';
+import { DeviceReportSchema, type DeviceReport } from '../../device-policy/rules.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';
 
 /** Client to aggregator: start the training, or let me follow the one that runs. */
@@ -50,23 +49,47 @@ export type ReachConfirmed = { kind: 'ReachConfirmed' };
  * acknowledged to it. `failure` says why it can never deliver an update for that round. It is sent in an additional
  * frame, because a node that does not know the field rejects the frame.
  */
-export type HeartbeatSent = { kind: 'HeartbeatSent'; sequence: number; round: number; answered: number; failure?: string };
+export type HeartbeatSent = {
+  kind: 'HeartbeatSent';
+  sequence: number;
+  round: number;
+  answered: number;
+  failure?: string;
+};
 /**
  * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to receive the update's
  * digest. `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
  */
-export type RoundOpened = { kind: 'RoundOpened'; round: number; weights: BlobRef; witness: NodeId | null; broadcast?: BlobRef };
+export type RoundOpened = {
+  kind: 'RoundOpened';
+  round: number;
+  weights: BlobRef;
+  witness: NodeId | null;
+  broadcast?: BlobRef;
+};
 /** What selection by utility needs to know of a worker's training: the root mean square of its samples' losses. */
 export type UpdateMetrics = { lossRms: number };
 /** Worker to its aggregator, signed. */
-export type UpdateSubmitted = { kind: 'UpdateSubmitted'; round: number; update: BlobRef; samples: number; metrics?: UpdateMetrics };
+export type UpdateSubmitted = {
+  kind: 'UpdateSubmitted';
+  round: number;
+  update: BlobRef;
+  samples: number;
+  metrics?: UpdateMetrics;
+};
 /** Worker to its witness, signed: the update that I sent to my aggregator has this digest. */
 export type UpdateClaimed = { kind: 'UpdateClaimed'; round: number; digest: string; samples: number };
-/** Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that it closed without the update. */
+/**
+ * Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that it closed without
+ * the update.
+ */
 export type UpdateReceived = { kind: 'UpdateReceived'; round: number; late?: true };
 /** Worker to aggregator: announces a graceful departure. */
 export type WorkerLeft = { kind: 'WorkerLeft'; round: number };
-/** Only with `selection.devices`. Worker to its aggregator, and from there to the other members: the state of the worker's device. */
+/**
+ * Only with `selection.devices`. Worker to its aggregator, and from there to the other members: the state of the
+ * worker's device.
+ */
 export type DeviceReported = { kind: 'DeviceReported'; worker: NodeId; device: DeviceReport };
 
 export type TrainingMessage =
@@ -96,7 +119,10 @@ const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 const wordsMax = 512;
 /** Human-readable text. */
 export const WordsSchema = Schema.String.check(Schema.isMaxLength(wordsMax));
-/** Truncates a text to as many bytes, so that it also fits into a record. A lone surrogate, which cannot be encoded, is replaced. */
+/**
+ * Truncates a text to as many bytes, so that it also fits into a record. A lone surrogate, which cannot be encoded, is
+ * replaced.
+ */
 export const wordsOf = (text: string): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(wordsMax)).read).toWellFormed();
 
@@ -107,7 +133,9 @@ export const trainingMessages = [
   defineMessage('TrainingStarted', { attempt: CountSchema, round: CountSchema }, ['attempt']),
   defineMessage('TrainingFollowed', { sequence: CountSchema }, ['sequence']),
   defineMessage('RoundReported', { round: CountSchema, accuracy: Schema.Finite }, ['round']),
-  defineMessage('TrainingFinished', { rounds: CountSchema, model: BlobRefSchema }, ['rounds'], { largestBlob: largestModel }),
+  defineMessage('TrainingFinished', { rounds: CountSchema, model: BlobRefSchema }, ['rounds'], {
+    largestBlob: largestModel,
+  }),
   defineMessage('StopRequested', { attempt: CountSchema }, ['attempt']),
   defineMessage('TrainingStopped', { round: CountSchema, reason: WordsSchema }, ['round']),
   defineMessage('JoinRequested', { attempt: CountSchema, holding: Schema.NullOr(BlobNameSchema) }, ['attempt']),
@@ -130,17 +158,29 @@ export const trainingMessages = [
   ),
   defineMessage(
     'RoundOpened',
-    { round: CountSchema, weights: BlobRefSchema, witness: Schema.NullOr(NodeIdSchema), broadcast: Schema.optionalKey(BlobRefSchema) },
+    {
+      round: CountSchema,
+      weights: BlobRefSchema,
+      witness: Schema.NullOr(NodeIdSchema),
+      broadcast: Schema.optionalKey(BlobRefSchema),
+    },
     ['round'],
     { largestBlob: largestModel },
   ),
   defineMessage(
     'UpdateSubmitted',
-    { round: CountSchema, update: BlobRefSchema, samples: CountSchema, metrics: Schema.optionalKey(UpdateMetricsSchema) },
+    {
+      round: CountSchema,
+      update: BlobRefSchema,
+      samples: CountSchema,
+      metrics: Schema.optionalKey(UpdateMetricsSchema),
+    },
     ['round'],
     { signed: true, largestBlob: largestModel },
   ),
-  defineMessage('UpdateClaimed', { round: CountSchema, digest: BlobNameSchema, samples: CountSchema }, ['round'], { signed: true }),
+  defineMessage('UpdateClaimed', { round: CountSchema, digest: BlobNameSchema, samples: CountSchema }, ['round'], {
+    signed: true,
+  }),
   defineMessage('UpdateReceived', { round: CountSchema, late: Schema.optionalKey(Schema.Literal(true)) }, ['round']),
   defineMessage('WorkerLeft', { round: CountSchema }, ['round']),
   defineMessage('DeviceReported', { worker: NodeIdSchema, device: DeviceReportSchema }, ['worker'], { exact: true }),

@@ -1,32 +1,49 @@
-/** What a scenario may write as `training.model`, and how it is fitted to the data. A model's own file imports its types from here. */
+/**
+ * What a scenario may write as `training.model`, and how it is fitted to the data. A model's own file imports its types
+ * from here.
+ */
 import * as Schema from 'effect/Schema';
 import { isModulePath } from '../../../kernel/modules.ts';
-import { featuresPerSample } from '../../../ml/data/dataset.ts';
-import type { Dataset } from '../../../ml/data/dataset.ts';
+import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
-import { fittedTo, LayersModel } from '../../../ml/models/models.ts';
-import type { DataModel } from '../../../ml/models/models.ts';
+import { fittedTo, LayersModel, type DataModel } from '../../../ml/models/models.ts';
 import { fileModelOf } from '../../../ml/models/own-model.ts';
 import { withProbedKinds } from '../../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../../ml/training/gradient-check.ts';
 import { requireFit } from '../../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
 
-export { defineTrainable } from '../../../ml/models/own-model.ts';
-export type { Batch, DataShape, FirstTensor, Gradients, Prediction, Trainable, Weights } from '../../../ml/models/own-model.ts';
+export {
+  defineTrainable,
+  type Batch,
+  type DataShape,
+  type FirstTensor,
+  type Gradients,
+  type Prediction,
+  type Trainable,
+  type Weights,
+} from '../../../ml/models/own-model.ts';
 
 const fileForm = 'the path of a TypeScript file';
 
 export const ModelWord = Schema.Union([
   // Traces name the quadratic model by its alias `bowl`, so both spellings give the same run.
-  Schema.Union([...Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']).members, Schema.Literal('quadratic').transform('bowl')]),
-  Schema.String.annotate({ expected: fileForm, description: fileForm }).check(Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm })),
+  Schema.Union([
+    ...Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']).members,
+    Schema.Literal('quadratic').transform('bowl'),
+  ]),
+  Schema.String.annotate({ expected: fileForm, description: fileForm }).check(
+    Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }),
+  ),
   Schema.Struct({
-    layers: LayersModel.fields.layers.annotateKey({ description: 'Layers in order, such as [dense 128, relu, dropout 0.2, dense 10].' }),
-    loss: Schema.optionalKey(LayersModel.fields.loss).annotateKey({ description: 'Left out: cross-entropy for classes, mse for numbers.' }),
+    layers: LayersModel.fields.layers.annotateKey({
+      description: 'Layers in order, such as [dense 128, relu, dropout 0.2, dense 10].',
+    }),
+    loss: Schema.optionalKey(LayersModel.fields.loss).annotateKey({
+      description: 'Left out: cross-entropy for classes, mse for numbers.',
+    }),
   }),
 ]);
 
@@ -52,9 +69,18 @@ export function modelFor(words: ModelWords, data: Dataset, input: PrepareInput):
   }
 }
 
-function fittedModel({ model, hidden, seed, batch = 1, privacy }: ModelWords, data: Dataset, input: PrepareInput): DataModel {
+function fittedModel(
+  { model, hidden, seed, batch = 1, privacy }: ModelWords,
+  data: Dataset,
+  input: PrepareInput,
+): DataModel {
   if (typeof model !== 'string') {
-    const layered: LayersModel = { name: 'layers', layers: model.layers, loss: model.loss ?? defaultLoss(data), ...fittedTo(data) };
+    const layered: LayersModel = {
+      name: 'layers',
+      layers: model.layers,
+      loss: model.loss ?? defaultLoss(data),
+      ...fittedTo(data),
+    };
     // A batch larger than a shard is the whole shard.
     requireFit(layered, data, Math.min(batch, Math.ceil(data.labels.length / (input.counts['worker'] ?? 1))));
     return layered;

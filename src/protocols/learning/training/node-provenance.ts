@@ -6,21 +6,27 @@ import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
 import type { Hearing, NodeProvenance } from '../../provenance.ts';
+import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
 import { marksIn } from './provenance.ts';
-import { areEqual, Period, periodsMax, storedModelFile, unrecorded } from './stored-provenance.ts';
-import type { StoredProvenance } from './stored-provenance.ts';
+import {
+  areEqual,
+  Period,
+  periodsMax,
+  storedModelFile,
+  unrecorded,
+  type StoredProvenance,
+} from './stored-provenance.ts';
 
 /** Digests of an encoding: of its names in any order, of their order, and of its scaling. */
-const DataDigests =
-  Schema.NullOr(Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }));
+const DataDigests = Schema.NullOr(
+  Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }),
+);
 const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(Period), data: DataDigests });
 type Statement = typeof Statement.Type;
 
@@ -83,7 +89,9 @@ export class TrainingProvenance implements NodeProvenance {
     const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
     if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
     if (statement === undefined && own.privacy !== null) {
-      warnings.push(`${peer} runs an earlier Orrery, which states no settings: no artifact will call further rounds private`);
+      warnings.push(
+        `${peer} runs an earlier Orrery, which states no settings: no artifact will call further rounds private`,
+      );
     }
     const added = (statement?.periods ?? [unrecorded]).filter(({ terms, since }) => {
       if (peerRole === 'aggregator') return this.#add({ terms, since });
@@ -108,7 +116,10 @@ export class TrainingProvenance implements NodeProvenance {
     if (data !== null && data.names === this.#data?.names && data.order !== this.#data.order) {
       return `its columns or classes are in another order than this node's: ${this.#dataRemedy}`;
     }
-    const noises = new Map([[this.#parts.role, this.#parts.terms?.privacy], [parseNodeId(peer)?.role, terms?.privacy]]);
+    const noises = new Map([
+      [this.#parts.role, this.#parts.terms?.privacy],
+      [parseNodeId(peer)?.role, terms?.privacy],
+    ]);
     const [promised, added] = [noises.get('aggregator'), noises.get('worker')];
     if (!promised || added === undefined || added?.mechanism === promised.mechanism) return undefined;
     return `the worker has ${noiseDifference(added, promised)}: give both nodes the same training.privacy`;

@@ -12,31 +12,60 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { compressionWords } from '../../compression-options.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
-import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
-import { isPrivate, preparePrivate, privateAdvice, privateWords, sumsSecurely, whyUndeployable } from '../private-training/options.ts';
-import type { PrivateOptions } from '../private-training/options.ts';
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
+import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
+import {
+  isPrivate,
+  preparePrivate,
+  privateAdvice,
+  privateWords,
+  sumsSecurely,
+  whyUndeployable,
+  type PrivateOptions,
+} from '../private-training/options.ts';
 import { workersMax } from '../round-commit/sizes.ts';
-import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, refuseUnservable, ruleOf } from './aggregation.ts';
-import { prepareCompression } from './compression.ts';
-import type { CompressionOptions } from './compression.ts';
+import {
+  aggregationAdvice,
+  aggregationModules,
+  aggregationWords,
+  prepareAggregation,
+  refuseUnservable,
+  ruleOf,
+} from './aggregation.ts';
+import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from './learning.ts';
-import type { LearningOptions } from './learning.ts';
-import { participationFiles, participationWords, prepareParticipation, workersPerRound } from './participation.ts';
-import type { ParticipationOptions } from './participation.ts';
-import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
-import { withoutResumedWorkers } from './resumed.ts';
-import type { ResumeOptions } from './resumed.ts';
+import {
+  learningAdvice,
+  learningFiles,
+  learningWords,
+  notesOnData,
+  partitionAdvice,
+  prepareLearning,
+  type LearningOptions,
+} from './learning.ts';
 import { modelModules } from './model.ts';
+import {
+  participationFiles,
+  participationWords,
+  prepareParticipation,
+  workersPerRound,
+  type ParticipationOptions,
+} from './participation.ts';
+import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
+import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
 import {
-  keepsWorkerState, prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords, vectorsOfUpdate,
+  keepsWorkerState,
+  prepareStrategy,
+  strategyAdvice,
+  StrategyFiles,
+  strategyModules,
+  strategyWords,
+  vectorsOfUpdate,
+  type StrategyOptions,
 } from './strategy.ts';
-import type { StrategyOptions } from './strategy.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 
@@ -47,38 +76,56 @@ const about = (text: string) => ({ description: text });
 const TrainingWords = Schema.Struct({
   ...learningWords,
   ...trainerWords,
-  seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(about('Seed of data, first weights and batches.')),
+  seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
+    about('Seed of data, first weights and batches.'),
+  ),
   rounds: withDefault(integer(1, 1_000_000), 20).annotateKey(about('How many rounds are committed.')),
-  quorum: withDefault(Share, '70%').annotateKey(about('Share of the admitted, or selected, workers without which no round closes.')),
+  quorum: withDefault(Share, '70%').annotateKey(
+    about('Share of the admitted, or selected, workers without which no round closes.'),
+  ),
   roundTimeout: withDefault(DurationUsOrOff, '4s').annotateKey(about('When a round closes although some are missing.')),
-  joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(about('How long the first round waits for all workers.')),
+  joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(
+    about('How long the first round waits for all workers.'),
+  ),
   ...participationWords,
   ...earlyStoppingWords,
   ...resumeWords,
   ...aggregationWords,
-  localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(about('Passes over its shard that a worker makes a round.')),
+  localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(
+    about('Passes over its shard that a worker makes a round.'),
+  ),
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...strategyWords,
   ...compressionWords,
   ...privateWords,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
-  suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8)
-    .annotateKey(about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.')),
-  deviationMin: withDefault(DurationUs, '250ms').annotateKey(about('The least deviation of heartbeats that is reckoned with.')),
+  suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8).annotateKey(
+    about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.'),
+  ),
+  deviationMin: withDefault(DurationUs, '250ms').annotateKey(
+    about('The least deviation of heartbeats that is reckoned with.'),
+  ),
   followEvery: withDefault(DurationUsOrOff, '5s').annotateKey(about('How often a client says that it follows.')),
   retryAfter: withDefault(DurationUsOrOff, '1s').annotateKey(about('First wait before a request is repeated.')),
-  resendAfter: withDefault(DurationUs, '2s')
-    .annotateKey(about('How long a model may be under way, at least, before it is sent again; longer on a slow line.')),
+  resendAfter: withDefault(DurationUs, '2s').annotateKey(
+    about('How long a model may be under way, at least, before it is sent again; longer on a slow line.'),
+  ),
 });
 
 type Words = typeof TrainingWords.Type;
 
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions =
-  Omit<Words, keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'>
-  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & PrivateOptions & CompressionOptions
-  & { readonly aggregate: AggregationRule };
+export type TrainingOptions = Omit<
+  Words,
+  keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'
+> &
+  LearningOptions &
+  StrategyOptions &
+  ParticipationOptions &
+  ResumeOptions &
+  PrivateOptions &
+  CompressionOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
@@ -100,7 +147,9 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   }
   const workers = counts['worker'] ?? 0;
   if (words.quorum <= 0) {
-    throw new SectionRefused(`a quorum of 0 of ${workers} workers would close rounds in which nothing was learned`, ['quorum']);
+    throw new SectionRefused(`a quorum of 0 of ${workers} workers would close rounds in which nothing was learned`, [
+      'quorum',
+    ]);
   }
   if (words.quorum > 1) {
     const needed = quorumOf(words.quorum, workers);
@@ -112,7 +161,9 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   refuseUnservable(words, workersPerRound(words, workers));
   if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {
-    throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', ['heartbeatEvery']);
+    throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', [
+      'heartbeatEvery',
+    ]);
   }
 }
 
@@ -131,27 +182,49 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
   const weighing = prepareWeighing(words, learning, input);
-  const strategy = withShareOfRound(prepareStrategy(words, { ...learning, ...weighing }, input, samplesIn), words, weighing, workers);
+  const strategy = withShareOfRound(
+    prepareStrategy(words, { ...learning, ...weighing }, input, samplesIn),
+    words,
+    weighing,
+    workers,
+  );
   const compressed = prepareCompression(words, { model: learning.model, ...strategy });
-  const secrecy = isPrivate({ training: section }) && preparePrivate(words, {
-    ...learning, workers, vectors: vectorsOfUpdate(strategy), keepsState: keepsWorkerState(strategy),
-    rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
+  const secrecy =
+    isPrivate({ training: section }) &&
+    preparePrivate(words, {
+      ...learning,
+      workers,
+      vectors: vectorsOfUpdate(strategy),
+      keepsState: keepsWorkerState(strategy),
+      rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
+    });
+  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), {
+    ...input,
+    read,
   });
-  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), { ...input, read });
   const { compression: _, ...rest } = section;
-  return { ...rest, ...learning, ...weighing, ...strategy, ...prepareParticipation(words, input), ...secrecy, ...compressed };
+  return {
+    ...rest,
+    ...learning,
+    ...weighing,
+    ...strategy,
+    ...prepareParticipation(words, input),
+    ...secrecy,
+    ...compressed,
+  };
 }
 
 /** How many updates the rule gets. Behind masks, each is the mean of a group. */
 const updatesPerRound = (words: Words, workers: number): number =>
-  (sumsSecurely(words) ? (words.secureAggregation?.groups ?? 1) : workersPerRound(words, workers));
+  sumsSecurely(words) ? (words.secureAggregation?.groups ?? 1) : workersPerRound(words, workers);
 
 export const trainingSection: SectionDefinition = {
   key: 'training',
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  files: (section) => [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words)),
+  files: (section) =>
+    [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words)),
   optionalFiles: resumeFiles,
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
@@ -160,7 +233,8 @@ export const trainingSection: SectionDefinition = {
     return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'] } : undefined;
   },
   topLevel: { strategies: StrategyFiles },
-  modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
+  modules: (section) =>
+    [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
   notesOnFiles: (section, input) =>
     [notesOnData, notesOnResume, notesOnDelta].flatMap((notesOf) => notesOf(section as unknown as Words, input)),
   program: (section) => trainerProgram(section as unknown as Words),
@@ -175,7 +249,9 @@ export const trainingSection: SectionDefinition = {
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },
   whyNotAccelerated: ({ privacy }) =>
-    ((privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd' ? 'DP-SGD runs only on the WebAssembly kernels' : undefined),
+    (privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd'
+      ? 'DP-SGD runs only on the WebAssembly kernels'
+      : undefined,
   simulatedKeys: { saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds' },
   undeployable: (section) => whyUndeployable(section as unknown as Words),
 };

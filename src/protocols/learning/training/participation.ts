@@ -5,8 +5,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { DevicePolicyWords } from '../../device-policy/options.ts';
 import { Share, switchable, withDefault } from '../../quantities.ts';
 import { quorumOf } from './rules.ts';
@@ -14,21 +13,30 @@ import { quorumOf } from './rules.ts';
 const about = (text: string): { description: string } => ({ description: text });
 
 const SelectionWords = Schema.Struct({
-  fraction: Schema.optionalKey(Share).annotateKey(about('Share of the admitted workers that train in a round, rounded up.')),
-  workers: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)))
-    .annotateKey(about('How many workers train in a round; beside a fraction, how many at least.')),
-  by: withDefault(Schema.Literals(['random', 'oort']), 'random').annotateKey(about('By the seed of the training, or by Oort utility.')),
-  stragglerPenalty: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 10 })))
-    .annotateKey(about("Oort's α, 2 unless it is set: how much slowness lowers a worker's utility.")),
-  availability: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1)))
-    .annotateKey(about('A CSV file with the columns worker (or device), from and to: when each worker can be selected.')),
-  devices: Schema.optionalKey(switchable(DevicePolicyWords))
-    .annotateKey(about('Spares workers that are low on battery, hot or metered, by their own reports; {} takes the defaults.')),
+  fraction: Schema.optionalKey(Share).annotateKey(
+    about('Share of the admitted workers that train in a round, rounded up.'),
+  ),
+  workers: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))).annotateKey(
+    about('How many workers train in a round; beside a fraction, how many at least.'),
+  ),
+  by: withDefault(Schema.Literals(['random', 'oort']), 'random').annotateKey(
+    about('By the seed of the training, or by Oort utility.'),
+  ),
+  stragglerPenalty: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 10 }))).annotateKey(
+    about("Oort's α, 2 unless it is set: how much slowness lowers a worker's utility."),
+  ),
+  availability: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1))).annotateKey(
+    about('A CSV file with the columns worker (or device), from and to: when each worker can be selected.'),
+  ),
+  devices: Schema.optionalKey(switchable(DevicePolicyWords)).annotateKey(
+    about('Spares workers that are low on battery, hot or metered, by their own reports; {} takes the defaults.'),
+  ),
 });
 
 export const participationWords = {
-  selection: Schema.optionalKey(switchable(SelectionWords, { word: 'by', number: 'workers', share: 'fraction' }))
-    .annotateKey(about('Which workers train in a round; without it, all do.')),
+  selection: Schema.optionalKey(
+    switchable(SelectionWords, { word: 'by', number: 'workers', share: 'fraction' }),
+  ).annotateKey(about('Which workers train in a round; without it, all do.')),
 } as const;
 
 type Words = { readonly selection?: typeof SelectionWords.Type };
@@ -38,16 +46,33 @@ export type ParticipationOptions = { readonly selection?: SelectionOptions };
 /** How many of this many workers a round asks for. */
 export function workersPerRound({ selection }: Words | ParticipationOptions, admitted: number): number {
   const { fraction, workers } = selection ?? {};
-  return Math.min(admitted, fraction === undefined ? (workers ?? admitted) : Math.max(workers ?? 1, quorumOf(fraction, admitted)));
+  return Math.min(
+    admitted,
+    fraction === undefined ? (workers ?? admitted) : Math.max(workers ?? 1, quorumOf(fraction, admitted)),
+  );
 }
 
 export const participationFiles = ({ selection }: Words): readonly string[] =>
-  (selection?.availability === undefined ? [] : [selection.availability]);
+  selection?.availability === undefined ? [] : [selection.availability];
 
-function refuseIdleWords({ fraction, workers, by, stragglerPenalty, availability, devices }: typeof SelectionWords.Type): void {
-  if (fraction === 0) throw new SectionRefused('a fraction of 0% selects no worker: give a larger one', ['selection', 'fraction']);
-  if (fraction === undefined && workers === undefined && (availability === undefined || by === 'oort' || devices !== undefined)) {
-    throw new SectionRefused('a selection has to say how many train in a round, as in fraction: 10% or workers: 20', ['selection']);
+function refuseIdleWords({
+  fraction,
+  workers,
+  by,
+  stragglerPenalty,
+  availability,
+  devices,
+}: typeof SelectionWords.Type): void {
+  if (fraction === 0)
+    throw new SectionRefused('a fraction of 0% selects no worker: give a larger one', ['selection', 'fraction']);
+  if (
+    fraction === undefined &&
+    workers === undefined &&
+    (availability === undefined || by === 'oort' || devices !== undefined)
+  ) {
+    throw new SectionRefused('a selection has to say how many train in a round, as in fraction: 10% or workers: 20', [
+      'selection',
+    ]);
   }
   if (stragglerPenalty !== undefined && by !== 'oort') {
     throw new SectionRefused('a random selection ignores stragglers: add by: oort', ['selection', 'stragglerPenalty']);

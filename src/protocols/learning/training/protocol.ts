@@ -19,23 +19,25 @@ import {
   workerSuspected,
 } from './invariants.ts';
 import { trainingMessages } from './messages.ts';
-import { trainingSection } from './options.ts';
-import type { TrainingOptions } from './options.ts';
+import { trainingSection, type TrainingOptions } from './options.ts';
 
 export const trainingProtocol = defineProtocol({
   name: 'training',
-  about: 'Federated learning in synchronous rounds: clients ask for it, workers learn, aggregators make one model of it.',
+  about:
+    'Federated learning in synchronous rounds: clients ask for it, workers learn, aggregators make one model of it.',
   version: 1,
   transport: 'stream',
   tolerates: {
     crash: 'workers down to the quorum; of aggregators what round-commit tolerates',
-    byzantine: 'as many workers as training.byzantine gives to the aggregation rule; under the mean a single one can spoil the model',
+    byzantine:
+      'as many workers as training.byzantine gives to the aggregation rule; under the mean a single one can spoil the model',
     liars: ['worker'],
   },
   messages: trainingMessages,
   records: {
     'training-started': 'the first client asked, and the aggregator saved that it began',
-    'training-finished': 'the last round was committed and evaluated; with a reason where early stopping made it the last',
+    'training-finished':
+      'the last round was committed and evaluated; with a reason where early stopping made it the last',
     'training-stopped': 'the training ended before its last round, and why',
     'worker-admitted': 'a member learned that the committee admitted a worker',
     'worker-removed': 'a member learned that the committee removed a worker, and why',
@@ -71,8 +73,13 @@ export const trainingProtocol = defineProtocol({
   measures: [
     ...learnerMeasures,
     {
-      name: 'attendance', about: 'Updates in a closed round.', unit: 'updates', bounds: { min: 0 },
-      kind: 'round-closed', field: 'attendance', roundField: 'round',
+      name: 'attendance',
+      about: 'Updates in a closed round.',
+      unit: 'updates',
+      bounds: { min: 0 },
+      kind: 'round-closed',
+      field: 'attendance',
+      roundField: 'round',
     },
   ],
   outcome: {

@@ -1,8 +1,7 @@
 /** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { parseEncoding, parseJson } from '../../../ml/data/encoding.ts';
-import type { Encoding } from '../../../ml/data/encoding.ts';
+import { parseEncoding, parseJson, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
@@ -49,7 +48,7 @@ export const trainedOf = (section: ValueMap): ValueMap & Trained => section as V
 
 /** Adds its probable cause to a message about tensors that do not fit. */
 export const withMisfit = (message: string, { misfit }: SectionProvenance = {}): string =>
-  (misfit === undefined ? message : `${message}; ${misfit}`);
+  misfit === undefined ? message : `${message}; ${misfit}`;
 
 export function modelWords(model: Model): string {
   if (model.name === 'layers') return `layers (${model.layers.join(', ')}) with the loss ${model.loss}`;
@@ -85,10 +84,18 @@ export function marksIn(file: Uint8Array): Metadata | undefined {
 export function encodingIn(marks: Metadata): Encoding | undefined {
   if (provenanceMarks.encoding in marks) return parseEncoding(marks[provenanceMarks.encoding]);
   const { classes, features, means, deviations }: Record<string, unknown> = Object(parseJson(marks['data']));
-  return parseEncoding(JSON.stringify({
-    kind: 'columns', shape: [1, 1, Array.isArray(means) ? means.length : 0], columns: features, label: null,
-    predicts: 'classes', outputs: classes, features: { means, deviations }, targets: null,
-  }));
+  return parseEncoding(
+    JSON.stringify({
+      kind: 'columns',
+      shape: [1, 1, Array.isArray(means) ? means.length : 0],
+      columns: features,
+      label: null,
+      predicts: 'classes',
+      outputs: classes,
+      features: { means, deviations },
+      targets: null,
+    }),
+  );
 }
 
 /** The files of a run's folder from which a training resumes. */

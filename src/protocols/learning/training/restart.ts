@@ -3,24 +3,28 @@ import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/encoding.ts';
 import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
-import { noiseDifference, termsOf } from '../private-training/terms.ts';
-import type { Terms } from '../private-training/terms.ts';
 import type { NodeAtStart, OpenProvenance } from '../../provenance.ts';
+import { noiseDifference, termsOf, type Terms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingOptions } from './options.ts';
 import { marksOf, provenanceMarks, trainedOf } from './provenance.ts';
 import {
-  distinct, haveSameTensors, newestModelIn, sizedModelWords, StoredProvenance, termsBehind, unrecorded,
+  distinct,
+  haveSameTensors,
+  newestModelIn,
+  sizedModelWords,
+  StoredProvenance,
+  termsBehind,
+  unrecorded,
+  type Period,
 } from './stored-provenance.ts';
-import type { Period } from './stored-provenance.ts';
 
 /** What a node's records have of a training. */
 interface Progress {
@@ -39,7 +43,9 @@ function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | 
   const hasWeights = ({ bytes }: BlobRef): boolean =>
     earlier === undefined || bytes >= 4 * parameterCount(earlier.model);
   return {
-    hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(hasWeights), round: 0, model: null,
+    hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(hasWeights),
+    round: 0,
+    model: null,
   };
 }
 
@@ -49,7 +55,9 @@ function refusal({ role }: NodeAtStart, difference: string): string {
 }
 
 function whyOtherModel(
-  node: NodeAtStart, earlier: StoredProvenance | undefined, held: BlobRef | null,
+  node: NodeAtStart,
+  earlier: StoredProvenance | undefined,
+  held: BlobRef | null,
 ): string | undefined {
   const { model } = trainedOf(node.section);
   const wanted = `than that of the scenario (${sizedModelWords(model)})`;
@@ -70,16 +78,22 @@ function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, 
   // Enrolled rows stay as they were encoded, so their scaling cannot follow the scenario.
   const encoding = consent?.rows === 'enrolled' && whyUnmatched(own, earlier) === undefined ? earlier : fit.encoding;
   warnings.push(`the data have changed since this model's training began. ${fit.notes.join(' ')}`);
-  const parts = ['train', 'test'].flatMap((part) => blobsIn(section[part] ?? null).flatMap((ref) => {
-    const bytes = shared.find(ref);
-    return bytes ? [[part, shared.put(encodeDataset(recoded(decodeDataset(bytes, part), own, encoding)))] as const] : [];
-  }));
+  const parts = ['train', 'test'].flatMap((part) =>
+    blobsIn(section[part] ?? null).flatMap((ref) => {
+      const bytes = shared.find(ref);
+      return bytes
+        ? [[part, shared.put(encodeDataset(recoded(decodeDataset(bytes, part), own, encoding)))] as const]
+        : [];
+    }),
+  );
   const adapted = { ...modelProvenance, encoding: JSON.stringify(encoding) };
   return { ...section, ...Object.fromEntries(parts), modelProvenance: adapted };
 }
 
 function continuedSection(
-  node: NodeAtStart, earlier: StoredProvenance | undefined, warnings: string[],
+  node: NodeAtStart,
+  earlier: StoredProvenance | undefined,
+  warnings: string[],
 ): ValueMap | string {
   const marks = marksOf(trainedOf(node.section));
   for (const key of earlier === undefined ? [] : [provenanceMarks.model, provenanceMarks.dataset]) {
@@ -103,7 +117,10 @@ function enrolledEncoding({ section, records, blobs }: NodeAtStart): string | un
 
 /** The terms of this start, and before them those that the records owe something to. */
 function periodsOf(
-  { role, section, records }: NodeAtStart, earlier: StoredProvenance | undefined, progress: Progress, warnings: string[],
+  { role, section, records }: NodeAtStart,
+  earlier: StoredProvenance | undefined,
+  progress: Progress,
+  warnings: string[],
 ): { readonly terms: Terms; readonly periods: readonly Period[] } {
   const own = termsOf(section as ValueMap & TrainingOptions);
   // The first weights are in the records by now.
@@ -112,8 +129,10 @@ function periodsOf(
   const since = role === 'worker' && progress.hasState ? toHex(sha256Pure(encode(records['trained']!))) : ofAggregator;
   const recorded = earlier?.periods ?? (progress.hasState ? [unrecorded] : []);
   // Before the first round only the first weights count, and unrecorded terms leave their origin unknown.
-  const before = since === '' ? recorded.map((period) => period.terms).filter((past) => past === null)
-    : termsBehind(recorded, since);
+  const before =
+    since === ''
+      ? recorded.map((period) => period.terms).filter((past) => past === null)
+      : termsBehind(recorded, since);
   for (const past of distinct(before)) {
     const difference = past === null ? undefined : noiseDifference(past.privacy, terms.privacy);
     if (difference !== undefined) {
@@ -145,7 +164,11 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator';
   return new TrainingProvenance({
-    role, section, warnings, terms, hasState: progress.hasState,
+    role,
+    section,
+    warnings,
+    terms,
+    hasState: progress.hasState,
     latest: { round: progress.round, model: periods.at(-1)?.since ?? '' },
     encoding: parseEncoding(usesOwnData ? trained.modelProvenance?.encoding : enrolledEncoding(node)),
     stored: { format: 1, model: trained.model, marks, periods },

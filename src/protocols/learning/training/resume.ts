@@ -10,36 +10,49 @@ import { printable } from '../../../kernel/plain-words.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
-import { readCheckpoint } from './checkpoint-file.ts';
-import type { Checkpoint } from './checkpoint-file.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import { readCheckpoint, type Checkpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { namesIn, withMisfit } from './provenance.ts';
 import type { Resumed } from './resumed.ts';
 
-const folderForm = 'the folder of a run, under the folder of the scenario or of the data (orrery run --resume takes any folder)';
-const Folder = Schema.String.annotate({ expected: folderForm })
-  .check(Schema.isPattern(/^(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\p{Cc}]+$/u, { expected: folderForm }));
+const folderForm =
+  'the folder of a run, under the folder of the scenario or of the data (orrery run --resume takes any folder)';
+const Folder = Schema.String.annotate({ expected: folderForm }).check(
+  Schema.isPattern(/^(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\p{Cc}]+$/u, { expected: folderForm }),
+);
 
 export const resumeWords = {
-  resume: Schema.optionalKey(Folder).annotateKey({ description: 'The folder of a run or checkpoint from which the training continues.' }),
-  saveEvery: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })))
-    .annotateKey({ description: 'Rounds between the checkpoints in the folder of the run; the last round always has one.' }),
+  resume: Schema.optionalKey(Folder).annotateKey({
+    description: 'The folder of a run or checkpoint from which the training continues.',
+  }),
+  saveEvery: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }))).annotateKey({
+    description: 'Rounds between the checkpoints in the folder of the run; the last round always has one.',
+  }),
 } as const;
 
 type Words = { readonly resume?: string };
-type Continuation = { readonly start: BlobRef; readonly resumed: Resumed; readonly resumedWorkers?: Checkpoint['workers'] };
+type Continuation = {
+  readonly start: BlobRef;
+  readonly resumed: Resumed;
+  readonly resumedWorkers?: Checkpoint['workers'];
+};
 
 /** The files to resume from; each may be missing. */
-export const resumeFiles = ({ resume }: Words): readonly string[] => (resume === undefined ? [] : Object.values(namesIn(resume)));
+export const resumeFiles = ({ resume }: Words): readonly string[] =>
+  resume === undefined ? [] : Object.values(namesIn(resume));
 
 export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
   if (resume === undefined || files.has(namesIn(resume).checkpoint)) return [];
-  return ['The earlier run has no checkpoint: the training continues from its model and round, and any other state is reset.'];
+  return [
+    'The earlier run has no checkpoint: the training continues from its model and round, and any other state is reset.',
+  ];
 }
 
-/** The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of their format. */
+/**
+ * The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of
+ * their format.
+ */
 export function strategyWordsOf({ strategy }: TrainingOptions): string {
   const { name, stateVectors, personal } = strategy ?? { name: 'fedavg', stateVectors: 0, personal: [] };
   return `${name} (server vectors: ${stateVectors}; personal tensors: ${personal.join(', ') || 'none'})`;
@@ -54,7 +67,8 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
   const options = prepared as unknown as TrainingOptions;
   const { resume, rounds } = options;
   if (resume === undefined) return prepared;
-  const continuation = input.files.has(namesIn(resume).checkpoint) ? fromCheckpoint(resume, options, input)
+  const continuation = input.files.has(namesIn(resume).checkpoint)
+    ? fromCheckpoint(resume, options, input)
     : fromModel(resume, options, input);
   const { round } = continuation.resumed;
   if (round < rounds) return { ...prepared, ...continuation };
@@ -78,7 +92,9 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const hasWorkers = Object.keys(workers).length > 0;
   const wanted = strategyWordsOf(options);
   if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
-    refuse(`${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`);
+    refuse(
+      `${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`,
+    );
   }
   // Without a selection, live members refuse a blob as large as this history.
   const { history: _, ...withoutHistory } = carried;
@@ -100,12 +116,16 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
   const names = namesIn(folder);
   const [model, measures] = [input.files.get(names.model), input.files.get(names.measures)];
   if (model === undefined) {
-    refuse(`neither ${names.checkpoint} nor ${names.model} is under the folder of the scenario or of the data: ` +
-      'name a run that finished a round; orrery run --resume takes any folder');
+    refuse(
+      `neither ${names.checkpoint} nor ${names.model} is under the folder of the scenario or of the data: ` +
+        'name a run that finished a round; orrery run --resume takes any folder',
+    );
   }
   let round = 0;
-  for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu)) round = Math.max(round, Number(number));
-  if (round === 0) refuse(`${names.measures} is missing or names no round; training.start takes a model without its round`);
+  for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu))
+    round = Math.max(round, Number(number));
+  if (round === 0)
+    refuse(`${names.measures} is missing or names no round; training.start takes a model without its round`);
   return { start: weightsOf(names.model, model, options, input), resumed: { round, modelBefore: null, carried: {} } };
 }
 

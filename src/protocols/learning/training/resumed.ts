@@ -17,7 +17,10 @@ export interface ResumeOptions {
   readonly resumed?: Resumed;
 }
 
-/** The field `kept` of a worker's last `worker-state-kept` up to the round of the checkpoint; undefined where there was none. */
+/**
+ * The field `kept` of a worker's last `worker-state-kept` up to the round of the checkpoint; undefined where there was
+ * none.
+ */
 export function resumedStateOf(config: ValueMap, worker: NodeId): ValueMap | undefined {
   const { resumedWorkers } = config['training'] as { readonly resumedWorkers?: Readonly<Record<NodeId, ValueMap>> };
   return resumedWorkers?.[worker];

@@ -6,8 +6,7 @@
  */
 import { assertInteger } from '../../../kernel/assert.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 
 /** Floating-point error in share × count is far below this, and no share is specified more precisely. */
 const roundingSlack = 1e-9;

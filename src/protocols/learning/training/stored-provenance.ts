@@ -1,8 +1,7 @@
 /** The provenance among the records of a deployed node that trains, and the model that those records hold. */
 import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { modelFileOf } from '../../../ml/models/model-file.ts';
 import { Model, parameterCount, tensorsOf } from '../../../ml/models/models.ts';
@@ -46,7 +45,10 @@ export const termsBehind = (periods: readonly Period[], model: string): Recorded
   distinct(periods.filter(({ since }) => since !== model).map(({ terms }) => terms));
 
 export function storedModelFile(
-  { model, marks, periods }: StoredProvenance, name: string, weights: Uint8Array, more: Metadata = {},
+  { model, marks, periods }: StoredProvenance,
+  name: string,
+  weights: Uint8Array,
+  more: Metadata = {},
 ): Uint8Array {
   const terms = termsBehind(periods, name);
   const privacy = periods.length === 0 ? {} : { [provenanceMarks.privacy]: termsText(terms) };

@@ -10,34 +10,39 @@ import { limits } from '../../../kernel/limits.ts';
 import { mayMean } from '../../../kernel/misspelt.ts';
 import { isModulePath } from '../../../kernel/modules.ts';
 import { TaskRefused } from '../../../kernel/tasks.ts';
-import { parameterCount, tensorsOf } from '../../../ml/models/models.ts';
-import type { Model } from '../../../ml/models/models.ts';
+import { parameterCount, tensorsOf, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
-import { readsRound } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { readsRound, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import { definitionIn, guarded } from '../../../ml/strategies/checks.ts';
 import type { StrategyDefinition } from '../../../ml/strategies/definition.ts';
 import { factorOf, faultOfSchedule, Schedule } from '../../../ml/strategies/schedules.ts';
-import { definitionOf, strategyTensorsOf } from '../../../ml/strategies/strategy.ts';
-import type { Strategy } from '../../../ml/strategies/strategy.ts';
+import { definitionOf, strategyTensorsOf, type Strategy } from '../../../ml/strategies/strategy.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { Share } from '../../quantities.ts';
 import type { LearningOptions } from './learning.ts';
 
-export { defineStrategy } from '../../../ml/strategies/definition.ts';
-export type { AfterTraining, BeforeTraining, ServerStep, StrategyDefinition, StrategyTensor } from '../../../ml/strategies/definition.ts';
+export {
+  defineStrategy,
+  type AfterTraining,
+  type BeforeTraining,
+  type ServerStep,
+  type StrategyDefinition,
+  type StrategyTensor,
+} from '../../../ml/strategies/definition.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });
 const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
-const ModulePath = Schema.String.check(Schema.makeFilter(isModulePath, { expected: 'the path of a TypeScript file, such as ./mine.ts' }));
+const ModulePath = Schema.String.check(
+  Schema.makeFilter(isModulePath, { expected: 'the path of a TypeScript file, such as ./mine.ts' }),
+);
 
 /** `strategies`, which may also appear at the top of a scenario. */
-export const StrategyFiles = Schema.Record(Schema.String, ModulePath)
-  .annotate({ description: 'Strategies of your own: a TypeScript file under each name.' });
+export const StrategyFiles = Schema.Record(Schema.String, ModulePath).annotate({
+  description: 'Strategies of your own: a TypeScript file under each name.',
+});
 
 /** The part of the section `training` that is about the strategy. */
 export const strategyWords = {
@@ -49,11 +54,20 @@ export const strategyWords = {
   serverRate: optional(Rate, 'Learning rate of the server; each strategy has its default.'),
   serverRateSchedule: optional(Schedule, 'How the rate of the server changes from round to round.'),
   rateSchedule: optional(Schedule, 'How the rate of the workers changes from round to round.'),
-  optimizer: optional(Schema.Literals(optimizerNames), 'The optimiser of the workers, reset each round; sgd where it is left out.'),
+  optimizer: optional(
+    Schema.Literals(optimizerNames),
+    'The optimiser of the workers, reset each round; sgd where it is left out.',
+  ),
   weightDecay: optional(Rate, 'Weight decay of the workers, as that of their optimiser in PyTorch.'),
   personal: optional(Schema.Array(Schema.String), 'Layers or tensors of which each worker keeps its own values.'),
-  averagePersonal: optional(Schema.Boolean, 'Whether workers send personal layers too, so that the shared model has their average.'),
-  clientMetrics: optional(Schema.Boolean, 'Whether each worker reports loss and accuracy of the shared model and of its own.'),
+  averagePersonal: optional(
+    Schema.Boolean,
+    'Whether workers send personal layers too, so that the shared model has their average.',
+  ),
+  clientMetrics: optional(
+    Schema.Boolean,
+    'Whether each worker reports loss and accuracy of the shared model and of its own.',
+  ),
   clientTest: optional(Share, 'Share of its data that each worker holds out of training, for clientMetrics.'),
 } as const;
 
@@ -71,7 +85,9 @@ export function strategyModules({ strategies = {} }: Pick<StrategyWords, 'strate
 
 /** Chooses and checks the strategy. Throws `SectionRefused`. */
 export function prepareStrategy(
-  words: StrategyWords, learning: LearningOptions & { readonly aggregate: AggregationRule }, input: PrepareInput,
+  words: StrategyWords,
+  learning: LearningOptions & { readonly aggregate: AggregationRule },
+  input: PrepareInput,
   samplesIn: (data: BlobRef) => number,
 ): StrategyOptions & { readonly serverRate?: number } {
   const { model, train, samplesEach = quadraticSamplesPerWorker } = learning;
@@ -79,11 +95,14 @@ export function prepareStrategy(
     const fault = faultOfSchedule(words[key] ?? 'constant');
     if (fault !== undefined) throw new SectionRefused(fault, [key]);
   }
-  if (words.clientTest === 1) throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
-  if (words.clientTest && model.name === 'bowl') throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
+  if (words.clientTest === 1)
+    throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
+  if (words.clientTest && model.name === 'bowl')
+    throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   if ((words.strategy ?? words.serverRate ?? words.serverRateSchedule ?? words.personal) === undefined) return {};
   const { name, ...given } = choiceOf(words);
-  if (typeof name !== 'string') throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);
+  if (typeof name !== 'string')
+    throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);
   const { definition, ...source } = findStrategy(name, words, input);
   if (definition.optimizer !== undefined && definition.optimizer !== (words.optimizer ?? 'sgd')) {
     throw new SectionRefused(`strategy ${name} works only with optimizer: ${definition.optimizer}`, ['optimizer']);
@@ -96,7 +115,8 @@ export function prepareStrategy(
     stateVectors: (definition.serverState?.length ?? 0) + (learning.aggregate.name === 'mean' ? 0 : 1),
     personal: personalOf(name, definition, words.personal ?? [], model),
     averagePersonal: words.averagePersonal ?? false,
-    samples: train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
+    samples:
+      train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
   };
   const vectors = Math.max(strategy.updateVectors, strategy.stateVectors, definition.workerState?.length ?? 0);
   if (4 * vectors * parameterCount(model) > limits.blobBytesMax) {
@@ -126,7 +146,11 @@ function inFileOf<Result>(name: string, read: () => Result): Result {
 }
 
 /** A scenario's own names take precedence over built-in ones. */
-function findStrategy(name: string, words: StrategyWords, input: PrepareInput): { definition: StrategyDefinition; module?: string } {
+function findStrategy(
+  name: string,
+  words: StrategyWords,
+  input: PrepareInput,
+): { definition: StrategyDefinition; module?: string } {
   const { strategies = {} } = words;
   if (Object.hasOwn(strategies, name)) {
     const { id, exports } = input.module(strategies[name]!);
@@ -139,23 +163,44 @@ function findStrategy(name: string, words: StrategyWords, input: PrepareInput): 
   throw new SectionRefused(`there is no strategy "${name}": ${remedy}`, ['strategy']);
 }
 
-function optionsOf(name: string, { options = {} }: StrategyDefinition, given: Record<string, string | number>): Strategy['options'] {
+function optionsOf(
+  name: string,
+  { options = {} }: StrategyDefinition,
+  given: Record<string, string | number>,
+): Strategy['options'] {
   const unknown = Object.keys(given).find((key) => !Object.hasOwn(options, key));
   if (unknown !== undefined) {
     const known = Object.keys(options);
-    throw new SectionRefused(`strategy ${name} has no option "${unknown}": ${choices(unknown, known)}`, ['strategy', unknown]);
+    throw new SectionRefused(`strategy ${name} has no option "${unknown}": ${choices(unknown, known)}`, [
+      'strategy',
+      unknown,
+    ]);
   }
-  return Object.fromEntries(Object.entries(options).map(([key, option]) => {
-    const { default: usual, min = -Infinity, max = Infinity } = typeof option === 'number' ? { default: option } : option;
-    const value = given[key] ?? usual;
-    if (typeof value === 'number' && value >= min && value <= max) return [key, value];
-    const bounds = `${min > -Infinity ? ` from ${min}` : ''}${max < Infinity ? ` up to ${max}` : ''}`;
-    throw new SectionRefused(`${key} of strategy ${name} is ${JSON.stringify(value)}: expected a number${bounds}`, ['strategy', key]);
-  }));
+  return Object.fromEntries(
+    Object.entries(options).map(([key, option]) => {
+      const {
+        default: usual,
+        min = -Infinity,
+        max = Infinity,
+      } = typeof option === 'number' ? { default: option } : option;
+      const value = given[key] ?? usual;
+      if (typeof value === 'number' && value >= min && value <= max) return [key, value];
+      const bounds = `${min > -Infinity ? ` from ${min}` : ''}${max < Infinity ? ` up to ${max}` : ''}`;
+      throw new SectionRefused(`${key} of strategy ${name} is ${JSON.stringify(value)}: expected a number${bounds}`, [
+        'strategy',
+        key,
+      ]);
+    }),
+  );
 }
 
 /** Names of the tensors that the scenario or the strategy makes personal. */
-function personalOf(name: string, definition: StrategyDefinition, layers: readonly string[], model: Model): readonly string[] {
+function personalOf(
+  name: string,
+  definition: StrategyDefinition,
+  layers: readonly string[],
+  model: Model,
+): readonly string[] {
   const tensors = strategyTensorsOf(model);
   const names = tensors.map((tensor) => tensor.name);
   const isIn = (tensor: string, layer: string): boolean => tensor === layer || tensor.startsWith(`${layer}.`);
@@ -165,25 +210,34 @@ function personalOf(name: string, definition: StrategyDefinition, layers: readon
     throw new SectionRefused(`the model has no layer or tensor "${unknown}": ${choices(unknown, known)}`, ['personal']);
   }
   const chosen = inFileOf(name, () =>
-    tensors.map((tensor) => guarded(`strategy ${name}: personal`, () => definition.personal?.(tensor))));
+    tensors.map((tensor) => guarded(`strategy ${name}: personal`, () => definition.personal?.(tensor))),
+  );
   // Tied tensors are one, under whichever name it is chosen.
   const sources = tensorsOf(model).map((tensor) => tensor.sameAs ?? tensor.name);
-  const kept = new Set(sources.filter((_, place) => chosen[place] || layers.some((layer) => isIn(names[place]!, layer))));
+  const kept = new Set(
+    sources.filter((_, place) => chosen[place] || layers.some((layer) => isIn(names[place]!, layer))),
+  );
   const personal = names.filter((_, place) => kept.has(sources[place]!));
   if (definition.personal === undefined || personal.length > 0) return personal;
   const remedy = 'add such a layer (for fedbn, a normalisation), or name layers under training.personal';
-  throw new SectionRefused(`strategy ${name} finds no layer to keep personal among ${names.join(', ')}: ${remedy}`, ['strategy']);
+  throw new SectionRefused(`strategy ${name} finds no layer to keep personal among ${names.join(', ')}: ${remedy}`, [
+    'strategy',
+  ]);
 }
 
 /** Warnings about valid but probably unintended settings, one sentence each. */
 export function strategyAdvice(words: StrategyWords): readonly string[] {
   const advice: string[] = [];
   const [own] = Object.keys(words.strategies ?? {});
-  if (own !== undefined && words.strategy === undefined) advice.push(`Strategy ${own} is not used: write training.strategy: ${own}.`);
-  if (words.clientTest && words.clientMetrics !== true) advice.push('training.clientTest holds out data that only clientMetrics uses.');
+  if (own !== undefined && words.strategy === undefined)
+    advice.push(`Strategy ${own} is not used: write training.strategy: ${own}.`);
+  if (words.clientTest && words.clientMetrics !== true)
+    advice.push('training.clientTest holds out data that only clientMetrics uses.');
   const isPersonal = choiceOf(words)['name'] === 'fedbn' || (words.personal?.length ?? 0) > 0;
   if (isPersonal && words.averagePersonal !== true && words.clientMetrics !== true) {
-    advice.push('Accuracy is of the shared model, whose personal layers stay untrained: set training.clientMetrics or averagePersonal.');
+    advice.push(
+      'Accuracy is of the shared model, whose personal layers stay untrained: set training.clientMetrics or averagePersonal.',
+    );
   }
   return advice;
 }
@@ -207,7 +261,11 @@ interface ServerOptions extends StrategyOptions, Pick<StrategyWords, 'serverRate
   readonly aggregate: AggregationRule;
 }
 
-type MergeFields = StrategyOptions & { readonly round?: number; readonly serverRate?: number; readonly state?: BlobRef | null };
+type MergeFields = StrategyOptions & {
+  readonly round?: number;
+  readonly serverRate?: number;
+  readonly state?: BlobRef | null;
+};
 
 /** The strategy's input fields for tasks that compute a round's model; `state` is that of the previous round. */
 export function mergeFields(options: ServerOptions, round: number, state: BlobRef | null): MergeFields {

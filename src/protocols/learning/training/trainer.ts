@@ -1,4 +1,7 @@
-/** Scenario options for a trainer: a process, in any language, that has the model and trains it (docs/learning/trainers.md). */
+/**
+ * Scenario options for a trainer: a process, in any language, that has the model and trains it
+ * (docs/learning/trainers.md).
+ */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import { parseReply, programFileName } from '../../../kernel/programs.ts';
@@ -9,40 +12,45 @@ import { ProcessModel } from '../../../ml/models/models.ts';
 import { headerOf, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { isUndeclared } from '../../../ml/models/tensor-kinds.ts';
 import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
-import { SectionRefused } from '../../define.ts';
-import type { PrepareInput, ProgramDefinition } from '../../define.ts';
+import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../define.ts';
 import { DurationUs } from '../../quantities.ts';
-import { loadParts } from './data.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
+import { loadParts } from './data.ts';
 import { resumeFiles } from './resume.ts';
 
 const commandForm = 'a command in one line, such as "python train.py"';
-const Command = Schema.String.annotate({ expected: commandForm })
-  .check(Schema.isPattern(/^[^\s\p{Cc}][^\p{Cc}]{0,4095}$/u, { expected: commandForm }));
+const Command = Schema.String.annotate({ expected: commandForm }).check(
+  Schema.isPattern(/^[^\s\p{Cc}][^\p{Cc}]{0,4095}$/u, { expected: commandForm }),
+);
 
 const defaultTimeoutUs = 120_000_000;
 const timeoutUsMax = 86_400_000_000;
 
 export const trainerWords = {
-  trainer: Schema.optionalKey(Command)
-    .annotateKey({ description: 'A shell command that trains and evaluates its own model, run in the folder of the scenario.' }),
-  trainerTimeout: Schema.optionalKey(DurationUs)
-    .annotateKey({ description: 'The real time that one call of the trainer may take; 120s where it is left out.' }),
-  trainerProcesses: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 })))
-    .annotateKey({ description: 'How many processes of the trainer work at one time; 1 where it is left out.' }),
+  trainer: Schema.optionalKey(Command).annotateKey({
+    description: 'A shell command that trains and evaluates its own model, run in the folder of the scenario.',
+  }),
+  trainerTimeout: Schema.optionalKey(DurationUs).annotateKey({
+    description: 'The real time that one call of the trainer may take; 120s where it is left out.',
+  }),
+  trainerProcesses: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))).annotateKey({
+    description: 'How many processes of the trainer work at one time; 1 where it is left out.',
+  }),
 } as const;
 
 type Origin = { readonly start: string; readonly resume?: string };
 
-type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] & Parameters<typeof loadParts>[0] & {
-  readonly privacy?: { readonly mechanism: string };
-};
+type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
+  Parameters<typeof loadParts>[0] & {
+    readonly privacy?: { readonly mechanism: string };
+  };
 
 function adviceOnKinds({ privacy }: TrainerWords, tensors: unknown): readonly string[] {
   if (privacy?.mechanism !== 'dp-fedavg' || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
   const names = tensors.filter(isUndeclared).map(({ name }) => name);
   if (names.length === 0) return [];
-  const remedy = 'Give a tensor that changes the kind statistic or variance, and the others the kind frozen, ' +
+  const remedy =
+    'Give a tensor that changes the kind statistic or variance, and the others the kind frozen, ' +
     'as in serve_torch(…, kinds={"NAME": "frozen"}) (docs/learning/trainers.md).';
   return [`training.privacy keeps the first values of untrained tensors without a kind: ${fewOf(names)}. ${remedy}`];
 }
@@ -52,17 +60,24 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
   const { trainer: command, trainerTimeout = defaultTimeoutUs, trainerProcesses: processes = 1, model, seed } = words;
   if (command === undefined || model === 'bowl') return undefined;
   return {
-    key: 'trainer', command, processes, timeoutMs: trainerTimeout / 1_000,
+    key: 'trainer',
+    command,
+    processes,
+    timeoutMs: trainerTimeout / 1_000,
     advise: (head) => adviceOnKinds(words, head['tensors']),
     opening(input) {
-      if (model !== 'mlp') throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
-      if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
+      if (model !== 'mlp')
+        throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
+      if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax)
+        throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       return initializeRequest(loadParts(words, input).train, seed);
     },
   };
 }
 
-/** The names of the tensors in the file that a training starts or resumes from. Its reader reports a damaged one later. */
+/**
+ * The names of the tensors in the file that a training starts or resumes from. Its reader reports a damaged one later.
+ */
 function earlierTensors({ start, resume }: Origin, files: PrepareInput['files']): ReadonlySet<string> | undefined {
   const file = resume === undefined ? files.get(start) : resumedModelFile(resume, files);
   try {
@@ -80,11 +95,20 @@ function resumedModelFile(resume: string, files: PrepareInput['files']): Uint8Ar
 }
 
 /** The model and first weights of the trainer's first reply. Throws `SectionRefused`. */
-export function modelOfTrainer({ files }: PrepareInput, data: Dataset, origin?: Origin): ReturnType<typeof initializedModel> {
+export function modelOfTrainer(
+  { files }: PrepareInput,
+  data: Dataset,
+  origin?: Origin,
+): ReturnType<typeof initializedModel> {
   const bytes = files.get(programFileName);
-  if (bytes === undefined) throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
+  if (bytes === undefined)
+    throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
   try {
-    return initializedModel(present(parseReply(bytes), 'the first reply of the trainer'), data, origin && earlierTensors(origin, files));
+    return initializedModel(
+      present(parseReply(bytes), 'the first reply of the trainer'),
+      data,
+      origin && earlierTensors(origin, files),
+    );
   } catch (error) {
     if (error instanceof TaskRefused) throw new SectionRefused(error.message, ['trainer']);
     throw error;

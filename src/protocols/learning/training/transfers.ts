@@ -34,7 +34,9 @@ const assumedMaxUs = 10_000_000;
 /** Weights of the newest measurement (§2). */
 const smoothing = 1 / 8;
 const deviationSmoothing = 1 / 4;
-/** Caps the backoff at 16 times the first wait, so a peer that returns after a long outage is reached within that time. */
+/**
+ * Caps the backoff at 16 times the first wait, so a peer that returns after a long outage is reached within that time.
+ */
 const doublingsMax = 4;
 
 /** A transfer that begins now, or one more try of `before`. */
@@ -73,7 +75,11 @@ function expectedUs(bytes: number, pace: Pace | null): Micros {
 }
 
 /** The retransmission time-out, counted from the latest attempt; at least `leastUs`. */
-export function patienceUs({ bytes, tries }: Pick<Transfer, 'bytes' | 'tries'>, pace: Pace | null, leastUs: Micros): Micros {
+export function patienceUs(
+  { bytes, tries }: Pick<Transfer, 'bytes' | 'tries'>,
+  pace: Pace | null,
+  leastUs: Micros,
+): Micros {
   return Math.max(leastUs, expectedUs(bytes, pace) * (1 << Math.min(tries - 1, doublingsMax)));
 }
 

@@ -1,12 +1,13 @@
-/** How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them. */
+/**
+ * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
+ */
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { PrepareInput } from '../../define.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
 import { workersPerRound } from './participation.ts';
-import { choiceOf } from './strategy.ts';
-import type { StrategyOptions, StrategyWords } from './strategy.ts';
+import { choiceOf, type StrategyOptions, type StrategyWords } from './strategy.ts';
 
 type Words = PrivateWords & StrategyWords & Parameters<typeof workersPerRound>[0];
 type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enrolledWeights'>;
@@ -28,9 +29,15 @@ function mayReadShare(words: Words): boolean {
   return name === 'scaffold' || !builtInStrategies.has(name);
 }
 
-/** Gives a strategy the weight of all workers or, where aggregators do not know it, the share of workers that a round asks. */
+/**
+ * Gives a strategy the weight of all workers or, where aggregators do not know it, the share of workers that a round
+ * asks.
+ */
 export function withShareOfRound<Options extends StrategyOptions>(
-  options: Options, words: Words, { enrolledWeights }: Weighing, workers: number,
+  options: Options,
+  words: Words,
+  { enrolledWeights }: Weighing,
+  workers: number,
 ): Options {
   const { strategy } = options;
   if (strategy === undefined || !mayReadShare(words)) return options;
@@ -46,7 +53,7 @@ export function weighingAdvice(words: Words): string[] {
   if (consent?.rows !== 'enrolled' || consent.rowsAt !== undefined) return [];
   if (isDpFedAvg(words) || !mayReadShare(words)) return [];
   return [
-    'training.strategy may need the share of all rows that took part in a round, which is only estimated '
-    + 'when a worker is missing or not selected: set training.consent.rowsAt',
+    'training.strategy may need the share of all rows that took part in a round, which is only estimated ' +
+      'when a worker is missing or not selected: set training.consent.rowsAt',
   ];
 }

@@ -4,8 +4,15 @@
  * They hold for every proposal of every leader, committed or not, and use the workers' own observations rather than
  * trusting an aggregator's view.
  */
-import type { Observation, Property } from '../../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { sometimes } from '../training/invariants.ts';
 
 type Cohort = { readonly round: number; readonly draw: number; readonly workers: readonly string[] };
@@ -27,13 +34,20 @@ function noteCohort(state: Cohorts, observation: Observation): typeof irrelevant
 
 type Sent = { round: number; update: string };
 type Counted = Cohorts & {
-  /** Byzantine nodes: their observations do not count, since such a node may report an update other than the one it sent. */
+  /**
+   * Byzantine nodes: their observations do not count, since such a node may report an update other than the one it
+   * sent.
+   */
   liars: { [node: string]: boolean };
   admitted: { [worker: string]: boolean };
   /** The newest updates that each worker sent. */
   sent: { [worker: string]: readonly Sent[] };
 };
-type Proposed = { readonly round: number; readonly complete: boolean; readonly updates: readonly { worker: string; update: string }[] };
+type Proposed = {
+  readonly round: number;
+  readonly complete: boolean;
+  readonly updates: readonly { worker: string; update: string }[];
+};
 
 /** A worker that is told of a round again may send again; more than these few are never asked for. */
 const sentKept = 4;
@@ -48,8 +62,10 @@ function checkCounted(state: Counted, observation: Observation) {
   const selected = cohort === undefined ? undefined : new Set(cohort);
   for (const { worker, update } of updates) {
     const fact = () => factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
-    if (state.admitted[worker] !== true) return violated(`${node} counted an update of ${worker}, which was not admitted`, fact());
-    if (selected?.has(worker) === false) return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
+    if (state.admitted[worker] !== true)
+      return violated(`${node} counted an update of ${worker}, which was not admitted`, fact());
+    if (selected?.has(worker) === false)
+      return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
     if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
     seen.add(worker);
     if (state.liars[worker] === true) continue;
@@ -100,7 +116,10 @@ const excuses = new Set(['worker-suspected', 'equivocation-proved', 'share-empty
 /** Observations after which it takes no part, until it is admitted again. */
 const departures = new Set(['worker-removed', 'worker-left']);
 
-/** Observations after which a worker is waited for from the next round on: this one may be closing, or goes on without it. */
+/**
+ * Observations after which a worker is waited for from the next round on: this one may be closing, or goes on without
+ * it.
+ */
 const returns = new Set(['worker-returned', 'update-refused']);
 
 function noteWorker(state: Awaited, { kind, data }: Observation): void {
@@ -122,7 +141,16 @@ function noteWorker(state: Awaited, { kind, data }: Observation): void {
 export const completeRoundsCountAll: Property<Awaited> = {
   name: 'a round that closes before its time counts every worker that is not suspected',
   kind: 'always',
-  watches: ['round-opened', 'round-closed', 'worker-admitted', 'workers-selected', ...returns, ...excuses, ...departures, 'round-proposed'],
+  watches: [
+    'round-opened',
+    'round-closed',
+    'worker-admitted',
+    'workers-selected',
+    ...returns,
+    ...excuses,
+    ...departures,
+    'round-proposed',
+  ],
   start: () => ({ round: 0, awaitedFrom: {} }),
   observe(state, observation) {
     const { kind, data } = observation;
@@ -134,13 +162,17 @@ export const completeRoundsCountAll: Property<Awaited> = {
     const { round, complete, updates } = proposalOf(observation);
     if (!complete) return irrelevant;
     const counted = new Set(updates.map((update) => update.worker));
-    const isMissing = (worker: string) => state.awaitedFrom[worker]! > 0 && state.awaitedFrom[worker]! <= round && !counted.has(worker);
+    const isMissing = (worker: string) =>
+      state.awaitedFrom[worker]! > 0 && state.awaitedFrom[worker]! <= round && !counted.has(worker);
     const asked = data['draw'] === undefined ? Object.keys(state.awaitedFrom).sort() : cohortOf(state, observation);
     const missing = asked?.find(isMissing);
     if (missing === undefined) return satisfied;
     return violated(
       `${observation.node} closed round ${round} as complete, and ${missing} is not in it`,
-      factOf(observation, `${observation.node} proposed round ${round} from ${updates.length} updates, none of them of ${missing}`),
+      factOf(
+        observation,
+        `${observation.node} proposed round ${round} from ${updates.length} updates, none of them of ${missing}`,
+      ),
     );
   },
 };

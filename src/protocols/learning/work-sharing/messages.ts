@@ -9,11 +9,9 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BlobRefSchema, CountSchema, defineMessage, DigestSchema, NodeIdSchema } from '../../define.ts';
-import { CountedUpdateSchema, workersPerFrameMax } from '../round-commit/messages.ts';
-import type { CountedUpdate } from '../round-commit/messages.ts';
+import { SignedFrameSchema, type SignedFrame } from '../../signed-frames.ts';
+import { CountedUpdateSchema, workersPerFrameMax, type CountedUpdate } from '../round-commit/messages.ts';
 import { orList } from '../round-commit/sizes.ts';
-import { SignedFrameSchema } from '../../signed-frames.ts';
-import type { SignedFrame } from '../../signed-frames.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
 import { WordsSchema } from '../training/messages.ts';
 
@@ -45,7 +43,9 @@ export type PartOffered = {
   failed?: FailedWorkers;
   /** With selection: the draw that `complete` refers to. */
   draw?: number;
-  /** For selection by utility, in the order of the counted updates: the utility of each, and how long it took to arrive. */
+  /**
+   * For selection by utility, in the order of the counted updates: the utility of each, and how long it took to arrive.
+   */
   utilities?: readonly number[];
   tookUs?: readonly number[];
 };
@@ -71,8 +71,14 @@ export type NodeStranded = { kind: 'NodeStranded'; node: NodeId };
 export type ServingDeclined = { kind: 'ServingDeclined' };
 
 export type WorkSharingMessage =
-  | PartOffered | PartRequested | UpdatesRequested | UpdatesSent | ClaimReported | RemovalRequested
-  | NodeStranded | ServingDeclined;
+  | PartOffered
+  | PartRequested
+  | UpdatesRequested
+  | UpdatesSent
+  | ClaimReported
+  | RemovalRequested
+  | NodeStranded
+  | ServingDeclined;
 
 const listOf = <S extends Schema.Constraint>(item: S, max: number) => Schema.Array(item).check(Schema.isMaxLength(max));
 
@@ -101,7 +107,9 @@ export const workSharingMessages = [
       list: Schema.optionalKey(BlobRefSchema),
       failed: Schema.optionalKey(Schema.Struct({ workers: CountSchema, reason: WordsSchema })),
       draw: Schema.optionalKey(CountSchema),
-      utilities: Schema.optionalKey(listOf(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: utilityMax })), trialsPerPartMax)),
+      utilities: Schema.optionalKey(
+        listOf(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: utilityMax })), trialsPerPartMax),
+      ),
       tookUs: Schema.optionalKey(listOf(CountSchema, trialsPerPartMax)),
     },
     ['term', 'version', 'round', 'attempt'],
@@ -132,7 +140,11 @@ export const workSharingMessages = [
   ),
   defineMessage(
     'RemovalRequested',
-    { worker: NodeIdSchema, reason: Schema.Literals(['left', 'emptyShare', 'equivocation']), proof: listOf(SignedFrameSchema, 2) },
+    {
+      worker: NodeIdSchema,
+      reason: Schema.Literals(['left', 'emptyShare', 'equivocation']),
+      proof: listOf(SignedFrameSchema, 2),
+    },
     ['worker'],
     { largestBlob: largestModel, blobsMax: 2 },
   ),

@@ -2,8 +2,16 @@
 import { defineProtocol } from '../../define.ts';
 import { versionBySize } from '../round-commit/sizes.ts';
 import {
-  aggregatorReturned, aggregatorSuspected, completeRoundsCountAll, countedUpdatesWereSent, equivocationProved, lieCounted, roundOverdue,
-  replacementsSelected, workersSelected, workersTakenOver,
+  aggregatorReturned,
+  aggregatorSuspected,
+  completeRoundsCountAll,
+  countedUpdatesWereSent,
+  equivocationProved,
+  lieCounted,
+  roundOverdue,
+  replacementsSelected,
+  workersSelected,
+  workersTakenOver,
 } from './invariants.ts';
 import { workSharingMessages } from './messages.ts';
 
@@ -14,7 +22,8 @@ export const workSharingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any aggregator: its workers are taken over, and asked again for their updates',
-    byzantine: 'workers that contradict themselves are convicted by their signatures and removed; no aggregator may be Byzantine',
+    byzantine:
+      'workers that contradict themselves are convicted by their signatures and removed; no aggregator may be Byzantine',
   },
   messages: workSharingMessages,
   records: {
@@ -33,8 +42,14 @@ export const workSharingProtocol = defineProtocol({
   },
   invariants: [countedUpdatesWereSent, completeRoundsCountAll],
   phrases: [
-    lieCounted, workersTakenOver, equivocationProved, aggregatorSuspected, aggregatorReturned, roundOverdue,
-    workersSelected, replacementsSelected,
+    lieCounted,
+    workersTakenOver,
+    equivocationProved,
+    aggregatorSuspected,
+    aggregatorReturned,
+    roundOverdue,
+    workersSelected,
+    replacementsSelected,
   ],
   measures: [],
 });

@@ -6,14 +6,12 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
-import { compareNodeIds, inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Pulse } from '../membership/suspicion.ts';
 import { rememberedByText } from '../../remembered.ts';
 import type { SignedFrame } from '../../signed-frames.ts';
-import { trainingMessages, wordsOf } from '../training/messages.ts';
-import type { UpdateClaimed, UpdateSubmitted } from '../training/messages.ts';
+import type { Pulse } from '../membership/suspicion.ts';
+import { trainingMessages, wordsOf, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
 import { quorumOf } from '../training/rules.ts';
 import type { Pace, Transfer } from '../training/transfers.ts';
 import type { FailedWorkers, PartOffered } from './messages.ts';
@@ -100,7 +98,9 @@ const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
 
 let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
 
-/** Compares lists by content, since a caller may have mutated one. Usually the list is the same as in the previous call. */
+/**
+ * Compares lists by content, since a caller may have mutated one. Usually the list is the same as in the previous call.
+ */
 function orderAmong(serving: readonly NodeId[]): (worker: NodeId) => readonly NodeId[] {
   if (serving.length !== latest.serving.length || serving.some((member, place) => member !== latest.serving[place])) {
     latest = { serving: [...serving], orderOf: orderAmongNamed(JSON.stringify(serving)) };
@@ -169,7 +169,12 @@ export function isAcknowledged(fault: UpdateFault | undefined): boolean {
 }
 
 /** What a worker has signed about its update of a round, in either kind of frame. */
-export type UpdateStatement = { readonly worker: NodeId; readonly round: number; readonly digest: string; readonly samples: number };
+export type UpdateStatement = {
+  readonly worker: NodeId;
+  readonly round: number;
+  readonly digest: string;
+  readonly samples: number;
+};
 
 /** The statement of a signed frame; undefined when it makes none, or when its message is malformed. */
 export function statementOf({ from, message }: SignedFrame): UpdateStatement | undefined {
@@ -207,7 +212,10 @@ export function partsNow<Part extends Pick<PartOffered, 'term' | 'version' | 'ro
 /** The kind of a failure is the text before the colon: the numbers and names after it differ between workers. */
 const kindOfFailure = (reason: string): string => reason.split(':', 1)[0]!;
 
-/** The number of a member's workers that cannot deliver, with a reason of the most common kind; undefined if there are none. */
+/**
+ * The number of a member's workers that cannot deliver, with a reason of the most common kind; undefined if there are
+ * none.
+ */
 export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): FailedWorkers | undefined {
   const reasons = workers.map(({ failure }) => failure).filter((failure) => failure !== null);
   if (reasons.length === 0) return undefined;
@@ -217,7 +225,8 @@ export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): 
 /** The first reason of the kind that most workers report. */
 function mostCommon(failed: readonly FailedWorkers[]): string {
   const counts = new Map<string, number>();
-  for (const { workers, reason } of failed) counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
+  for (const { workers, reason } of failed)
+    counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
   const most = Math.max(...counts.values());
   return failed.find(({ reason }) => counts.get(kindOfFailure(reason)) === most)!.reason;
 }
@@ -232,7 +241,12 @@ function mostCommon(failed: readonly FailedWorkers[]): string {
  */
 export function whyNoQuorum(
   failed: readonly FailedWorkers[],
-  { admitted, share, byzantine, canServe }: {
+  {
+    admitted,
+    share,
+    byzantine,
+    canServe,
+  }: {
     readonly admitted: number;
     readonly share: number;
     readonly byzantine: number;
@@ -240,7 +254,10 @@ export function whyNoQuorum(
     readonly canServe: (updates: number) => boolean;
   },
 ): string | undefined {
-  const unable = Math.min(admitted, failed.reduce((sum, { workers }) => sum + workers, 0));
+  const unable = Math.min(
+    admitted,
+    failed.reduce((sum, { workers }) => sum + workers, 0),
+  );
   const able = admitted - unable;
   if (unable <= byzantine || (hasQuorum(able, admitted, share) && canServe(able))) return undefined;
   return wordsOf(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);

@@ -1,27 +1,32 @@
-/** What the parties do in their vaults. An auditor's secrets follow from that of its account, so no restart or lost disk loses one. */
-import { defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+/**
+ * What the parties do in their vaults. An auditor's secrets follow from that of its account, so no restart or lost disk
+ * loses one.
+ */
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { publicKeyOf, secretOf, trustIn } from '../../chain/acts.ts';
-import { placeOrder } from '../../chain/light-client/wallet-acts.ts';
-import type { Ordered, Purse } from '../../chain/light-client/wallet-acts.ts';
+import { placeOrder, type Ordered, type Purse } from '../../chain/light-client/wallet-acts.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
 import { commitmentTo } from '../beacon.ts';
 import type { Call, CallOf } from '../calls.ts';
 import { nextPartOf } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
-import type { Digest } from '../../chain/simplex/votes.ts';
 
 function derived(vault: ActContext, name: string, use: string, from: Value): Uint8Array {
   const { primitives } = vault;
-  return primitives.hash('SHA256', encode([`orrery/market/${use}/1`, secretOf(vault, name, 'account'), trustIn(vault, {}).chain, from]));
+  return primitives.hash(
+    'SHA256',
+    encode([`orrery/market/${use}/1`, secretOf(vault, name, 'account'), trustIn(vault, {}).chain, from]),
+  );
 }
 
 /** A call that commits to a secret, without the fields that the vault fills in. */
 export type Committing =
-  | Omit<CallOf<'join'>, 'commitment'> | Omit<CallOf<'update'>, 'commitment'> | Pick<CallOf<'beacon'>, 'type' | 'round'>;
+  | Omit<CallOf<'join'>, 'commitment'>
+  | Omit<CallOf<'update'>, 'commitment'>
+  | Pick<CallOf<'beacon'>, 'type' | 'round'>;
 
 /** `commitments` is the member's count, which numbers its current secret. The call commits to the next one. */
 export const signCommitting = defineAct(
@@ -30,7 +35,8 @@ export const signCommitting = defineAct(
     const { name, commitments, call: open } = input;
     const secret = (number: number): Digest => toHex(derived(vault, name, 'beacon-secret', number));
     const next = commitmentTo(publicKeyOf(vault, 'ed25519', name, 'account'), secret(commitments + 1));
-    const call: Call = open.type === 'beacon' ? { ...open, secret: secret(commitments), next } : { ...open, commitment: next };
+    const call: Call =
+      open.type === 'beacon' ? { ...open, secret: secret(commitments), next } : { ...open, commitment: next };
     return placeOrder(vault, input, { type: 'market', call });
   },
 );
@@ -38,8 +44,10 @@ export const signCommitting = defineAct(
 /** The seed of a Freivalds check. It depends on the opening, and is a blob, so that no trace or journal shows it. */
 export const drawCheckSeed = defineAct(
   'market/check-seed',
-  ({ name, challenge, opening }: { readonly name: string; readonly challenge: Digest; readonly opening: Digest }, vault): BlobRef =>
-    vault.blobs.write(derived(vault, name, 'check-seed', [challenge, opening])),
+  (
+    { name, challenge, opening }: { readonly name: string; readonly challenge: Digest; readonly opening: Digest },
+    vault,
+  ): BlobRef => vault.blobs.write(derived(vault, name, 'check-seed', [challenge, opening])),
 );
 
 /** Signs the part of a witness that the job expects next. A role cannot read a blob itself. */

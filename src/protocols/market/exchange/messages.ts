@@ -1,8 +1,11 @@
-/** What the parties of a job give each other off the chain. The ledger holds the digests against which the receiver verifies it. */
+/**
+ * What the parties of a job give each other off the chain. The ledger holds the digests against which the receiver
+ * verifies it.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
 import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../../define.ts';
 import { samplesMax } from '../parameters.ts';
-import type { Digest } from '../../chain/simplex/votes.ts';
 import { openingBytesMax } from '../work-proof/audits.ts';
 import { witnessBytesMax } from '../work-proof/referee.ts';
 
@@ -17,7 +20,12 @@ export type BundleGiven = { readonly kind: 'BundleGiven'; readonly job: Digest; 
 export type StateWanted = { readonly kind: 'StateWanted'; readonly job: Digest; readonly state: Digest };
 export type StateGiven = { readonly kind: 'StateGiven'; readonly job: Digest; readonly state: BlobRef };
 /** `place` is that of a segment among the sampled ones. */
-export type OpeningWanted = { readonly kind: 'OpeningWanted'; readonly job: Digest; readonly lease: number; readonly place: number };
+export type OpeningWanted = {
+  readonly kind: 'OpeningWanted';
+  readonly job: Digest;
+  readonly lease: number;
+  readonly place: number;
+};
 export type OpeningGiven = Omit<OpeningWanted, 'kind'> & { readonly kind: 'OpeningGiven'; readonly opening: BlobRef };
 
 export type Wanted = BundleWanted | StateWanted | OpeningWanted;

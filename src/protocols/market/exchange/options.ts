@@ -1,29 +1,29 @@
-/** What a scenario may set under `requesters`: their data, models and consents. Only requesters are configured with it. */
+/**
+ * What a scenario may set under `requesters`: their data, models and consents. Only requesters are configured with it.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { encodeDataset } from '../../../ml/data/dataset.ts';
-import type { Dataset } from '../../../ml/data/dataset.ts';
-import { dataWords } from '../../data-words.ts';
-import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';
-import { between, SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
-import { idleIf, valueAt } from '../../idle-keys.ts';
+import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
-import { jobsPerSponsorMax } from '../jobs.ts';
-import { checkTrade, roleOfSide, tradeAdvice } from '../trade.ts';
-import { providerStakeOf, workloadOf } from '../workload.ts';
-import type { Workload } from '../workload.ts';
+import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
+import { dataWords } from '../../data-words.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { idleIf, valueAt } from '../../idle-keys.ts';
+import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';
+import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
-import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
-import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
+import { jobsPerSponsorMax } from '../jobs.ts';
+import { checkTrade, roleOfSide, tradeAdvice } from '../trade.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
+import { providerStakeOf, workloadOf, type Workload } from '../workload.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 
-const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
+  described(withDefault(schema, usual), about);
 
 /** A job's rows are drawn at random, so the words of partitions do not apply. */
 const { partition: _partition, partitionBy: _partitionBy, alpha: _alpha, gamma: _gamma, ...readingWords } = dataWords;
@@ -31,26 +31,37 @@ const { partition: _partition, partitionBy: _partitionBy, alpha: _alpha, gamma: 
 const Words = Schema.Struct({
   ...readingWords,
   dataset: described(readingWords.dataset, 'The data set from which each job draws its rows. A surrogate needs none.'),
-  seed: option(between(0, 0xffff_ffff), 1, 'Seed of the data, and of each job\'s rows and first weights.'),
+  seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
   hidden: option(between(1, networkLimits.hidden), jobDefaults.hidden, 'Width of the hidden layer of an mlp.'),
-  rate: option(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: networkLimits.rate })), jobDefaults.rate, 'Learning rate.'),
+  rate: option(
+    Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: networkLimits.rate })),
+    jobDefaults.rate,
+    'Learning rate.',
+  ),
   inFlight: option(between(1, jobsPerSponsorMax), 16, 'Jobs that one requester has open at a time. Later ones wait.'),
   purpose: option(Name, 'training', 'What the consents allow, and the jobs declare.'),
-  retention: option(DurationUs, '24h', 'How long a consent is valid, by the requester\'s clock.'),
+  retention: option(DurationUs, '24h', "How long a consent is valid, by the requester's clock."),
   revokeAt: option(
-    Schema.NullOr(between(1, Number.MAX_SAFE_INTEGER)), null, 'The height at which requesters revoke their consents and stop posting.',
+    Schema.NullOr(between(1, Number.MAX_SAFE_INTEGER)),
+    null,
+    'The height at which requesters revoke their consents and stop posting.',
   ),
 });
 
 type Words = typeof Words.Type;
 
 /** `train` and `test` are null for a surrogate. */
-export type RequesterOptions = Pick<Words, 'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt'> & {
-  readonly train: BlobRef | null; readonly test: BlobRef | null;
+export type RequesterOptions = Pick<
+  Words,
+  'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt'
+> & {
+  readonly train: BlobRef | null;
+  readonly test: BlobRef | null;
 };
 
-const wordsOf = (section: ValueMap) => ({ ...(section as unknown as Words), partition: 'iid', alpha: 1, gamma: 1, model: null } as const);
+const wordsOf = (section: ValueMap) =>
+  ({ ...(section as unknown as Words), partition: 'iid', alpha: 1, gamma: 1, model: null }) as const;
 
 function refuse(message: string): never {
   throw new SectionRefused(message, []);
@@ -70,30 +81,53 @@ function checkJob(words: Words, workload: Workload, train: Dataset | undefined):
   if (batches.length > bundleBatchesMax) {
     refuse(`a job has ${batches.length} batches, and a provider takes ${bundleBatchesMax}: lower market.steps`);
   }
-  if (bytes > bundleBytesMax) refuse(`a job has ${bytes} bytes of data, and a provider takes ${bundleBytesMax}: lower market.steps`);
+  if (bytes > bundleBytesMax)
+    refuse(`a job has ${bytes} bytes of data, and a provider takes ${bundleBytesMax}: lower market.steps`);
   return stepGas;
 }
 
-function checkMarketOf(words: Words, beside: ValueMap, counts: PrepareInput['counts'], train: Dataset | undefined): void {
+function checkMarketOf(
+  words: Words,
+  beside: ValueMap,
+  counts: PrepareInput['counts'],
+  train: Dataset | undefined,
+): void {
   const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
   const parameters = ledger.market ?? refuse('the ledger has no market for them: write `market: {}` under `ledger`');
   checkTrade({
-    workload, ledger, parameters, stepGas: checkJob(words, workload, train),
+    workload,
+    ledger,
+    parameters,
+    stepGas: checkJob(words, workload, train),
     heads: (side) => ({ count: counts[roleOfSide[side]] ?? 0, key: `nodes.${roleOfSide[side]}` }),
     workerStake: (balance) => providerStakeOf(workload, parameters, balance),
   });
 }
 
 /** The data from which the jobs draw their rows. Throws `SectionRefused`. */
-export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => loadParts(wordsOf(section), input);
+export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) =>
+  loadParts(wordsOf(section), input);
 
 function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
   const [words, { beside, counts }] = [wordsOf(section), input];
-  const parts = beside !== undefined && workloadOf(beside).kind === 'surrogate' ? undefined : requesterDataOf(section, input);
+  const parts =
+    beside !== undefined && workloadOf(beside).kind === 'surrogate' ? undefined : requesterDataOf(section, input);
   if (beside !== undefined) checkMarketOf(words, beside, counts, parts?.train);
   const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt } = words;
-  const blobOf = (data: Dataset | undefined): BlobRef | null => (data === undefined ? null : input.write(encodeDataset(data)));
-  return { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt, train: blobOf(parts?.train), test: blobOf(parts?.test) };
+  const blobOf = (data: Dataset | undefined): BlobRef | null =>
+    data === undefined ? null : input.write(encodeDataset(data));
+  return {
+    seed,
+    batch,
+    hidden,
+    rate,
+    inFlight,
+    purpose,
+    retention,
+    revokeAt,
+    train: blobOf(parts?.train),
+    test: blobOf(parts?.test),
+  };
 }
 
 function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap): string[] {
@@ -101,15 +135,19 @@ function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap):
   const { market } = ledgerOptionsOf(beside);
   const isSteady = beside[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true;
   return [
-    ...(isSteady ? []
-      : ['The market\'s deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.']),
+    ...(isSteady
+      ? []
+      : [
+          "The market's deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.",
+        ]),
     ...(market === undefined ? [] : tradeAdvice(workloadOf(beside), market, counts['provider'] ?? 0)),
   ];
 }
 
 export const requestersSection: SectionDefinition = {
   key: 'requesters',
-  about: 'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
+  about:
+    'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
   files: (section) => dataFiles(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
@@ -117,15 +155,20 @@ export const requestersSection: SectionDefinition = {
   advise,
   idleKeys: [
     idleIf(
-      [...Object.keys(readingWords), 'batch', 'rate'], ({ sections }) => valueAt(sections, 'market.kind') === 'surrogate',
-      'a surrogate learns from no data', 'set market.kind to softmax or mlp',
+      [...Object.keys(readingWords), 'batch', 'rate'],
+      ({ sections }) => valueAt(sections, 'market.kind') === 'surrogate',
+      'a surrogate learns from no data',
+      'set market.kind to softmax or mlp',
     ),
     idleIf(
-      ['hidden'], ({ sections }) => valueAt(sections, 'market.kind') !== 'mlp',
-      'market.kind is not mlp', 'set market.kind to mlp',
+      ['hidden'],
+      ({ sections }) => valueAt(sections, 'market.kind') !== 'mlp',
+      'market.kind is not mlp',
+      'set market.kind to mlp',
     ),
     ...idleReadingKeys,
   ],
 };
 
-export const requesterOptionsOf = (config: ValueMap): RequesterOptions => config[requestersSection.key] as RequesterOptions;
+export const requesterOptionsOf = (config: ValueMap): RequesterOptions =>
+  config[requestersSection.key] as RequesterOptions;

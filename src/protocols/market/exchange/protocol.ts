@@ -1,11 +1,13 @@
-/** The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their blobs. */
+/**
+ * The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their
+ * blobs.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { irrelevant, satisfied, unmet } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { irrelevant, satisfied, unmet, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
-import type { MarketEvents } from '../events.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { MarketEvents } from '../events.ts';
 import { exchangeMessages } from './messages.ts';
 
 const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settled' && state !== null;
@@ -42,19 +44,23 @@ const ticketsHarden: Property<{ first: string | null }> = {
 
 export const exchangeProtocol = defineProtocol({
   name: 'market-exchange',
-  about: 'The parties that the ledger names give each other a job\'s contract, data, models and openings, and verify their digests.',
+  about:
+    "The parties that the ledger names give each other a job's contract, data, models and openings, and verify their digests.",
   version: 1,
   transport: 'stream',
   tolerates: {
     crash: 'any nodes; a party that is down at a deadline loses what the market says',
-    byzantine: 'any parties: a false or missing blob ends in a declined offer, a repeated lease, or a delivery on the chain',
+    byzantine:
+      'any parties: a false or missing blob ends in a declined offer, a repeated lease, or a delivery on the chain',
     liars: ['requester', 'provider', 'auditor'],
   },
   messages: exchangeMessages,
   records: {
     'offer-declined': 'a provider will not take an offer, and why',
-    'training-begun': 'a provider began the steps of a lease; it names itself, so that a fault can wait for one provider',
-    'lease-checked': 'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
+    'training-begun':
+      'a provider began the steps of a lease; it names itself, so that a fault can wait for one provider',
+    'lease-checked':
+      'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
     'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
     'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
@@ -66,7 +72,10 @@ export const exchangeProtocol = defineProtocol({
   phrases: [
     allJobsSettle,
     {
-      name: 'a requester has the model of a settled job', kind: 'eventually', watches: ['job-concluded'], start: () => null,
+      name: 'a requester has the model of a settled job',
+      kind: 'eventually',
+      watches: ['job-concluded'],
+      start: () => null,
       observe: (_, { data }) => (bringsModel(data) ? satisfied : unmet),
     },
     ticketsHarden,
@@ -77,8 +86,13 @@ export const exchangeProtocol = defineProtocol({
     sometimes('a requester demanded a result', 'result-demanded'),
     sometimes('a requester waited for a lower base fee', 'funding-deferred'),
   ],
-  measures: [{
-    name: 'jobAccuracy', about: 'The share of test samples that the model of a settled job of the market classifies correctly.',
-    bounds: { min: 0, max: 1 }, kind: 'job-evaluated', field: 'accuracy',
-  }],
+  measures: [
+    {
+      name: 'jobAccuracy',
+      about: 'The share of test samples that the model of a settled job of the market classifies correctly.',
+      bounds: { min: 0, max: 1 },
+      kind: 'job-evaluated',
+      field: 'accuracy',
+    },
+  ],
 });

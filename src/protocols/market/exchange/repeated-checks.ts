@@ -1,5 +1,6 @@
 /**
- * Shares the finding about an opening between the simulated auditors and the runs that check it, each with its own seed.
+ * Shares the finding about an opening between the simulated auditors and the runs that check it, each with its own
+ * seed.
  *
  * A true product passes Freivalds' check under every seed, so the finding about an opening of true products does not
  * depend on the seed. Any other opening is checked again each time.
@@ -18,6 +19,7 @@ export function sharedFinding(subject: string, check: () => Finding, hasTrueProd
   if (history.finding !== undefined) return history.finding;
   const finding = check();
   history.checks += 1;
-  if (history.checks === checksBeforeSharing && finding !== 'unreadable' && hasTrueProducts()) history.finding = finding;
+  if (history.checks === checksBeforeSharing && finding !== 'unreadable' && hasTrueProducts())
+    history.finding = finding;
   return finding;
 }

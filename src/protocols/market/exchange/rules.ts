@@ -1,8 +1,7 @@
 /** Who may have what of a job, and whether a signed call still fits the job. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Call } from '../calls.ts';
-import { dutyOf } from '../duties.ts';
-import type { Duty } from '../duties.ts';
+import { dutyOf, type Duty } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
 import type { Wanted } from './messages.ts';
 
@@ -12,7 +11,11 @@ export function mayHave(job: MarketJob, offeredNode: NodeId | undefined, node: N
   // Members declare their own nodes, so several seats may name the same one.
   const seats = lease?.seats.filter((seat) => seat.node === node) ?? [];
   if (wanted.kind === 'OpeningWanted') {
-    return seats.some(({ finding }) => finding === null) && lease?.number === wanted.lease && wanted.place < lease.ends.length;
+    return (
+      seats.some(({ finding }) => finding === null) &&
+      lease?.number === wanted.lease &&
+      wanted.place < lease.ends.length
+    );
   }
   const isParty = seats.length > 0 || node === job.node || node === lease?.node || node === offeredNode;
   if (wanted.kind === 'BundleWanted' || wanted.state === job.artifact) return isParty;
@@ -22,8 +25,18 @@ export function mayHave(job: MarketJob, offeredNode: NodeId | undefined, node: N
 export type JobCall = Extract<Call, { readonly job: string }>;
 
 const dutiesOf: { readonly [Type in Exclude<JobCall['type'], 'cancel'>]: readonly Duty[] } = {
-  fund: ['fund'], accept: ['answer'], decline: ['answer'], commit: ['commit'], reveal: ['reveal'], attest: ['audit'], approve: ['review'],
-  dispute: ['audit', 'review'], split: ['split'], choose: ['choose'], witness: ['witness'], claim: ['claim'],
+  fund: ['fund'],
+  accept: ['answer'],
+  decline: ['answer'],
+  commit: ['commit'],
+  reveal: ['reveal'],
+  attest: ['audit'],
+  approve: ['review'],
+  dispute: ['audit', 'review'],
+  split: ['split'],
+  choose: ['choose'],
+  witness: ['witness'],
+  claim: ['claim'],
 };
 
 /** Whether the job still waits for this call of the account in the block of `height`. */
@@ -31,7 +44,11 @@ export function isAwaited(job: MarketJob, account: string, call: JobCall, height
   if (call.type === 'cancel') return (job.status === 'draft' || job.status === 'funded') && height <= job.deadline;
   const duty = dutyOf(job, account, height);
   if (duty === undefined || !dutiesOf[call.type].includes(duty)) return false;
-  if (call.type === 'dispute' && duty === 'review' && job.lease!.review.includes(call.about === 'delivery' ? 'demanded' : 'disputed')) {
+  if (
+    call.type === 'dispute' &&
+    duty === 'review' &&
+    job.lease!.review.includes(call.about === 'delivery' ? 'demanded' : 'disputed')
+  ) {
     return false;
   }
   if ('offer' in call) return call.offer === job.offers;

@@ -2,25 +2,19 @@
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { BlobRef, Sha256 } from '../../../kernel/blobs.ts';
 import { concatBytes, equalBytes, fromHex } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
-import { decodeDataset, selectSamples } from '../../../ml/data/dataset.ts';
-import type { Dataset } from '../../../ml/data/dataset.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { decodeDataset, selectSamples, type Dataset } from '../../../ml/data/dataset.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
 import { partBytes } from '../calls.ts';
 import { claimedCheckpoints, falseSegmentOf } from '../strategies.ts';
-import type { Digest } from '../../chain/simplex/votes.ts';
-import { checkSegment, openSegment, stateIn } from '../work-proof/audits.ts';
-import type { Finding } from '../work-proof/audits.ts';
+import { checkSegment, openSegment, stateIn, type Finding } from '../work-proof/audits.ts';
 import { solveTicket, ticketDigest, ticketGas } from '../work-proof/difficulty.ts';
-import { accuracyOf, makeJob } from '../work-proof/kinds.ts';
-import type { Job, JobKind } from '../work-proof/kinds.ts';
+import { accuracyOf, makeJob, type Job, type JobKind } from '../work-proof/kinds.ts';
 import { fitsWitness, witnessOf } from '../work-proof/referee.ts';
-import { termsOf } from '../work-proof/terms.ts';
-import type { Span, Terms, Work } from '../work-proof/terms.ts';
+import { termsOf, type Span, type Terms, type Work } from '../work-proof/terms.ts';
 import { leastStepGas, stepGasFloor } from '../work-proof/training.ts';
 import { bundleBatchesMax } from './messages.ts';
 import { sharedFinding } from './repeated-checks.ts';
@@ -34,7 +28,9 @@ export interface MarketTask<Input extends ValueMap, Result extends Value> extend
 const smallGas = 2_000_000;
 
 function defineTask<Input extends ValueMap, Result extends Value>(
-  verb: string, gasOf: (input: Input) => number, perform: (input: Input, context: TaskContext) => Result,
+  verb: string,
+  gasOf: (input: Input) => number,
+  perform: (input: Input, context: TaskContext) => Result,
 ): MarketTask<Input, Result> {
   const work = (input: Value): number => gasOf(input as Input);
   const run = (input: Value, context: TaskContext): Value => perform(input as Input, context);
@@ -44,7 +40,11 @@ function defineTask<Input extends ValueMap, Result extends Value>(
 const [bytesType, listType] = [2, 4];
 
 /** The length that the CBOR head at `at` states, and the head's end. Undefined for a head of another major type. */
-function headAt(bytes: Uint8Array, at: number, type: number): { readonly length: number; readonly end: number } | undefined {
+function headAt(
+  bytes: Uint8Array,
+  at: number,
+  type: number,
+): { readonly length: number; readonly end: number } | undefined {
   const short = (bytes[at] ?? 0) - 32 * type;
   if (short < 0 || short > 26) return undefined;
   if (short < 24) return { length: short, end: at + 1 };
@@ -83,20 +83,35 @@ function workOf({ bundle, stepGas = 0 }: OfBundle & Partial<OfWork>, { read }: T
 /** Hashing or copying a byte costs about one gas. */
 const bundleGas = ({ bundle }: OfBundle): number => bundle.bytes;
 
-/** An input shows only the sizes of its blobs. The rest of the floor is within `stepGas`, or `checkFitTask` has refused the job. */
+/**
+ * An input shows only the sizes of its blobs. The rest of the floor is within `stepGas`, or `checkFitTask` has refused
+ * the job.
+ */
 const stepsGas = (steps: number, { stepGas, state }: OfWork & Partial<OfState>): number =>
   steps * Math.max(stepGas, leastStepGas(state?.bytes ?? 0));
 
 /** `train` is null for a surrogate. */
 export type JobRecipe = {
-  readonly kind: JobKind; readonly seed: number; readonly steps: number; readonly stepGas: number; readonly batch: number;
-  readonly hidden: number; readonly rate: number; readonly train: BlobRef | null;
+  readonly kind: JobKind;
+  readonly seed: number;
+  readonly steps: number;
+  readonly stepGas: number;
+  readonly batch: number;
+  readonly hidden: number;
+  readonly rate: number;
+  readonly train: BlobRef | null;
 };
 
 /** A job holds only the rows that its steps use, drawn by its seed. Throws `JobRefused`. */
-export function jobFrom({ kind, seed, steps, stepGas, batch, hidden, rate }: Omit<JobRecipe, 'train'>, train: Dataset | undefined): Job {
+export function jobFrom(
+  { kind, seed, steps, stepGas, batch, hidden, rate }: Omit<JobRecipe, 'train'>,
+  train: Dataset | undefined,
+): Job {
   if (train === undefined) return makeJob(kind, { seed, stepGas });
-  const rows = permutation(train.labels.length, streamOf(childKey(seedKey(seed, 0), 'rows'))).subarray(0, steps * batch);
+  const rows = permutation(train.labels.length, streamOf(childKey(seedKey(seed, 0), 'rows'))).subarray(
+    0,
+    steps * batch,
+  );
   return makeJob(kind, { seed, batch, hidden, rate, data: selectSamples(train, rows) });
 }
 
@@ -105,12 +120,16 @@ export type MadeJob = OfBundle & OfState & { readonly terms: Terms };
 const recipeGas = ({ train }: JobRecipe): number => train?.bytes ?? 0;
 
 export const makeJobTask = defineTask('make-job', recipeGas, (recipe, { read, write, sha256 }): MadeJob => {
-  const { work, state } = jobFrom(recipe, recipe.train === null ? undefined : decodeDataset(read(recipe.train), 'the training set'));
+  const { work, state } = jobFrom(
+    recipe,
+    recipe.train === null ? undefined : decodeDataset(read(recipe.train), 'the training set'),
+  );
   return { bundle: write(encode([work.code, ...work.batches])), state: write(state), terms: termsOf(work, sha256) };
 });
 
 export const checkBundleTask = defineTask(
-  'check-bundle', bundleGas,
+  'check-bundle',
+  bundleGas,
   ({ bundle, terms }: OfBundle & { readonly terms: Terms }, { read, sha256 }): boolean => {
     const bytes = read(bundle);
     const work = batchesIn(bytes) === terms.batches ? workIn(bytes, terms.stepGas) : undefined;
@@ -126,27 +145,45 @@ function fitOf(work: Work, state: Uint8Array): Fit {
   return fitsWitness(work, state) ? 'fits' : 'witnessTooLarge';
 }
 
-export const checkFitTask = defineTask('check-fit', bundleGas, (input: OfBundle & OfState & { readonly stepGas: number }, context): Fit =>
-  fitOf(workOf(input, context), context.read(input.state)));
+export const checkFitTask = defineTask(
+  'check-fit',
+  bundleGas,
+  (input: OfBundle & OfState & { readonly stepGas: number }, context): Fit =>
+    fitOf(workOf(input, context), context.read(input.state)),
+);
 
 export type Trained = { readonly checkpoints: readonly BlobRef[]; readonly falseSegment: number | null };
 
 /** An honest party has `trained` equal to the steps of the span. */
 export const trainTask = defineTask(
-  'train', (input: OfWork & OfState & { readonly segments: number; readonly trained: number }) => stepsGas(input.trained, input),
+  'train',
+  (input: OfWork & OfState & { readonly segments: number; readonly trained: number }) => stepsGas(input.trained, input),
   (input, context): Trained => {
-    const claim = { work: workOf(input, context), state: context.read(input.state), span: input.span, trained: input.trained };
+    const claim = {
+      work: workOf(input, context),
+      state: context.read(input.state),
+      span: input.span,
+      trained: input.trained,
+    };
     const checkpoints = claimedCheckpoints(claim, input.segments).map((state) => context.write(state));
     return { checkpoints, falseSegment: falseSegmentOf(claim, input.segments) };
   },
 );
 
-export const openTask = defineTask('open', (input: OfWork & OfState) => stepsGas(input.span.steps, input), (input, context): BlobRef =>
-  context.write(openSegment(workOf(input, context), context.read(input.state), input.span)));
+export const openTask = defineTask(
+  'open',
+  (input: OfWork & OfState) => stepsGas(input.span.steps, input),
+  (input, context): BlobRef =>
+    context.write(openSegment(workOf(input, context), context.read(input.state), input.span)),
+);
 
 /** `share` is what a check costs beside training the steps. */
 type Check = OfWork & {
-  readonly opening: BlobRef; readonly before: Digest; readonly after: Digest; readonly seed: BlobRef; readonly share: number;
+  readonly opening: BlobRef;
+  readonly before: Digest;
+  readonly after: Digest;
+  readonly seed: BlobRef;
+  readonly share: number;
 };
 
 /** `state` is the one before the segment, which the auditor needs in a dispute. */
@@ -165,7 +202,8 @@ function findingOf(input: Check, context: TaskContext): Finding {
 }
 
 export const checkTask = defineTask(
-  'check', (input: Check) => Math.ceil(stepsGas(input.span.steps, input) * input.share),
+  'check',
+  (input: Check) => Math.ceil(stepsGas(input.span.steps, input) * input.share),
   (input, context): Checked => {
     const { bundle, stepGas, span, opening, before, after } = input;
     const bytes = context.read(opening);
@@ -179,13 +217,20 @@ export const checkTask = defineTask(
   },
 );
 
-export const witnessTask = defineTask('witness', bundleGas, (input: OfBundle & OfState & { readonly step: number }, context): BlobRef =>
-  context.write(witnessOf(workOf(input, context), context.read(input.state), input.step, context.sha256)));
+export const witnessTask = defineTask(
+  'witness',
+  bundleGas,
+  (input: OfBundle & OfState & { readonly step: number }, context): BlobRef =>
+    context.write(witnessOf(workOf(input, context), context.read(input.state), input.step, context.sha256)),
+);
 
 /** Joins the parts of a result that was delivered on the chain. */
 export const appendTask = defineTask(
-  'append', ({ head }: { readonly head: BlobRef | null; readonly chunks: readonly Uint8Array[] }) => (head?.bytes ?? 0) + partBytes,
-  ({ head, chunks }, { read, write }): BlobRef => write(concatBytes(head === null ? new Uint8Array(0) : read(head), ...chunks)),
+  'append',
+  ({ head }: { readonly head: BlobRef | null; readonly chunks: readonly Uint8Array[] }) =>
+    (head?.bytes ?? 0) + partBytes,
+  ({ head, chunks }, { read, write }): BlobRef =>
+    write(concatBytes(head === null ? new Uint8Array(0) : read(head), ...chunks)),
 );
 
 export type Solved = { readonly nonce: number; readonly digest: Digest };
@@ -193,17 +238,31 @@ export type Solved = { readonly nonce: number; readonly digest: Digest };
 /** `target` is hexadecimal. */
 type Puzzle = { readonly challenge: Digest; readonly target: string; readonly first: number; readonly tries: number };
 
-export const ticketTask = defineTask('ticket', ({ tries }: Puzzle) => tries * ticketGas, (puzzle): Solved | null => {
-  const nonce = solveTicket(puzzle.challenge, BigInt(`0x${puzzle.target}`), puzzle.first, puzzle.tries);
-  return nonce === undefined ? null : { nonce, digest: ticketDigest(puzzle.challenge, nonce) };
-});
+export const ticketTask = defineTask(
+  'ticket',
+  ({ tries }: Puzzle) => tries * ticketGas,
+  (puzzle): Solved | null => {
+    const nonce = solveTicket(puzzle.challenge, BigInt(`0x${puzzle.target}`), puzzle.first, puzzle.tries);
+    return nonce === undefined ? null : { nonce, digest: ticketDigest(puzzle.challenge, nonce) };
+  },
+);
 
 /** A state that is no model, as a cheater leaves it, classifies nothing. */
 export const accuracyTask = defineTask(
-  'accuracy', ({ test }: OfState & { readonly test: BlobRef }) => 10 * test.bytes,
+  'accuracy',
+  ({ test }: OfState & { readonly test: BlobRef }) => 10 * test.bytes,
   ({ state, test }, { read }): number => accuracyOf(read(state), decodeDataset(read(test), 'the test set')) ?? 0,
 );
 
 export const exchangeTasks: readonly TaskDefinition[] = [
-  makeJobTask, checkBundleTask, checkFitTask, trainTask, openTask, checkTask, witnessTask, appendTask, ticketTask, accuracyTask,
+  makeJobTask,
+  checkBundleTask,
+  checkFitTask,
+  trainTask,
+  openTask,
+  checkTask,
+  witnessTask,
+  appendTask,
+  ticketTask,
+  accuracyTask,
 ];

@@ -1,8 +1,10 @@
 /** Properties of the beacon and of the audits that it draws. */
-import { always, leaseWords, short, take } from './history.ts';
-import type { ById } from './history.ts';
+import { always, leaseWords, short, take, type ById } from './history.ts';
 
-/** `committed` holds the last round that had opened at each commitment. `closed` is the round that this block closed with a value. */
+/**
+ * `committed` holds the last round that had opened at each commitment. `closed` is the round that this block closed
+ * with a value.
+ */
 type Rounds = { opened: number; committed: ById<number>; closed: number | null };
 
 export const challengesComeLater = always(
@@ -10,30 +12,42 @@ export const challengesComeLater = always(
   (): Rounds => ({ opened: 0, committed: {}, closed: null }),
   {
     'beacon-opened': ({ round }, rounds) => void Object.assign(rounds, { opened: round }),
-    'beacon-closed': ({ round, value }, rounds) => void Object.assign(rounds, { closed: value === null ? null : round }),
+    'beacon-closed': ({ round, value }, rounds) =>
+      void Object.assign(rounds, { closed: value === null ? null : round }),
     'lease-committed'({ job }, { committed, opened }) {
       committed[job] = opened;
     },
     'challenge-drawn'(drawn, { committed, closed }, { isWhole }) {
       const before = take(committed, drawn.job);
-      if (closed !== drawn.round) return `${leaseWords(drawn)} got its challenge where round ${drawn.round} gave no value`;
-      if (before === undefined) return isWhole ? `${leaseWords(drawn)} got a challenge without a commitment` : undefined;
-      return drawn.round > before || `${leaseWords(drawn)} got its challenge from round ${drawn.round}, which opened before its commitment`;
+      if (closed !== drawn.round)
+        return `${leaseWords(drawn)} got its challenge where round ${drawn.round} gave no value`;
+      if (before === undefined)
+        return isWhole ? `${leaseWords(drawn)} got a challenge without a commitment` : undefined;
+      return (
+        drawn.round > before ||
+        `${leaseWords(drawn)} got its challenge from round ${drawn.round}, which opened before its commitment`
+      );
     },
     'lease-ended': ({ job }, { committed }) => void take(committed, job),
     atNewBlock: (rounds) => void Object.assign(rounds, { closed: null }),
   },
 );
 
-export const withholdingAudits = always('a withheld secret makes every audit of its round certain', () => ({ biased: 0 }), {
-  'beacon-closed'({ round, withheld }, memory) {
-    if (withheld.length > 0) memory.biased = round;
+export const withholdingAudits = always(
+  'a withheld secret makes every audit of its round certain',
+  () => ({ biased: 0 }),
+  {
+    'beacon-closed'({ round, withheld }, memory) {
+      if (withheld.length > 0) memory.biased = round;
+    },
+    'challenge-drawn'(drawn, { biased }) {
+      if (drawn.round !== biased) return undefined;
+      return (
+        drawn.cause !== null || `a secret of round ${biased} was withheld, and ${leaseWords(drawn)} is not audited`
+      );
+    },
   },
-  'challenge-drawn'(drawn, { biased }) {
-    if (drawn.round !== biased) return undefined;
-    return drawn.cause !== null || `a secret of round ${biased} was withheld, and ${leaseWords(drawn)} is not audited`;
-  },
-});
+);
 
 const hasRepeats = (items: readonly (string | number)[]): boolean => new Set(items).size < items.length;
 
@@ -44,31 +58,39 @@ export const panelsAreFull = always('an audit draws its full number of different
   'challenge-drawn'(drawn, _, { parameters }) {
     const { cause, auditors, segments, candidates } = drawn;
     if (cause === null) return undefined;
-    if (segments.length === 0 || hasRepeats(segments)) return `the audit of ${leaseWords(drawn)} samples the segments [${segments.join()}]`;
+    if (segments.length === 0 || hasRepeats(segments))
+      return `the audit of ${leaseWords(drawn)} samples the segments [${segments.join()}]`;
     if (hasRepeats(auditors)) return `the audit of ${leaseWords(drawn)} drew an auditor twice`;
     const due = parameters === null ? auditors.length : Math.min(candidates, panelsDrawn * parameters.panel);
-    return auditors.length === due || `the audit of ${leaseWords(drawn)} drew ${auditors.length} of ${candidates} auditors, not ${due}`;
+    return (
+      auditors.length === due ||
+      `the audit of ${leaseWords(drawn)} drew ${auditors.length} of ${candidates} auditors, not ${due}`
+    );
   },
 });
 
 /** `isRefuted`: a challenger has won a dispute about a sampled segment. */
 type Confirmed = { auditors: string[]; isRefuted: boolean };
 
-export const auditorsLoseForCause = always('an auditor is convicted only for confirming a wrong segment', (): ById<Confirmed> => ({}), {
-  'lease-begun'({ job }, leases) {
-    leases[job] = { auditors: [], isRefuted: false };
+export const auditorsLoseForCause = always(
+  'an auditor is convicted only for confirming a wrong segment',
+  (): ById<Confirmed> => ({}),
+  {
+    'lease-begun'({ job }, leases) {
+      leases[job] = { auditors: [], isRefuted: false };
+    },
+    'lease-attested'({ job, auditor, finding }, leases) {
+      if (finding === 'sound') leases[job]?.auditors.push(auditor);
+    },
+    'dispute-resolved': ({ job, subject, challenger, winner }, leases) =>
+      void Object.assign(leases[job] ?? {}, { isRefuted: subject === 'segment' && winner === challenger }),
+    'market-charged'({ job, account, for: charge }, leases, { isWhole }) {
+      const lease = job === null ? undefined : leases[job];
+      if (charge !== 'falseAttestation' || (lease === undefined && !isWhole)) return undefined;
+      const isGuilty = lease?.isRefuted === true && lease.auditors.includes(account);
+      if (isGuilty) lease.auditors = lease.auditors.filter((other) => other !== account);
+      return isGuilty || `auditor ${short(account)} was slashed, but no dispute refuted a segment that it confirmed`;
+    },
+    'lease-ended': ({ job }, leases) => void take(leases, job),
   },
-  'lease-attested'({ job, auditor, finding }, leases) {
-    if (finding === 'sound') leases[job]?.auditors.push(auditor);
-  },
-  'dispute-resolved': ({ job, subject, challenger, winner }, leases) =>
-    void Object.assign(leases[job] ?? {}, { isRefuted: subject === 'segment' && winner === challenger }),
-  'market-charged'({ job, account, for: charge }, leases, { isWhole }) {
-    const lease = job === null ? undefined : leases[job];
-    if (charge !== 'falseAttestation' || (lease === undefined && !isWhole)) return undefined;
-    const isGuilty = lease?.isRefuted === true && lease.auditors.includes(account);
-    if (isGuilty) lease.auditors = lease.auditors.filter((other) => other !== account);
-    return isGuilty || `auditor ${short(account)} was slashed, but no dispute refuted a segment that it confirmed`;
-  },
-  'lease-ended': ({ job }, leases) => void take(leases, job),
-});
+);

@@ -1,37 +1,42 @@
 /** Properties of disputes: who may open one, its deposit, and its verdict. */
-import { toBigInt as big } from '../../../kernel/integers.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
-import { always, forgetJob, leaseWords, short, take } from './history.ts';
-import type { ById } from './history.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import { always, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
-/** `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may still open. */
+/**
+ * `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may
+ * still open.
+ */
 type Rights = { sponsor: string; drawn: readonly string[]; rights: string[] };
 
-export const challengersHaveStanding = always('a challenger is the sponsor or an auditor of the lease', (): ById<Rights> => ({}), {
-  'job-drafted'({ job, sponsor }, jobs) {
-    jobs[job] = { sponsor, drawn: [], rights: [] };
+export const challengersHaveStanding = always(
+  'a challenger is the sponsor or an auditor of the lease',
+  (): ById<Rights> => ({}),
+  {
+    'job-drafted'({ job, sponsor }, jobs) {
+      jobs[job] = { sponsor, drawn: [], rights: [] };
+    },
+    'challenge-drawn'({ job: id, auditors }, jobs) {
+      const job = jobs[id];
+      // The sponsor may dispute the work, and demand the result before and after that.
+      if (job !== undefined) [job.drawn, job.rights] = [auditors, [job.sponsor, job.sponsor, job.sponsor]];
+    },
+    'lease-attested'({ job: id, auditor, finding }, jobs) {
+      const job = jobs[id];
+      if (job === undefined || !job.drawn.includes(auditor)) return;
+      job.drawn = job.drawn.filter((other) => other !== auditor);
+      // This dispute may delete a delivered result, which the sponsor may then demand again.
+      if (finding === 'disputed') job.rights.push(auditor, job.sponsor);
+    },
+    'job-moved'({ job, from, to, by }, jobs) {
+      const rights = jobs[job]?.rights;
+      if (rights === undefined || to !== 'disputed' || from === to) return undefined;
+      const place = rights.findIndex((account) => account === by);
+      if (place >= 0) rights.splice(place, 1);
+      return place >= 0 || `${short(by ?? 'a block')} disputed job ${short(job)}, and had no right to, or had used it`;
+    },
+    'job-closed': forgetJob,
   },
-  'challenge-drawn'({ job: id, auditors }, jobs) {
-    const job = jobs[id];
-    // The sponsor may dispute the work, and demand the result before and after that.
-    if (job !== undefined) [job.drawn, job.rights] = [auditors, [job.sponsor, job.sponsor, job.sponsor]];
-  },
-  'lease-attested'({ job: id, auditor, finding }, jobs) {
-    const job = jobs[id];
-    if (job === undefined || !job.drawn.includes(auditor)) return;
-    job.drawn = job.drawn.filter((other) => other !== auditor);
-    // This dispute may delete a delivered result, which the sponsor may then demand again.
-    if (finding === 'disputed') job.rights.push(auditor, job.sponsor);
-  },
-  'job-moved'({ job, from, to, by }, jobs) {
-    const rights = jobs[job]?.rights;
-    if (rights === undefined || to !== 'disputed' || from === to) return undefined;
-    const place = rights.findIndex((account) => account === by);
-    if (place >= 0) rights.splice(place, 1);
-    return place >= 0 || `${short(by ?? 'a block')} disputed job ${short(job)}, and had no right to, or had used it`;
-  },
-  'job-closed': forgetJob,
-});
+);
 
 export const depositsFollowPay = always('a deposit is its share of the pay, in tokens', (): ById<Unsigned> => ({}), {
   'lease-begun'({ job, pay }, pays) {
@@ -47,7 +52,9 @@ export const depositsFollowPay = always('a deposit is its share of the pay, in t
   'lease-ended': ({ job }, pays) => void take(pays, job),
 });
 
-/** Of this block: the latest lock of a deposit that opened or ended, and the deposits of the disputes that were opened. */
+/**
+ * Of this block: the latest lock of a deposit that opened or ended, and the deposits of the disputes that were opened.
+ */
 type Deposits = { lock: { account: string; amount: Unsigned | null } | null; opened: Unsigned[] };
 
 export const depositsAreLocked = always(
@@ -63,13 +70,17 @@ export const depositsAreLocked = always(
     'dispute-opened'(dispute, deposits) {
       const { lock } = deposits;
       [deposits.lock, deposits.opened] = [null, [...deposits.opened, dispute.deposit]];
-      const isLocked = lock?.account === dispute.challenger && lock.amount !== null && big(lock.amount) === big(dispute.deposit);
+      const isLocked =
+        lock?.account === dispute.challenger && lock.amount !== null && big(lock.amount) === big(dispute.deposit);
       return isLocked || `the dispute about ${leaseWords(dispute)} began without a lock of its deposit`;
     },
     'dispute-resolved'(dispute, deposits) {
       const { lock } = deposits;
       deposits.lock = null;
-      return (lock?.account === dispute.challenger && lock.amount === null) || `a deposit outlived a dispute on ${leaseWords(dispute)}`;
+      return (
+        (lock?.account === dispute.challenger && lock.amount === null) ||
+        `a deposit outlived a dispute on ${leaseWords(dispute)}`
+      );
     },
     // The sums are taken from the entries of the state, so they show a lock that no balance has paid for.
     'block-settled'({ height, minted, before, after }, { opened }) {
@@ -93,6 +104,9 @@ export const refereeDecides = always('the step that the referee ran decides its 
     const step = take(judged, job);
     if (by !== 'referee' || subject === 'delivery') return undefined;
     if (step === undefined) return `the referee decided about ${leaseWords(dispute)} without running a step`;
-    return winner === (step.isUpheld ? step.defender : challenger) || `the dispute about ${leaseWords(dispute)} went against the referee`;
+    return (
+      winner === (step.isUpheld ? step.defender : challenger) ||
+      `the dispute about ${leaseWords(dispute)} went against the referee`
+    );
   },
 });

@@ -1,13 +1,21 @@
 /**
  * Makes one history of what several validators report, so that a property judges each event once and in order.
  *
- * A validator reports the events of a block in order, but it may stop between two, skip blocks or repeat them. An event counts when its
- * place lies beyond all earlier ones. If no validator has reported some block to its end, a property forgets what it knew.
+ * A validator reports the events of a block in order, but it may stop between two, skip blocks or repeat them. An event
+ * counts when its place lies beyond all earlier ones. If no validator has reported some block to its end, a property
+ * forgets what it knew.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
 import type { MarketParameters } from '../parameters.ts';
 
@@ -17,7 +25,10 @@ export type ById<Item> = { [id: string]: Item };
 /** What is wrong; true if the property applied and holds; undefined if the event was only noted. */
 export type Judgement = string | true | undefined;
 
-/** `isWhole`: nothing was forgotten, so what the memory lacks did not happen. `parameters` is null until they are reported. */
+/**
+ * `isWhole`: nothing was forgotten, so what the memory lacks did not happen. `parameters` is null until they are
+ * reported.
+ */
 export type Known = { height: number; isWhole: boolean; parameters: MarketParameters | null };
 
 type Judges<Memory> = { [Kind in keyof Events]?: (data: Observed<Kind>, memory: Memory, known: Known) => Judgement } & {
@@ -25,7 +36,10 @@ type Judges<Memory> = { [Kind in keyof Events]?: (data: Observed<Kind>, memory: 
   atNewBlock?: (memory: Memory, known: Known) => Judgement;
 };
 
-/** `ended` is the highest block that some validator has reported to its end, and `reporting` is the block that each has begun. */
+/**
+ * `ended` is the highest block that some validator has reported to its end, and `reporting` is the block that each has
+ * begun.
+ */
 type History<Memory> = Known & { index: number; ended: number; reporting: { [node: NodeId]: number }; memory: Memory };
 
 /** Whether a block is missing before this one. */
@@ -35,20 +49,25 @@ function followsGap(history: History<unknown>, node: NodeId, height: number): bo
   return height > history.height && history.ended < height - 1;
 }
 
-export function always<Memory extends ValueMap>(name: string, fresh: () => Memory, judges: Judges<Memory>): Property<History<Memory>> {
+export function always<Memory extends ValueMap>(
+  name: string,
+  fresh: () => Memory,
+  judges: Judges<Memory>,
+): Property<History<Memory>> {
   const { atNewBlock, ...ofKinds } = judges;
 
   function judgementOf(history: History<Memory>, { kind, node, data }: Observation): Judgement {
     if (kind === 'world-restored') return void delete history.reporting[node];
     const [height, index] = [data['height'] as number, kind === 'block-finalized' ? -1 : (data['index'] as number)];
-    if (kind === 'block-finalized' && followsGap(history, node, height)) [history.memory, history.isWhole] = [fresh(), false];
+    if (kind === 'block-finalized' && followsGap(history, node, height))
+      [history.memory, history.isWhole] = [fresh(), false];
     if (kind === 'market-opened') history.parameters ??= data as MarketParameters;
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
     const isNewBlock = height > history.height;
     [history.height, history.index] = [height, index];
     const ofBlock = isNewBlock ? atNewBlock?.(history.memory, history) : undefined;
     const ofEvent = ofKinds[kind as keyof Events]?.(data as never, history.memory, history);
-    return typeof ofBlock === 'string' ? ofBlock : ofEvent ?? ofBlock;
+    return typeof ofBlock === 'string' ? ofBlock : (ofEvent ?? ofBlock);
   }
 
   return {
@@ -59,14 +78,18 @@ export function always<Memory extends ValueMap>(name: string, fresh: () => Memor
     observe(history, observation): Outcome {
       const judgement = judgementOf(history, observation);
       if (typeof judgement !== 'string') return judgement === true ? satisfied : irrelevant;
-      return violated(judgement, factOf(observation, `${observation.node} observed ${observation.kind} at height ${history.height}`));
+      return violated(
+        judgement,
+        factOf(observation, `${observation.node} observed ${observation.kind} at height ${history.height}`),
+      );
     },
   };
 }
 
 export const short = (hex: string): string => hex.slice(0, 8);
 
-export const leaseWords = ({ job, lease }: { job: string; lease: number }): string => `lease ${lease} of job ${short(job)}`;
+export const leaseWords = ({ job, lease }: { job: string; lease: number }): string =>
+  `lease ${lease} of job ${short(job)}`;
 
 /** The judge of `job-closed` for a memory by job. A run may have thousands. */
 export const forgetJob = ({ job }: { job: string }, memory: ById<unknown>): undefined => void delete memory[job];

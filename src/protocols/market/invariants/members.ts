@@ -1,7 +1,6 @@
 /** Properties of workers and auditors: their tickets, their speed and their withdrawal. */
 import { pow } from '../../../kernel/arithmetic.ts';
-import { always, short } from './history.ts';
-import type { ById } from './history.ts';
+import { always, short, type ById } from './history.ts';
 
 export const ticketsMeetTargets = always('a ticket meets all 256 bits of its target', () => ({}), {
   'member-joined'({ account, role, ticket, target }) {
@@ -16,16 +15,26 @@ export const ticketsMeetTargets = always('a ticket meets all 256 bits of its tar
 const targetTolerance = 0.001;
 
 /** `due` is the height by which the schedule would have admitted all workers so far. */
-export const targetsFollowSchedule = always('the target of tickets follows from heights and admissions alone', () => ({ due: 0 }), {
-  'member-joined'({ account, target, height }, schedule, { isWhole, parameters }) {
-    if (target === null || parameters === null || !isWhole) return undefined;
-    const ahead = Math.max(0, schedule.due - height);
-    schedule.due = height + ahead + parameters.admissionBlocks;
-    const [given, due] = [Number(BigInt(`0x${target}`)), pow(2, 256 - ahead / parameters.admissionHalfLife) / parameters.ticketTries];
-    const isScheduled = Math.abs(given - due) <= targetTolerance * due + 1;
-    return isScheduled || `the target of worker ${short(account)} was ${Math.round((100 * given) / due)}% of what the schedule gives`;
+export const targetsFollowSchedule = always(
+  'the target of tickets follows from heights and admissions alone',
+  () => ({ due: 0 }),
+  {
+    'member-joined'({ account, target, height }, schedule, { isWhole, parameters }) {
+      if (target === null || parameters === null || !isWhole) return undefined;
+      const ahead = Math.max(0, schedule.due - height);
+      schedule.due = height + ahead + parameters.admissionBlocks;
+      const [given, due] = [
+        Number(BigInt(`0x${target}`)),
+        pow(2, 256 - ahead / parameters.admissionHalfLife) / parameters.ticketTries,
+      ];
+      const isScheduled = Math.abs(given - due) <= targetTolerance * due + 1;
+      return (
+        isScheduled ||
+        `the target of worker ${short(account)} was ${Math.round((100 * given) / due)}% of what the schedule gives`
+      );
+    },
   },
-});
+);
 
 export const speedIsMeasured = always('only its own leases change the speed of a worker', (): ById<number> => ({}), {
   'member-joined'({ account, role }, speeds, { parameters }) {
@@ -38,7 +47,10 @@ export const speedIsMeasured = always('only its own leases change the speed of a
   'lease-offered'({ worker, speed }, speeds) {
     const measured = speeds[worker];
     if (measured === undefined) return undefined;
-    return speed === measured || `worker ${short(worker)} got an offer for the speed ${speed}, and was measured at ${measured}`;
+    return (
+      speed === measured ||
+      `worker ${short(worker)} got an offer for the speed ${speed}, and was measured at ${measured}`
+    );
   },
 });
 
@@ -63,6 +75,9 @@ export const stakeStaysBonded = always('no member withdraws its stake before its
     if (bond === undefined) return undefined;
     if (bond.leftAt === null || bond.leases > 0) return `member ${short(account)} withdrew while it took part`;
     const freeAt = bond.leftAt + (parameters?.leaveBlocks ?? 1);
-    return height >= freeAt || `member ${short(account)} withdrew at height ${height}, and its stake was bonded until ${freeAt}`;
+    return (
+      height >= freeAt ||
+      `member ${short(account)} withdrew at height ${height}, and its stake was bonded until ${freeAt}`
+    );
   },
 });

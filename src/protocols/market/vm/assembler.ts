@@ -2,10 +2,8 @@
 import { assert } from '../../../kernel/assert.ts';
 import { editDistance } from '../../../kernel/misspelt.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import { codeHeaderBytes, encodeProgram, instructionBytes, noIntegers, wordsOf } from './bytecode.ts';
-import type { Instruction } from './bytecode.ts';
-import { instructionKinds } from './instructions.ts';
-import type { InstructionKind } from './instructions.ts';
+import { codeHeaderBytes, encodeProgram, instructionBytes, noIntegers, wordsOf, type Instruction } from './bytecode.ts';
+import { instructionKinds, type InstructionKind } from './instructions.ts';
 import { codeBytesMax, integerMax, integerMin, localsMax } from './limits.ts';
 
 /** Lines and columns count from 1. */
@@ -19,7 +17,9 @@ export interface Problem extends Place {
 }
 
 /** `places` has the place of each instruction. */
-export type Assembly = { readonly code: Uint8Array; readonly places: readonly Place[] } | { readonly problems: readonly Problem[] };
+export type Assembly =
+  | { readonly code: Uint8Array; readonly places: readonly Place[] }
+  | { readonly problems: readonly Problem[] };
 
 interface Word extends Place {
   readonly text: string;
@@ -36,7 +36,8 @@ const nameCharactersMax = 64;
 const kindsByName = new Map<string, InstructionKind>(instructionKinds.map((kind) => [kind.name, kind]));
 
 const isName = (text: string): boolean => text.length <= nameCharactersMax && /^[A-Za-z_][\w.-]*$/u.test(text);
-const quoted = (text: string): string => `"${printable(text.slice(0, nameCharactersMax))}${text.length > nameCharactersMax ? '…' : ''}"`;
+const quoted = (text: string): string =>
+  `"${printable(text.slice(0, nameCharactersMax))}${text.length > nameCharactersMax ? '…' : ''}"`;
 
 /** A question about the nearest candidate, or else the advice. */
 function nearestOr(text: string, candidates: Iterable<string>, advice: string): string {
@@ -63,7 +64,10 @@ class Assembler {
   readonly #labels = new Map<string, { readonly index: number; readonly line: number }>();
   readonly #locals = new Map<string, number>();
 
-  /** The message is a function, because the search for a nearest name is not worth its time for a problem that is not shown. */
+  /**
+   * The message is a function, because the search for a nearest name is not worth its time for a problem that is not
+   * shown.
+   */
   refuse({ line, column }: Place, message: () => string): undefined {
     if (this.problems.length < problemsMax) this.problems.push({ line, column, message: message() });
     return undefined;
@@ -90,7 +94,10 @@ class Assembler {
     const used = this.statements.filter(({ head }) => kindsByName.get(head.text)?.operand === 'local');
     const taken = new Set(used.map(({ operands }) => integerIn(operands[0]?.text ?? '')));
     let next = 0;
-    for (const { head, operands: [word] } of used) {
+    for (const {
+      head,
+      operands: [word],
+    } of used) {
       if (head.text !== 'store' || word === undefined || !isName(word.text) || this.#locals.has(word.text)) continue;
       while (taken.has(next)) next++;
       this.#locals.set(word.text, next++);
@@ -103,14 +110,21 @@ class Assembler {
       return this.refuse(head, () => `${quoted(head.text)} is not an instruction; comments begin with ";"`);
     }
     if (kind === undefined) {
-      return this.refuse(head, () => `${quoted(head.text)} is not an instruction; ${nearestOr(head.text, kindsByName.keys(), listAdvice)}`);
+      return this.refuse(
+        head,
+        () => `${quoted(head.text)} is not an instruction; ${nearestOr(head.text, kindsByName.keys(), listAdvice)}`,
+      );
     }
     const wanted = kind.operand === 'none' ? 0 : 1;
     if (operands.length < wanted) return this.refuse(head, () => `${kind.name} needs ${operandInWords(kind)}`);
-    if (kind.operand === 'integers') return { kind, operand: 0, integers: operands.map((word) => this.#integer(word) ?? 0) };
+    if (kind.operand === 'integers')
+      return { kind, operand: 0, integers: operands.map((word) => this.#integer(word) ?? 0) };
     if (operands.length > wanted) {
       const takes = wanted === 0 ? 'its values from the stack and no operand' : 'one operand';
-      return this.refuse(operands[wanted]!, () => `${kind.name} takes ${takes}; write one instruction a line, and comments after ";"`);
+      return this.refuse(
+        operands[wanted]!,
+        () => `${kind.name} takes ${takes}; write one instruction a line, and comments after ";"`,
+      );
     }
     const operand = wanted === 0 ? 0 : this.#operand(kind, operands[0]!);
     return operand === undefined ? undefined : { kind, operand, integers: noIntegers };
@@ -118,18 +132,26 @@ class Assembler {
 
   #integer(word: Word): number | undefined {
     const integer = integerIn(word.text);
-    if (integer === undefined) return this.refuse(word, () => `${quoted(word.text)} is not an integer; write it like 7, -1_000 or 0xff`);
+    if (integer === undefined)
+      return this.refuse(word, () => `${quoted(word.text)} is not an integer; write it like 7, -1_000 or 0xff`);
     if (integer >= integerMin && integer <= integerMax) return integer;
-    return this.refuse(word, () => `${quoted(word.text)} does not fit 32 bits; write an integer from ${integerMin} to ${integerMax}`);
+    return this.refuse(
+      word,
+      () => `${quoted(word.text)} does not fit 32 bits; write an integer from ${integerMin} to ${integerMax}`,
+    );
   }
 
   #local(word: Word): number | undefined {
     const { text } = word;
     const local = integerIn(text) ?? this.#locals.get(text);
     if (local !== undefined && local >= 0 && local < localsMax) return local;
-    if (local !== undefined) return this.refuse(word, () => `a program has ${localsMax} locals, from 0 to ${localsMax - 1}; use one again`);
+    if (local !== undefined)
+      return this.refuse(word, () => `a program has ${localsMax} locals, from 0 to ${localsMax - 1}; use one again`);
     if (!isName(text)) return this.refuse(word, () => `${quoted(text)} is not a name for a local; ${namesAdvice}`);
-    return this.refuse(word, () => `the local "${text}" is never stored; ${nearestOr(text, this.#locals.keys(), `add "store ${text}"`)}`);
+    return this.refuse(
+      word,
+      () => `the local "${text}" is never stored; ${nearestOr(text, this.#locals.keys(), `add "store ${text}"`)}`,
+    );
   }
 
   #operand(kind: InstructionKind, word: Word): number | undefined {
@@ -138,11 +160,15 @@ class Assembler {
     if (kind.operand === 'local') return this.#local(word);
     if (kind.operand === 'target') {
       const advice = 'write its name and ":" before an instruction';
-      return this.#labels.get(text)?.index
-        ?? this.refuse(word, () => `there is no label ${quoted(text)}; ${nearestOr(text, this.#labels.keys(), advice)}`);
+      return (
+        this.#labels.get(text)?.index ??
+        this.refuse(word, () => `there is no label ${quoted(text)}; ${nearestOr(text, this.#labels.keys(), advice)}`)
+      );
     }
     const index = wordsOf(kind.operand)!.indexOf(text);
-    return index >= 0 ? index : this.refuse(word, () => `${kind.name} needs ${operandInWords(kind)}, not ${quoted(text)}`);
+    return index >= 0
+      ? index
+      : this.refuse(word, () => `${kind.name} needs ${operandInWords(kind)}, not ${quoted(text)}`);
   }
 }
 
@@ -160,10 +186,20 @@ function operandInWords({ operand }: InstructionKind): string {
 export function assemble(source: string): Assembly {
   const start = { line: 1, column: 1 };
   if (source.length > sourceCharactersMax) {
-    return { problems: [{ ...start, message: `the source has more than ${sourceCharactersMax} characters; pass large tables as inputs` }] };
+    return {
+      problems: [
+        {
+          ...start,
+          message: `the source has more than ${sourceCharactersMax} characters; pass large tables as inputs`,
+        },
+      ],
+    };
   }
   const assembler = new Assembler();
-  source.replace(/^\uFEFF/u, '').split(/\r\n?|\n/u).forEach((text, index) => assembler.readLine(text, index + 1));
+  source
+    .replace(/^\uFEFF/u, '')
+    .split(/\r\n?|\n/u)
+    .forEach((text, index) => assembler.readLine(text, index + 1));
   assembler.numberLocals();
   const program: Instruction[] = [];
   let bytes = codeHeaderBytes;
@@ -173,18 +209,27 @@ export function assemble(source: string): Assembly {
     program.push(instruction);
     bytes += instructionBytes(instruction);
     if (bytes <= codeBytesMax) continue;
-    assembler.refuse(statement.head, () => `the code exceeds ${codeBytesMax} bytes here; use loops, and pass large tables as inputs`);
+    assembler.refuse(
+      statement.head,
+      () => `the code exceeds ${codeBytesMax} bytes here; use loops, and pass large tables as inputs`,
+    );
     break;
   }
-  if (assembler.statements.length === 0) assembler.refuse(start, () => 'the program has no instruction; write one, such as "halt"');
-  if (assembler.problems.length > 0) return { problems: assembler.problems.sort((a, b) => a.line - b.line || a.column - b.column) };
-  return { code: encodeProgram(program), places: assembler.statements.map(({ head: { line, column } }) => ({ line, column })) };
+  if (assembler.statements.length === 0)
+    assembler.refuse(start, () => 'the program has no instruction; write one, such as "halt"');
+  if (assembler.problems.length > 0)
+    return { problems: assembler.problems.sort((a, b) => a.line - b.line || a.column - b.column) };
+  return {
+    code: encodeProgram(program),
+    places: assembler.statements.map(({ head: { line, column } }) => ({ line, column })),
+  };
 }
 
 /** The code of a source that is part of a program, where a problem is a bug. */
 export function assembled(source: string): Uint8Array {
   const assembly = assemble(source);
-  const problems = 'problems' in assembly ? assembly.problems.map(({ line, column, message }) => `${line}:${column}: ${message}`) : [];
+  const problems =
+    'problems' in assembly ? assembly.problems.map(({ line, column, message }) => `${line}:${column}: ${message}`) : [];
   assert('code' in assembly, `a built-in contract does not assemble: ${problems.join('; ')}`);
   return assembly.code;
 }

@@ -1,9 +1,8 @@
 /**
- * Programs as bytes: "OVM", the version, and the instructions. Each is an opcode and its operand, little-endian. A program has exactly
- * one form. Jumps name an instruction by its index, so none can land inside an operand.
+ * Programs as bytes: "OVM", the version, and the instructions. Each is an opcode and its operand, little-endian. A
+ * program has exactly one form. Jumps name an instruction by its index, so none can land inside an operand.
  */
-import { choices, instructionKinds } from './instructions.ts';
-import type { InstructionKind, OperandKind } from './instructions.ts';
+import { choices, instructionKinds, type InstructionKind, type OperandKind } from './instructions.ts';
 import { codeBytesMax } from './limits.ts';
 
 export const bytecodeVersion = 1;
@@ -34,12 +33,15 @@ function operandBytes(operand: OperandKind): number {
   return operand === 'target' || operand === 'integers' ? 2 : 1;
 }
 
-export const instructionBytes = ({ kind, integers }: Instruction): number => 1 + operandBytes(kind.operand) + 4 * integers.length;
+export const instructionBytes = ({ kind, integers }: Instruction): number =>
+  1 + operandBytes(kind.operand) + 4 * integers.length;
 
 export const isBytecode = (bytes: Uint8Array): boolean => magic.every((byte, index) => bytes[index] === byte);
 
 export function encodeProgram(program: Program): Uint8Array {
-  const bytes = new Uint8Array(program.reduce((sum, instruction) => sum + instructionBytes(instruction), codeHeaderBytes));
+  const bytes = new Uint8Array(
+    program.reduce((sum, instruction) => sum + instructionBytes(instruction), codeHeaderBytes),
+  );
   const view = new DataView(bytes.buffer);
   bytes.set([...magic, bytecodeVersion]);
   let at = codeHeaderBytes;
@@ -87,10 +89,14 @@ export const wordsOf = (operand: OperandKind): readonly string[] | undefined =>
 export function decodeProgram(bytes: Uint8Array): Program | CodeRefusal {
   const malformed = (message: string): CodeRefusal => ({ trap: 'malformedCode', message });
   if (bytes.length > codeBytesMax) return { trap: 'codeTooLarge', message: `it has more than ${codeBytesMax} bytes` };
-  if (bytes.length < codeHeaderBytes || !isBytecode(bytes)) return malformed('it does not begin with "OVM" and a version');
+  if (bytes.length < codeHeaderBytes || !isBytecode(bytes))
+    return malformed('it does not begin with "OVM" and a version');
   const version = bytes[magic.length];
   if (version !== bytecodeVersion) {
-    return { trap: 'unknownVersion', message: `it has version ${version}, and this machine runs version ${bytecodeVersion}` };
+    return {
+      trap: 'unknownVersion',
+      message: `it has version ${version}, and this machine runs version ${bytecodeVersion}`,
+    };
   }
   const program: Instruction[] = [];
   for (let at = codeHeaderBytes; at < bytes.length;) {

@@ -1,6 +1,7 @@
 /**
- * A whole machine as bytes: "OVC", the version, and a list of tensors. The first is the code. The second holds the next instruction,
- * the steps, the gas in two halves, and the numbers of the locals that are set. Those locals follow, and then the stack.
+ * A whole machine as bytes: "OVC", the version, and a list of tensors. The first is the code. The second holds the next
+ * instruction, the steps, the gas in two halves, and the numbers of the locals that are set. Those locals follow, and
+ * then the stack.
  */
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { bytecodeVersion, decodeProgram } from './bytecode.ts';
@@ -25,7 +26,13 @@ const gasHalf = 1 << 27;
 export const isCheckpointFile = (bytes: Uint8Array): boolean => magic.every((byte, index) => bytes[index] === byte);
 
 export function encodeCheckpoint({ code, at, steps, gas, locals, stack }: Checkpoint): Uint8Array {
-  const registers = Int32Array.of(at, steps, Math.floor(gas / gasHalf), gas % gasHalf, ...locals.map(({ local }) => local));
+  const registers = Int32Array.of(
+    at,
+    steps,
+    Math.floor(gas / gasHalf),
+    gas % gasHalf,
+    ...locals.map(({ local }) => local),
+  );
   const vectors = [code, registers].map((values) => ({ shape: [values.length], values }));
   const tensors = [...vectors, ...locals.map(({ tensor }) => tensor), ...stack];
   return concatBytes(Uint8Array.of(...magic, bytecodeVersion), encodeTensors(tensors));
@@ -41,11 +48,17 @@ export function decodeCheckpoint(bytes: Uint8Array): Checkpoint | undefined {
   const [at = 0, steps = 0, high = 0, low = 0, ...numbers] = registers;
   const gas = high * gasHalf + low;
   const program = decodeProgram(code);
-  const sound = !('trap' in program) && program[at - 1]?.kind.name === 'checkpoint'
-    && registers.every((register) => register >= 0) && steps <= stepsMax && low < gasHalf && Number.isSafeInteger(gas)
-    && numbers.every((local, index) => local < (numbers[index + 1] ?? localsMax))
-    && tensors.length >= numbers.length && tensors.length - numbers.length <= stackMax
-    && tensors.reduce((held, { values }) => held + values.length, 0) <= heldMax;
+  const sound =
+    !('trap' in program) &&
+    program[at - 1]?.kind.name === 'checkpoint' &&
+    registers.every((register) => register >= 0) &&
+    steps <= stepsMax &&
+    low < gasHalf &&
+    Number.isSafeInteger(gas) &&
+    numbers.every((local, index) => local < (numbers[index + 1] ?? localsMax)) &&
+    tensors.length >= numbers.length &&
+    tensors.length - numbers.length <= stackMax &&
+    tensors.reduce((held, { values }) => held + values.length, 0) <= heldMax;
   if (!sound) return undefined;
   const locals = numbers.map((local, index) => ({ local, tensor: tensors[index]! }));
   return { code, at, steps, gas, locals, stack: tensors.slice(numbers.length) };

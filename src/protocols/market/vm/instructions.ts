@@ -13,7 +13,10 @@ export const choices = {
 
 export type OperandKind = 'none' | 'integer' | 'integers' | 'local' | 'target' | keyof typeof choices;
 
-/** Name, opcode, operand, and the gas for every 16 elements. A change of any number here makes a new version of the bytecode. */
+/**
+ * Name, opcode, operand, and the gas for every 16 elements. A change of any number here makes a new version of the
+ * bytecode.
+ */
 const rows = [
   ['halt', 0x01, 'none', 0],
   ['fail', 0x02, 'none', 0],
@@ -75,7 +78,12 @@ export interface InstructionKind {
   readonly rate: number;
 }
 
-export const instructionKinds: readonly InstructionKind[] = rows.map(([name, opcode, operand, rate]) => ({ name, opcode, operand, rate }));
+export const instructionKinds: readonly InstructionKind[] = rows.map(([name, opcode, operand, rate]) => ({
+  name,
+  opcode,
+  operand,
+  rate,
+}));
 
 /** Prices that do not depend on the kind of instruction. One gas is about a nanosecond of a present processor. */
 export const prices = {

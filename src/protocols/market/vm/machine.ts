@@ -1,25 +1,28 @@
-/** Runs programs. Code, inputs and gas limit decide the outcome, bit for bit; no bytes and no tensors make a run throw. */
+/**
+ * Runs programs. Code, inputs and gas limit decide the outcome, bit for bit; no bytes and no tensors make a run throw.
+ */
 import { assert } from '../../../kernel/assert.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
-import { decodeProgram } from './bytecode.ts';
-import type { Instruction, Program } from './bytecode.ts';
+import { decodeProgram, type Instruction, type Program } from './bytecode.ts';
 import type { Checkpoint } from './checkpoint-file.ts';
-import { instructionKinds, prices } from './instructions.ts';
-import type { Mnemonic } from './instructions.ts';
-import { codeBytesMax, stackMax, stepsMax } from './limits.ts';
-import type { Trap } from './limits.ts';
-import { tensorOperations } from './operations.ts';
-import type { Operation, ProductHook } from './operations.ts';
+import { instructionKinds, prices, type Mnemonic } from './instructions.ts';
+import { codeBytesMax, stackMax, stepsMax, type Trap } from './limits.ts';
+import { tensorOperations, type Operation, type ProductHook } from './operations.ts';
 import { shapeOf, State, trap, Trapped } from './state.ts';
-import { isTensor } from './tensors.ts';
-import type { Tensor } from './tensors.ts';
+import { isTensor, type Tensor } from './tensors.ts';
 
 export type { Product, ProductHook } from './operations.ts';
 
 /** `at` is the index of the instruction that trapped, and `steps` counts the instructions that were completed. */
 export type Outcome =
   | { readonly kind: 'halted'; readonly outputs: Tensor[]; readonly gas: number; readonly steps: number }
-  | { readonly kind: 'trapped'; readonly trap: Trap; readonly at: number; readonly gas: number; readonly steps: number };
+  | {
+      readonly kind: 'trapped';
+      readonly trap: Trap;
+      readonly at: number;
+      readonly gas: number;
+      readonly steps: number;
+    };
 
 /** An instruction that was completed, and the machine after it. */
 export interface Step {
@@ -60,7 +63,10 @@ const operationsByOpcode: (Operation | undefined)[] = Array.from({ length: 256 }
   return kind && (operations as Partial<Record<Mnemonic, Operation>>)[kind.name];
 });
 
-/** The latest programs. They are found by their bytes, because a caller may reuse an array or bring the same code in a new one. */
+/**
+ * The latest programs. They are found by their bytes, because a caller may reuse an array or bring the same code in a
+ * new one.
+ */
 const decoded: { readonly code: Uint8Array; readonly program: Program }[] = [];
 const decodedMax = 8;
 
@@ -73,8 +79,17 @@ function programOf(code: Uint8Array): Program {
 }
 
 function checkpointOf(state: State, code: Uint8Array): Checkpoint {
-  const locals = state.locals.flatMap((slot, local) => (slot === undefined ? [] : [{ local, tensor: state.copyOut(slot) }]));
-  return { code, at: state.at + 1, steps: state.steps + 1, gas: state.gas, locals, stack: state.stack.map((slot) => state.copyOut(slot)) };
+  const locals = state.locals.flatMap((slot, local) =>
+    slot === undefined ? [] : [{ local, tensor: state.copyOut(slot) }],
+  );
+  return {
+    code,
+    at: state.at + 1,
+    steps: state.steps + 1,
+    gas: state.gas,
+    locals,
+    stack: state.stack.map((slot) => state.copyOut(slot)),
+  };
 }
 
 function stepOf(state: State, instruction: Instruction): Step {
@@ -97,13 +112,22 @@ function run(state: State, code: Uint8Array, program: Program, hooks: Hooks): Ou
       state.charge(prices.checkpoint);
       state.chargeCopies(state.stack.length + state.localsSet, state.held + code.length);
       hooks.checkpoint?.(checkpointOf(state, code));
-    } else if (name === 'jump' || (state.integerOf(state.pop()) !== 0) === (name === 'jumpif')) next = instruction.operand;
+    } else if (name === 'jump' || (state.integerOf(state.pop()) !== 0) === (name === 'jumpif'))
+      next = instruction.operand;
     hooks.step?.(stepOf(state, instruction));
     state.steps++;
     state.at = next;
   }
-  state.chargeCopies(state.stack.length, state.stack.reduce((elements, { size }) => elements + size, 0));
-  return { kind: 'halted', outputs: state.stack.map((slot) => state.copyOut(slot)), gas: state.gas, steps: state.steps };
+  state.chargeCopies(
+    state.stack.length,
+    state.stack.reduce((elements, { size }) => elements + size, 0),
+  );
+  return {
+    kind: 'halted',
+    outputs: state.stack.map((slot) => state.copyOut(slot)),
+    gas: state.gas,
+    steps: state.steps,
+  };
 }
 
 let running = false;
@@ -125,7 +149,12 @@ function outcomeOf(gasLimit: number, body: (state: State) => Outcome): Outcome {
 const noHooks: Hooks = {};
 
 /** The inputs are the first stack, with the last on top. The outputs are the last stack. */
-export function execute(code: Uint8Array, inputs: readonly Tensor[], gasLimit: number, hooks: Hooks = noHooks): Outcome {
+export function execute(
+  code: Uint8Array,
+  inputs: readonly Tensor[],
+  gasLimit: number,
+  hooks: Hooks = noHooks,
+): Outcome {
   return outcomeOf(gasLimit, (state) => {
     if (code.length > codeBytesMax) trap('codeTooLarge');
     state.charge(prices.codeByte * code.length);
@@ -140,8 +169,15 @@ export function execute(code: Uint8Array, inputs: readonly Tensor[], gasLimit: n
   });
 }
 
-/** Continues from a checkpoint of a hook or of `decodeCheckpoint`. The limit includes the gas used before, and so does the outcome. */
-export function resume({ code, at, steps, gas, locals, stack }: Checkpoint, gasLimit: number, hooks: Hooks = noHooks): Outcome {
+/**
+ * Continues from a checkpoint of a hook or of `decodeCheckpoint`. The limit includes the gas used before, and so does
+ * the outcome.
+ */
+export function resume(
+  { code, at, steps, gas, locals, stack }: Checkpoint,
+  gasLimit: number,
+  hooks: Hooks = noHooks,
+): Outcome {
   return outcomeOf(gasLimit, (state) => {
     state.at = at;
     state.steps = steps;

@@ -2,15 +2,15 @@
 import { assert } from '../../../kernel/assert.ts';
 import { domainFlag, elementwiseNames, overflowFlag, reductionNames } from '../../../ml/integer/integer-memory.ts';
 import type { Instruction } from './bytecode.ts';
-import { choices, prices } from './instructions.ts';
-import type { Mnemonic } from './instructions.ts';
-import { elementsMax, factorMax, integerMax } from './limits.ts';
-import type { Trap } from './limits.ts';
-import { scratch, trap } from './state.ts';
-import type { Slot, State } from './state.ts';
+import { choices, prices, type Mnemonic } from './instructions.ts';
+import { elementsMax, factorMax, integerMax, type Trap } from './limits.ts';
+import { scratch, trap, type Slot, type State } from './state.ts';
 import { elementTypes, isDimension, wideType } from './tensors.ts';
 
-/** A matrix product that has passed all checks. Its arrays are views of the machine's memory, valid only during the hook. */
+/**
+ * A matrix product that has passed all checks. Its arrays are views of the machine's memory, valid only during the
+ * hook.
+ */
 export interface Product {
   readonly rows: number;
   readonly inner: number;
@@ -25,7 +25,10 @@ export interface Product {
   readonly bound: number;
 }
 
-/** Returns the rows × columns entries with which the run continues: those of `multiply`, which are a view too, or claimed ones. */
+/**
+ * Returns the rows × columns entries with which the run continues: those of `multiply`, which are a view too, or
+ * claimed ones.
+ */
 export type ProductHook = (product: Product, multiply: () => Int32Array) => Int32Array;
 
 export type Operation = (state: State, instruction: Instruction, hook: ProductHook | undefined) => void;
@@ -62,9 +65,18 @@ function binary(name: (typeof elementwiseNames)[number]): Operation {
     const result = state.allocate(Math.max(a.rank, b.rank), rows, columns, saturates ? operand : wideType);
     const { low, high } = elementTypes[result.type]!;
     const flags = state.kernels.elementwise(
-      operation, a.at, a.rows === 1 ? 0 : 4 * a.columns, (flat ? a.size : a.columns) === 1,
-      b.at, b.rows === 1 ? 0 : 4 * b.columns, (flat ? b.size : b.columns) === 1,
-      result.at, flat ? 1 : rows, 4 * (flat ? size : columns), saturates ? low : operand, high,
+      operation,
+      a.at,
+      a.rows === 1 ? 0 : 4 * a.columns,
+      (flat ? a.size : a.columns) === 1,
+      b.at,
+      b.rows === 1 ? 0 : 4 * b.columns,
+      (flat ? b.size : b.columns) === 1,
+      result.at,
+      flat ? 1 : rows,
+      4 * (flat ? size : columns),
+      saturates ? low : operand,
+      high,
     );
     checkFlags(flags, outsideDomain);
     state.replace(2, result);
@@ -143,7 +155,16 @@ const matmul: Operation = (state, { kind, operand }, hook) => {
   if (hook === undefined) multiply();
   else {
     const into = state.valuesOf(result);
-    const product = { rows, inner, columns, left: state.valuesOf(a), right: state.valuesOf(b), leftTransposed, rightTransposed, bound };
+    const product = {
+      rows,
+      inner,
+      columns,
+      left: state.valuesOf(a),
+      right: state.valuesOf(b),
+      leftTransposed,
+      rightTransposed,
+      bound,
+    };
     const entries = hook(product, () => {
       multiply();
       return into;
@@ -243,9 +264,28 @@ const shaping = {
 export const tensorOperations = {
   ...shaping,
   matmul,
-  add: binary('add'), sub: binary('sub'), mul: binary('mul'), div: binary('div'), mod: binary('mod'),
-  min: binary('min'), max: binary('max'), shl: binary('shl'), shr: binary('shr'), and: binary('and'), xor: binary('xor'),
-  eq: binary('eq'), lt: binary('lt'), gt: binary('gt'), mask: binary('mask'), mulfix: binary('mulfix'), rescale: binary('rescale'),
-  neg: unary('neg'), abs: unary('abs'), relu: unary('relu'), bits: unary('bits'),
-  sum: reduction('sum'), largest: reduction('largest'), argmax: reduction('argmax'),
+  add: binary('add'),
+  sub: binary('sub'),
+  mul: binary('mul'),
+  div: binary('div'),
+  mod: binary('mod'),
+  min: binary('min'),
+  max: binary('max'),
+  shl: binary('shl'),
+  shr: binary('shr'),
+  and: binary('and'),
+  xor: binary('xor'),
+  eq: binary('eq'),
+  lt: binary('lt'),
+  gt: binary('gt'),
+  mask: binary('mask'),
+  mulfix: binary('mulfix'),
+  rescale: binary('rescale'),
+  neg: unary('neg'),
+  abs: unary('abs'),
+  relu: unary('relu'),
+  bits: unary('bits'),
+  sum: reduction('sum'),
+  largest: reduction('largest'),
+  argmax: reduction('argmax'),
 } satisfies Partial<Record<Mnemonic, Operation>>;

@@ -1,16 +1,14 @@
 /**
  * The state of one run: stack, locals, gas, and the memory that holds their values.
  *
- * Tensors never change, so copies on the stack and in locals share their values. New values go to the top of the heap. When the heap is
- * twice as large as what was alive at the last compaction, the living values move down; so a run moves no more than it has paid to write.
+ * Tensors never change, so copies on the stack and in locals share their values. New values go to the top of the heap.
+ * When the heap is twice as large as what was alive at the last compaction, the living values move down; so a run moves
+ * no more than it has paid to write.
  */
-import { integerMemory } from '../../../ml/integer/integer-memory.ts';
-import type { IntegerKernels, IntegerMemory } from '../../../ml/integer/integer-memory.ts';
+import { integerMemory, type IntegerKernels, type IntegerMemory } from '../../../ml/integer/integer-memory.ts';
 import { prices } from './instructions.ts';
-import { dimensionMax, elementsMax, heldMax, stackMax } from './limits.ts';
-import type { Trap } from './limits.ts';
-import { elementTypes, typeOf, wideType } from './tensors.ts';
-import type { Tensor } from './tensors.ts';
+import { dimensionMax, elementsMax, heldMax, stackMax, type Trap } from './limits.ts';
+import { elementTypes, typeOf, wideType, type Tensor } from './tensors.ts';
 
 /** A tensor in the machine. A vector has one row, and a scalar also one column. All types take 32 bits an element. */
 export interface Slot {
@@ -47,7 +45,8 @@ const memoryBytes = heapStart + smallHeapBytes + 2 * 4 * heldMax + 8 * 4 * dimen
 
 let memory: IntegerMemory | undefined;
 
-export const shapeOf = ({ rank, rows, columns }: Slot): number[] => (rank === 2 ? [rows, columns] : rank === 1 ? [columns] : []);
+export const shapeOf = ({ rank, rows, columns }: Slot): number[] =>
+  rank === 2 ? [rows, columns] : rank === 1 ? [columns] : [];
 
 /** Below this count a loop copies faster than a call of the engine. */
 const fewElements = 32;
@@ -129,7 +128,9 @@ export class State {
     this.locals[local] = slot;
   }
 
-  /** Room for a result, which the caller must fill. Operands must still be on the stack, and their addresses may change. */
+  /**
+   * Room for a result, which the caller must fill. Operands must still be on the stack, and their addresses may change.
+   */
   allocate(rank: number, rows: number, columns: number, type = wideType): Slot {
     const size = rows * columns;
     if (this.held + size > heldMax) trap('outOfMemory');
@@ -140,7 +141,9 @@ export class State {
   }
 
   #compact(needed: number): void {
-    const living = [...new Set([...this.stack, ...this.locals])].filter((slot) => slot !== undefined).sort((a, b) => a.at - b.at);
+    const living = [...new Set([...this.stack, ...this.locals])]
+      .filter((slot) => slot !== undefined)
+      .sort((a, b) => a.at - b.at);
     let top = heapStart;
     let from = 0;
     let to = 0;

@@ -1,12 +1,11 @@
 /**
  * Lists of tensors as bytes. A list has exactly one form, and its size depends only on types and shapes.
  *
- * "OVT", the version and a 16-bit count precede the tensors. Each has a byte for its type, one for its rank, 16 bits for each dimension
- * less one, and its values. Numbers are little-endian.
+ * "OVT", the version and a 16-bit count precede the tensors. Each has a byte for its type, one for its rank, 16 bits
+ * for each dimension less one, and its values. Numbers are little-endian.
  */
 import { assert } from '../../../kernel/assert.ts';
-import { elementsOf, elementTypes, isTensor, typeOf } from './tensors.ts';
-import type { Tensor } from './tensors.ts';
+import { elementsOf, elementTypes, isTensor, typeOf, type Tensor } from './tensors.ts';
 
 const magic = [0x4f, 0x56, 0x54];
 const header = [...magic, 1];
@@ -17,7 +16,9 @@ export const isTensorFile = (bytes: Uint8Array): boolean => magic.every((byte, i
 
 export function encodeTensors(tensors: readonly Tensor[]): Uint8Array {
   assert(tensors.length <= tensorsMax && tensors.every(isTensor), 'only tensors within the limits are encoded');
-  const bytes = new Uint8Array(tensors.reduce((sum, { shape, values }) => sum + 2 + 2 * shape.length + values.byteLength, headerBytes));
+  const bytes = new Uint8Array(
+    tensors.reduce((sum, { shape, values }) => sum + 2 + 2 * shape.length + values.byteLength, headerBytes),
+  );
   let at = 0;
   const putShort = (short: number): void => {
     bytes[at++] = short & 255;

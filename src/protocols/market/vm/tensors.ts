@@ -41,7 +41,8 @@ export function typeOf(values: unknown): number {
 
 export const scalar = (value: number): Tensor => ({ shape: [], values: Int32Array.of(value) });
 
-export const isDimension = (length: number): boolean => Number.isInteger(length) && length >= 1 && length <= dimensionMax;
+export const isDimension = (length: number): boolean =>
+  Number.isInteger(length) && length >= 1 && length <= dimensionMax;
 
 /** The number of elements of a shape, or undefined if the shape exceeds a limit. */
 export function elementsOf(shape: readonly number[]): number | undefined {

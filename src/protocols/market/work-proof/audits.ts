@@ -1,7 +1,7 @@
 /**
- * The audit of one segment. The worker's opening holds the length of the state (4 bytes), the state before the segment, and the
- * entries of the segment's matrix products in their order (4 bytes each), all little-endian. The auditor takes the steps again, and
- * checks each product instead of computing it.
+ * The audit of one segment. The worker's opening holds the length of the state (4 bytes), the state before the segment,
+ * and the entries of the segment's matrix products in their order (4 bytes each), all little-endian. The auditor takes
+ * the steps again, and checks each product instead of computing it.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { Sha256 } from '../../../kernel/blobs.ts';
@@ -9,8 +9,7 @@ import { encode } from '../../../kernel/codec.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { challengeOf, checkedProduct } from './freivalds.ts';
 import { fitsWitness } from './referee.ts';
-import { stateDigest } from './terms.ts';
-import type { Span, Work } from './terms.ts';
+import { stateDigest, type Span, type Work } from './terms.ts';
 import { stateAfter } from './training.ts';
 
 /** An opening ends with the last product that fits. The auditor computes the others. */
@@ -39,7 +38,8 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
       const needed = end + entries.byteLength;
       isFull ||= needed > openingBytesMax;
       if (isFull) return entries;
-      if (needed > opening.length) opening = resized(opening, Math.min(openingBytesMax, expected >= needed ? expected : 2 * needed));
+      if (needed > opening.length)
+        opening = resized(opening, Math.min(openingBytesMax, expected >= needed ? expected : 2 * needed));
       opening.set(new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength), end);
       end = needed;
       return entries;
@@ -57,12 +57,18 @@ export function stateIn(opening: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * 'unreadable': the opening does not hold the state `before`, or that state is too large to defend before the referee. 'wrong': the
- * state does not lead to `after`, which is certain, so a dispute will be won. 'sound' errs with probability below 2^−25. The worker
- * must not know `seed` when it makes the opening.
+ * 'unreadable': the opening does not hold the state `before`, or that state is too large to defend before the referee.
+ * 'wrong': the state does not lead to `after`, which is certain, so a dispute will be won. 'sound' errs with
+ * probability below 2^−25. The worker must not know `seed` when it makes the opening.
  */
 export function checkSegment(
-  work: Work, opening: Uint8Array, segment: Span, before: Digest, after: Digest, seed: Uint8Array, sha256: Sha256 = sha256Pure,
+  work: Work,
+  opening: Uint8Array,
+  segment: Span,
+  before: Digest,
+  after: Digest,
+  seed: Uint8Array,
+  sha256: Sha256 = sha256Pure,
 ): Finding {
   const state = stateIn(opening);
   if (state === undefined || !fitsWitness(work, state) || stateDigest(state, sha256) !== before) return 'unreadable';

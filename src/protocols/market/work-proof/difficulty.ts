@@ -15,11 +15,17 @@ export const workOfTarget = (target: bigint): bigint => (1n << targetBits) / (ta
 
 /** `elapsed`, `spacing` and `halfLife` have one unit. `count` is the number of solutions since the anchor. */
 export type Schedule = {
-  readonly anchor: bigint; readonly elapsed: number; readonly count: number;
-  readonly spacing: number; readonly halfLife: number; readonly max: bigint;
+  readonly anchor: bigint;
+  readonly elapsed: number;
+  readonly count: number;
+  readonly spacing: number;
+  readonly halfLife: number;
+  readonly max: bigint;
 };
 
-/** aserti3-2d of Bitcoin Cash: the target doubles for each half-life by which the solutions are behind their schedule. */
+/**
+ * aserti3-2d of Bitcoin Cash: the target doubles for each half-life by which the solutions are behind their schedule.
+ */
 export function asertTarget({ anchor, elapsed, count, spacing, halfLife, max }: Schedule): bigint {
   // The division truncates, and the shift rounds down, as the specification demands.
   const exponent = ((BigInt(elapsed) - BigInt(spacing) * (BigInt(count) + 1n)) * 65_536n) / BigInt(halfLife);
@@ -54,7 +60,10 @@ function factorsOf(seed: Uint8Array): Int8Array {
   return entries;
 }
 
-/** One try: the challenge and the nonce seed two matrices, and the digest covers the seed and the low 16 bits of their product. */
+/**
+ * One try: the challenge and the nonce seed two matrices, and the digest covers the seed and the low 16 bits of their
+ * product.
+ */
 export function ticketDigest(challenge: Digest, nonce: number): Digest {
   const seed = sha256Pure(encode(['orrery/market/ticket/1', challenge, nonce]));
   const entries = factorsOf(seed);
@@ -62,7 +71,8 @@ export function ticketDigest(challenge: Digest, nonce: number): Digest {
   for (let row = 0; row < side; row += 1) {
     for (let column = 0; column < side; column += 1) {
       let sum = 0;
-      for (let inner = 0; inner < side; inner += 1) sum += entries[row * side + inner]! * entries[(side + column) * side + inner]!;
+      for (let inner = 0; inner < side; inner += 1)
+        sum += entries[row * side + inner]! * entries[(side + column) * side + inner]!;
       product.setInt16(2 * (row * side + column), sum);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Freivalds' check of a claimed matrix product C = A · B: it compares A · (B · r) with C · r modulo a prime, for a random vector r.
- * A false claim passes with probability at most 1 / prime, if it was fixed before r was known.
+ * Freivalds' check of a claimed matrix product C = A · B: it compares A · (B · r) with C · r modulo a prime, for a
+ * random vector r. A false claim passes with probability at most 1 / prime, if it was fixed before r was known.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode } from '../../../kernel/codec.ts';
@@ -11,8 +11,8 @@ import { residueKernels } from './residue-kernels.ts';
 /** 2^26 − 5. */
 export const prime = 67_108_859;
 /**
- * 2^26 + 15. An error that is a multiple of `prime` is invisible modulo `prime`. No 32-bit error is a multiple of both primes, and
- * this one is the larger, so the entries of r stay distinct under it.
+ * 2^26 + 15. An error that is a multiple of `prime` is invisible modulo `prime`. No 32-bit error is a multiple of both
+ * primes, and this one is the larger, so the entries of r stay distinct under it.
  */
 const secondPrime = 67_108_879;
 const entryBytes = 4;
@@ -22,8 +22,24 @@ const magnitudesMax = 34_359_738_368;
 
 /** The functions of tools/assembly/residues.ts. */
 interface Kernels {
-  timesVector(matrix: number, rows: number, columns: number, vector: number, into: number, prime: number, run: number): void;
-  vectorTimes(matrix: number, rows: number, columns: number, vector: number, into: number, prime: number, sums: number): void;
+  timesVector(
+    matrix: number,
+    rows: number,
+    columns: number,
+    vector: number,
+    into: number,
+    prime: number,
+    run: number,
+  ): void;
+  vectorTimes(
+    matrix: number,
+    rows: number,
+    columns: number,
+    vector: number,
+    into: number,
+    prime: number,
+    sums: number,
+  ): void;
   isWithin(entries: number, count: number, bound: number): number;
 }
 
@@ -67,14 +83,21 @@ function placesOf({ rows, inner, columns }: Product) {
     return at;
   };
   return {
-    left: place(rows * inner), right: place(inner * columns), claim: place(rows * columns), sums: place(2 * Math.max(rows, inner)),
-    vector: place(columns), middle: place(inner), expected: place(rows), claimed: place(rows), end,
+    left: place(rows * inner),
+    right: place(inner * columns),
+    claim: place(rows * columns),
+    sums: place(2 * Math.max(rows, inner)),
+    vector: place(columns),
+    middle: place(inner),
+    expected: place(rows),
+    claimed: place(rows),
+    end,
   };
 }
 
 /**
- * The entries of a claim that passes the check, or undefined. `claim` has rows × columns little-endian 32-bit entries. The result is
- * a view that the next check overwrites.
+ * The entries of a claim that passes the check, or undefined. `claim` has rows × columns little-endian 32-bit entries.
+ * The result is a view that the next check overwrites.
  */
 export function checkedProduct(product: Product, claim: Uint8Array, challenge: Challenge): Int32Array | undefined {
   const { rows, inner, columns, bound } = product;
@@ -83,20 +106,30 @@ export function checkedProduct(product: Product, claim: Uint8Array, challenge: C
   const at = placesOf(product);
   if (at.end > memory.buffer.byteLength) memory.grow(Math.ceil((at.end - memory.buffer.byteLength) / pageBytes));
   const entries = new Int32Array(memory.buffer);
-  const viewOf = (address: number, count: number): Int32Array => entries.subarray(address / entryBytes, address / entryBytes + count);
+  const viewOf = (address: number, count: number): Int32Array =>
+    entries.subarray(address / entryBytes, address / entryBytes + count);
   new Uint8Array(memory.buffer).set(claim, at.claim);
   if (kernels.isWithin(at.claim, rows * columns, bound) === 0) return undefined;
   viewOf(at.left, rows * inner).set(product.left);
   viewOf(at.right, inner * columns).set(product.right);
   viewOf(at.vector, columns).set(challenge(columns));
 
-  // The machine keeps the entries of factors below 2^15 and dimensions at most 2^16, so their sums need one division each.
+  // The machine keeps the entries of factors below 2^15 and dimensions at most 2^16, so their sums need one division
+  // each.
   const agrees = (modulus: number): boolean => {
     if (product.rightTransposed) kernels.vectorTimes(at.right, columns, inner, at.vector, at.middle, modulus, at.sums);
     else kernels.timesVector(at.right, inner, columns, at.vector, at.middle, modulus, columns);
     if (product.leftTransposed) kernels.vectorTimes(at.left, inner, rows, at.middle, at.expected, modulus, at.sums);
     else kernels.timesVector(at.left, rows, inner, at.middle, at.expected, modulus, inner);
-    kernels.timesVector(at.claim, rows, columns, at.vector, at.claimed, modulus, Math.min(columns, Math.floor(magnitudesMax / bound)));
+    kernels.timesVector(
+      at.claim,
+      rows,
+      columns,
+      at.vector,
+      at.claimed,
+      modulus,
+      Math.min(columns, Math.floor(magnitudesMax / bound)),
+    );
     const claimed = viewOf(at.claimed, rows);
     return viewOf(at.expected, rows).every((residue, row) => residue === claimed[row]);
   };

@@ -1,16 +1,21 @@
 /** The built-in kinds of job: their contracts, batches and first states. */
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
-import { featuresPerSample } from '../../../ml/data/dataset.ts';
-import type { Dataset, PixelDataset } from '../../../ml/data/dataset.ts';
-import { between, permutation, streamOf } from '../../../ml/streams.ts';
-import type { Stream } from '../../../ml/streams.ts';
+import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';
+import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { rememberedByIdentity, rememberedByText } from '../../remembered.ts';
 import { assembled } from '../vm/assembler.ts';
 import { execute } from '../vm/machine.ts';
 import { decodeTensors, encodeTensors } from '../vm/tensor-bytes.ts';
 import type { Tensor } from '../vm/tensors.ts';
-import { fractionBits, networkLimits, predictionSource, surrogateModulus, surrogateSource, trainingSource } from './contracts.ts';
+import {
+  fractionBits,
+  networkLimits,
+  predictionSource,
+  surrogateModulus,
+  surrogateSource,
+  trainingSource,
+} from './contracts.ts';
 import { witnessBytesMax } from './referee.ts';
 import type { Work } from './terms.ts';
 import { takeStep } from './training.ts';
@@ -25,7 +30,10 @@ export type JobOptions = {
   readonly batch?: number | undefined;
   readonly hidden?: number | undefined;
   readonly rate?: number | undefined;
-  /** The gas that the job declares for a step; by default what a step uses. A surrogate stands for a larger contract this way. */
+  /**
+   * The gas that the job declares for a step; by default what a step uses. A surrogate stands for a larger contract
+   * this way.
+   */
   readonly stepGas?: number | undefined;
 };
 
@@ -51,7 +59,8 @@ const fixed = (value: number): number => Math.max(-127, Math.min(127, Math.round
 
 /** The standardised feature for each value of a pixel. */
 const levelsOf = rememberedByIdentity(({ mean, deviation }: PixelDataset) =>
-  Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - mean) / deviation)));
+  Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - mean) / deviation)),
+);
 
 function putLevels(row: Int8Array, pixels: Uint8Array, from: number, levels: Int8Array): void {
   for (let feature = 0; feature < row.length; feature += 1) row[feature] = levels[pixels[from + feature]!]!;
@@ -77,7 +86,10 @@ function inputsOf(data: Dataset, samples: Uint32Array): Tensor {
 function firstLayer(inputs: number, outputs: number, stream: Stream): Tensor[] {
   const reach = (1 << fractionBits.weight) / Math.sqrt(inputs);
   const weights = Int16Array.from({ length: inputs * outputs }, () => Math.round(between(stream, -reach, reach)));
-  return [{ shape: [inputs, outputs], values: weights }, { shape: [1, outputs], values: new Int16Array(outputs) }];
+  return [
+    { shape: [inputs, outputs], values: weights },
+    { shape: [1, outputs], values: new Int16Array(outputs) },
+  ];
 }
 
 function demandWithin(name: string, value: number, most: number): void {
@@ -90,17 +102,21 @@ type Made = { readonly source: string; readonly batches: Uint8Array[]; readonly 
 function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   const { data, hidden = jobDefaults.hidden, rate = jobDefaults.rate, batch: wanted = jobDefaults.batch } = options;
   if (data === undefined) throw new JobRefused(`a job of the kind ${kind} needs data`);
-  if (data.targets !== undefined || 'vocabulary' in data) throw new JobRefused(`${kind} needs data with features and classes`);
+  if (data.targets !== undefined || 'vocabulary' in data)
+    throw new JobRefused(`${kind} needs data with features and classes`);
   const [features, batch] = [featuresPerSample(data), Math.min(wanted, data.labels.length)];
   demandWithin('the number of features', features, networkLimits.features);
   demandWithin('batch', batch, networkLimits.batch);
   demandWithin('hidden', hidden, networkLimits.hidden);
-  if (!(rate > 0 && rate <= networkLimits.rate)) throw new JobRefused(`rate is ${rate}; it must be above 0, up to ${networkLimits.rate}`);
+  if (!(rate > 0 && rate <= networkLimits.rate))
+    throw new JobRefused(`rate is ${rate}; it must be above 0, up to ${networkLimits.rate}`);
   const sizes = kind === 'mlp' ? [features, hidden, data.classes] : [features, data.classes];
   const weights = sizes.slice(1).reduce((sum, outputs, layer) => sum + (sizes[layer]! + 1) * outputs, 0);
   const stepBytes = 2 * weights + batch * (features + 1);
   if (stepBytes > stepBytesMax) {
-    throw new JobRefused(`state and batch have ${stepBytes} bytes, and a referee takes ${stepBytesMax}: choose a smaller batch or model`);
+    throw new JobRefused(
+      `state and batch have ${stepBytes} bytes, and a referee takes ${stepBytesMax}: choose a smaller batch or model`,
+    );
   }
   const state = encodeTensors(sizes.slice(1).flatMap((outputs, layer) => firstLayer(sizes[layer]!, outputs, stream)));
   const order = permutation(data.labels.length, stream);
@@ -113,9 +129,13 @@ function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
 }
 
 function surrogate(stream: Stream): Made {
-  const lanes = (): Uint8Array => encodeTensors([{
-    shape: [surrogateLanes], values: Int32Array.from({ length: surrogateLanes }, () => Math.floor(stream() * surrogateModulus)),
-  }]);
+  const lanes = (): Uint8Array =>
+    encodeTensors([
+      {
+        shape: [surrogateLanes],
+        values: Int32Array.from({ length: surrogateLanes }, () => Math.floor(stream() * surrogateModulus)),
+      },
+    ]);
   return { source: surrogateSource, state: lanes(), batches: Array.from({ length: surrogateBatches }, lanes) };
 }
 
@@ -134,7 +154,10 @@ export function makeJob(kind: JobKind, options: JobOptions): Job {
 
 const predictedAtOnce = 128;
 
-/** The share of the samples that the state of a `softmax` or `mlp` job classifies correctly. Undefined for any other state. */
+/**
+ * The share of the samples that the state of a `softmax` or `mlp` job classifies correctly. Undefined for any other
+ * state.
+ */
 export function accuracyOf(state: Uint8Array, test: Dataset): number | undefined {
   const tensors = decodeTensors(state);
   if (tensors?.length !== 2 && tensors?.length !== 4) return undefined;
@@ -142,7 +165,17 @@ export function accuracyOf(state: Uint8Array, test: Dataset): number | undefined
   let correct = 0;
   for (let first = 0; first < test.labels.length; first += predictedAtOnce) {
     const labels = test.labels.subarray(first, first + predictedAtOnce);
-    const outcome = execute(code, [...tensors, inputsOf(test, Uint32Array.from(labels, (_, row) => first + row))], ampleGas);
+    const outcome = execute(
+      code,
+      [
+        ...tensors,
+        inputsOf(
+          test,
+          Uint32Array.from(labels, (_, row) => first + row),
+        ),
+      ],
+      ampleGas,
+    );
     if (outcome.kind === 'trapped') return undefined;
     correct += labels.filter((label, row) => label === outcome.outputs[0]!.values[row]).length;
   }

@@ -1,4 +1,7 @@
-/** The end of a dispute: the ledger takes the one step on which the parties differ, from a witness that proves its inputs. */
+/**
+ * The end of a dispute: the ledger takes the one step on which the parties differ, from a witness that proves its
+ * inputs.
+ */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { verifyMerkleProof } from '../../../crypto/merkle.ts';
 import type { Sha256 } from '../../../kernel/blobs.ts';
@@ -6,8 +9,7 @@ import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { isDigest } from './commitments.ts';
-import { dataTreeOf, stateDigest } from './terms.ts';
-import type { Terms, Work } from './terms.ts';
+import { dataTreeOf, stateDigest, type Terms, type Work } from './terms.ts';
 import { takeStep } from './training.ts';
 
 export const witnessBytesMax = 256 * 1024;
@@ -17,12 +19,20 @@ const headerBytes = 4 * 5;
 const siblingBytes = 2 + 32;
 
 /** A list of byte strings: the code, the state before the step, its batch, and the Merkle proof of the batch. */
-export function witnessOf({ code, batches }: Work, state: Uint8Array, step: number, sha256: Sha256 = sha256Pure): Uint8Array {
+export function witnessOf(
+  { code, batches }: Work,
+  state: Uint8Array,
+  step: number,
+  sha256: Sha256 = sha256Pure,
+): Uint8Array {
   const index = step % batches.length;
   return encode([code, state, batches[index]!, ...dataTreeOf(batches, sha256).proofOf(index).siblings]);
 }
 
-/** Whether every step of the work has a witness that the referee accepts; steps keep the size of the state. A worker asks this first. */
+/**
+ * Whether every step of the work has a witness that the referee accepts; steps keep the size of the state. A worker
+ * asks this first.
+ */
 export function fitsWitness({ code, batches }: Work, state: Uint8Array): boolean {
   if (batches.length === 0) return false;
   const largest = batches.reduce((most, batch) => Math.max(most, batch.length), 0);
@@ -35,9 +45,16 @@ function partsOf(witness: Uint8Array): readonly Uint8Array[] {
   return Array.isArray(parts) && parts.every((part) => part instanceof Uint8Array) ? parts : [];
 }
 
-/** The digest of the state after `step`, or undefined for a false witness. The digests fix all inputs, so there is only one result. */
+/**
+ * The digest of the state after `step`, or undefined for a false witness. The digests fix all inputs, so there is only
+ * one result.
+ */
 export function refereeStep(
-  terms: Terms, step: number, before: Digest, witness: Uint8Array, sha256: Sha256 = sha256Pure,
+  terms: Terms,
+  step: number,
+  before: Digest,
+  witness: Uint8Array,
+  sha256: Sha256 = sha256Pure,
 ): Digest | undefined {
   const [code, state, batch, ...siblings] = partsOf(witness);
   if (code === undefined || state === undefined || batch === undefined || !isDigest(terms.data)) return undefined;

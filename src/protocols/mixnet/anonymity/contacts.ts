@@ -1,6 +1,7 @@
 /**
- * Two published attacks that guess with whom each client corresponds, from the times at which packets enter and leave the mixnet.
- * Both compare a packet only with those that entered within the longest likely transit, so their cost is linear in the length of a run.
+ * Two published attacks that guess with whom each client corresponds, from the times at which packets enter and leave
+ * the mixnet. Both compare a packet only with those that entered within the longest likely transit, so their cost is
+ * linear in the length of a run.
  */
 import { exp, log } from '../../../kernel/arithmetic.ts';
 import type { View } from './view.ts';
@@ -31,21 +32,29 @@ function edgesOf({ clients, crossings, layers, meanDelay }: View): Edges {
     else if (indices.has(to)) exits.push({ client: indices.get(to)!, at: sentAt });
     else latencies.push(arrivedAt - sentAt);
   }
-  const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
+  const meanOf = (values: readonly number[]): number =>
+    values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
   const latency = meanOf(latencies);
   const jitter = meanOf(latencies.map((one) => (one - latency) * (one - latency)));
   return {
-    entries, exits: exits.sort((a, b) => a.at - b.at), span: (crossings.at(-1)?.arrivedAt ?? 0) - (crossings[0]?.arrivedAt ?? 0) + 1,
+    entries,
+    exits: exits.sort((a, b) => a.at - b.at),
+    span: (crossings.at(-1)?.arrivedAt ?? 0) - (crossings[0]?.arrivedAt ?? 0) + 1,
     mean: layers * (meanDelay + workUs) + (layers - 1) * latency,
     deviation: Math.sqrt(layers * (meanDelay * meanDelay + workUs * workUs) + (layers - 1) * jitter),
   };
 }
 
 /**
- * Convolves each client's entries with `density`, the distribution of transit times. Calls `weigh` for each exit and sender, with the
- * rate at which the sender's packets should then be leaving, over the sender's mean rate.
+ * Convolves each client's entries with `density`, the distribution of transit times. Calls `weigh` for each exit and
+ * sender, with the rate at which the sender's packets should then be leaving, over the sender's mean rate.
  */
-function convolve(view: View, edges: Edges, density: (transit: number) => number, weigh: (ratio: number) => number): Scores {
+function convolve(
+  view: View,
+  edges: Edges,
+  density: (transit: number) => number,
+  weigh: (ratio: number) => number,
+): Scores {
   const { entries, exits, span, mean, deviation } = edges;
   const scores = view.clients.map(() => new Float64Array(view.clients.length));
   const [rates, expected] = [new Float64Array(scores.length), new Float64Array(scores.length)];
@@ -57,7 +66,8 @@ function convolve(view: View, edges: Edges, density: (transit: number) => number
     for (let index = oldest; index < entries.length && entries[index]!.at < at; index += 1) {
       expected[entries[index]!.client]! += density(at - entries[index]!.at);
     }
-    for (const [sender, rate] of rates.entries()) if (rate > 0) scores[sender]![receiver]! += weigh(expected[sender]! / rate);
+    for (const [sender, rate] of rates.entries())
+      if (rate > 0) scores[sender]![receiver]! += weigh(expected[sender]! / rate);
   }
   return scores;
 }
@@ -67,8 +77,9 @@ const assumedShare = 0.25;
 const rootOfTwoPi = 2.506_628_274_631;
 
 /**
- * G. Danezis, "The Traffic Analysis of Continuous-Time Mixes", PET 2004: the log-likelihood that a receiver's packets contain the
- * sender's delayed stream, against uniform traffic. The sum of delays and latencies is taken as gamma distributed.
+ * G. Danezis, "The Traffic Analysis of Continuous-Time Mixes", PET 2004: the log-likelihood that a receiver's packets
+ * contain the sender's delayed stream, against uniform traffic. The sum of delays and latencies is taken as gamma
+ * distributed.
  */
 export function correlateFlows(view: View): Scores {
   const edges = edgesOf(view);
@@ -76,17 +87,23 @@ export function correlateFlows(view: View): Scores {
   const shape = (mean * mean) / (deviation * deviation);
   // The density at the mean, by Stirling's formula.
   const peak = exp(-1 / (12 * shape)) / (rootOfTwoPi * deviation);
-  const density = (transit: number): number => peak * exp((shape - 1) * log(transit / mean) - shape * (transit / mean - 1));
+  const density = (transit: number): number =>
+    peak * exp((shape - 1) * log(transit / mean) - shape * (transit / mean - 1));
   return convolve(view, edges, density, (ratio) => log(1 - assumedShare + assumedShare * ratio));
 }
 
 /**
- * G. Danezis, "Statistical Disclosure Attacks", SEC 2003: the mean number of packets that each receiver gets in a round in which the
- * sender takes part, less the background. A round is the window in which a packet probably leaves. The background is the receiver's
- * own mean rate, as in Mathewson and Dingledine, PET 2004.
+ * G. Danezis, "Statistical Disclosure Attacks", SEC 2003: the mean number of packets that each receiver gets in a round
+ * in which the sender takes part, less the background. A round is the window in which a packet probably leaves. The
+ * background is the receiver's own mean rate, as in Mathewson and Dingledine, PET 2004.
  */
 export function discloseStatistically(view: View): Scores {
   const edges = edgesOf(view);
   const [first, last] = [Math.max(0, edges.mean - 1.5 * edges.deviation), edges.mean + 1.5 * edges.deviation];
-  return convolve(view, edges, (transit) => (transit >= first && transit <= last ? 1 / (last - first) : 0), (ratio) => ratio - 1);
+  return convolve(
+    view,
+    edges,
+    (transit) => (transit >= first && transit <= last ? 1 / (last - first) : 0),
+    (ratio) => ratio - 1,
+  );
 }

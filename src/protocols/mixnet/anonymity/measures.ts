@@ -1,12 +1,13 @@
-/** Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with the ground truth. */
-import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+/**
+ * Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with
+ * the ground truth.
+ */
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Scorer, SeenObservation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Measure } from '../../define.ts';
 import type { MixnetOptions } from '../options.ts';
-import { correlateFlows, discloseStatistically } from './contacts.ts';
-import type { Scores } from './contacts.ts';
+import { correlateFlows, discloseStatistically, type Scores } from './contacts.ts';
 import { bitsOf, entropyOf, traceSenders } from './senders.ts';
 import type { Crossing, View } from './view.ts';
 
@@ -17,19 +18,25 @@ type Sighting = { readonly [Field in keyof Crossing]: Crossing[Field] } & { read
 const ofKind = (observations: readonly SeenObservation[], wanted: string): SeenObservation[] =>
   observations.filter(({ kind }) => kind === wanted);
 const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
-const hasRole = (role: string) => (node: NodeId): boolean => parseNodeId(node)?.role === role;
+const hasRole =
+  (role: string) =>
+  (node: NodeId): boolean =>
+    parseNodeId(node)?.role === role;
 
 /** The sightings of one observer: a second one sees the same. */
 function sightingsIn(observations: readonly SeenObservation[]): Sighting[] {
   const seen = ofKind(observations, 'mix-link-seen');
   const isMember = (node: NodeId): boolean => hasRole('mix')(node) || hasRole('mix-client')(node);
-  return seen.filter(({ node }) => node === seen[0]!.node).map(({ data }) => data as Sighting)
-    .filter(({ from, to }) => isMember(from) && isMember(to)).sort((a, b) => a.arrivedAt - b.arrivedAt);
+  return seen
+    .filter(({ node }) => node === seen[0]!.node)
+    .map(({ data }) => data as Sighting)
+    .filter(({ from, to }) => isMember(from) && isMember(to))
+    .sort((a, b) => a.arrivedAt - b.arrivedAt);
 }
 
 /**
- * The crossing of each packet, by its name. Links keep their order, so from the end of the run backwards, each crossing belongs to the
- * latest packet that had been sent on its link by then. This skips packets that were lost.
+ * The crossing of each packet, by its name. Links keep their order, so from the end of the run backwards, each crossing
+ * belongs to the latest packet that had been sent on its link by then. This skips packets that were lost.
  */
 function crossingsByName(crossings: readonly Crossing[], observations: readonly SeenObservation[]): Named {
   const sends = observations.filter(({ kind }) => kind === 'mix-packet-sent' || kind === 'mix-forwarded');
@@ -45,19 +52,33 @@ function crossingsByName(crossings: readonly Crossing[], observations: readonly 
   return found;
 }
 
-/** The view is made of sightings, public parameters and disclosures. `named` only finds the crossings that a corrupt mix speaks of. */
-function viewOf(observations: readonly SeenObservation[], sightings: readonly Sighting[], named: Named): View | undefined {
-  const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as Pick<MixnetOptions, PublicOption> | undefined;
+/**
+ * The view is made of sightings, public parameters and disclosures. `named` only finds the crossings that a corrupt mix
+ * speaks of.
+ */
+function viewOf(
+  observations: readonly SeenObservation[],
+  sightings: readonly Sighting[],
+  named: Named,
+): View | undefined {
+  const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as
+    | Pick<MixnetOptions, PublicOption>
+    | undefined;
   const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
   const disclosures = ofKind(observations, 'mix-disclosed');
   const crossingOf = (name: unknown): number => named.get(String(name)) ?? -1;
-  return parameters && {
-    clients: nodes.filter(hasRole('mix-client')), mixes: nodes.filter(hasRole('mix')),
-    layers: parameters.layers, meanDelay: parameters.delay, mixLoopEvery: parameters.mixLoopEvery,
-    crossings: sightings,
-    disclosed: new Map(disclosures.map(({ data }) => [crossingOf(data['as']), crossingOf(data['packet'])])),
-    corrupt: new Set(disclosures.map(({ node }) => node)),
-  };
+  return (
+    parameters && {
+      clients: nodes.filter(hasRole('mix-client')),
+      mixes: nodes.filter(hasRole('mix')),
+      layers: parameters.layers,
+      meanDelay: parameters.delay,
+      mixLoopEvery: parameters.mixLoopEvery,
+      crossings: sightings,
+      disclosed: new Map(disclosures.map(({ data }) => [crossingOf(data['as']), crossingOf(data['packet'])])),
+      corrupt: new Set(disclosures.map(({ node }) => node)),
+    }
+  );
 }
 
 type PublicOption = 'layers' | 'delay' | 'mixLoopEvery';
@@ -83,7 +104,10 @@ function hitOf(scores: Float64Array, isRight: (index: number) => boolean): numbe
 }
 
 /** The ground truth: by crossing, the node that made the packet. */
-function originsOf(observations: readonly SeenObservation[], named: Named): Map<number | undefined, NodeId | undefined> {
+function originsOf(
+  observations: readonly SeenObservation[],
+  named: Named,
+): Map<number | undefined, NodeId | undefined> {
   const origins = new Map<string, NodeId | undefined>();
   for (const { node, kind, data } of observations) {
     if (kind === 'mix-packet-sent') origins.set(String(data['packet']), node);
@@ -104,8 +128,10 @@ function senderFigures(view: View, origins: ReturnType<typeof originsOf>): Figur
   });
   const entropy = meanOf(entropies);
   return {
-    'sender-entropy': entropy, 'sender-anonymity': entropy / bitsOf(1 / view.clients.length),
-    'sender-surprisal': meanOf(surprisals), 'sender-identified': meanOf(hits),
+    'sender-entropy': entropy,
+    'sender-anonymity': entropy / bitsOf(1 / view.clients.length),
+    'sender-surprisal': meanOf(surprisals),
+    'sender-identified': meanOf(hits),
   };
 }
 
@@ -113,9 +139,15 @@ function senderFigures(view: View, origins: ReturnType<typeof originsOf>): Figur
 function contactFigures(view: View, deliveries: readonly Delivery[]): Figures {
   const { clients } = view;
   const pairs = new Set(deliveries.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
-  const targets = [...clients.keys()].filter((target) => clients.some((other) => pairs.has(`${clients[target]!} ${other}`)));
-  const success = (scores: Scores): number => meanOf(targets.map((target) =>
-    hitOf(scores[target]!.with(target, -Infinity), (guess) => pairs.has(`${clients[target]!} ${clients[guess]!}`))));
+  const targets = [...clients.keys()].filter((target) =>
+    clients.some((other) => pairs.has(`${clients[target]!} ${other}`)),
+  );
+  const success = (scores: Scores): number =>
+    meanOf(
+      targets.map((target) =>
+        hitOf(scores[target]!.with(target, -Infinity), (guess) => pairs.has(`${clients[target]!} ${clients[guess]!}`)),
+      ),
+    );
   return {
     'flow-correlation': success(correlateFlows(view)),
     'statistical-disclosure': success(discloseStatistically(view)),
@@ -131,7 +163,13 @@ function clientBandwidth({ clients }: View, sightings: readonly Sighting[]): num
 
 export const mixnetScorer: Scorer = {
   watches: [
-    'mix-link-seen', 'mix-disclosed', 'mix-epoch-began', 'mix-packet-sent', 'mix-forwarded', 'mix-message-written', 'mix-message-received',
+    'mix-link-seen',
+    'mix-disclosed',
+    'mix-epoch-began',
+    'mix-packet-sent',
+    'mix-forwarded',
+    'mix-message-written',
+    'mix-message-received',
   ],
   score(observations) {
     const [deliveries, sightings] = [deliveriesIn(observations), sightingsIn(observations)];
@@ -147,18 +185,34 @@ export const mixnetScorer: Scorer = {
 };
 
 const measure = (name: string, unit: string | undefined, about: string): Measure => ({
-  name, about, kind: 'world-run-ended', field: name, scorer: mixnetScorer,
+  name,
+  about,
+  kind: 'world-run-ended',
+  field: name,
+  scorer: mixnetScorer,
   ...(unit === undefined ? { bounds: { min: 0, max: 1 } } : { unit, bounds: { min: 0 } }),
 });
 
 export const mixnetMeasures: readonly Measure[] = [
   measure('mix-latency', 's', 'The mean time from writing a message to its arrival through a mixnet.'),
   measure('mix-bandwidth', 'kB/s', 'What a client of a mixnet sends, cover included, as the observer sees it.'),
-  measure('sender-entropy', 'bit', 'The observer\'s mean entropy over the senders of a packet that reaches a client.'),
-  measure('sender-anonymity', undefined, 'sender-entropy as a share of its maximum, at which all clients are equally likely.'),
-  measure('sender-surprisal', 'bit', 'The mean of −log2 of the probability given to the true sender. If calibrated, it is sender-entropy.'),
+  measure('sender-entropy', 'bit', "The observer's mean entropy over the senders of a packet that reaches a client."),
+  measure(
+    'sender-anonymity',
+    undefined,
+    'sender-entropy as a share of its maximum, at which all clients are equally likely.',
+  ),
+  measure(
+    'sender-surprisal',
+    'bit',
+    'The mean of −log2 of the probability given to the true sender. If calibrated, it is sender-entropy.',
+  ),
   measure('sender-identified', undefined, 'The share of those packets whose likeliest sender is the true one.'),
   measure('flow-correlation', undefined, 'The share of clients for which flow correlation names a true contact.'),
-  measure('statistical-disclosure', undefined, 'The share of clients for which statistical disclosure names a true contact.'),
+  measure(
+    'statistical-disclosure',
+    undefined,
+    'The share of clients for which statistical disclosure names a true contact.',
+  ),
   measure('contact-chance', undefined, 'The share of clients for which a blind guess names a true contact.'),
 ];

@@ -1,10 +1,10 @@
 /**
- * For each packet that reaches a client, the probability that each client sent it. The entropy of this distribution measures
- * anonymity (Serjantov and Danezis, PET 2002; Díaz, Seys, Claessens and Preneel, PET 2002).
+ * For each packet that reaches a client, the probability that each client sent it. The entropy of this distribution
+ * measures anonymity (Serjantov and Danezis, PET 2002; Díaz, Seys, Claessens and Preneel, PET 2002).
  *
- * Exponential delays have no memory, so each packet in a mix is equally likely to leave next (Loopix, §4.1.3). A mix is therefore one
- * vector, the expected number of its packets from each origin, and a packet costs time in proportion to the number of nodes.
- * The model neglects correlations between packets, and takes a lost packet to be still in its mix.
+ * Exponential delays have no memory, so each packet in a mix is equally likely to leave next (Loopix, §4.1.3). A mix is
+ * therefore one vector, the expected number of its packets from each origin, and a packet costs time in proportion to
+ * the number of nodes. The model neglects correlations between packets, and takes a lost packet to be still in its mix.
  */
 import { log } from '../../../kernel/arithmetic.ts';
 import type { View } from './view.ts';
@@ -14,7 +14,8 @@ const sumOf = (values: Float64Array): number => values.reduce((sum, value) => su
 const logOfTwo = log(2);
 export const bitsOf = (probability: number): number => -log(probability) / logOfTwo;
 
-export const entropyOf = (chances: Float64Array): number => chances.reduce((sum, p) => (p > 0 ? sum + p * bitsOf(p) : sum), 0);
+export const entropyOf = (chances: Float64Array): number =>
+  chances.reduce((sum, p) => (p > 0 ? sum + p * bitsOf(p) : sum), 0);
 
 /** Takes the next departure out of a mix's `pool`. It is the mix's own loop with the odds of the two rates. */
 function depart(pool: Float64Array, own: number, { meanDelay, mixLoopEvery }: View): Float64Array {
@@ -31,12 +32,17 @@ function depart(pool: Float64Array, own: number, { meanDelay, mixLoopEvery }: Vi
 /** Departures and arrivals by time. At one moment arrivals come first, because a mix may forward at once. */
 function eventsOf({ crossings }: View): { readonly at: number; readonly index: number; readonly leaves: boolean }[] {
   return crossings
-    .flatMap(({ sentAt, arrivedAt }, index) =>
-      [{ at: sentAt, index, leaves: true }, { at: Math.max(arrivedAt, sentAt + 0.5), index, leaves: false }])
+    .flatMap(({ sentAt, arrivedAt }, index) => [
+      { at: sentAt, index, leaves: true },
+      { at: Math.max(arrivedAt, sentAt + 0.5), index, leaves: false },
+    ])
     .sort((a, b) => a.at - b.at || Number(a.leaves) - Number(b.leaves));
 }
 
-/** Calls `reached` with the index of each crossing that ends at a client, and the chances of `view.clients` to have sent it. */
+/**
+ * Calls `reached` with the index of each crossing that ends at a client, and the chances of `view.clients` to have sent
+ * it.
+ */
 export function traceSenders(view: View, reached: (crossing: number, chances: Float64Array) => void): void {
   const { clients, mixes, crossings, disclosed, corrupt } = view;
   const origins = new Map([...clients, ...mixes].map((node, index) => [node, index]));

@@ -19,7 +19,10 @@ export interface View {
   readonly mixLoopEvery: Micros | null;
   /** In the order of arrival. */
   readonly crossings: readonly Crossing[];
-  /** What corrupt mixes disclose: by the index of each crossing that they forwarded, the index of the one that brought the packet. */
+  /**
+   * What corrupt mixes disclose: by the index of each crossing that they forwarded, the index of the one that brought
+   * the packet.
+   */
   readonly disclosed: ReadonlyMap<number, number>;
   readonly corrupt: ReadonlySet<NodeId>;
 }

@@ -2,8 +2,9 @@
 import { assert } from '../../../kernel/assert.ts';
 
 /**
- * `nike` is the paper's format with Katzenpost's header: one group element, which each mix blinds. In `kem`, each mix finds the next
- * group element in its routing information. That costs 32 bytes a hop, and saves a mix one of its two scalar multiplications.
+ * `nike` is the paper's format with Katzenpost's header: one group element, which each mix blinds. In `kem`, each mix
+ * finds the next group element in its routing information. That costs 32 bytes a hop, and saves a mix one of its two
+ * scalar multiplications.
  */
 export type SphinxFormat = 'nike' | 'kem';
 
@@ -34,7 +35,11 @@ export const payloadKeyBytes = 64;
 export const hopsMax = 16;
 export const payloadBytesMax = 61_440;
 
-export function geometryOf({ format, hops, payloadBytes }: Pick<Geometry, 'format' | 'hops' | 'payloadBytes'>): Geometry {
+export function geometryOf({
+  format,
+  hops,
+  payloadBytes,
+}: Pick<Geometry, 'format' | 'hops' | 'payloadBytes'>): Geometry {
   assert(format === 'nike' || format === 'kem', 'the format of Sphinx packets is nike or kem');
   assert(Number.isInteger(hops) && hops >= 1 && hops <= hopsMax, `a Sphinx path has 1 to ${hopsMax} hops`);
   // The payload's cipher needs two halves of at least 32 bytes.
@@ -43,5 +48,13 @@ export function geometryOf({ format, hops, payloadBytes }: Pick<Geometry, 'forma
   const hopBytes = commandBytes + (format === 'kem' ? elementBytes : 0);
   const headerBytes = versionBytes + elementBytes + hops * hopBytes + macBytes;
   const packetBytes = headerBytes + payloadCheckBytes + payloadBytes;
-  return { format, hops, payloadBytes, hopBytes, headerBytes, packetBytes, replyBlockBytes: headerBytes + idBytes + payloadKeyBytes };
+  return {
+    format,
+    hops,
+    payloadBytes,
+    hopBytes,
+    headerBytes,
+    packetBytes,
+    replyBlockBytes: headerBytes + idBytes + payloadKeyBytes,
+  };
 }

@@ -1,10 +1,8 @@
 /** How the sender of a Sphinx packet and each mix on its path come to the same keys. */
 import { ActRefused } from '../../../crypto/acts.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
-import { payloadKeyBytes } from './geometry.ts';
-import type { Geometry } from './geometry.ts';
+import { payloadKeyBytes, type Geometry } from './geometry.ts';
 
 export type Random = (bytes: number) => Uint8Array;
 
@@ -50,34 +48,61 @@ function nikeKeys(primitives: Primitives, streamBytes: number, element: Uint8Arr
   };
 }
 
-/** Hashed ElGamal, expanded by one ChaCha20 stream. With Katzenpost's derivation, keys would cost half of a scalar multiplication. */
+/**
+ * Hashed ElGamal, expanded by one ChaCha20 stream. With Katzenpost's derivation, keys would cost half of a scalar
+ * multiplication.
+ */
 function kemKeys(primitives: Primitives, streamBytes: number, element: Uint8Array, shared: Uint8Array): HopKeys {
   const streamAt = 2 * keyBytes + payloadKeyBytes;
-  const all = primitives.keystream(primitives.hash('SHA256', concatBytes(kemInfo, shared, element)), streamAt + streamBytes);
+  const all = primitives.keystream(
+    primitives.hash('SHA256', concatBytes(kemInfo, shared, element)),
+    streamAt + streamBytes,
+  );
   const [mac, tag] = [all.subarray(0, keyBytes), all.slice(keyBytes, 2 * keyBytes)];
   return { element, mac, tag, payload: all.subarray(2 * keyBytes, streamAt), stream: all.subarray(streamAt) };
 }
 
-const keysOf = (primitives: Primitives, { format, hops, hopBytes }: Geometry, element: Uint8Array, shared: Uint8Array): HopKeys =>
-  (format === 'nike' ? nikeKeys : kemKeys)(primitives, (hops + 1) * hopBytes, element, shared);
+const keysOf = (
+  primitives: Primitives,
+  { format, hops, hopBytes }: Geometry,
+  element: Uint8Array,
+  shared: Uint8Array,
+): HopKeys => (format === 'nike' ? nikeKeys : kemKeys)(primitives, (hops + 1) * hopBytes, element, shared);
 
-export const keysOfMix = (primitives: Primitives, geometry: Geometry, secret: Uint8Array, element: Uint8Array): HopKeys =>
-  keysOf(primitives, geometry, element, agreed(primitives, secret, element));
+export const keysOfMix = (
+  primitives: Primitives,
+  geometry: Geometry,
+  secret: Uint8Array,
+  element: Uint8Array,
+): HopKeys => keysOf(primitives, geometry, element, agreed(primitives, secret, element));
 
 /** Stand-ins have no group. There, the factor replaces the sender's secret, instead of being multiplied with it. */
 export const blinded = (primitives: Primitives, factor: Uint8Array, element: Uint8Array): Uint8Array =>
-  (primitives.isStandIn === true ? primitives.publicKey(factor) : agreed(primitives, factor, element));
+  primitives.isStandIn === true ? primitives.publicKey(factor) : agreed(primitives, factor, element);
 
 /** X25519 clamps its scalars, so the factors of earlier hops are applied one by one, and never multiplied. */
-export function keysOfSender(primitives: Primitives, geometry: Geometry, publicKeys: readonly Uint8Array[], random: Random): HopKeys[] {
+export function keysOfSender(
+  primitives: Primitives,
+  geometry: Geometry,
+  publicKeys: readonly Uint8Array[],
+  random: Random,
+): HopKeys[] {
   const keys: HopKeys[] = [];
   let scalars: Uint8Array[] = [];
   for (const publicKey of publicKeys) {
     const previous = keys.at(-1);
     const scalar = previous?.factor ?? random(keyBytes);
-    const element = previous?.factor === undefined ? primitives.publicKey(scalar) : blinded(primitives, scalar, previous.element);
+    const element =
+      previous?.factor === undefined ? primitives.publicKey(scalar) : blinded(primitives, scalar, previous.element);
     scalars = previous?.factor === undefined || primitives.isStandIn === true ? [scalar] : [...scalars, scalar];
-    keys.push(keysOf(primitives, geometry, element, scalars.reduce((point, one) => agreed(primitives, one, point), publicKey)));
+    keys.push(
+      keysOf(
+        primitives,
+        geometry,
+        element,
+        scalars.reduce((point, one) => agreed(primitives, one, point), publicKey),
+      ),
+    );
   }
   return keys;
 }

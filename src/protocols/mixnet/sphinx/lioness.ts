@@ -1,9 +1,9 @@
 /**
- * LIONESS (Anderson and Biham, "Two practical and provably secure block ciphers", 1996), from ChaCha20 and HMAC-SHA256. Its block is a
- * whole payload, so a changed bit changes all of the plaintext and marks nothing. Both functions work in place.
+ * LIONESS (Anderson and Biham, "Two practical and provably secure block ciphers", 1996), from ChaCha20 and HMAC-SHA256.
+ * Its block is a whole payload, so a changed bit changes all of the plaintext and marks nothing. Both functions work in
+ * place.
  */
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -14,7 +14,8 @@ export function xorInto(target: Uint8Array, mask: Uint8Array): Uint8Array {
   // By words, a payload takes a fifth of the time. A view of a small array would cost more than it saves.
   if (target.length > 64) {
     const [words, masks] = [viewOf(target), viewOf(mask)];
-    for (const last = target.length - 4; at <= last; at += 4) words.setInt32(at, words.getInt32(at, true) ^ masks.getInt32(at, true), true);
+    for (const last = target.length - 4; at <= last; at += 4)
+      words.setInt32(at, words.getInt32(at, true) ^ masks.getInt32(at, true), true);
   }
   for (; at < target.length; at += 1) target[at]! ^= mask[at]!;
   return target;

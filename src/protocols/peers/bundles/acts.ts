@@ -1,7 +1,9 @@
-/** Seals and opens bundles under a key of the session. A bundle's files are only stored: none is unpacked to disk or executed. */
+/**
+ * Seals and opens bundles under a key of the session. A bundle's files are only stored: none is unpacked to disk or
+ * executed.
+ */
 import * as Schema from 'effect/Schema';
-import { defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -12,8 +14,7 @@ import { exportedKey } from '../handshake/acts.ts';
 import { BundleName } from '../requests/messages.ts';
 import { bundleLimits, refuseBundle } from './limits.ts';
 import { jsonOf, openStim, sealStim } from './stim.ts';
-import { readTar, writeTar } from './tar.ts';
-import type { BundleFile } from './tar.ts';
+import { readTar, writeTar, type BundleFile } from './tar.ts';
 
 export type InSession = { readonly session: { readonly link: string; readonly id: string } };
 
@@ -24,32 +25,42 @@ export type OpenedBundle = { readonly name: string; readonly root: string; reado
 export const pieceBytes = 500 * 1024;
 
 const isManifest = Schema.is(Schema.Struct({ format: Schema.Literal(1), name: BundleName, root: DigestSchema }));
-const keyOf = (vault: ActContext, { session }: InSession): Uint8Array => exportedKey(vault, session.link, session.id, 'bundles');
+const keyOf = (vault: ActContext, { session }: InSession): Uint8Array =>
+  exportedKey(vault, session.link, session.id, 'bundles');
 
 function rootOf(primitives: Primitives, files: readonly BundleFile[]): string {
-  return toHex(merkleTree((bytes) => primitives.hash('SHA256', bytes), files.map(({ path, bytes }) => encode([path, bytes]))).root);
+  return toHex(
+    merkleTree(
+      (bytes) => primitives.hash('SHA256', bytes),
+      files.map(({ path, bytes }) => encode([path, bytes])),
+    ).root,
+  );
 }
 
 /** Gives the body of a `Deploy`. */
 export const sealBundle = defineAct('bundles/seal', (input: InSession & BundleSource, vault) => {
   const { name, piece } = input;
   const content = vault.blobs.read(input.content);
-  const files = piece === null
-    ? readTar(content)
-    : [{ path: 'piece', bytes: content.subarray(piece * pieceBytes, (piece + 1) * pieceBytes) }];
+  const files =
+    piece === null
+      ? readTar(content)
+      : [{ path: 'piece', bytes: content.subarray(piece * pieceBytes, (piece + 1) * pieceBytes) }];
   const [root, archive] = [rootOf(vault.primitives, files), writeTar(files)];
   if (archive.length > bundleLimits.archiveBytesMax) refuseBundle('oversizeBundle');
   const config = new TextEncoder().encode(JSON.stringify({ format: 1, name, root }));
   return { kind: 'Deploy', root, bundle: vault.blobs.write(sealStim(vault, keyOf(vault, input), { config, archive })) };
 });
 
-export const openBundle = defineAct('bundles/open', (input: InSession & { bundle: BlobRef; root: string }, vault): OpenedBundle => {
-  const { config, archive } = openStim(vault.primitives, keyOf(vault, input), vault.blobs.read(input.bundle));
-  const manifest = jsonOf(config);
-  if (!isManifest(manifest)) return refuseBundle('damagedContainer');
-  const files = readTar(archive);
-  const root = rootOf(vault.primitives, files);
-  if (root !== manifest.root || root !== input.root) refuseBundle('wrongRoot');
-  // Written again, so that another tar program cannot find anything in it that this reader skipped.
-  return { name: manifest.name, root, archive: vault.blobs.write(writeTar(files)) };
-});
+export const openBundle = defineAct(
+  'bundles/open',
+  (input: InSession & { bundle: BlobRef; root: string }, vault): OpenedBundle => {
+    const { config, archive } = openStim(vault.primitives, keyOf(vault, input), vault.blobs.read(input.bundle));
+    const manifest = jsonOf(config);
+    if (!isManifest(manifest)) return refuseBundle('damagedContainer');
+    const files = readTar(archive);
+    const root = rootOf(vault.primitives, files);
+    if (root !== manifest.root || root !== input.root) refuseBundle('wrongRoot');
+    // Written again, so that another tar program cannot find anything in it that this reader skipped.
+    return { name: manifest.name, root, archive: vault.blobs.write(writeTar(files)) };
+  },
+);

@@ -33,5 +33,7 @@ export function refuseBundle(reason: keyof typeof bundleRefusals): never {
 
 /** A reason of the vault as a sentence, if it is about a bundle. */
 export function refusalWords(reason: string): string {
-  return Object.hasOwn(bundleRefusals, reason) ? `the bundle is refused: ${bundleRefusals[reason as keyof typeof bundleRefusals]}` : reason;
+  return Object.hasOwn(bundleRefusals, reason)
+    ? `the bundle is refused: ${bundleRefusals[reason as keyof typeof bundleRefusals]}`
+    : reason;
 }

@@ -1,12 +1,11 @@
 /**
  * The STIM container of the go-p2p network: a configuration and a tar archive, each encrypted.
  *
- * "STIM", u8 version 2, u32 header length, JSON header, u32 length of the first box, two boxes; integers are big-endian. A box is a
- * nonce of 24 bytes and the XChaCha20-Poly1305 ciphertext of the masked content.
+ * "STIM", u8 version 2, u32 header length, JSON header, u32 length of the first box, two boxes; integers are
+ * big-endian. A box is a nonce of 24 bytes and the XChaCha20-Poly1305 ciphertext of the masked content.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
-import { tagBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { tagBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { bundleLimits, refuseBundle } from './limits.ts';
 
@@ -26,14 +25,18 @@ function masked(primitives: Primitives, nonce: Uint8Array, bytes: Uint8Array): U
   for (let at = 0; at < bytes.length; at += 32) {
     view.setUint32(nonceBytes + 4, at / 32);
     const mask = primitives.hash('SHA256', counter);
-    for (let index = at; index < Math.min(at + 32, bytes.length); index += 1) result[index] = bytes[index]! ^ mask[index - at]!;
+    for (let index = at; index < Math.min(at + 32, bytes.length); index += 1)
+      result[index] = bytes[index]! ^ mask[index - at]!;
   }
   return result;
 }
 
 function sealBox(vault: Sealer, key: Uint8Array, content: Uint8Array): Uint8Array {
   const nonce = vault.random(nonceBytes);
-  return concatBytes(nonce, vault.primitives.seal('XChaChaPoly', key, nonce, nothing, masked(vault.primitives, nonce, content)));
+  return concatBytes(
+    nonce,
+    vault.primitives.seal('XChaChaPoly', key, nonce, nothing, masked(vault.primitives, nonce, content)),
+  );
 }
 
 export function openBox(primitives: Primitives, key: Uint8Array, box: Uint8Array): Uint8Array {
@@ -63,12 +66,22 @@ export function jsonOf(bytes: Uint8Array): unknown {
   }
 }
 
-const headerOf = (config: Uint8Array, archive: Uint8Array): Record<string, unknown> =>
-  ({ config_size: config.length, encryption_algorithm: 'chacha20poly1305', rootfs_size: archive.length, tim: true, version: '1.0' });
+const headerOf = (config: Uint8Array, archive: Uint8Array): Record<string, unknown> => ({
+  config_size: config.length,
+  encryption_algorithm: 'chacha20poly1305',
+  rootfs_size: archive.length,
+  tim: true,
+  version: '1.0',
+});
 
 export function sealStim(vault: Sealer, key: Uint8Array, content: StimContent): Uint8Array {
   const [config, archive] = [sealBox(vault, key, content.config), sealBox(vault, key, content.archive)];
-  return concatBytes(magic, withLength(utf8.encode(JSON.stringify(headerOf(config, archive)))), withLength(config), archive);
+  return concatBytes(
+    magic,
+    withLength(utf8.encode(JSON.stringify(headerOf(config, archive)))),
+    withLength(config),
+    archive,
+  );
 }
 
 /** Throws `ActRefused` with a key of `bundleRefusals`. */
@@ -78,6 +91,7 @@ export function openStim(primitives: Primitives, key: Uint8Array, container: Uin
   const [header, payload] = splitAtLength(container.subarray(magic.length));
   const [config, archive] = splitAtLength(payload);
   const given = jsonOf(header) as Record<string, unknown> | null;
-  if (Object.entries(headerOf(config, archive)).some(([name, value]) => given?.[name] !== value)) refuseBundle('damagedContainer');
+  if (Object.entries(headerOf(config, archive)).some(([name, value]) => given?.[name] !== value))
+    refuseBundle('damagedContainer');
   return { config: openBox(primitives, key, config), archive: openBox(primitives, key, archive) };
 }

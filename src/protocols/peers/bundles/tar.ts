@@ -1,8 +1,9 @@
 /**
  * Tar archives in memory (POSIX.1-2017, pax, "ustar Interchange Format").
  *
- * The reader takes the ustar, pax and GNU formats, and refuses the whole archive for one unsafe entry. It is synchronous, because
- * it runs inside the vault. The writer gives the same bytes for the same files: no times, no owners, mode 0644.
+ * The reader takes the ustar, pax and GNU formats, and refuses the whole archive for one unsafe entry. It is
+ * synchronous, because it runs inside the vault. The writer gives the same bytes for the same files: no times, no
+ * owners, mode 0644.
  */
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
@@ -13,16 +14,26 @@ export type BundleFile = { readonly path: string; readonly bytes: Uint8Array };
 const blockBytes = 512;
 /** The offset and length of each header field. */
 const fields = {
-  name: [0, 100], mode: [100, 8], user: [108, 8], group: [116, 8], size: [124, 12], time: [136, 12], checksum: [148, 8],
-  type: [156, 1], magic: [257, 8], prefix: [345, 155],
+  name: [0, 100],
+  mode: [100, 8],
+  user: [108, 8],
+  group: [116, 8],
+  size: [124, 12],
+  time: [136, 12],
+  checksum: [148, 8],
+  type: [156, 1],
+  magic: [257, 8],
+  prefix: [345, 155],
 } as const;
 type Field = keyof typeof fields;
 
 const utf8 = new TextEncoder();
 const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
 const padded = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
-const fieldOf = (header: Uint8Array, field: Field): Uint8Array => header.subarray(fields[field][0], fields[field][0] + fields[field][1]);
-const textOf = (bytes: Uint8Array): string => lenient.decode(bytes.includes(0) ? bytes.subarray(0, bytes.indexOf(0)) : bytes);
+const fieldOf = (header: Uint8Array, field: Field): Uint8Array =>
+  header.subarray(fields[field][0], fields[field][0] + fields[field][1]);
+const textOf = (bytes: Uint8Array): string =>
+  lenient.decode(bytes.includes(0) ? bytes.subarray(0, bytes.indexOf(0)) : bytes);
 const sumOf = (bytes: Uint8Array): number => bytes.reduce((sum, byte) => sum + byte, 0);
 /** The checksum counts its own field as eight spaces. */
 const checksumOf = (header: Uint8Array): number => sumOf(header) - sumOf(fieldOf(header, 'checksum')) + 8 * 0x20;
@@ -35,7 +46,8 @@ function octalOf(header: Uint8Array, field: Field): number {
 function entryOf(name: Uint8Array, type: string, bytes: Uint8Array): Uint8Array {
   const entry = new Uint8Array(blockBytes + padded(bytes.length));
   const put = (field: Field, text: string): void => entry.set(utf8.encode(text), fields[field][0]);
-  const putOctal = (field: Field, value: number): void => put(field, value.toString(8).padStart(fields[field][1] - 1, '0'));
+  const putOctal = (field: Field, value: number): void =>
+    put(field, value.toString(8).padStart(fields[field][1] - 1, '0'));
   entry.set(name.subarray(0, fields.name[1]));
   for (const field of ['user', 'group', 'time'] as const) putOctal(field, 0);
   putOctal('mode', 0o644);
@@ -63,7 +75,8 @@ function paxPathOf(body: Uint8Array): string | undefined {
   let path: string | undefined;
   for (let at = 0; at < body.length;) {
     const length = Number(/^[1-9]\d{0,5}(?= )/u.exec(lenient.decode(body.subarray(at, at + 7)))?.[0] ?? Infinity);
-    const record = at + length <= body.length ? /^\d+ ([^=]+)=(.*)\n$/su.exec(lenient.decode(body.subarray(at, at + length))) : null;
+    const record =
+      at + length <= body.length ? /^\d+ ([^=]+)=(.*)\n$/su.exec(lenient.decode(body.subarray(at, at + length))) : null;
     const [, key, value] = record ?? refuseBundle('damagedArchive');
     if (key === 'size' || key!.startsWith('GNU.sparse')) refuseBundle('specialEntry');
     if (key === 'path') path = value;
@@ -82,7 +95,8 @@ function headerPathOf(header: Uint8Array): string {
 function safePath(path: string): string {
   const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.');
   if (path.startsWith('/') || segments.includes('..')) refuseBundle('climbingPath');
-  if (utf8.encode(path).length > bundleLimits.pathBytesMax || /[\p{Cc}\\:\uFFFD]/u.test(path)) refuseBundle('invalidPath');
+  if (utf8.encode(path).length > bundleLimits.pathBytesMax || /[\p{Cc}\\:\uFFFD]/u.test(path))
+    refuseBundle('invalidPath');
   return segments.join('/');
 }
 
@@ -121,7 +135,8 @@ export function readTar(archive: Uint8Array): BundleFile[] {
     if (entry.type !== '0') refuseBundle('specialEntry');
     if ((entry.mode & 0o7000) !== 0) refuseBundle('setuidEntry');
     if (path === '') refuseBundle('invalidPath');
-    if (files.some((file) => `${file.path}/`.startsWith(`${path}/`) || path.startsWith(`${file.path}/`))) refuseBundle('duplicatePath');
+    if (files.some((file) => `${file.path}/`.startsWith(`${path}/`) || path.startsWith(`${file.path}/`)))
+      refuseBundle('duplicatePath');
     files.push({ path, bytes: entry.bytes });
   }
   return files.sort((a, b) => compareText(a.path, b.path));

@@ -1,17 +1,27 @@
 /** The acts of chat: one for each operation, one for messages and one for timers. */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext, ActDefinition } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { privateHandle } from '../../../kernel/vault.ts';
-import type { PrivateRef } from '../../../kernel/vault.ts';
+import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
 import { abandon, bidFarewell, depart, endFarewell, eraseRead, present } from './closing.ts';
 import { acknowledge, onAck, onText, transmit, unsentOf, write } from './delivery.ts';
 import { chatIdOf, create, greet, onConfirmation, onInvite, onOpen, onPrekeys } from './joining.ts';
 import type { ChatMessage, Departure, Member } from './messages.ts';
 import type { Mode } from './modes.ts';
-import { ChatStore, chatsPrefix, farewellsPrefix, format, formatHandle, founder, idsUnder, settingsHandle, settingsOf } from './store.ts';
-import type { Channel, Effect, Settings } from './store.ts';
+import {
+  ChatStore,
+  chatsPrefix,
+  farewellsPrefix,
+  format,
+  formatHandle,
+  founder,
+  idsUnder,
+  settingsHandle,
+  settingsOf,
+  type Channel,
+  type Effect,
+  type Settings,
+} from './store.ts';
 
 export type Report = { readonly chat: string; readonly effects: readonly Effect[] };
 
@@ -34,7 +44,8 @@ function resend(store: ChatStore, member: number): void {
   effects.push(['introduce', member]);
   if (channel.phase === 'open') return transmit(store, member, channel, 0);
   greet(store, member);
-  if (store.chat.own !== founder && member !== founder) effects.push(['send', founder, { kind: 'ChatAskMember', chat, member }]);
+  if (store.chat.own !== founder && member !== founder)
+    effects.push(['send', founder, { kind: 'ChatAskMember', chat, member }]);
 }
 
 /** Resumes the chats on disk. */
@@ -47,7 +58,11 @@ export const loadChats = defineAct('chat/load', (settings: Settings, vault): Rep
     for (const member of store.farewell?.owed ?? present(store)) resend(store, member);
     if (store.exists && store.chat.state === 'closed') store.effects.push(['linger']);
     if (store.exists && store.chat.state !== 'joining') {
-      store.observe('chat-resumed', { mode: store.chat.mode, members: store.chat.members.length, unsent: unsentOf(store) });
+      store.observe('chat-resumed', {
+        mode: store.chat.mode,
+        members: store.chat.members.length,
+        unsent: unsentOf(store),
+      });
     }
     store.effects.push(['changed']);
     return reportOf(store);
@@ -80,7 +95,11 @@ export const closeChat = defineAct('chat/close', ({ chat }: { chat: string }, va
   return { ...reportOf(store), answer: { undelivered } };
 });
 
-export type Standing = { readonly state: 'invited' | 'joined' | Departure; readonly acknowledged: number; readonly received: number };
+export type Standing = {
+  readonly state: 'invited' | 'joined' | Departure;
+  readonly acknowledged: number;
+  readonly received: number;
+};
 export type Summary = {
   readonly mode: Mode;
   readonly state: 'open' | 'closed';
@@ -92,12 +111,18 @@ export type Reading = Report & {
   /** Null if this reading erased the chat. */
   readonly summary: Summary | null;
   readonly members: readonly (Standing & { readonly member: number })[];
-  readonly messages: readonly { readonly index: number; readonly from: number; readonly number: number; readonly text: PrivateRef }[];
+  readonly messages: readonly {
+    readonly index: number;
+    readonly from: number;
+    readonly number: number;
+    readonly text: PrivateRef;
+  }[];
 };
 
 function standingOf(store: ChatStore, member: number): Reading['members'][number] {
   const channel = store.channel(member);
-  if (channel.phase !== 'open' && channel.phase !== 'ended') return { member, state: 'invited', acknowledged: 0, received: 0 };
+  if (channel.phase !== 'open' && channel.phase !== 'ended')
+    return { member, state: 'invited', acknowledged: 0, received: 0 };
   const { acknowledged, received } = channel;
   return { member, state: channel.phase === 'open' ? 'joined' : channel.reason, acknowledged, received };
 }
@@ -105,7 +130,11 @@ function standingOf(store: ChatStore, member: number): Reading['members'][number
 function readingOf(store: ChatStore, after: number | undefined): Reading {
   eraseRead(store, after ?? store.shown);
   if (!store.exists) return { ...reportOf(store), summary: null, members: [], messages: [] };
-  const { inbox: { read, unread }, chat: { mode, state, own }, written: { sent } } = store;
+  const {
+    inbox: { read, unread },
+    chat: { mode, state, own },
+    written: { sent },
+  } = store;
   const messages = unread.map(([from, number], position) => {
     const index = read + position + 1;
     store.observeText('chat-read', { index, from, number }, store.text(from, number));
@@ -117,18 +146,26 @@ function readingOf(store: ChatStore, after: number | undefined): Reading {
 }
 
 /** A message is erased by the reading after the one that showed it, so a crash between the two loses nothing. */
-export const readChats = defineAct('chat/read', ({ chat, after }: { chat?: string; after?: number }, vault): Reading[] => {
-  settingsOf(vault);
-  if (chat === undefined && (after ?? 0) > 0) throw new ActRefused('afterNeedsChat');
-  const stores = chat === undefined ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id)) : [joined(vault, chat)];
-  if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length)) throw new ActRefused('unknownIndex');
-  return stores.filter((store) => store.chat.state !== 'joining').map((store) => readingOf(store, after));
-});
+export const readChats = defineAct(
+  'chat/read',
+  ({ chat, after }: { chat?: string; after?: number }, vault): Reading[] => {
+    settingsOf(vault);
+    if (chat === undefined && (after ?? 0) > 0) throw new ActRefused('afterNeedsChat');
+    const stores =
+      chat === undefined ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id)) : [joined(vault, chat)];
+    if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length))
+      throw new ActRefused('unknownIndex');
+    return stores.filter((store) => store.chat.state !== 'joining').map((store) => readingOf(store, after));
+  },
+);
 
 /** Answers a sender with which this node has no channel. No record of closed chats is needed: unknown means left. */
 function turnAway(store: ChatStore, from: string, { kind, chat }: ChatMessage, reason: Departure | undefined): void {
   if (kind !== 'ChatGone' && kind !== 'ChatAskPrekeys') {
-    store.effects.push(['reply', { kind: 'ChatGone', chat, reason: reason ?? (kind === 'ChatPrekeys' ? 'notJoined' : 'left') }]);
+    store.effects.push([
+      'reply',
+      { kind: 'ChatGone', chat, reason: reason ?? (kind === 'ChatPrekeys' ? 'notJoined' : 'left') },
+    ]);
   }
   const { members = [], owed = [] } = store.farewell ?? {};
   const member = members.findIndex(({ key }) => key === from);
@@ -142,7 +179,8 @@ function onMembership(store: ChatStore, from: number, message: Extract<ChatMessa
   const speaker = message.kind === 'ChatAskMember' ? store.chat.own : from;
   if (speaker !== founder || !store.others().includes(member)) throw new ActRefused('badMembers');
   const channel = store.channel(member);
-  if (message.kind === 'ChatMemberGone' && channel.phase !== 'ended' && channel.phase !== 'open') depart(store, member, message.reason);
+  if (message.kind === 'ChatMemberGone' && channel.phase !== 'ended' && channel.phase !== 'open')
+    depart(store, member, message.reason);
   if (message.kind === 'ChatAskMember' && channel.phase === 'ended') {
     store.effects.push(['reply', { kind: 'ChatMemberGone', chat, member, reason: channel.reason }]);
   }
@@ -184,26 +222,33 @@ function dispatch(store: ChatStore, member: number, channel: Channel, message: C
 }
 
 /** `from` is the key that the session authenticated, and `mode` the one that the owner chose. */
-export const takeMessage = defineAct('chat/take', ({ from, message, mode }: { from: string; message: ChatMessage; mode: Mode }, vault) => {
-  const store = new ChatStore(vault, message.chat);
-  const member = store.exists ? store.chat.members.findIndex(({ key }) => key === from) : -1;
-  const channel = member < 0 ? undefined : store.channel(member);
-  if (channel !== undefined && channel.phase !== 'ended') dispatch(store, member, channel, message);
-  else if (message.kind === 'ChatInvite' && !store.exists && store.farewell === undefined) onInvite(store, from, message, mode);
-  else turnAway(store, from, message, channel?.reason);
-  return reportOf(store);
-});
+export const takeMessage = defineAct(
+  'chat/take',
+  ({ from, message, mode }: { from: string; message: ChatMessage; mode: Mode }, vault) => {
+    const store = new ChatStore(vault, message.chat);
+    const member = store.exists ? store.chat.members.findIndex(({ key }) => key === from) : -1;
+    const channel = member < 0 ? undefined : store.channel(member);
+    if (channel !== undefined && channel.phase !== 'ended') dispatch(store, member, channel, message);
+    else if (message.kind === 'ChatInvite' && !store.exists && store.farewell === undefined)
+      onInvite(store, from, message, mode);
+    else turnAway(store, from, message, channel?.reason);
+    return reportOf(store);
+  },
+);
 
 /** Retransmits to the members that are `due`, and gives up on the `silent` ones. */
-export const retry = defineAct('chat/retry', (input: { chat: string; due: readonly number[]; silent: readonly number[] }, vault) => {
-  const store = new ChatStore(vault, input.chat);
-  for (const member of input.due) resend(store, member);
-  for (const member of input.silent) {
-    if (store.exists && present(store).includes(member)) abandon(store, member);
-    else endFarewell(store, member);
-  }
-  return reportOf(store);
-});
+export const retry = defineAct(
+  'chat/retry',
+  (input: { chat: string; due: readonly number[]; silent: readonly number[] }, vault) => {
+    const store = new ChatStore(vault, input.chat);
+    for (const member of input.due) resend(store, member);
+    for (const member of input.silent) {
+      if (store.exists && present(store).includes(member)) abandon(store, member);
+      else endFarewell(store, member);
+    }
+    return reportOf(store);
+  },
+);
 
 /** Erases a closed chat that its owner has not read in time. */
 export const expire = defineAct('chat/expire', ({ chat }: { chat: string }, vault) => {
@@ -220,5 +265,13 @@ export const compose = defineAct('chat/compose', ({ chat }: { chat: string }, va
 });
 
 export const chatActs: readonly ActDefinition[] = [
-  loadChats, startChat, sendText, closeChat, readChats, takeMessage, retry, expire, compose,
+  loadChats,
+  startChat,
+  sendText,
+  closeChat,
+  readChats,
+  takeMessage,
+  retry,
+  expire,
+  compose,
 ];

@@ -1,7 +1,6 @@
 /** How texts are erased, members depart and chats end. A chat ends with its founder, or with its last other member. */
 import type { Departure } from './messages.ts';
-import { farewellsPrefix, founder } from './store.ts';
-import type { ChatStore } from './store.ts';
+import { farewellsPrefix, founder, type ChatStore } from './store.ts';
 
 /** Erases the own texts that no member needs unencrypted any more. */
 export function eraseWritten(store: ChatStore): void {
@@ -13,7 +12,8 @@ export function eraseWritten(store: ChatStore): void {
     if (channel.phase !== 'open' && channel.phase !== 'ended') return;
     if (channel.phase === 'open' && store.chat.mode === 'none') until = Math.min(until, channel.acknowledged);
   }
-  for (let number = erased + 1; number <= until; number += 1) store.vault.forget(store.textHandle(store.chat.own, number));
+  for (let number = erased + 1; number <= until; number += 1)
+    store.vault.forget(store.textHandle(store.chat.own, number));
   if (until > erased) store.written = { sent, erased: until };
 }
 
@@ -32,11 +32,13 @@ export function eraseRead(store: ChatStore, index: number): void {
   if (channels.every((channel) => channel.phase === 'ended' && channel.reason === 'left')) store.erase();
 }
 
-export const present = (store: ChatStore): number[] => store.others().filter((member) => store.channel(member).phase !== 'ended');
+export const present = (store: ChatStore): number[] =>
+  store.others().filter((member) => store.channel(member).phase !== 'ended');
 
 function endChannel(store: ChatStore, member: number, reason: Departure): void {
   const channel = store.channel(member);
-  const { acknowledged, received, early } = channel.phase === 'open' ? channel : { acknowledged: 0, received: 0, early: [] };
+  const { acknowledged, received, early } =
+    channel.phase === 'open' ? channel : { acknowledged: 0, received: 0, early: [] };
   for (const { number } of early) store.vault.forget(store.textHandle(member, number));
   store.setChannel(member, { phase: 'ended', reason, acknowledged, received });
   store.effects.push(['settle', member]);
@@ -44,7 +46,8 @@ function endChannel(store: ChatStore, member: number, reason: Departure): void {
 
 /** Beyond the limit of farewells, the members are told only once. */
 export function bidFarewell(store: ChatStore, owed: readonly number[]): void {
-  if (store.vault.list(farewellsPrefix).length < store.settings.chatsMax) store.farewell = { members: store.chat.members, owed };
+  if (store.vault.list(farewellsPrefix).length < store.settings.chatsMax)
+    store.farewell = { members: store.chat.members, owed };
   for (const member of owed) {
     store.effects.push(['send', member, { kind: 'ChatClose', chat: store.id }], ['settle', member], ['await', member]);
   }
@@ -52,7 +55,8 @@ export function bidFarewell(store: ChatStore, owed: readonly number[]): void {
 
 export function endFarewell(store: ChatStore, member: number): void {
   const { farewell } = store;
-  if (farewell?.owed.includes(member) === true) store.farewell = { ...farewell, owed: farewell.owed.filter((other) => other !== member) };
+  if (farewell?.owed.includes(member) === true)
+    store.farewell = { ...farewell, owed: farewell.owed.filter((other) => other !== member) };
   store.effects.push(store.exists || store.farewell !== undefined ? ['settle', member] : ['forget']);
 }
 

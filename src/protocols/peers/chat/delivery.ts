@@ -1,18 +1,20 @@
-/** Delivery over an open channel: a sliding window with cumulative acknowledgements. A retransmission repeats the same ciphertext. */
+/**
+ * Delivery over an open channel: a sliding window with cumulative acknowledgements. A retransmission repeats the same
+ * ciphertext.
+ */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { equalBytes, toHex } from '../../../kernel/bytes.ts';
 import { abandon, eraseWritten, present } from './closing.ts';
-import { earlyMax, textBytesMax, windowSize } from './messages.ts';
-import type { ChatAck, ChatPlainText, ChatText } from './messages.ts';
-import { nextReceipt, openText, sealText } from './modes.ts';
-import type { Opened } from './modes.ts';
+import { earlyMax, textBytesMax, windowSize, type ChatAck, type ChatPlainText, type ChatText } from './messages.ts';
+import { nextReceipt, openText, sealText, type Opened } from './modes.ts';
 import { nonceBytes } from './ratchet.ts';
 import type { ChatStore, OpenChannel } from './store.ts';
 
 export function withText({ vault, chat }: ChatStore, channel: OpenChannel, text: Uint8Array): OpenChannel {
-  const { keys, envelope } = chat.mode === 'none'
-    ? { keys: channel.keys, envelope: { nonce: vault.random(nonceBytes) } }
-    : sealText(vault, channel.keys, channel.acknowledged + channel.outbox.length + 1, text);
+  const { keys, envelope } =
+    chat.mode === 'none'
+      ? { keys: channel.keys, envelope: { nonce: vault.random(nonceBytes) } }
+      : sealText(vault, channel.keys, channel.acknowledged + channel.outbox.length + 1, text);
   const receipt = nextReceipt(vault.primitives, keys, channel.lastSent, envelope.nonce);
   return { ...channel, keys, outbox: [...channel.outbox, { envelope, receipt }], lastSent: receipt };
 }
@@ -27,7 +29,11 @@ export function transmit(store: ChatStore, member: number, { outbox, acknowledge
       effects.push(['send', member, { kind: 'ChatText', chat, number, acknowledged, envelope }]);
     } else {
       const text = { private: store.textHandle(store.chat.own, number) };
-      effects.push(['send', member, { kind: 'ChatPlainText', chat, number, acknowledged, nonce: envelope.nonce, text }]);
+      effects.push([
+        'send',
+        member,
+        { kind: 'ChatPlainText', chat, number, acknowledged, nonce: envelope.nonce, text },
+      ]);
     }
   }
   if (outbox.length > 0) effects.push(['await', member]);
@@ -35,8 +41,14 @@ export function transmit(store: ChatStore, member: number, { outbox, acknowledge
 
 /** How many messages the slowest member has yet to acknowledge. */
 export function unsentOf(store: ChatStore): number {
-  const channels = store.others().map((member) => store.channel(member)).filter(({ phase }) => phase !== 'ended');
-  return Math.max(0, ...channels.map((channel) => (channel.phase === 'open' ? channel.outbox.length : store.written.sent)));
+  const channels = store
+    .others()
+    .map((member) => store.channel(member))
+    .filter(({ phase }) => phase !== 'ended');
+  return Math.max(
+    0,
+    ...channels.map((channel) => (channel.phase === 'open' ? channel.outbox.length : store.written.sent)),
+  );
 }
 
 /** Returns the message's number. */
@@ -64,7 +76,11 @@ export function acknowledge(store: ChatStore, member: number, { received, lastRe
   store.effects.push(['send', member, { kind: 'ChatAck', chat: store.id, number: received, receipt: lastReceived }]);
 }
 
-function opened({ vault, chat }: ChatStore, { keys }: OpenChannel, message: ChatText | ChatPlainText): Opened | undefined {
+function opened(
+  { vault, chat }: ChatStore,
+  { keys }: OpenChannel,
+  message: ChatText | ChatPlainText,
+): Opened | undefined {
   if ((message.kind === 'ChatPlainText') !== (chat.mode === 'none')) throw new ActRefused('wrongMode');
   if (message.kind === 'ChatText') return openText(vault.primitives, keys, message.number, message.envelope);
   const text = vault.get(message.text.private);
@@ -89,7 +105,8 @@ export function onText(store: ChatStore, member: number, before: OpenChannel, me
   const result = opened(store, before, message);
   if (result === undefined || result.text.length > textBytesMax) throw new ActRefused('badText');
   // Each key that an honest sender skips belongs to a missing message of the window.
-  if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize) throw new ActRefused('beyondWindow');
+  if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize)
+    throw new ActRefused('beyondWindow');
   const { nonce } = message.kind === 'ChatText' ? message.envelope : message;
   store.vault.put(store.textHandle(member, number), result.text, 'disk');
   store.observe('chat-stored', { from: member, number, nonce: toHex(nonce), early: number > received + 1 });

@@ -1,15 +1,28 @@
-/** Properties of chat. They share no code with the protocol, and assume no order between the observations of different nodes. */
+/**
+ * Properties of chat. They share no code with the protocol, and assume no order between the observations of different
+ * nodes.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
 
 type Data = { chat: string; from: NodeId; by: NodeId; number: number; index: number; digest: string; nonce: string };
 
 const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
 
-/** `unconfirmed` lists the messages from index `confirmed + 1` on, and `shown` is the last index of this incarnation. */
+/**
+ * `unconfirmed` lists the messages from index `confirmed + 1` on, and `shown` is the last index of this incarnation.
+ */
 type Reader = { confirmed: number; unconfirmed: string[]; shown: number; last: Record<NodeId, number> };
 
 /** A restart may show a message again that its reader has not confirmed, but only under the same index. */
@@ -40,7 +53,11 @@ export const readOnceInOrder: Property<Record<string, Reader>> = {
 };
 
 /** All observations of one subject give the same value. */
-function consistent(name: string, watches: string[], claim: (observation: Observation) => readonly [string, string]): Property {
+function consistent(
+  name: string,
+  watches: string[],
+  claim: (observation: Observation) => readonly [string, string],
+): Property {
   const property: Property<Record<string, string>> = {
     name,
     kind: 'always',
@@ -49,19 +66,27 @@ function consistent(name: string, watches: string[], claim: (observation: Observ
     observe(known, observation) {
       const [subject, value] = claim(observation);
       const first = (known[subject] ??= value);
-      return first === value ? satisfied : broken(observation, `${subject} is ${value} at ${observation.node}, and was ${first} before`);
+      return first === value
+        ? satisfied
+        : broken(observation, `${subject} is ${value} at ${observation.node}, and was ${first} before`);
     },
   };
   return property;
 }
 
-export const readAsWritten = consistent('a chat message is read as it was written', ['chat-sent', 'chat-read'], ({ node, data }) => {
-  const { chat, from, number, digest } = data as Omit<Data, 'from'> & { from?: NodeId };
-  return [`message ${number} of ${from ?? node} in chat ${chat}`, digest];
-});
+export const readAsWritten = consistent(
+  'a chat message is read as it was written',
+  ['chat-sent', 'chat-read'],
+  ({ node, data }) => {
+    const { chat, from, number, digest } = data as Omit<Data, 'from'> & { from?: NodeId };
+    return [`message ${number} of ${from ?? node} in chat ${chat}`, digest];
+  },
+);
 
-export const oneMode = consistent('all members of a chat see one mode', ['chat-joined', 'chat-resumed'], ({ data }) =>
-  [`the mode of chat ${data['chat'] as string}`, data['mode'] as string]);
+export const oneMode = consistent('all members of a chat see one mode', ['chat-joined', 'chat-resumed'], ({ data }) => [
+  `the mode of chat ${data['chat'] as string}`,
+  data['mode'] as string,
+]);
 
 export const freshNonces = consistent('no two chat messages share a nonce', ['chat-stored'], ({ node, data }) => {
   const { chat, from, number, nonce } = data as Data;
@@ -74,7 +99,8 @@ type Ledger = { down: Record<NodeId, boolean>; chats: Record<string, Record<Node
 function enter({ down, chats }: Ledger, { node, kind, data }: Observation): void {
   if (kind === 'world-killed' || kind === 'chat-started') {
     down[node] = kind === 'world-killed';
-    if (data['vaultLost'] === true) for (const seats of Object.values(chats)) if (node in seats) seats[node]!.isIn = false;
+    if (data['vaultLost'] === true)
+      for (const seats of Object.values(chats)) if (node in seats) seats[node]!.isIn = false;
     return;
   }
   const { chat, from, by, number } = data as Data;
@@ -85,9 +111,17 @@ function enter({ down, chats }: Ledger, { node, kind, data }: Observation): void
   if (kind === 'chat-erased') seat.isIn = false;
 }
 
-/** At the end, each living member has read what an author `owes` it. A member that has erased the chat or lost its vault is exempt. */
-function readInTheEnd(name: string, owes: (author: Seat, reader: NodeId, isAuthorUp: boolean) => number): Property<Ledger> {
-  const kinds = ['started', 'joined', 'resumed', 'sent', 'read', 'acknowledged', 'erased'].map((kind) => `chat-${kind}`);
+/**
+ * At the end, each living member has read what an author `owes` it. A member that has erased the chat or lost its vault
+ * is exempt.
+ */
+function readInTheEnd(
+  name: string,
+  owes: (author: Seat, reader: NodeId, isAuthorUp: boolean) => number,
+): Property<Ledger> {
+  const kinds = ['started', 'joined', 'resumed', 'sent', 'read', 'acknowledged', 'erased'].map(
+    (kind) => `chat-${kind}`,
+  );
   function conclude({ down, chats }: Ledger): Outcome {
     let isAnyRead = false;
     for (const chat of Object.keys(chats).sort()) {
@@ -97,7 +131,8 @@ function readInTheEnd(name: string, owes: (author: Seat, reader: NodeId, isAutho
       for (const reader of nodes.filter((node) => seats[node]!.isIn && down[node] !== true)) {
         for (const author of nodes.filter((node) => node !== reader)) {
           const [read, owed] = [seats[reader]!.read[author] ?? 0, owes(seats[author]!, reader, down[author] !== true)];
-          if (read < owed) return { ...unmet, because: `${reader} has read ${read} of ${owed} messages of ${author} in chat ${chat}` };
+          if (read < owed)
+            return { ...unmet, because: `${reader} has read ${read} of ${owed} messages of ${author} in chat ${chat}` };
         }
       }
     }
@@ -116,9 +151,14 @@ function readInTheEnd(name: string, owes: (author: Seat, reader: NodeId, isAutho
   };
 }
 
-export const acknowledgedIsRead = readInTheEnd('every acknowledged chat message is read', (author, by) => author.acknowledged[by] ?? 0);
+export const acknowledgedIsRead = readInTheEnd(
+  'every acknowledged chat message is read',
+  (author, by) => author.acknowledged[by] ?? 0,
+);
 
-export const sentIsRead = readInTheEnd('every chat message reaches every member', ({ isIn, sent }, _, isUp) => (isIn && isUp ? sent : 0));
+export const sentIsRead = readInTheEnd('every chat message reaches every member', ({ isIn, sent }, _, isUp) =>
+  isIn && isUp ? sent : 0,
+);
 
 /** Restricts a property to what honest nodes observe of honest authors. */
 export function amongHonest(property: Property): Property<{ byzantine: NodeId[]; inner: Value }> {
@@ -130,7 +170,10 @@ export function amongHonest(property: Property): Property<{ byzantine: NodeId[];
     observe({ byzantine, inner }, observation) {
       const { node, honest, kind, data } = observation;
       if (kind === 'chat-started' && !honest && !byzantine.includes(node)) byzantine.push(node);
-      const isSkipped = byzantine.includes(node) || byzantine.includes(data['from'] as NodeId) || (kind === 'chat-started' && !seesStarts);
+      const isSkipped =
+        byzantine.includes(node) ||
+        byzantine.includes(data['from'] as NodeId) ||
+        (kind === 'chat-started' && !seesStarts);
       return isSkipped ? irrelevant : property.observe(inner, observation);
     },
   };

@@ -1,9 +1,8 @@
 /**
- * How a chat begins. The founder invites every member, and each pair of members then runs X3DH. No text leaves before the other end
- * has proven that it holds the same secret, and with it the same members and mode.
+ * How a chat begins. The founder invites every member, and each pair of members then runs X3DH. No text leaves before
+ * the other end has proven that it holds the same secret, and with it the same members and mode.
  */
-import { ActRefused } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { signStatement } from '../../../crypto/statements.ts';
@@ -13,18 +12,30 @@ import { identityOf, signingSecretOf } from '../handshake/identity.ts';
 import { abandon, eraseWritten } from './closing.ts';
 import { acknowledge, transmit, withText } from './delivery.ts';
 import type { ChatAck, ChatInvite, ChatMessage, ChatOpen, ChatPrekeys, Member } from './messages.ts';
-import { keysOf, nextReceipt, openText, sealText } from './modes.ts';
-import type { Agreement, Keys, Mode } from './modes.ts';
+import { keysOf, nextReceipt, openText, sealText, type Agreement, type Keys, type Mode } from './modes.ts';
 import { countBytes } from './ratchet.ts';
-import { chatsPrefix, digestOf, format, formatHandle, founder } from './store.ts';
-import type { Channel, Chat, ChatStore, OpenChannel } from './store.ts';
-import { initiate, prekeyStatement, respond } from './x3dh.ts';
-import type { Prekeys } from './x3dh.ts';
+import {
+  chatsPrefix,
+  digestOf,
+  format,
+  formatHandle,
+  founder,
+  type Channel,
+  type Chat,
+  type ChatStore,
+  type OpenChannel,
+} from './store.ts';
+import { initiate, prekeyStatement, respond, type Prekeys } from './x3dh.ts';
 
 type SignedPrekey = Omit<Prekeys, 'oneTime'> & { readonly secret: Uint8Array };
 
 /** These entries belong to the node, and say nothing of any chat. */
-const handles = { signingKey: 'prekeys/signing', serial: 'prekeys/serial', signed: 'prekeys/signed', rsa: 'prekeys/rsa' };
+const handles = {
+  signingKey: 'prekeys/signing',
+  serial: 'prekeys/serial',
+  signed: 'prekeys/signed',
+  rsa: 'prekeys/rsa',
+};
 
 /** Each incarnation signs a new prekey. */
 function signedPrekey(vault: ActContext): SignedPrekey {
@@ -36,7 +47,11 @@ function signedPrekey(vault: ActContext): SignedPrekey {
   const serial = ((vault.get(handles.serial) as number | undefined) ?? 0) + 1;
   const secret = vault.random(keyBytes);
   const signed = vault.primitives.publicKey(secret);
-  const signature = signStatement(vault, handles.signingKey, prekeyStatement(identityOf(vault).publicKey, serial, signed));
+  const signature = signStatement(
+    vault,
+    handles.signingKey,
+    prekeyStatement(identityOf(vault).publicKey, serial, signed),
+  );
   const prekey = { secret, verifyingKey, serial, signed, signature };
   vault.put(handles.serial, serial, 'disk');
   vault.put(handles.signed, prekey, 'memory');
@@ -46,7 +61,8 @@ function signedPrekey(vault: ActContext): SignedPrekey {
 /** One pair for all chats, because making one is too slow to do for each invitation. */
 function rsaPair({ vault, chat }: ChatStore): KeyPair | undefined {
   if (chat.mode !== 'rsa') return undefined;
-  if (vault.get(handles.rsa) === undefined) vault.put(handles.rsa, vault.primitives.rsaKeys(vault.random(keyBytes)), 'disk');
+  if (vault.get(handles.rsa) === undefined)
+    vault.put(handles.rsa, vault.primitives.rsaKeys(vault.random(keyBytes)), 'disk');
   return vault.get(handles.rsa) as KeyPair;
 }
 
@@ -55,20 +71,33 @@ function rsaWith(store: ChatStore, theirKey: Uint8Array | null): Agreement['rsa'
   if (own === undefined) return null;
   // A key that failed later would stop the messages to all members.
   const probe = new Uint8Array(keyBytes);
-  if (theirKey === null || store.vault.primitives.rsaWrap(theirKey, probe, probe) === undefined) throw new ActRefused('badKey');
+  if (theirKey === null || store.vault.primitives.rsaWrap(theirKey, probe, probe) === undefined)
+    throw new ActRefused('badKey');
   return { ownSecret: own.secret, theirKey };
 }
 
-function termsOf({ vault, id, chat }: ChatStore, pair: readonly number[], offer: ChatPrekeys, rsaKey: Uint8Array | null): Uint8Array {
+function termsOf(
+  { vault, id, chat }: ChatStore,
+  pair: readonly number[],
+  offer: ChatPrekeys,
+  rsaKey: Uint8Array | null,
+): Uint8Array {
   const keys = chat.members.map(({ key }) => key);
-  return vault.primitives.hash('SHA256', encode([id, chat.mode, keys, pair, offer.prekeys.verifyingKey, offer.rsaKey, rsaKey]));
+  return vault.primitives.hash(
+    'SHA256',
+    encode([id, chat.mode, keys, pair, offer.prekeys.verifyingKey, offer.rsaKey, rsaKey]),
+  );
 }
 
 /** Sends, or sends again, what a channel needs in order to open. */
 export function greet(store: ChatStore, member: number): void {
-  const { id: chat, chat: { own, mode, members, salt } } = store;
+  const {
+    id: chat,
+    chat: { own, mode, members, salt },
+  } = store;
   const channel = store.channel(member);
-  const question: ChatMessage = own === founder ? { kind: 'ChatInvite', chat, mode, members, salt } : { kind: 'ChatAskPrekeys', chat };
+  const question: ChatMessage =
+    own === founder ? { kind: 'ChatInvite', chat, mode, members, salt } : { kind: 'ChatAskPrekeys', chat };
   store.effects.push(['send', member, 'message' in channel ? channel.message : question], ['await', member]);
 }
 
@@ -76,7 +105,12 @@ function newOffer(store: ChatStore): Channel {
   const { secret, ...signed } = signedPrekey(store.vault);
   const oneTime = store.vault.random(keyBytes);
   const prekeys = { ...signed, oneTime: store.vault.primitives.publicKey(oneTime) };
-  const message: ChatPrekeys = { kind: 'ChatPrekeys', chat: store.id, prekeys, rsaKey: rsaPair(store)?.publicKey ?? null };
+  const message: ChatPrekeys = {
+    kind: 'ChatPrekeys',
+    chat: store.id,
+    prekeys,
+    rsaKey: rsaPair(store)?.publicKey ?? null,
+  };
   return { phase: 'offered', secrets: { signed: secret, oneTime }, message };
 }
 
@@ -110,14 +144,18 @@ export function create(store: ChatStore, { mode, members, salt }: Pick<Chat, 'mo
 
 /** A node joins in its own mode or in `ratchet`, so an invitation cannot weaken what its owner chose. */
 export function onInvite(store: ChatStore, from: string, invite: ChatInvite, ownMode: Mode): void {
-  const { vault, settings: { chatsMax } } = store;
+  const {
+    vault,
+    settings: { chatsMax },
+  } = store;
   const isFounder = invite.members[founder]!.key === from && chatIdOf(vault, invite.members, invite.salt) === store.id;
   if (!isFounder) throw new ActRefused('badMembers');
   const chats = vault.list(chatsPrefix).map((handle) => vault.get(handle) as Chat);
   const inviters = chats.filter(({ own }) => own !== founder).map(({ members }) => members[founder]!.key);
   // A quarter stays free for the owner, who can neither see nor close a chat that is still joining.
   const quarter = chatsMax / 4;
-  const hasRoom = chats.length < chatsMax && inviters.length < 3 * quarter && inviters.filter((key) => key === from).length < quarter;
+  const hasRoom =
+    chats.length < chatsMax && inviters.length < 3 * quarter && inviters.filter((key) => key === from).length < quarter;
   const isModeAllowed = invite.mode === ownMode || invite.mode === 'ratchet';
   if (hasRoom && isModeAllowed) return create(store, invite);
   store.effects.push(['reply', { kind: 'ChatGone', chat: store.id, reason: 'refused' }]);
@@ -125,15 +163,32 @@ export function onInvite(store: ChatStore, from: string, invite: ChatInvite, own
 }
 
 export function onPrekeys(store: ChatStore, member: number, offered: ChatPrekeys): void {
-  const { vault, vault: { primitives }, chat: { mode, members, own } } = store;
+  const {
+    vault,
+    vault: { primitives },
+    chat: { mode, members, own },
+  } = store;
   const secret = vault.random(keyBytes);
   const shared = initiate(primitives, identityOf(vault).secret, secret, fromHex(members[member]!.key), offered.prekeys);
   if (shared === undefined) throw new ActRefused('badPrekeys');
   const rsaKey = rsaPair(store)?.publicKey ?? null;
   const [terms, rsa] = [termsOf(store, [own, member], offered, rsaKey), rsaWith(store, offered.rsaKey)];
-  const first = keysOf(primitives, { mode, isInitiator: true, shared, terms, signedPrekey: offered.prekeys.signed, rsa });
+  const first = keysOf(primitives, {
+    mode,
+    isInitiator: true,
+    shared,
+    terms,
+    signedPrekey: offered.prekeys.signed,
+    rsa,
+  });
   const { keys, envelope } = sealText(vault, first, 0, new Uint8Array(0));
-  const message: ChatOpen = { kind: 'ChatOpen', chat: store.id, ephemeral: primitives.publicKey(secret), rsaKey, envelope };
+  const message: ChatOpen = {
+    kind: 'ChatOpen',
+    chat: store.id,
+    ephemeral: primitives.publicKey(secret),
+    rsaKey,
+    envelope,
+  };
   store.setChannel(member, { phase: 'opening', keys, message });
   store.effects.push(['settle', member]);
   greet(store, member);
@@ -145,8 +200,18 @@ const firstReceipt = (store: ChatStore, keys: Keys, author: number): Uint8Array 
 function openChannel(store: ChatStore, member: number, keys: Keys): void {
   const { own } = store.chat;
   const [lastSent, lastReceived] = [firstReceipt(store, keys, own), firstReceipt(store, keys, member)];
-  let channel: OpenChannel = { phase: 'open', keys, acknowledged: 0, outbox: [], lastSent, received: 0, lastReceived, early: [] };
-  for (let number = 1; number <= store.written.sent; number += 1) channel = withText(store, channel, store.text(own, number));
+  let channel: OpenChannel = {
+    phase: 'open',
+    keys,
+    acknowledged: 0,
+    outbox: [],
+    lastSent,
+    received: 0,
+    lastReceived,
+    early: [],
+  };
+  for (let number = 1; number <= store.written.sent; number += 1)
+    channel = withText(store, channel, store.text(own, number));
   store.setChannel(member, channel);
   store.effects.push(['settle', member], ['changed']);
   if (member < own) acknowledge(store, member, channel);
@@ -155,12 +220,34 @@ function openChannel(store: ChatStore, member: number, keys: Keys): void {
 }
 
 /** The open channel replaces the offer, which erases the one-time prekey. */
-export function onOpen(store: ChatStore, member: number, channel: Extract<Channel, { phase: 'offered' }>, message: ChatOpen): void {
-  const { vault, vault: { primitives }, chat: { mode, members, own } } = store;
-  const shared = respond(primitives, identityOf(vault).secret, channel.secrets, fromHex(members[member]!.key), message.ephemeral);
+export function onOpen(
+  store: ChatStore,
+  member: number,
+  channel: Extract<Channel, { phase: 'offered' }>,
+  message: ChatOpen,
+): void {
+  const {
+    vault,
+    vault: { primitives },
+    chat: { mode, members, own },
+  } = store;
+  const shared = respond(
+    primitives,
+    identityOf(vault).secret,
+    channel.secrets,
+    fromHex(members[member]!.key),
+    message.ephemeral,
+  );
   if (shared === undefined) throw new ActRefused('badKey');
   const [terms, rsa] = [termsOf(store, [member, own], channel.message, message.rsaKey), rsaWith(store, message.rsaKey)];
-  const keys = keysOf(primitives, { mode, isInitiator: false, shared, terms, signedPrekey: channel.secrets.signed, rsa });
+  const keys = keysOf(primitives, {
+    mode,
+    isInitiator: false,
+    shared,
+    terms,
+    signedPrekey: channel.secrets.signed,
+    rsa,
+  });
   const opened = openText(primitives, keys, 0, message.envelope);
   if (opened === undefined) throw new ActRefused('badOpening');
   openChannel(store, member, opened.keys);

@@ -1,14 +1,11 @@
 /** Searches a stolen device for texts and keys that should have been erased, in all its entries and fields. */
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { Loot } from '../../thief.ts';
 import type { ChatText } from './messages.ts';
-import { openText } from './modes.ts';
-import type { Keys } from './modes.ts';
+import { openText, type Keys } from './modes.ts';
 import { skipMax, stepChain } from './ratchet.ts';
-import { chatsPrefix, digestOf, partsPrefix } from './store.ts';
-import type { Chat } from './store.ts';
+import { chatsPrefix, digestOf, partsPrefix, type Chat } from './store.ts';
 
 const utf8 = new TextEncoder();
 
@@ -19,7 +16,11 @@ function bytesIn(value: unknown): Uint8Array[] {
 }
 
 const keysIn = (value: unknown): Map<string, Uint8Array> =>
-  new Map(bytesIn(value).filter(({ length }) => length === keyBytes).map((key) => [toHex(key), key]));
+  new Map(
+    bytesIn(value)
+      .filter(({ length }) => length === keyBytes)
+      .map((key) => [toHex(key), key]),
+  );
 
 export interface Leftovers {
   hasText(digest: string): boolean;
@@ -30,7 +31,9 @@ export interface Leftovers {
 export function leftoversOf(primitives: Primitives, loot: Loot): Leftovers {
   const { entries } = loot;
   const digests = new Set(bytesIn(loot).map((bytes) => digestOf(primitives, bytes)));
-  const inChannels = keysIn(Object.entries(entries).filter(([handle]) => handle.startsWith(partsPrefix) && handle.includes('/with/')));
+  const inChannels = keysIn(
+    Object.entries(entries).filter(([handle]) => handle.startsWith(partsPrefix) && handle.includes('/with/')),
+  );
   const loose = [...keysIn(loot)].filter(([digits]) => !inChannels.has(digits));
   return {
     hasText: (digest) => digests.has(digest),

@@ -2,11 +2,9 @@
 import * as Schema from 'effect/Schema';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
 import type { PrivateRef } from '../../../kernel/vault.ts';
-import { DigestSchema, PrivateRefSchema, defineMessage } from '../../define.ts';
-import type { MessageDefinition } from '../../define.ts';
+import { DigestSchema, PrivateRefSchema, defineMessage, type MessageDefinition } from '../../define.ts';
 import { chatModes } from '../sessions/contacts.ts';
-import { pieceBytes } from './modes.ts';
-import type { Envelope, Mode } from './modes.ts';
+import { pieceBytes, type Envelope, type Mode } from './modes.ts';
 import { nonceBytes } from './ratchet.ts';
 import type { Prekeys } from './x3dh.ts';
 
@@ -40,7 +38,13 @@ export type ChatAck = Of<'ChatAck', { number: number; receipt: Uint8Array }>;
 export type ChatGone = Of<'ChatGone', { reason: Departure | 'notJoined' }>;
 
 export type ChatMessage =
-  | ChatInvite | ChatPrekeys | ChatOpen | ChatText | ChatPlainText | ChatAck | ChatGone
+  | ChatInvite
+  | ChatPrekeys
+  | ChatOpen
+  | ChatText
+  | ChatPlainText
+  | ChatAck
+  | ChatGone
   | Of<'ChatAskPrekeys'>
   | Of<'ChatClose'>
   /** Asks the founder about a member that does not answer. */
@@ -53,14 +57,23 @@ const bytes = (minimum: number, maximum = minimum): Schema.Uint8Array =>
   Schema.Uint8Array.check(Schema.isMinLength(minimum), Schema.isMaxLength(maximum));
 const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }));
 
-const [key, rsaBlock, nonce, count, member] = [bytes(keyBytes), bytes(256), bytes(nonceBytes), upTo(0xffff_ffff), upTo(membersMax - 1)];
+const [key, rsaBlock, nonce, count, member] = [
+  bytes(keyBytes),
+  bytes(256),
+  bytes(nonceBytes),
+  upTo(0xffff_ffff),
+  upTo(membersMax - 1),
+];
 const rsaKey = Schema.NullOr(rsaBlock);
-const sealed = Schema.Array(bytes(1, pieceBytes)).check(Schema.isMaxLength(Math.ceil((textBytesMax + tagBytes) / pieceBytes)));
+const sealed = Schema.Array(bytes(1, pieceBytes)).check(
+  Schema.isMaxLength(Math.ceil((textBytesMax + tagBytes) / pieceBytes)),
+);
 const optional = Schema.optionalKey;
 const header = { key: optional(key), previous: optional(count), index: optional(count) };
 const envelope = Schema.Struct({ ...header, nonce, sealed, wrapped: optional(rsaBlock) });
-const members = Schema.Array(Schema.Struct({ key: DigestSchema, address: Schema.NullOr(Schema.String.check(Schema.isMaxLength(300))) }))
-  .check(Schema.isMinLength(2), Schema.isMaxLength(membersMax));
+const members = Schema.Array(
+  Schema.Struct({ key: DigestSchema, address: Schema.NullOr(Schema.String.check(Schema.isMaxLength(300))) }),
+).check(Schema.isMinLength(2), Schema.isMaxLength(membersMax));
 const prekeys = Schema.Struct({ verifyingKey: key, serial: count, signed: key, signature: bytes(64), oneTime: key });
 
 const define = (kind: ChatMessage['kind'], fields: Schema.Struct.Fields = {}, options = {}): MessageDefinition =>

@@ -1,12 +1,23 @@
-/** How each mode encrypts the texts between two members. All modes begin with X3DH, which authenticates members and mode. */
+/**
+ * How each mode encrypts the texts between two members. All modes begin with X3DH, which authenticates members and
+ * mode.
+ */
 import { ActRefused } from '../../../crypto/acts.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Encryption } from '../sessions/contacts.ts';
-import { countBytes, initiatorRatchet, nonceBytes, ratchetDecrypt, ratchetEncrypt, responderRatchet } from './ratchet.ts';
-import type { Cryptography, Ratchet, RatchetHeader } from './ratchet.ts';
+import {
+  countBytes,
+  initiatorRatchet,
+  nonceBytes,
+  ratchetDecrypt,
+  ratchetEncrypt,
+  responderRatchet,
+  type Cryptography,
+  type Ratchet,
+  type RatchetHeader,
+} from './ratchet.ts';
 
 export type Mode = Encryption['mode'];
 
@@ -19,7 +30,7 @@ export type Envelope = Sealed | (Sealed & RatchetHeader) | (Sealed & { readonly 
 export const pieceBytes: number = limits.inlineValueBytesMax;
 
 const inPieces = (bytes: Uint8Array): Uint8Array[] =>
-  (bytes.length <= pieceBytes ? [bytes] : [bytes.slice(0, pieceBytes), ...inPieces(bytes.slice(pieceBytes))]);
+  bytes.length <= pieceBytes ? [bytes] : [bytes.slice(0, pieceBytes), ...inPieces(bytes.slice(pieceBytes))];
 
 type RsaKeys = { readonly ownSecret: Uint8Array; readonly theirKey: Uint8Array };
 type FixedKeys = { readonly sendKey: Uint8Array; readonly receiveKey: Uint8Array; readonly rsa: RsaKeys | null };
@@ -43,16 +54,34 @@ export interface Agreement {
 
 const info = new TextEncoder().encode('orrery/chat/keys/1');
 
-export function keysOf(primitives: Primitives, { mode, isInitiator, shared, terms, signedPrekey, rsa }: Agreement): Keys {
-  const [receiptKey, first, second] = primitives.deriveKeys('SHA256', terms, shared, info, 3) as [Uint8Array, Uint8Array, Uint8Array];
-  if (mode === 'ratchet') return { terms, receiptKey, cipher: (isInitiator ? initiatorRatchet : responderRatchet)(first, signedPrekey) };
-  return { terms, receiptKey, cipher: { sendKey: isInitiator ? first : second, receiveKey: isInitiator ? second : first, rsa } };
+export function keysOf(
+  primitives: Primitives,
+  { mode, isInitiator, shared, terms, signedPrekey, rsa }: Agreement,
+): Keys {
+  const [receiptKey, first, second] = primitives.deriveKeys('SHA256', terms, shared, info, 3) as [
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+  ];
+  if (mode === 'ratchet')
+    return { terms, receiptKey, cipher: (isInitiator ? initiatorRatchet : responderRatchet)(first, signedPrekey) };
+  return {
+    terms,
+    receiptKey,
+    cipher: { sendKey: isInitiator ? first : second, receiveKey: isInitiator ? second : first, rsa },
+  };
 }
 
 /** RSA alone authenticates no sender and outlives the chat, so the wrapped key is mixed with the chat's. */
-const mixed = (primitives: Primitives, chatKey: Uint8Array, fresh: Uint8Array): Uint8Array => primitives.mac('SHA256', chatKey, fresh);
+const mixed = (primitives: Primitives, chatKey: Uint8Array, fresh: Uint8Array): Uint8Array =>
+  primitives.mac('SHA256', chatKey, fresh);
 
-export function sealText(cryptography: Cryptography, keys: Keys, number: number, text: Uint8Array): { keys: Keys; envelope: Envelope } {
+export function sealText(
+  cryptography: Cryptography,
+  keys: Keys,
+  number: number,
+  text: Uint8Array,
+): { keys: Keys; envelope: Envelope } {
   const { primitives } = cryptography;
   const { cipher } = keys;
   const bound = concatBytes(keys.terms, countBytes(number));
@@ -69,7 +98,11 @@ export function sealText(cryptography: Cryptography, keys: Keys, number: number,
   return { keys, envelope: { nonce, sealed: seal(mixed(primitives, cipher.sendKey, fresh)), wrapped } };
 }
 
-function receiveKeyOf(primitives: Primitives, { receiveKey, rsa }: FixedKeys, envelope: Envelope): Uint8Array | undefined {
+function receiveKeyOf(
+  primitives: Primitives,
+  { receiveKey, rsa }: FixedKeys,
+  envelope: Envelope,
+): Uint8Array | undefined {
   if (rsa === null) return receiveKey;
   const fresh = 'wrapped' in envelope ? primitives.rsaUnwrap(rsa.ownSecret, envelope.wrapped) : undefined;
   return fresh && mixed(primitives, receiveKey, fresh);

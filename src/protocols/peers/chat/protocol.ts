@@ -1,8 +1,14 @@
 /** Ephemeral chat: end-to-end encrypted messages between the members of a group, each pair with keys of its own. */
-import { defineProtocol } from '../../define.ts';
-import type { ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
 import {
-  acknowledgedIsRead, amongHonest, chatOccasions, freshNonces, oneMode, readAsWritten, readOnceInOrder, sentIsRead,
+  acknowledgedIsRead,
+  amongHonest,
+  chatOccasions,
+  freshNonces,
+  oneMode,
+  readAsWritten,
+  readOnceInOrder,
+  sentIsRead,
 } from './invariants.ts';
 import { chatMessages } from './messages.ts';
 import { chatSection } from './options.ts';

@@ -1,13 +1,12 @@
 /**
- * The double ratchet (Perrin and Marlinspike, "The Double Ratchet Algorithm", 2016, §3), as pure functions over immutable state.
- * Keys are derived as in Signal; the cipher is AES-256-GCM.
+ * The double ratchet (Perrin and Marlinspike, "The Double Ratchet Algorithm", 2016, §3), as pure functions over
+ * immutable state. Keys are derived as in Signal; the cipher is AES-256-GCM.
  *
- * A new ratchet key is made when a message is sent, not when one arrives (§6.5). A stolen state therefore holds no future key,
- * and one round trip locks the thief out. Nonces are random, so that even a restored backup repeats none.
+ * A new ratchet key is made when a message is sent, not when one arrives (§6.5). A stolen state therefore holds no
+ * future key, and one round trip locks the thief out. Nonces are random, so that even a restored backup repeats none.
  */
 import { joinCiphertext } from '../../../crypto/ciphertext.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 
@@ -48,21 +47,41 @@ const [messageLabel, chainLabel, noSalt] = [Uint8Array.of(1), Uint8Array.of(2), 
 const unused = { ownSecret: null, theirKey: null, sending: null, receiving: null, previous: 0, skipped: [] };
 
 /** `signedPrekey` is the responder's public key, which X3DH has found valid. */
-export const initiatorRatchet = (shared: Uint8Array, signedPrekey: Uint8Array): Ratchet =>
-  ({ ...unused, rootKey: shared, theirKey: signedPrekey });
+export const initiatorRatchet = (shared: Uint8Array, signedPrekey: Uint8Array): Ratchet => ({
+  ...unused,
+  rootKey: shared,
+  theirKey: signedPrekey,
+});
 
 /** The responder can send once it has received. */
-export const responderRatchet = (shared: Uint8Array, signedPrekeySecret: Uint8Array): Ratchet =>
-  ({ ...unused, rootKey: shared, ownSecret: signedPrekeySecret });
+export const responderRatchet = (shared: Uint8Array, signedPrekeySecret: Uint8Array): Ratchet => ({
+  ...unused,
+  rootKey: shared,
+  ownSecret: signedPrekeySecret,
+});
 
 /** One step of the symmetric ratchet. */
-export function stepChain(primitives: Primitives, chainKey: Uint8Array): { chainKey: Uint8Array; messageKey: Uint8Array } {
-  const [messageKey] = primitives.deriveKeys('SHA256', noSalt, primitives.mac('SHA256', chainKey, messageLabel), messageInfo, 1);
+export function stepChain(
+  primitives: Primitives,
+  chainKey: Uint8Array,
+): { chainKey: Uint8Array; messageKey: Uint8Array } {
+  const [messageKey] = primitives.deriveKeys(
+    'SHA256',
+    noSalt,
+    primitives.mac('SHA256', chainKey, messageLabel),
+    messageInfo,
+    1,
+  );
   return { chainKey: primitives.mac('SHA256', chainKey, chainLabel), messageKey: messageKey! };
 }
 
 /** The next root key and a chain key; undefined for an invalid public key. */
-function stepRoot(primitives: Primitives, rootKey: Uint8Array, secret: Uint8Array, key: Uint8Array): Uint8Array[] | undefined {
+function stepRoot(
+  primitives: Primitives,
+  rootKey: Uint8Array,
+  secret: Uint8Array,
+  key: Uint8Array,
+): Uint8Array[] | undefined {
   const shared = primitives.agree(secret, key);
   return shared && primitives.deriveKeys('SHA256', rootKey, shared, rootInfo, 2);
 }
@@ -78,7 +97,12 @@ function withSendingChain(cryptography: Cryptography, state: Ratchet): Ratchet {
   const ownSecret = cryptography.random(keyBytes);
   const keys = state.theirKey === null ? undefined : stepRoot(primitives, state.rootKey, ownSecret, state.theirKey);
   assert(keys !== undefined, 'a ratchet cannot send before it has a valid key of the other end');
-  return { ...state, rootKey: keys[0]!, ownSecret, sending: { key: primitives.publicKey(ownSecret), chainKey: keys[1]!, next: 0 } };
+  return {
+    ...state,
+    rootKey: keys[0]!,
+    ownSecret,
+    sending: { key: primitives.publicKey(ownSecret), chainKey: keys[1]!, next: 0 },
+  };
 }
 
 /** `bound` is the associated data. */
@@ -93,8 +117,17 @@ export function ratchetEncrypt(
   const { previous } = state;
   const { chainKey, messageKey } = stepChain(cryptography.primitives, state.sending!.chainKey);
   const nonce = cryptography.random(nonceBytes);
-  const sealed = cryptography.primitives.seal('AESGCM', messageKey, nonce, withHeader(bound, { key, previous, index }), plaintext);
-  return { state: { ...state, sending: { key, chainKey, next: index + 1 } }, message: { key, previous, index, nonce, sealed } };
+  const sealed = cryptography.primitives.seal(
+    'AESGCM',
+    messageKey,
+    nonce,
+    withHeader(bound, { key, previous, index }),
+    plaintext,
+  );
+  return {
+    state: { ...state, sending: { key, chainKey, next: index + 1 } },
+    message: { key, previous, index, nonce, sealed },
+  };
 }
 
 /** Advances the receiving chain to `until`, and keeps the keys that it passes. */
@@ -112,21 +145,40 @@ function skip(primitives: Primitives, state: Ratchet, until: number): Ratchet | 
   return { ...state, receiving: { key, chainKey, next: until }, skipped: skipped.slice(-skippedKeysMax) };
 }
 
-function withReceivingChain(primitives: Primitives, before: Ratchet, { key, previous }: RatchetHeader): Ratchet | undefined {
+function withReceivingChain(
+  primitives: Primitives,
+  before: Ratchet,
+  { key, previous }: RatchetHeader,
+): Ratchet | undefined {
   if (before.receiving !== null && equalBytes(before.receiving.key, key)) return before;
   if (before.ownSecret === null) return undefined;
   const state = skip(primitives, before, previous);
   const keys = state && stepRoot(primitives, state.rootKey, before.ownSecret, key);
   if (state === undefined || keys === undefined) return undefined;
   const receiving = { key, chainKey: keys[1]!, next: 0 };
-  return { ...state, rootKey: keys[0]!, ownSecret: null, theirKey: key, sending: null, receiving, previous: state.sending?.next ?? 0 };
+  return {
+    ...state,
+    rootKey: keys[0]!,
+    ownSecret: null,
+    theirKey: key,
+    sending: null,
+    receiving,
+    previous: state.sending?.next ?? 0,
+  };
 }
 
 /** The key of a message, and the state without it. */
-function takeKey(primitives: Primitives, before: Ratchet, header: RatchetHeader): { state: Ratchet; messageKey: Uint8Array } | undefined {
+function takeKey(
+  primitives: Primitives,
+  before: Ratchet,
+  header: RatchetHeader,
+): { state: Ratchet; messageKey: Uint8Array } | undefined {
   const kept = before.skipped.find(({ key, index }) => index === header.index && equalBytes(key, header.key));
   if (kept !== undefined) {
-    return { state: { ...before, skipped: before.skipped.filter((other) => other !== kept) }, messageKey: kept.messageKey };
+    return {
+      state: { ...before, skipped: before.skipped.filter((other) => other !== kept) },
+      messageKey: kept.messageKey,
+    };
   }
   const turned = withReceivingChain(primitives, before, header);
   const state = turned && skip(primitives, turned, header.index);
@@ -144,6 +196,12 @@ export function ratchetDecrypt(
 ): { readonly state: Ratchet; readonly plaintext: Uint8Array } | undefined {
   const taken = takeKey(primitives, before, message);
   if (taken === undefined) return undefined;
-  const plaintext = primitives.open('AESGCM', taken.messageKey, message.nonce, withHeader(bound, message), message.sealed);
+  const plaintext = primitives.open(
+    'AESGCM',
+    taken.messageKey,
+    message.nonce,
+    withHeader(bound, message),
+    message.sealed,
+  );
   return plaintext && { state: taken.state, plaintext };
 }

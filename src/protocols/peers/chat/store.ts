@@ -1,14 +1,12 @@
 /**
- * A chat's entries in the vault. Keys, counters and texts change in one transaction, and the actor gets the messages to send only
- * when it is durable. So nothing is acknowledged before it is stored, and no key is used again after a crash.
+ * A chat's entries in the vault. Keys, counters and texts change in one transaction, and the actor gets the messages to
+ * send only when it is durable. So nothing is acknowledged before it is stored, and no key is used again after a crash.
  */
-import { ActRefused } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { privateHandle } from '../../../kernel/vault.ts';
-import type { Handle } from '../../../kernel/vault.ts';
+import { privateHandle, type Handle } from '../../../kernel/vault.ts';
 import type { ChatMessage, ChatOpen, ChatPrekeys, Departure, Member } from './messages.ts';
 import type { Envelope, Keys, Mode } from './modes.ts';
 import type { ChatLimits } from './options.ts';
@@ -50,7 +48,10 @@ export type OpenChannel = {
   readonly early: readonly { readonly number: number; readonly nonce: Uint8Array }[];
 };
 
-/** What two members share. The one with the lower index initiates: asking, opening, open. The other responds: offered, open. */
+/**
+ * What two members share. The one with the lower index initiates: asking, opening, open. The other responds: offered,
+ * open.
+ */
 export type Channel =
   | { readonly phase: 'asking' }
   | { readonly phase: 'offered'; readonly secrets: PrekeySecrets; readonly message: ChatPrekeys }
@@ -87,10 +88,12 @@ export function settingsOf(vault: ActContext): Settings {
   return settings as Settings;
 }
 
-export const idsUnder = (vault: ActContext, prefix: string): string[] => vault.list(prefix).map((handle) => handle.slice(prefix.length));
+export const idsUnder = (vault: ActContext, prefix: string): string[] =>
+  vault.list(prefix).map((handle) => handle.slice(prefix.length));
 
 /** Names a text in observations. */
-export const digestOf = (primitives: Primitives, text: Uint8Array): string => toHex(primitives.hash('SHA256', text).slice(0, 8));
+export const digestOf = (primitives: Primitives, text: Uint8Array): string =>
+  toHex(primitives.hash('SHA256', text).slice(0, 8));
 
 /** Stored with the chat, because a map finds a string that it has seen before much faster than a newly joined one. */
 type Handles = { readonly written: Handle; readonly inbox: Handle; readonly channels: readonly Handle[] };
@@ -193,7 +196,8 @@ export class ChatStore {
 
   erase(): void {
     const { vault, prefix } = this;
-    for (const handle of [chatsPrefix + this.id, ...vault.list(prefix), ...vault.list(privateHandle(prefix))]) vault.forget(handle);
+    for (const handle of [chatsPrefix + this.id, ...vault.list(prefix), ...vault.list(privateHandle(prefix))])
+      vault.forget(handle);
     this.#chat = undefined;
     this.observe('chat-erased', {});
     this.effects.push(['changed']);

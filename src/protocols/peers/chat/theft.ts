@@ -5,23 +5,28 @@ import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Handle } from '../../../kernel/vault.ts';
 import type { ChatText } from './messages.ts';
-import { openText } from './modes.ts';
-import type { Keys } from './modes.ts';
-import { partsPrefix } from './store.ts';
-import type { Channel } from './store.ts';
+import { openText, type Keys } from './modes.ts';
+import { partsPrefix, type Channel } from './store.ts';
 
 export type Overheard = { readonly from: NodeId; readonly to: NodeId; readonly message: Message };
-export type StolenText = Omit<Overheard, 'message'> & { readonly chat: string; readonly number: number; readonly text: Uint8Array };
+export type StolenText = Omit<Overheard, 'message'> & {
+  readonly chat: string;
+  readonly number: number;
+  readonly text: Uint8Array;
+};
 
 /** The keys as the other end would use them. */
 function mirrored(keys: Keys): Keys {
   const { cipher } = keys;
-  return { ...keys, cipher: 'rootKey' in cipher ? { ...cipher, receiving: cipher.sending } : { ...cipher, receiveKey: cipher.sendKey } };
+  return {
+    ...keys,
+    cipher: 'rootKey' in cipher ? { ...cipher, receiving: cipher.sending } : { ...cipher, receiveKey: cipher.sendKey },
+  };
 }
 
 /**
- * Tries the keys of every stolen channel on every `ChatText` from or to the victim, and follows each ratchet as far as it leads.
- * Unread texts need no key: they are the private entries of the vault.
+ * Tries the keys of every stolen channel on every `ChatText` from or to the victim, and follows each ratchet as far as
+ * it leads. Unread texts need no key: they are the private entries of the vault.
  */
 export function readWithStolen(
   primitives: Primitives,
@@ -29,10 +34,14 @@ export function readWithStolen(
   entries: ReadonlyMap<Handle, Value>,
   heard: readonly Overheard[],
 ): StolenText[] {
-  const texts = heard.filter(({ from, to, message }) => message.kind === 'ChatText' && (from === victim || to === victim));
+  const texts = heard.filter(
+    ({ from, to, message }) => message.kind === 'ChatText' && (from === victim || to === victim),
+  );
   const read = new Map<string, StolenText>();
   for (const [handle, value] of entries) {
-    const stolen = handle.startsWith(partsPrefix) ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys : undefined;
+    const stolen = handle.startsWith(partsPrefix)
+      ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys
+      : undefined;
     for (let keys of stolen === undefined ? [] : [stolen, mirrored(stolen)]) {
       for (const { from, to, message } of texts) {
         const { chat, number, envelope } = message as ChatText;

@@ -1,14 +1,15 @@
 /**
- * The thief of chats. What it reads is decided by decrypting; what it must not read, by observations alone, without a look at keys.
+ * The thief of chats. What it reads is decided by decrypting; what it must not read, by observations alone, without a
+ * look at keys.
  *
- * After a theft, four legs follow each other: the victim writes, its peer answers, the victim answers, the peer answers. An answer
- * is written after a message of the leg before has arrived. From the third leg on, a round trip lies behind each message.
+ * After a theft, four legs follow each other: the victim writes, its peer answers, the victim answers, the peer
+ * answers. An answer is written after a message of the leg before has arrived. From the third leg on, a round trip lies
+ * behind each message.
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { irrelevant, satisfied } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { irrelevant, satisfied, type Property } from '../../../kernel/properties.ts';
 import type { Attempt, Loot, Period, Thief } from '../../thief.ts';
 import { leftoversOf } from './leftovers.ts';
 import type { ChatPlainText, ChatText } from './messages.ts';
@@ -16,7 +17,16 @@ import { skipMax } from './ratchet.ts';
 import { readWithStolen } from './theft.ts';
 
 type Heard = { readonly from: NodeId; readonly to: NodeId; readonly message: ChatText | ChatPlainText };
-type Data = { chat: string; from: NodeId; by: NodeId; number: number; index: number; digest: string; members: number; key: string };
+type Data = {
+  chat: string;
+  from: NodeId;
+  by: NodeId;
+  number: number;
+  index: number;
+  digest: string;
+  members: number;
+  key: string;
+};
 
 /** One member of one chat. */
 type Seat = {
@@ -60,7 +70,13 @@ function peerOf(victim: NodeId, from: NodeId, to: NodeId): NodeId | undefined {
   return to === victim ? from : undefined;
 }
 
-function followLegs(theft: Theft, event: 'written' | 'arrived', from: NodeId, to: NodeId, { chat, number }: Data): void {
+function followLegs(
+  theft: Theft,
+  event: 'written' | 'arrived',
+  from: NodeId,
+  to: NodeId,
+  { chat, number }: Data,
+): void {
   const peer = peerOf(theft.victim, from, to);
   if (peer === undefined || from === to) return;
   const exchange = exchangeOf(theft, chat, peer);
@@ -85,10 +101,14 @@ function observed(state: State, node: NodeId, kind: string, values: ValueMap): v
   if (kind === 'chat-stored') for (const theft of state.thefts) followLegs(theft, 'arrived', data.from, node, data);
   if (kind !== 'chat-sent') return;
   seat().digests[data.number] = data.digest;
-  for (const theft of state.thefts) for (const to of Object.keys(state.keys)) followLegs(theft, 'written', node, to, data);
+  for (const theft of state.thefts)
+    for (const to of Object.keys(state.keys)) followLegs(theft, 'written', node, to, data);
 }
 
-/** A node is done with its own message once all members have acknowledged it, and with another once its reader has confirmed it. */
+/**
+ * A node is done with its own message once all members have acknowledged it, and with another once its reader has
+ * confirmed it.
+ */
 function isDoneWith(state: State, node: NodeId, { from, message: { chat, number } }: Heard): boolean {
   const { members, acknowledged, read, confirmed } = seatOf(state, chat, node);
   if (from === node) return Object.values(acknowledged).filter((upTo) => upTo >= number).length === members - 1;
@@ -105,7 +125,14 @@ function reads(primitives: Primitives, theft: Theft, { path }: Exchange, heard: 
 }
 
 function attemptOf(state: State, victim: NodeId, { from, to, message }: Heard, period: Period, read: boolean): Attempt {
-  return { victim, from, toKey: state.keys[to] ?? '', what: `message ${message.number} to ${to} in chat ${message.chat}`, period, read };
+  return {
+    victim,
+    from,
+    toKey: state.keys[to] ?? '',
+    what: `message ${message.number} to ${to} in chat ${message.chat}`,
+    period,
+    read,
+  };
 }
 
 export const chatThief: Thief<State> = {
@@ -136,9 +163,10 @@ export const chatThief: Thief<State> = {
       const { from, to, message } = heard;
       const peer = peerOf(victim, from, to);
       if (peer === undefined) return [];
-      const read = reads(primitives, theft, exchangeOf(theft, message.chat, peer), heard)
-        || leftovers.hasText(seatOf(state, message.chat, from).digests[message.number] ?? '')
-        || leftovers.open(message as ChatText, state.keys[peer] ?? '');
+      const read =
+        reads(primitives, theft, exchangeOf(theft, message.chat, peer), heard) ||
+        leftovers.hasText(seatOf(state, message.chat, from).digests[message.number] ?? '') ||
+        leftovers.open(message as ChatText, state.keys[peer] ?? '');
       return attemptOf(state, victim, heard, isDoneWith(state, victim, heard) ? 'earlier' : 'underWay', read);
     });
   },

@@ -1,13 +1,12 @@
 /**
- * Key agreement by X3DH (Marlinspike and Perrin, "The X3DH Key Agreement Protocol", 2016, §3), always with a one-time prekey.
+ * Key agreement by X3DH (Marlinspike and Perrin, "The X3DH Key Agreement Protocol", 2016, §3), always with a one-time
+ * prekey.
  *
- * A separate Ed25519 key signs the prekey, in place of XEdDSA. Its statement names the identity key, and the associated data names
- * the Ed25519 key: once the responder has confirmed the shared secret, each key has vouched for the other.
+ * A separate Ed25519 key signs the prekey, in place of XEdDSA. Its statement names the identity key, and the associated
+ * data names the Ed25519 key: once the responder has confirmed the shared secret, each key has vouched for the other.
  */
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
-import { verifyStatement } from '../../../crypto/statements.ts';
-import type { Statement } from '../../../crypto/statements.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
+import { verifyStatement, type Statement } from '../../../crypto/statements.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 
 export type Prekeys = {
@@ -22,8 +21,11 @@ export type PrekeySecrets = { readonly signed: Uint8Array; readonly oneTime: Uin
 
 const info = new TextEncoder().encode('orrery/chat/x3dh/1');
 
-export const prekeyStatement = (identityKey: Uint8Array, serial: number, signed: Uint8Array): Statement =>
-  ({ domain: 'chat/prekey', slot: serial, value: [identityKey, signed] });
+export const prekeyStatement = (identityKey: Uint8Array, serial: number, signed: Uint8Array): Statement => ({
+  domain: 'chat/prekey',
+  slot: serial,
+  value: [identityKey, signed],
+});
 
 function sharedSecret(primitives: Primitives, ...pairs: (readonly [Uint8Array, Uint8Array])[]): Uint8Array | undefined {
   const parts = pairs.map(([secret, key]) => primitives.agree(secret, key));
@@ -40,8 +42,15 @@ export function initiate(
   theirIdentity: Uint8Array,
   { verifyingKey, serial, signed, signature, oneTime }: Prekeys,
 ): Uint8Array | undefined {
-  if (!verifyStatement(primitives, verifyingKey, prekeyStatement(theirIdentity, serial, signed), signature)) return undefined;
-  return sharedSecret(primitives, [identity, signed], [ephemeral, theirIdentity], [ephemeral, signed], [ephemeral, oneTime]);
+  if (!verifyStatement(primitives, verifyingKey, prekeyStatement(theirIdentity, serial, signed), signature))
+    return undefined;
+  return sharedSecret(
+    primitives,
+    [identity, signed],
+    [ephemeral, theirIdentity],
+    [ephemeral, signed],
+    [ephemeral, oneTime],
+  );
 }
 
 /** The same secret, from the responder's three secret keys. */
@@ -52,5 +61,11 @@ export function respond(
   theirIdentity: Uint8Array,
   theirEphemeral: Uint8Array,
 ): Uint8Array | undefined {
-  return sharedSecret(primitives, [signed, theirIdentity], [identity, theirEphemeral], [signed, theirEphemeral], [oneTime, theirEphemeral]);
+  return sharedSecret(
+    primitives,
+    [signed, theirIdentity],
+    [identity, theirEphemeral],
+    [signed, theirEphemeral],
+    [oneTime, theirEphemeral],
+  );
 }

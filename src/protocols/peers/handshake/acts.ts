@@ -1,13 +1,19 @@
 /**
- * The acts that step any handshake. Each reads the peer's message, if there is one, and writes the next. The last one installs the
- * session and erases the ephemeral keys. A refusal changes nothing, so a forged message does not end a handshake.
+ * The acts that step any handshake. Each reads the peer's message, if there is one, and writes the next. The last one
+ * installs the session and erases the ephemeral keys. A refusal changes nothing, so a forged message does not end a
+ * handshake.
  */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext, AnyAct, SessionCipher, SessionEntry } from '../../../crypto/acts.ts';
+import {
+  ActRefused,
+  defineAct,
+  type ActContext,
+  type AnyAct,
+  type SessionCipher,
+  type SessionEntry,
+} from '../../../crypto/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { sessionHandle } from '../../../kernel/vault.ts';
-import type { Handle } from '../../../kernel/vault.ts';
+import { sessionHandle, type Handle } from '../../../kernel/vault.ts';
 import { compatibleCipher, compatibleHandshaker } from './compatible.ts';
 import { noiseCipher, noiseHandshaker } from './hardened.ts';
 import { loadIdentity, scenarioKeys } from './identity.ts';
@@ -20,7 +26,8 @@ type Received = { readonly fields: HandshakeFields };
 
 const pendingHandle = ({ link, session }: Place): Handle => `handshake/${link}/${session}`;
 
-const handshakerOf = (name: HandshakeName): Handshaker => (name === 'compatible' ? compatibleHandshaker : noiseHandshaker(name));
+const handshakerOf = (name: HandshakeName): Handshaker =>
+  name === 'compatible' ? compatibleHandshaker : noiseHandshaker(name);
 
 function store(vault: ActContext, place: Place, handshake: HandshakeName, progress: Progress): HandshakeStep {
   if ('pending' in progress) {
@@ -53,7 +60,9 @@ export const respond = defineAct('handshake/respond', (input: Opening & Received
 
 /** Reads any later message. */
 export const proceed = defineAct('handshake/proceed', (input: Place & Received & Pick<Settings, 'payload'>, vault) => {
-  const pending = vault.get(pendingHandle(input)) as { readonly handshake: HandshakeName; readonly state: Value } | undefined;
+  const pending = vault.get(pendingHandle(input)) as
+    | { readonly handshake: HandshakeName; readonly state: Value }
+    | undefined;
   if (pending === undefined) throw new ActRefused('noHandshake');
   const { handshake, state } = pending;
   return store(vault, input, handshake, handshakerOf(handshake).proceed(vault, state, input.fields, input.payload));
@@ -70,7 +79,11 @@ export const forgetSession = defineAct('handshake/forget', (place: Place, vault)
 export function exportedKey(vault: ActContext, link: NodeId, session: string, label: string): Uint8Array {
   const entry = vault.get(sessionHandle(link, session)) as SessionEntry | undefined;
   if (entry === undefined) throw new ActRefused('noSession');
-  return vault.primitives.mac('SHA256', (entry.state as { readonly exporter: Uint8Array }).exporter, new TextEncoder().encode(label));
+  return vault.primitives.mac(
+    'SHA256',
+    (entry.state as { readonly exporter: Uint8Array }).exporter,
+    new TextEncoder().encode(label),
+  );
 }
 
 /** For the `acts` and `ciphers` of a role. */

@@ -1,13 +1,13 @@
 /**
- * The handshake of the go-p2p network: the initiator sends its key and a challenge; the responder answers with its key and the
- * challenge's HMAC under SHA-256(X25519) of both keys. It keeps the weaknesses that are deployed:
+ * The handshake of the go-p2p network: the initiator sends its key and a challenge; the responder answers with its key
+ * and the challenge's HMAC under SHA-256(X25519) of both keys. It keeps the weaknesses that are deployed:
  *
  * - The initiator checks the response against the key that comes with it, not against the key that it dialled.
  * - The responder asks for no proof.
- * - Two peers use one key in all their sessions, so there is no forward secrecy, and a message can be replayed in a later session.
+ * - Two peers use one key in all their sessions, so there is no forward secrecy, and a message can be replayed in a
+ *   later session.
  */
-import { ActRefused } from '../../../crypto/acts.ts';
-import type { ActContext, SessionCipher } from '../../../crypto/acts.ts';
+import { ActRefused, type ActContext, type SessionCipher } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { PayloadSecurity } from '../../../crypto/noise-patterns.ts';
 import { nonceBytes } from '../../../crypto/primitives.ts';
@@ -58,9 +58,15 @@ function pairWith(vault: ActContext, peerKey: Uint8Array): Pair {
   return { shared: vault.primitives.hash('SHA256', point), ownKey: publicKey, peerKey };
 }
 
-const bindingOf = (vault: ActContext, ...said: Uint8Array[]): Uint8Array => vault.primitives.hash('SHA256', concatBytes(...said));
+const bindingOf = (vault: ActContext, ...said: Uint8Array[]): Uint8Array =>
+  vault.primitives.hash('SHA256', concatBytes(...said));
 
-function finish(vault: ActContext, pair: Pair, binding: Uint8Array, messages: Pick<HandshakeStep, 'read' | 'written'>): Progress {
+function finish(
+  vault: ActContext,
+  pair: Pair,
+  binding: Uint8Array,
+  messages: Pick<HandshakeStep, 'read' | 'written'>,
+): Progress {
   // Not a MAC under the shared secret: a responder gives those to anyone who sends a challenge.
   const [exporter] = vault.primitives.deriveKeys('SHA256', binding, pair.shared, noBytes, 1) as [Uint8Array];
   return {
@@ -83,7 +89,11 @@ export const compatibleHandshaker: Handshaker = {
     const binding = bindingOf(vault, challenge, key, pair.ownKey);
     return finish(vault, pair, binding, {
       read: { ...assumed, binding: bindingOf(vault, challenge, key), payload: noBytes },
-      written: { ...assumed, binding, fields: { key: pair.ownKey, response: vault.primitives.mac('SHA256', pair.shared, challenge) } },
+      written: {
+        ...assumed,
+        binding,
+        fields: { key: pair.ownKey, response: vault.primitives.mac('SHA256', pair.shared, challenge) },
+      },
     });
   },
   proceed(vault, pending, { key, response }) {

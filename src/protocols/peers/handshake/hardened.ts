@@ -1,12 +1,17 @@
 /** Noise as a handshake between identities, and as the cipher of their session. */
 import type { ActContext, SessionCipher } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
-import { patterns } from '../../../crypto/noise-patterns.ts';
-import type { PatternName, PayloadSecurity } from '../../../crypto/noise-patterns.ts';
-import { openInSession, sealInSession, sessionOf } from '../../../crypto/noise-session.ts';
-import type { NoiseSession } from '../../../crypto/noise-session.ts';
-import { isFinished, nextPattern, readMessage, split, startHandshake, writeMessage } from '../../../crypto/noise.ts';
-import type { Handshake } from '../../../crypto/noise.ts';
+import { patterns, type PatternName, type PayloadSecurity } from '../../../crypto/noise-patterns.ts';
+import { openInSession, sealInSession, sessionOf, type NoiseSession } from '../../../crypto/noise-session.ts';
+import {
+  isFinished,
+  nextPattern,
+  readMessage,
+  split,
+  startHandshake,
+  writeMessage,
+  type Handshake,
+} from '../../../crypto/noise.ts';
 import { identityOf } from './identity.ts';
 import type { HandshakeFields, Handshaker, HandshakeStep, Progress, Settings } from './steps.ts';
 
@@ -18,7 +23,12 @@ export const noiseCipher: SessionCipher<NoiseSession> = {
 
 const noPromise: PayloadSecurity = { source: 0, destination: 0 };
 
-function progressOf(vault: ActContext, state: Handshake, read: HandshakeStep['read'], written: HandshakeStep['written']): Progress {
+function progressOf(
+  vault: ActContext,
+  state: Handshake,
+  read: HandshakeStep['read'],
+  written: HandshakeStep['written'],
+): Progress {
   const step = { read, written, peerKey: state.rs, finished: null };
   if (!isFinished(state)) return { step, pending: state };
   const keys = split(vault.primitives, state);
@@ -30,13 +40,23 @@ function progressOf(vault: ActContext, state: Handshake, read: HandshakeStep['re
   };
 }
 
-function write(vault: ActContext, before: Handshake, read: HandshakeStep['read'], payload: Uint8Array = noBytes): Progress {
+function write(
+  vault: ActContext,
+  before: Handshake,
+  read: HandshakeStep['read'],
+  payload: Uint8Array = noBytes,
+): Progress {
   const { source, destination } = nextPattern(before, 'write');
   const { state, message } = writeMessage(vault.primitives, before, payload, (bytes) => vault.random(bytes));
   return progressOf(vault, state, read, { source, destination, binding: state.h, fields: message });
 }
 
-function answer(vault: ActContext, before: Handshake, fields: HandshakeFields, ownPayload: Uint8Array | undefined): Progress {
+function answer(
+  vault: ActContext,
+  before: Handshake,
+  fields: HandshakeFields,
+  ownPayload: Uint8Array | undefined,
+): Progress {
   const { source, destination } = nextPattern(before, 'read');
   const { state, payload } = readMessage(vault.primitives, before, fields);
   const read = { source, destination, binding: state.h, payload };
@@ -46,7 +66,11 @@ function answer(vault: ActContext, before: Handshake, fields: HandshakeFields, o
 export function noiseHandshaker(pattern: PatternName): Handshaker {
   function start(vault: ActContext, settings: Settings, initiator: boolean): Handshake {
     const { cipher = 'ChaChaPoly', hash = 'SHA256', prologue = noBytes, peerKey } = settings;
-    return startHandshake(vault.primitives, { pattern, cipher, hash }, { initiator, prologue, own: identityOf(vault), peerKey });
+    return startHandshake(
+      vault.primitives,
+      { pattern, cipher, hash },
+      { initiator, prologue, own: identityOf(vault), peerKey },
+    );
   }
   return {
     initiate: (vault, settings) => write(vault, start(vault, settings, true), null, settings.payload),

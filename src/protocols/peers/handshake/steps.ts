@@ -17,7 +17,11 @@ export type HandshakeName = 'compatible' | PatternName;
  * | IK         | ephemeral, sealedKey, payload | ephemeral, payload            |                    |
  * | X          | ephemeral, sealedKey, payload |                               |                    |
  */
-export type HandshakeFields = NoiseMessage & { readonly key?: Uint8Array; readonly challenge?: Uint8Array; readonly response?: Uint8Array };
+export type HandshakeFields = NoiseMessage & {
+  readonly key?: Uint8Array;
+  readonly challenge?: Uint8Array;
+  readonly response?: Uint8Array;
+};
 
 /** `compatible` ignores all of it. */
 export type Settings = {
@@ -46,8 +50,10 @@ export type HandshakeStep = {
 };
 
 /** A step with its secrets: the state for the next step, or the session and its keys. */
-export type Progress = { readonly step: HandshakeStep } &
-  ({ readonly pending: Value } | { readonly session: SessionEntry; readonly keys: readonly Uint8Array[] });
+export type Progress = { readonly step: HandshakeStep } & (
+  | { readonly pending: Value }
+  | { readonly session: SessionEntry; readonly keys: readonly Uint8Array[] }
+);
 
 export interface Handshaker {
   initiate(vault: ActContext, settings: Settings): Progress;

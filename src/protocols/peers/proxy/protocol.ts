@@ -1,18 +1,27 @@
-/** The settings and properties of a simulated proxy. It has no messages: the network carries its clients' frames through it. */
+/**
+ * The settings and properties of a simulated proxy. It has no messages: the network carries its clients' frames through
+ * it.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { defineProtocol, NodeIdSchema, SectionRefused } from '../../define.ts';
-import type { PrepareInput, ProtocolDefinition } from '../../define.ts';
+import {
+  defineProtocol,
+  NodeIdSchema,
+  SectionRefused,
+  type PrepareInput,
+  type ProtocolDefinition,
+} from '../../define.ts';
 import { onlyBeside } from '../../idle-keys.ts';
 import { described, withDefault } from '../../quantities.ts';
 
 const OptionsSchema = Schema.Struct({
-  clients: described(withDefault(Schema.Array(NodeIdSchema), []), 'The nodes whose connections all lead through the proxy.'),
+  clients: described(
+    withDefault(Schema.Array(NodeIdSchema), []),
+    'The nodes whose connections all lead through the proxy.',
+  ),
   fallback: described(
     withDefault(Schema.Literals(['none', 'direct']), 'none'),
     'What a dial does when the proxy fails. `direct` reveals the client; live nodes do not have it.',
@@ -22,7 +31,8 @@ const OptionsSchema = Schema.Struct({
 export type ProxyOptions = typeof OptionsSchema.Type;
 
 function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
-  if ((counts['proxy'] ?? 0) > 1) throw new SectionRefused('a scenario can have only one proxy: set nodes.proxy to 1', []);
+  if ((counts['proxy'] ?? 0) > 1)
+    throw new SectionRefused('a scenario can have only one proxy: set nodes.proxy to 1', []);
   for (const client of (section as ProxyOptions).clients) {
     const { role = 'proxy', index = 0 } = parseNodeId(client) ?? {};
     if (role !== 'proxy' && index < (counts[role] ?? 0) && makeNodeId(role, index) === client) continue;
@@ -33,7 +43,10 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
 
 type Routed = { readonly from: NodeId; readonly kind: string; readonly sentAt: Micros; readonly isDirect: boolean };
 
-/** It does not rely on the reported route alone: a frame that was sent and received while the proxy was dead took another one. */
+/**
+ * It does not rely on the reported route alone: a frame that was sent and received while the proxy was dead took
+ * another one.
+ */
 const nothingGoesAround: Property<{ deadSince: Micros | null }> = {
   name: 'nothing goes around the proxy',
   kind: 'always',
@@ -46,7 +59,10 @@ const nothingGoesAround: Property<{ deadSince: Micros | null }> = {
     }
     const { from, kind, sentAt, isDirect } = observation.data as Routed;
     if (!isDirect && sentAt <= (state.deadSince ?? Infinity)) return satisfied;
-    return violated(`${from} reached ${observation.node} without the proxy`, factOf(observation, `receives ${kind} from ${from} directly`));
+    return violated(
+      `${from} reached ${observation.node} without the proxy`,
+      factOf(observation, `receives ${kind} from ${from} directly`),
+    );
   },
 };
 
@@ -67,7 +83,10 @@ export const proxyProtocol: ProtocolDefinition = defineProtocol({
   messages: [],
   records: {},
   section: {
-    key: 'proxy', about: 'Which nodes depend on the proxy.', schema: OptionsSchema, prepare: checkOptions,
+    key: 'proxy',
+    about: 'Which nodes depend on the proxy.',
+    schema: OptionsSchema,
+    prepare: checkOptions,
     idleKeys: [onlyBeside('clients', ['fallback'])],
   },
   invariants: [nothingGoesAround],

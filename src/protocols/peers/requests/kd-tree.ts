@@ -1,6 +1,6 @@
 /**
- * Nearest neighbours by a k-d tree that splits at the median of the widest axis (J. H. Friedman, J. L. Bentley, R. A. Finkel,
- * "An algorithm for finding best matches in logarithmic expected time", ACM TOMS 3, 1977).
+ * Nearest neighbours by a k-d tree that splits at the median of the widest axis (J. H. Friedman, J. L. Bentley, R. A.
+ * Finkel, "An algorithm for finding best matches in logarithmic expected time", ACM TOMS 3, 1977).
  */
 import { compareText } from '../../../kernel/ids.ts';
 
@@ -19,10 +19,18 @@ export function buildKdTree(points: readonly NamedPoint[]): KdTree {
   const axis = spreads.indexOf(Math.max(...spreads));
   const sorted = points.toSorted((a, b) => a.point[axis]! - b.point[axis]!);
   const middle = sorted.length >> 1;
-  return { ...sorted[middle]!, axis, below: buildKdTree(sorted.slice(0, middle)), above: buildKdTree(sorted.slice(middle + 1)) };
+  return {
+    ...sorted[middle]!,
+    axis,
+    below: buildKdTree(sorted.slice(0, middle)),
+    above: buildKdTree(sorted.slice(middle + 1)),
+  };
 }
 
-/** The `count` points with the least Euclidean distance from `query`, nearest first; equal distances are ordered by name. */
+/**
+ * The `count` points with the least Euclidean distance from `query`, nearest first; equal distances are ordered by
+ * name.
+ */
 export function nearestIn(tree: KdTree, query: readonly number[], count: number): Neighbour[] {
   const best: Neighbour[] = [];
   const visit = (node: KdTree): void => {

@@ -1,11 +1,26 @@
-/** Requests between peers and their replies. A reply repeats the `id` of its request as `replyTo`. All travel sealed. */
+/**
+ * Requests between peers and their replies. A reply repeats the `id` of its request as `replyTo`. All travel sealed.
+ */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  type MessageDefinition,
+} from '../../define.ts';
 import { bundleLimits } from '../bundles/limits.ts';
-import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../../define.ts';
-import type { MessageDefinition } from '../../define.ts';
 
 /** The error codes of the go-p2p network. */
-export const errorCodes = { unknown: 1000, invalid: 1001, unauthorized: 1002, notFound: 1003, failed: 1004, timeout: 1005 } as const;
+export const errorCodes = {
+  unknown: 1000,
+  invalid: 1001,
+  unauthorized: 1002,
+  notFound: 1003,
+  failed: 1004,
+  timeout: 1005,
+} as const;
 
 export const logLinesMax = 50;
 export const lineLengthMax = 240;
@@ -95,7 +110,9 @@ export function requestError(code: keyof typeof errorCodes, reason: string): Req
 
 const options = { sealed: true, blobsMax: 1, largestBlob: (): number => bundleLimits.sealedBytesMax };
 
-export const requestMessages: readonly MessageDefinition[] =
-  Object.entries(requestFields).map(([kind, fields]) => defineMessage(kind, { id: Id, ...fields }, ['id'], options));
-export const replyMessages: readonly MessageDefinition[] =
-  Object.entries(replyFields).map(([kind, fields]) => defineMessage(kind, { replyTo: Id, ...fields }, ['replyTo'], options));
+export const requestMessages: readonly MessageDefinition[] = Object.entries(requestFields).map(([kind, fields]) =>
+  defineMessage(kind, { id: Id, ...fields }, ['id'], options),
+);
+export const replyMessages: readonly MessageDefinition[] = Object.entries(replyFields).map(([kind, fields]) =>
+  defineMessage(kind, { replyTo: Id, ...fields }, ['replyTo'], options),
+);

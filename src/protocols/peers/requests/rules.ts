@@ -1,9 +1,13 @@
 /** Scores of peers and the choice of the nearest ones, with the constants of the go-p2p network. */
-import { buildKdTree, nearestIn } from './kd-tree.ts';
-import type { Neighbour } from './kd-tree.ts';
+import { buildKdTree, nearestIn, type Neighbour } from './kd-tree.ts';
 
 /** Latency is measured, and null before the first measurement. The owner sets hops and distance. */
-export type Rating = { readonly score: number; readonly latencyMs: number | null; readonly hops: number; readonly km: number };
+export type Rating = {
+  readonly score: number;
+  readonly latencyMs: number | null;
+  readonly hops: number;
+  readonly km: number;
+};
 
 export const unrated: Rating = { score: 50, latencyMs: null, hops: 0, km: 0 };
 
@@ -19,8 +23,13 @@ export function scored(rating: Rating, outcome: RequestOutcome): Rating {
 }
 
 /** The peers nearest to an ideal one, which has no latency, hops or distance, and the highest score. */
-export function nearestPeers(ratings: readonly (readonly [peer: string, rating: Rating])[], count: number): Neighbour[] {
-  const points = ratings.map(([name, { latencyMs, hops, km, score }]) =>
-    ({ name, point: [latencyMs ?? unmeasuredLatencyMs, 0.7 * hops, 0.2 * km, 1.2 * (scoreMax - score)] }));
+export function nearestPeers(
+  ratings: readonly (readonly [peer: string, rating: Rating])[],
+  count: number,
+): Neighbour[] {
+  const points = ratings.map(([name, { latencyMs, hops, km, score }]) => ({
+    name,
+    point: [latencyMs ?? unmeasuredLatencyMs, 0.7 * hops, 0.2 * km, 1.2 * (scoreMax - score)],
+  }));
   return nearestIn(buildKdTree(points), [0, 0, 0, 0], count);
 }

@@ -1,9 +1,7 @@
-/** Properties of sessions. Those of the handshakes' cryptography are in protocols/security. */
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+/** Properties of sessions. Those of the handshakes' cryptography are in protocols/security. */
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
 const withinCaps: Property<null> = {
@@ -14,7 +12,9 @@ const withinCaps: Property<null> = {
   observe(_, observation) {
     const { node, honest, data } = observation;
     if (!honest) return irrelevant;
-    const exceeded = Object.entries(data['caps'] as Record<string, number>).find(([name, cap]) => (data[name] as number) > cap);
+    const exceeded = Object.entries(data['caps'] as Record<string, number>).find(
+      ([name, cap]) => (data[name] as number) > cap,
+    );
     if (exceeded === undefined) return satisfied;
     const words = `${node} has ${data[exceeded[0]] as number} ${exceeded[0]}`;
     return violated(`${words}, and its cap is ${exceeded[1]}`, factOf(observation, words));
@@ -38,7 +38,10 @@ const noHonestBan: Property<Record<string, NodeId>> = {
     const { what, name, reason } = data as { what: string; name: string; reason: string };
     const victim = owners[`${what} ${name}`];
     if (victim === undefined) return satisfied;
-    return violated(`${node} has banned the ${what} of the honest ${victim}`, factOf(observation, `bans ${victim} for ${reason}`));
+    return violated(
+      `${node} has banned the ${what} of the honest ${victim}`,
+      factOf(observation, `bans ${victim} for ${reason}`),
+    );
   },
 };
 
@@ -74,7 +77,8 @@ const allReached: Property<Record<NodeId, Record<string, Micros>>> = {
     const nodes = inIdOrder(Object.keys(answers));
     for (const from of nodes) {
       const silent = nodes.find((to) => to !== from && (answers[from]![to] ?? -1) < at * 0.75);
-      if (silent !== undefined) return { ...unmet, because: `${silent} answered no probe of ${from} in the last quarter of the run` };
+      if (silent !== undefined)
+        return { ...unmet, because: `${silent} answered no probe of ${from} in the last quarter of the run` };
     }
     return nodes.length > 1 ? satisfied : { ...unmet, because: 'fewer than two honest peers are alive' };
   },

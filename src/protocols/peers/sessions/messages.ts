@@ -1,9 +1,11 @@
-/** The messages that open, keep and close sessions. Anyone can forge those in the clear, so none of them ends an open session. */
+/**
+ * The messages that open, keep and close sessions. Anyone can forge those in the clear, so none of them ends an open
+ * session.
+ */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage } from '../../define.ts';
-import type { MessageDefinition } from '../../define.ts';
-import type { HandshakeFields } from '../handshake/steps.ts';
+import { CountSchema, defineMessage, type MessageDefinition } from '../../define.ts';
 import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../../security.ts';
+import type { HandshakeFields } from '../handshake/steps.ts';
 
 export const protocolVersion = '1.0';
 /** Noise authenticates it, so a forger cannot join two versions. */

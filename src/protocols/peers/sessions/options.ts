@@ -1,15 +1,19 @@
-/** What a scenario or a node's configuration may set under `sessions`. Durations decode to microseconds, `off` to null. */
+/**
+ * What a scenario or a node's configuration may set under `sessions`. Durations decode to microseconds, `off` to null.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { NodeIdSchema, SectionRefused } from '../../define.ts';
-import type { PrepareInput, SectionDefinition } from '../../define.ts';
+import { NodeIdSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { onlyWith } from '../../idle-keys.ts';
 import { CountOrOff, described, DurationUs, Off, switchable, withDefault } from '../../quantities.ts';
 import { AddressSchema, chatModes, contactsMax, handshakes, KeySchema, PeerNameSchema } from './contacts.ts';
 
-const count = (minimum: number, maximum: number): Schema.Codec<number> => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
-const Span = DurationUs.check(Schema.isBetween({ minimum: 1, maximum: 86_400_000_000 }, { expected: 'a duration from 1us to 24h' }));
+const count = (minimum: number, maximum: number): Schema.Codec<number> =>
+  Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+const Span = DurationUs.check(
+  Schema.isBetween({ minimum: 1, maximum: 86_400_000_000 }, { expected: 'a duration from 1us to 24h' }),
+);
 const RateSchema = Schema.Struct({
   burst: described(count(1, 10_000), 'How many tokens the bucket holds.'),
   every: described(Span, 'The time in which it gains one.'),
@@ -18,16 +22,28 @@ const RateSchema = Schema.Struct({
 const LimitsSchema = Schema.Struct({
   connections: described(withDefault(count(1, 1_000), 100), 'Peers with an open session.'),
   handshakes: described(withDefault(count(1, 1_000), 64), 'Incoming handshakes under way.'),
-  perAddress: described(withDefault(count(1, 1_000), 8), 'Incoming handshakes and sessions of strangers from one address.'),
+  perAddress: described(
+    withDefault(count(1, 1_000), 8),
+    'Incoming handshakes and sessions of strangers from one address.',
+  ),
   requests: described(withDefault(count(1, 1_000), 16), 'Strangers that wait to be accepted.'),
   queue: described(withDefault(count(1, 10_000), 1_024), 'Messages that wait to be sent to one peer.'),
-  remembered: described(withDefault(count(1, 10_000), 512), 'Entries in each table of buckets, bans and past handshakes.'),
+  remembered: described(
+    withDefault(count(1, 10_000), 512),
+    'Entries in each table of buckets, bans and past handshakes.',
+  ),
   messageRate: described(withDefault(RateSchema, { burst: 100, every: '20ms' }), 'Messages in one session.'),
   addressRate: described(withDefault(RateSchema, { burst: 16, every: '500ms' }), 'Handshakes from one address.'),
   identityRate: described(withDefault(RateSchema, { burst: 16, every: '500ms' }), 'Sessions that one key opens.'),
-  offenceRate: described(withDefault(RateSchema, { burst: 16, every: '10s' }), 'Offences of an address or a key before it is banned.'),
+  offenceRate: described(
+    withDefault(RateSchema, { burst: 16, every: '10s' }),
+    'Offences of an address or a key before it is banned.',
+  ),
   banFor: described(withDefault(Span, '10m'), 'How long a ban lasts.'),
-  rememberFor: described(withDefault(Span, '5m'), 'How long the first message of a handshake is recognised as a replay.'),
+  rememberFor: described(
+    withDefault(Span, '5m'),
+    'How long the first message of a handshake is recognised as a replay.',
+  ),
   timeout: described(withDefault(Span, '10s'), 'The deadline of a handshake, a ping and a close.'),
   pingAfter: described(withDefault(Span, '30s'), 'How long a session may be silent before it is pinged.'),
 });
@@ -37,15 +53,36 @@ const ContactSchema = Schema.Struct({
   key: described(KeySchema, 'Its public key.'),
   address: described(Schema.optionalKey(AddressSchema), 'Where to dial it.'),
 });
-const DialSchema = Schema.Struct({ from: described(NodeIdSchema, 'The initiator.'), to: described(NodeIdSchema, 'The responder.') });
+const DialSchema = Schema.Struct({
+  from: described(NodeIdSchema, 'The initiator.'),
+  to: described(NodeIdSchema, 'The responder.'),
+});
 
 const OptionsSchema = Schema.Struct({
-  handshake: described(withDefault(Schema.Literals(handshakes), 'hardened'), 'Noise, or the unsafe handshake of go-p2p.'),
-  pattern: described(withDefault(Schema.Literals(['XX', 'XK', 'IK']), 'XX'), 'The Noise pattern of `hardened`. IK can be replayed.'),
-  pinned: described(withDefault(Schema.Boolean, true), 'Whether XX insists on the key that was dialled. Without that it is unsafe.'),
-  mode: described(withDefault(Schema.Literals(chatModes), 'ratchet'), 'How new chats are encrypted inside the sessions.'),
-  strangers: described(withDefault(Schema.Literals(['ask', 'accept', 'refuse']), 'ask'), 'What to do when an unknown key calls.'),
-  contacts: described(withDefault(Schema.Array(ContactSchema).check(Schema.isMaxLength(contactsMax)), []), 'The allowlist.'),
+  handshake: described(
+    withDefault(Schema.Literals(handshakes), 'hardened'),
+    'Noise, or the unsafe handshake of go-p2p.',
+  ),
+  pattern: described(
+    withDefault(Schema.Literals(['XX', 'XK', 'IK']), 'XX'),
+    'The Noise pattern of `hardened`. IK can be replayed.',
+  ),
+  pinned: described(
+    withDefault(Schema.Boolean, true),
+    'Whether XX insists on the key that was dialled. Without that it is unsafe.',
+  ),
+  mode: described(
+    withDefault(Schema.Literals(chatModes), 'ratchet'),
+    'How new chats are encrypted inside the sessions.',
+  ),
+  strangers: described(
+    withDefault(Schema.Literals(['ask', 'accept', 'refuse']), 'ask'),
+    'What to do when an unknown key calls.',
+  ),
+  contacts: described(
+    withDefault(Schema.Array(ContactSchema).check(Schema.isMaxLength(contactsMax)), []),
+    'The allowlist.',
+  ),
   advertise: described(Schema.optionalKey(AddressSchema), 'The address at which dialled peers may call back.'),
   limits: described(
     withDefault(Schema.Union([switchable(LimitsSchema), Off]), {}),
@@ -55,10 +92,22 @@ const OptionsSchema = Schema.Struct({
     withDefault(Schema.Literals(['scenario', 'own']), 'scenario'),
     'scenario: two or more peers derive INSECURE keys from their ids, and so know each other. own, and any single peer: a random key.',
   ),
-  outsiders: described(withDefault(count(0, 100_000), 0), 'How many peers of a scenario, the last ones, are strangers to all.'),
-  dials: described(withDefault(Schema.Array(DialSchema).check(Schema.isMaxLength(100)), []), 'Handshakes that begin at the start.'),
-  answers: described(withDefault(CountOrOff, 'off'), 'How many handshakes a node answers in one incarnation, for the model checker.'),
-  probeEvery: described(withDefault(Schema.Union([Span, Off]), 'off'), 'How often a node pings its next contact, connecting on demand.'),
+  outsiders: described(
+    withDefault(count(0, 100_000), 0),
+    'How many peers of a scenario, the last ones, are strangers to all.',
+  ),
+  dials: described(
+    withDefault(Schema.Array(DialSchema).check(Schema.isMaxLength(100)), []),
+    'Handshakes that begin at the start.',
+  ),
+  answers: described(
+    withDefault(CountOrOff, 'off'),
+    'How many handshakes a node answers in one incarnation, for the model checker.',
+  ),
+  probeEvery: described(
+    withDefault(Schema.Union([Span, Off]), 'off'),
+    'How often a node pings its next contact, connecting on demand.',
+  ),
 });
 
 export type SessionLimits = typeof LimitsSchema.Type;
@@ -68,15 +117,21 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
   const { contacts, dials, outsiders } = section as SessionOptions;
   const peers = counts['peer'] ?? 0;
   for (const field of ['name', 'key'] as const) {
-    const twice = contacts.find((contact, index) => contacts.findIndex((other) => other[field] === contact[field]) < index);
-    if (twice !== undefined) throw new SectionRefused(`two contacts have the ${field} ${twice[field]}: remove one`, ['contacts']);
+    const twice = contacts.find(
+      (contact, index) => contacts.findIndex((other) => other[field] === contact[field]) < index,
+    );
+    if (twice !== undefined)
+      throw new SectionRefused(`two contacts have the ${field} ${twice[field]}: remove one`, ['contacts']);
   }
-  if (outsiders > peers) throw new SectionRefused(`is ${outsiders}, but the scenario has only ${peers} peers`, ['outsiders']);
+  if (outsiders > peers)
+    throw new SectionRefused(`is ${outsiders}, but the scenario has only ${peers} peers`, ['outsiders']);
   const ids = new Set(Array.from({ length: peers }, (_, index) => makeNodeId('peer', index)));
   const odd = dials.find(({ from, to }) => from === to || !ids.has(from) || !ids.has(to));
-  if (odd !== undefined) throw new SectionRefused(`${odd.from} cannot dial ${odd.to}: name two peers of this scenario`, ['dials']);
+  if (odd !== undefined)
+    throw new SectionRefused(`${odd.from} cannot dial ${odd.to}: name two peers of this scenario`, ['dials']);
   const blind = dials.find(({ to }) => [...ids].indexOf(to) >= peers - outsiders);
-  if (blind !== undefined) throw new SectionRefused(`${blind.from} cannot dial ${blind.to}: no peer knows an outsider's key`, ['dials']);
+  if (blind !== undefined)
+    throw new SectionRefused(`${blind.from} cannot dial ${blind.to}: no peer knows an outsider's key`, ['dials']);
   return section;
 }
 
@@ -85,9 +140,10 @@ export const sessionsSection: SectionDefinition = {
   about: 'How peers authenticate, admit and limit each other.',
   schema: OptionsSchema,
   prepare: checkOptions,
-  undeployable: ({ identity }, { peer = 0 }) => (identity === 'scenario' && peer > 1
-    ? 'these peers derive their keys from their ids, so anyone can compute them: set `identity: own`, and list their keys as `contacts`'
-    : undefined),
+  undeployable: ({ identity }, { peer = 0 }) =>
+    identity === 'scenario' && peer > 1
+      ? 'these peers derive their keys from their ids, so anyone can compute them: set `identity: own`, and list their keys as `contacts`'
+      : undefined,
   idleKeys: [onlyWith('handshake', ['hardened'], ['pattern', 'pinned']), onlyWith('pattern', ['XX'], ['pinned'])],
 };
 

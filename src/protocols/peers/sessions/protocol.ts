@@ -1,6 +1,5 @@
 /** The sessions protocol: two peers prove their keys to each other, and then exchange sealed messages. */
-import { defineProtocol } from '../../define.ts';
-import type { ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
 import { securityProperties, securityRecords } from '../../security.ts';
 import { sessionInvariants, sessionPhrases } from './invariants.ts';
 import { sessionMessages } from './messages.ts';
@@ -22,7 +21,8 @@ export const sessionsProtocol: ProtocolDefinition = defineProtocol({
     'peer-started': 'a peer has loaded its `key` and its contacts',
     'session-opened': 'a `session` with a `peer` is ready for messages',
     'session-ended': 'a session or a handshake has ended in some `stage`, for a `reason`',
-    'peer-load': 'how many `connections`, incoming `handshakes` and `requests` of strangers a peer has, after one has risen',
+    'peer-load':
+      'how many `connections`, incoming `handshakes` and `requests` of strangers a peer has, after one has risen',
     'ban-imposed': 'a peer has banned an address or a key',
     'probe-received': 'a peer was probed',
     'probe-answered': 'a `peer` has answered a probe',
@@ -31,7 +31,19 @@ export const sessionsProtocol: ProtocolDefinition = defineProtocol({
   invariants: sessionInvariants,
   phrases: [...sessionPhrases, ...securityProperties],
   measures: [
-    { name: 'connections', about: 'Peers with which a peer has a session.', bounds: { min: 0 }, kind: 'peer-load', field: 'connections' },
-    { name: 'handshakes', about: 'Incoming handshakes under way at a peer.', bounds: { min: 0 }, kind: 'peer-load', field: 'handshakes' },
+    {
+      name: 'connections',
+      about: 'Peers with which a peer has a session.',
+      bounds: { min: 0 },
+      kind: 'peer-load',
+      field: 'connections',
+    },
+    {
+      name: 'handshakes',
+      about: 'Incoming handshakes under way at a peer.',
+      bounds: { min: 0 },
+      kind: 'peer-load',
+      field: 'handshakes',
+    },
   ],
 });

@@ -1,8 +1,9 @@
 /**
  * Token buckets, bans and replay memory in bounded space.
  *
- * A bucket is one number, the time at which it is full again (the generic cell rate algorithm of ITU-T I.371), so no fraction of a
- * token is lost. A full bucket, an ended ban and an old handshake need no entry, so one kind of table serves all three.
+ * A bucket is one number, the time at which it is full again (the generic cell rate algorithm of ITU-T I.371), so no
+ * fraction of a token is lost. A full bucket, an ended ban and an old handshake need no entry, so one kind of table
+ * serves all three.
  */
 import type { Micros } from '../../../kernel/time.ts';
 
@@ -20,12 +21,17 @@ export function takeToken(fullAt: Micros, now: Micros, rate: Rate): Micros | und
 export type Expiring = readonly { readonly name: string; readonly until: Micros }[];
 
 /** 0 for a name without an entry. */
-export const expiryOf = (table: Expiring, name: string): Micros => table.find((entry) => entry.name === name)?.until ?? 0;
+export const expiryOf = (table: Expiring, name: string): Micros =>
+  table.find((entry) => entry.name === name)?.until ?? 0;
 
 /** Sets an entry and drops the expired ones. A full table gives up the entry that would expire first. */
 export function withExpiry(table: Expiring, name: string, until: Micros, now: Micros, entriesMax: number): Expiring {
   const kept = table.filter((entry) => entry.until > now && entry.name !== name);
-  if (kept.length >= entriesMax) kept.splice(kept.reduce((first, entry, at) => (entry.until < kept[first]!.until ? at : first), 0), 1);
+  if (kept.length >= entriesMax)
+    kept.splice(
+      kept.reduce((first, entry, at) => (entry.until < kept[first]!.until ? at : first), 0),
+      1,
+    );
   return [...kept, { name, until }];
 }
 

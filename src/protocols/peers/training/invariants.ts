@@ -1,26 +1,43 @@
 /** The properties of work between peers. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { isWorldKind } from '../../../kernel/world-kinds.ts';
 import { errorCodes } from '../requests/messages.ts';
 
 function always<Entry extends Value>(
-  name: string, watches: readonly string[], observe: (state: Record<string, Entry>, seen: Observation) => Outcome,
+  name: string,
+  watches: readonly string[],
+  observe: (state: Record<string, Entry>, seen: Observation) => Outcome,
 ): Property<Record<string, Entry>> {
   const counts = ({ honest, kind }: Observation): boolean => honest || isWorldKind(kind);
-  return { name, kind: 'always', watches, start: () => ({}), observe: (state, seen) => (counts(seen) ? observe(state, seen) : irrelevant) };
+  return {
+    name,
+    kind: 'always',
+    watches,
+    start: () => ({}),
+    observe: (state, seen) => (counts(seen) ? observe(state, seen) : irrelevant),
+  };
 }
 
 const unless = (isBroken: boolean, seen: Observation, words: string): Outcome =>
-  (isBroken ? violated(`${seen.node} ${words}`, factOf(seen, words)) : satisfied);
+  isBroken ? violated(`${seen.node} ${words}`, factOf(seen, words)) : satisfied;
 
 export const onlyAuthorized = always<readonly string[]>(
   'a peer works only for those that its owner authorised',
   ['work-authorized', 'request-served', 'work-begun', 'bundle-accepted'],
   (state, seen) => {
     const { peer, peers } = seen.data as { peer: string; peers: readonly string[] };
-    if (seen.kind !== 'work-authorized') return unless(!state[seen.node]?.includes(peer), seen, `served ${peer} without authorisation`);
+    if (seen.kind !== 'work-authorized')
+      return unless(!state[seen.node]?.includes(peer), seen, `served ${peer} without authorisation`);
     state[seen.node] = peers;
     return irrelevant;
   },
@@ -38,7 +55,11 @@ export const requestsEndOnce = always<string>(
       return irrelevant;
     }
     delete state[key];
-    return unless(asked === undefined || (code === 0 && asked !== peer), seen, `ended request ${id}, which did not wait for ${peer}`);
+    return unless(
+      asked === undefined || (code === 0 && asked !== peer),
+      seen,
+      `ended request ${id}, which did not wait for ${peer}`,
+    );
   },
 );
 
@@ -62,8 +83,12 @@ export const pausesHold = always<{ isStopped: boolean; until: number }>(
     const data = seen.data as { life: number; state: string; until: number; mono: number };
     const key = `${seen.node} ${data.life}`;
     const { isStopped = false, until = 0 } = state[key] ?? {};
-    if (seen.kind === 'work-begun') return unless(isStopped || data.mono < until, seen, 'began a round while it was stopped or paused');
-    state[key] = seen.kind === 'work-paused' ? { isStopped, until: data.until } : { isStopped: data.state === 'stopped', until: 0 };
+    if (seen.kind === 'work-begun')
+      return unless(isStopped || data.mono < until, seen, 'began a round while it was stopped or paused');
+    state[key] =
+      seen.kind === 'work-paused'
+        ? { isStopped, until: data.until }
+        : { isStopped: data.state === 'stopped', until: 0 };
     return irrelevant;
   },
 );
@@ -79,19 +104,53 @@ export const roundsOnlyGrow = always<{ training: string; round: number }>(
     }
     const [{ training, round }, last] = [seen.data as { training: string; round: number }, state[seen.node]];
     state[seen.node] = { training, round };
-    return unless(last?.training === training && round <= last.round, seen, `closed round ${round} after round ${last?.round}`);
+    return unless(
+      last?.training === training && round <= last.round,
+      seen,
+      `closed round ${round} after round ${last?.round}`,
+    );
   },
 );
 
-function phrase(kind: Property['kind'], name: string, watches: readonly string[], holds: (data: ValueMap) => boolean): Property {
-  return { name, kind, watches, start: () => null, observe: (_state, { honest, data }) => (honest && holds(data) ? satisfied : unmet) };
+function phrase(
+  kind: Property['kind'],
+  name: string,
+  watches: readonly string[],
+  holds: (data: ValueMap) => boolean,
+): Property {
+  return {
+    name,
+    kind,
+    watches,
+    start: () => null,
+    observe: (_state, { honest, data }) => (honest && holds(data) ? satisfied : unmet),
+  };
 }
 
 export const workPhrases: readonly Property[] = [
-  phrase('eventually', 'the peers finish their training', ['peer-round-closed', 'peer-training-restored'], ({ phase }) =>
-    phase === 'finished'),
-  phrase('sometimes', 'a coordinator closed a round without a worker', ['peer-round-closed'], ({ missing }) => missing !== 0),
-  phrase('sometimes', 'a coordinator resumed its training', ['peer-training-restored'], ({ phase }) => phase === 'running'),
+  phrase(
+    'eventually',
+    'the peers finish their training',
+    ['peer-round-closed', 'peer-training-restored'],
+    ({ phase }) => phase === 'finished',
+  ),
+  phrase(
+    'sometimes',
+    'a coordinator closed a round without a worker',
+    ['peer-round-closed'],
+    ({ missing }) => missing !== 0,
+  ),
+  phrase(
+    'sometimes',
+    'a coordinator resumed its training',
+    ['peer-training-restored'],
+    ({ phase }) => phase === 'running',
+  ),
   phrase('sometimes', 'a request timed out', ['request-ended'], ({ code }) => code === errorCodes.timeout),
-  phrase('sometimes', 'an unauthorised request was refused', ['request-ended'], ({ code }) => code === errorCodes.unauthorized),
+  phrase(
+    'sometimes',
+    'an unauthorised request was refused',
+    ['request-ended'],
+    ({ code }) => code === errorCodes.unauthorized,
+  ),
 ];

@@ -1,8 +1,14 @@
 /** Work between peers: requests, bundles and the rounds of a training, inside their sessions. */
-import { defineProtocol } from '../../define.ts';
-import type { ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
 import { replyMessages, requestMessages } from '../requests/messages.ts';
-import { bundlesAreAuthentic, onlyAuthorized, pausesHold, requestsEndOnce, roundsOnlyGrow, workPhrases } from './invariants.ts';
+import {
+  bundlesAreAuthentic,
+  onlyAuthorized,
+  pausesHold,
+  requestsEndOnce,
+  roundsOnlyGrow,
+  workPhrases,
+} from './invariants.ts';
 import { peerWorkSection } from './options.ts';
 
 export const peerWorkProtocol: ProtocolDefinition = defineProtocol({
@@ -34,8 +40,14 @@ export const peerWorkProtocol: ProtocolDefinition = defineProtocol({
   section: peerWorkSection,
   invariants: [onlyAuthorized, requestsEndOnce, bundlesAreAuthentic, pausesHold, roundsOnlyGrow],
   phrases: workPhrases,
-  measures: [{
-    name: 'peerAccuracy', about: 'The share of test samples that the model of a coordinating peer classifies correctly.',
-    bounds: { min: 0, max: 1 }, kind: 'peer-round-closed', field: 'accuracy', roundField: 'round',
-  }],
+  measures: [
+    {
+      name: 'peerAccuracy',
+      about: 'The share of test samples that the model of a coordinating peer classifies correctly.',
+      bounds: { min: 0, max: 1 },
+      kind: 'peer-round-closed',
+      field: 'accuracy',
+      roundField: 'round',
+    },
+  ],
 });

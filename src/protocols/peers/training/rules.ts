@@ -1,11 +1,13 @@
-/** What a coordinator may ask of a worker. An order can only choose the sizes of a built-in network; it never names code. */
+/**
+ * What a coordinator may ask of a worker. An order can only choose the sizes of a built-in network; it never names
+ * code.
+ */
 import * as Schema from 'effect/Schema';
 import { samplesInBytes } from '../../../ml/data/dataset.ts';
-import { forwardOperations, parameterCount } from '../../../ml/models/models.ts';
-import type { NetworkModel } from '../../../ml/models/models.ts';
+import { forwardOperations, parameterCount, type NetworkModel } from '../../../ml/models/models.ts';
 import { acceptanceOf } from '../../acceptance.ts';
-import { pieceBytes } from '../bundles/acts.ts';
 import { between, CountSchema, DigestSchema } from '../../define.ts';
+import { pieceBytes } from '../bundles/acts.ts';
 import { piecesMax } from '../requests/messages.ts';
 
 export const trainingLimits = {
@@ -63,8 +65,11 @@ export function pieceNames(shardBytes: number): string[] {
 export function excessOf(settings: Settings, shardBytes: number): string | undefined {
   const { parametersMax, operationsMax } = trainingLimits;
   const parameters = parametersOf(settings);
-  if (parameters > parametersMax) return `the model has ${parameters} parameters, and the limit is ${parametersMax}: lower \`hidden\``;
-  const operations = 3 * forwardOperations(modelOf(settings)) * samplesInBytes(shardBytes, settings.inputs) * settings.epochs;
-  if (operations > operationsMax) return `a round takes ${operations} operations, and the limit is ${operationsMax}: lower \`epochs\``;
+  if (parameters > parametersMax)
+    return `the model has ${parameters} parameters, and the limit is ${parametersMax}: lower \`hidden\``;
+  const operations =
+    3 * forwardOperations(modelOf(settings)) * samplesInBytes(shardBytes, settings.inputs) * settings.epochs;
+  if (operations > operationsMax)
+    return `a round takes ${operations} operations, and the limit is ${operationsMax}: lower \`epochs\``;
   return undefined;
 }

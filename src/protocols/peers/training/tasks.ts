@@ -1,13 +1,17 @@
+import { ActRefused } from '../../../crypto/acts.ts';
 /** The tasks of training between peers. They combine those of src/ml. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { ActRefused } from '../../../crypto/acts.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { parseCsv } from '../../../ml/data/csv-file.ts';
-import { DatasetRefused, encodeDataset, featuresPerSample, selectSamples } from '../../../ml/data/dataset.ts';
-import type { DatasetSplit } from '../../../ml/data/dataset.ts';
+import {
+  DatasetRefused,
+  encodeDataset,
+  featuresPerSample,
+  selectSamples,
+  type DatasetSplit,
+} from '../../../ml/data/dataset.ts';
 import { drawDigits } from '../../../ml/data/digits.ts';
 import { splitOwnSamples } from '../../../ml/data/own-samples.ts';
 import { ownersByHash } from '../../../ml/data/sharding.ts';
@@ -19,8 +23,7 @@ import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { readTar } from '../bundles/tar.ts';
-import { modelOf, parametersOf, trainingLimits } from './rules.ts';
-import type { Order, Settings } from './rules.ts';
+import { modelOf, parametersOf, trainingLimits, type Order, type Settings } from './rules.ts';
 
 export interface PeerTask<Input, Result> extends TaskDefinition {
   /** `run` with its types. */
@@ -41,13 +44,16 @@ function rereading(context: TaskContext): TaskContext {
 }
 
 function defineTask<Input extends ValueMap, Result extends Value>(
-  name: string, work: (input: Input) => number, run: (input: Input, context: TaskContext) => Result,
+  name: string,
+  work: (input: Input) => number,
+  run: (input: Input, context: TaskContext) => Result,
 ): PeerTask<Input, Result> {
   const apply = (input: Input, context: TaskContext): Result => {
     try {
       return run(input, rereading(context));
     } catch (error) {
-      const isRefusal = error instanceof DatasetRefused || error instanceof SafetensorsRefused || error instanceof ActRefused;
+      const isRefusal =
+        error instanceof DatasetRefused || error instanceof SafetensorsRefused || error instanceof ActRefused;
       throw isRefusal ? new TaskRefused(error.message) : error;
     }
   };
@@ -72,41 +78,65 @@ export type SplitData = {
 /** How a table was read, for the owner. */
 export type Notes = { readonly notes: readonly string[] };
 
-function load({ csv, samples, seed, ...options }: DataSource, context: TaskContext): DatasetSplit & Notes & { description: object } {
+function load(
+  { csv, samples, seed, ...options }: DataSource,
+  context: TaskContext,
+): DatasetSplit & Notes & { description: object } {
   if (csv === undefined) {
     const split = drawDigits(seed, samples, Math.ceil(samples / 4));
-    return { ...split, notes: [], description: { means: [255 * split.train.mean], deviations: [255 * split.train.deviation] } };
+    return {
+      ...split,
+      notes: [],
+      description: { means: [255 * split.train.mean], deviations: [255 * split.train.deviation] },
+    };
   }
   const bytes = context.read(csv);
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new TaskRefused('csv: the file is compressed; unpack it first');
   const table = parseCsv({ name: 'csv', bytes }, options, (packed) => packed);
   const split = splitOwnSamples(table, {}, seed);
   const { means = [], deviations = [] } = split.scales?.features ?? {};
-  const description = { classes: table.outputs, features: table.reading.features, means: [...means], deviations: [...deviations] };
+  const description = {
+    classes: table.outputs,
+    features: table.reading.features,
+    means: [...means],
+    deviations: [...deviations],
+  };
   return { ...split, description, notes: [`The classes are in column "${table.reading.label}".`, ...table.notes] };
 }
 
 export const splitTask = defineTask(
   'split',
-  ({ csv, samples }: DataSource & { keys: readonly string[] }) => (csv === undefined ? 50_000 * samples : 50 * csv.bytes),
+  ({ csv, samples }: DataSource & { keys: readonly string[] }) =>
+    csv === undefined ? 50_000 * samples : 50 * csv.bytes,
   (input, context): SplitData & Notes => {
     const { train, test, description, notes } = load(input, context);
     const [{ keys }, samples, { samplesMax, shardBytesMax }] = [input, train.labels.length, trainingLimits];
     if (samples < keys.length || samples > samplesMax) {
-      throw new TaskRefused(`the data have ${samples} training samples; ${keys.length} nodes need ${keys.length} to ${samplesMax}`);
+      throw new TaskRefused(
+        `the data have ${samples} training samples; ${keys.length} nodes need ${keys.length} to ${samplesMax}`,
+      );
     }
     // Shards are drawn by position, so that they do not depend on keys.
-    const owners = ownersByHash(input.seed, keys.map((_, place) => String(place)), samples);
+    const owners = ownersByHash(
+      input.seed,
+      keys.map((_, place) => String(place)),
+      samples,
+    );
     const shards = keys.map((key, place) => {
       const indices = [...owners.keys()].filter((sample) => owners[sample] === place);
       const bytes = encodeDataset(selectSamples(train, indices));
       if (bytes.length > shardBytesMax) {
-        throw new TaskRefused(`a shard has ${bytes.length} bytes, and the limit is ${shardBytesMax}: use more workers or fewer rows`);
+        throw new TaskRefused(
+          `a shard has ${bytes.length} bytes, and the limit is ${shardBytesMax}: use more workers or fewer rows`,
+        );
       }
       return { key, data: context.write(bytes), samples: indices.length };
     });
     return {
-      inputs: featuresPerSample(train), classes: train.classes, shards, notes,
+      inputs: featuresPerSample(train),
+      classes: train.classes,
+      shards,
+      notes,
       test: context.write(encodeDataset(test)),
       description: context.write(new TextEncoder().encode(JSON.stringify(description))),
     };
@@ -126,16 +156,23 @@ function localTraining({ order, weights }: TrainInput): ValueMap {
   return { model: modelOf(order), weights, shard, seed, worker: order.shard, round, epochs, batch, rate, momentum: 0 };
 }
 
-export const trainShardTask = defineTask('train', (input: TrainInput) => trainTask.work(localTraining(input)), (input, context) => {
-  const { data, order } = input;
-  const shard = 'blob' in data
-    ? data
-    : context.write(concatBytes(...data.flatMap((archive) => readTar(context.read(archive))).map(({ bytes }) => bytes)));
-  if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
-  const trained = trainTask.run(localTraining(input), context) as Trained;
-  requireFinite(trained.loss);
-  return trained;
-});
+export const trainShardTask = defineTask(
+  'train',
+  (input: TrainInput) => trainTask.work(localTraining(input)),
+  (input, context) => {
+    const { data, order } = input;
+    const shard =
+      'blob' in data
+        ? data
+        : context.write(
+            concatBytes(...data.flatMap((archive) => readTar(context.read(archive))).map(({ bytes }) => bytes)),
+          );
+    if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
+    const trained = trainTask.run(localTraining(input), context) as Trained;
+    requireFinite(trained.loss);
+    return trained;
+  },
+);
 
 function requireFinite(loss: number): void {
   if (!Number.isFinite(loss)) throw new TaskRefused(`training diverged: the loss is ${loss}; lower the learning rate`);
@@ -145,8 +182,10 @@ function requireFinite(loss: number): void {
 export const inspectTask = defineTask(
   'inspect',
   ({ update }: { update: BlobRef; parameters: number }) => update.bytes,
-  ({ update, parameters }, context): { fault: string | null } =>
-    ({ fault: update.bytes === 4 * parameters ? faultOfDelta(floatsOfBytes(context.read(update))) ?? null : 'wrongSizeUpdate' }),
+  ({ update, parameters }, context): { fault: string | null } => ({
+    fault:
+      update.bytes === 4 * parameters ? (faultOfDelta(floatsOfBytes(context.read(update))) ?? null) : 'wrongSizeUpdate',
+  }),
 );
 
 export type Update = { readonly worker: string; readonly update: BlobRef; readonly samples: number };
@@ -155,13 +194,23 @@ export type Evaluated = { readonly weights: BlobRef; readonly accuracy: number; 
 /** Evaluates the mean of the updates applied to `weights`; without `weights`, the first model. */
 export const nextModelTask = defineTask(
   'next-model',
-  ({ settings, test, updates }: { settings: Settings; test: BlobRef; weights: BlobRef | null; updates: readonly Update[] }) =>
-    parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
+  ({
+    settings,
+    test,
+    updates,
+  }: {
+    settings: Settings;
+    test: BlobRef;
+    weights: BlobRef | null;
+    updates: readonly Update[];
+  }) => parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
   ({ settings, test, updates, weights: current }, context): Evaluated => {
     const [model, { seed }] = [modelOf(settings), settings];
-    const { weights } = (current === null
-      ? firstWeightsTask.run({ model, seed }, context)
-      : mergeTask.run({ model, weights: current, before: null, updates, rule: { name: 'mean' } }, context)) as Evaluated;
+    const { weights } = (
+      current === null
+        ? firstWeightsTask.run({ model, seed }, context)
+        : mergeTask.run({ model, weights: current, before: null, updates, rule: { name: 'mean' } }, context)
+    ) as Evaluated;
     const { accuracy, loss } = evaluateTask.run({ model, weights, test, seed }, context) as Evaluated;
     requireFinite(loss);
     return { weights, accuracy, loss };
@@ -175,9 +224,11 @@ export const gradientTask = defineTask(
   ({ settings, gradient }, context): { update: BlobRef } => {
     const values = 'blob' in gradient ? parametersOfFile(modelOf(settings), context.read(gradient)) : gradient;
     const parameters = parametersOf(settings);
-    if (values.length !== parameters) throw new TaskRefused(`the gradient has ${values.length} numbers, but the model has ${parameters}`);
+    if (values.length !== parameters)
+      throw new TaskRefused(`the gradient has ${values.length} numbers, but the model has ${parameters}`);
     const update = Float32Array.from(values, (value) => -settings.rate * value);
-    if (faultOfDelta(update) !== undefined) throw new TaskRefused(`rate × gradient must be within ±${coordinateMax}: lower \`rate\``);
+    if (faultOfDelta(update) !== undefined)
+      throw new TaskRefused(`rate × gradient must be within ±${coordinateMax}: lower \`rate\``);
     return { update: context.write(bytesOfFloats(update)) };
   },
 );
@@ -189,11 +240,25 @@ export type HeldModel = {
   readonly description: BlobRef | null;
 };
 
-export const modelFileTask = defineTask('model-file', ({ weights }: HeldModel) => weights.bytes, (held, context): ValueMap => {
-  const { settings, round, weights, description } = held;
-  const metadata = { ...modelFileMarks, ...(description && { data: new TextDecoder().decode(context.read(description)) }) };
-  const safetensors = context.write(modelFileOf(modelOf(settings), context.read(weights), metadata));
-  return { round, parameters: parametersOf(settings), digest: weights.blob, safetensors };
-});
+export const modelFileTask = defineTask(
+  'model-file',
+  ({ weights }: HeldModel) => weights.bytes,
+  (held, context): ValueMap => {
+    const { settings, round, weights, description } = held;
+    const metadata = {
+      ...modelFileMarks,
+      ...(description && { data: new TextDecoder().decode(context.read(description)) }),
+    };
+    const safetensors = context.write(modelFileOf(modelOf(settings), context.read(weights), metadata));
+    return { round, parameters: parametersOf(settings), digest: weights.blob, safetensors };
+  },
+);
 
-export const peerTasks: readonly TaskDefinition[] = [splitTask, trainShardTask, inspectTask, nextModelTask, gradientTask, modelFileTask];
+export const peerTasks: readonly TaskDefinition[] = [
+  splitTask,
+  trainShardTask,
+  inspectTask,
+  nextModelTask,
+  gradientTask,
+  modelFileTask,
+];

@@ -1,11 +1,9 @@
 /** Signs and verifies UEPS packets under a key of the session. */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { InSession } from '../bundles/acts.ts';
 import { exportedKey } from '../handshake/acts.ts';
-import { packetDefaults, readPacket, writePacket } from './packet.ts';
-import type { Generation, Packet } from './packet.ts';
+import { packetDefaults, readPacket, writePacket, type Generation, type Packet } from './packet.ts';
 
 export type PacketSource = Pick<Packet, 'intent' | 'payload'> & {
   readonly generation?: Generation;
@@ -13,12 +11,18 @@ export type PacketSource = Pick<Packet, 'intent' | 'payload'> & {
   readonly weights?: BlobRef;
 };
 
-const keyOf = (vault: ActContext, { session }: InSession): Uint8Array => exportedKey(vault, session.link, session.id, 'ueps');
+const keyOf = (vault: ActContext, { session }: InSession): Uint8Array =>
+  exportedKey(vault, session.link, session.id, 'ueps');
 
 /** Gives the body of the request `Packet`. */
 export const signPacket = defineAct('ueps/sign', (input: InSession & PacketSource, vault) => {
   const { intent, payload, generation = 2, threatScore = 0, weights = null } = input;
-  const packet = writePacket(vault.primitives, keyOf(vault, input), generation, { ...packetDefaults, intent, threatScore, payload });
+  const packet = writePacket(vault.primitives, keyOf(vault, input), generation, {
+    ...packetDefaults,
+    intent,
+    threatScore,
+    payload,
+  });
   return { kind: 'Packet', packet, weights };
 });
 

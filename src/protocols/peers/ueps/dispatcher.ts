@@ -22,5 +22,7 @@ export function dispatch<Routed extends Pick<PacketHeader, 'intent' | 'threatSco
   if (packet.threatScore > threatScoreMax) return { dropped: 'threatScoreExceeded' };
   const intent = intentNames.get(packet.intent);
   const handler = intent === undefined ? undefined : handlers[intent];
-  return intent === undefined || handler === undefined ? { dropped: 'unknownIntent' } : { intent, result: handler(packet) };
+  return intent === undefined || handler === undefined
+    ? { dropped: 'unknownIntent' }
+    : { intent, result: handler(packet) };
 }

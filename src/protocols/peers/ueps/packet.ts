@@ -1,12 +1,12 @@
 /**
  * UEPS, the packet format of the go-p2p network (dAppCore/go-p2p, docs/ueps.md): fields of tag, length and value.
  *
- * Tags 1 to 5 are the header, 6 is an HMAC-SHA256, and 0xFF is the payload. Generation 1 has lengths of one byte, and its payload
- * runs to the end of the packet. Generation 2 has big-endian lengths of two bytes, also for the payload.
+ * Tags 1 to 5 are the header, 6 is an HMAC-SHA256, and 0xFF is the payload. Generation 1 has lengths of one byte, and
+ * its payload runs to the end of the packet. Generation 2 has big-endian lengths of two bytes, also for the payload.
  *
- * The HMAC covers the other fields before the payload, unknown ones too, and then the payload's value. It covers no boundary between
- * the two and no sequence number: an attacker can replay a packet, or move a last unknown field into the payload. So packets belong
- * inside an encrypted session.
+ * The HMAC covers the other fields before the payload, unknown ones too, and then the payload's value. It covers no
+ * boundary between the two and no sequence number: an attacker can replay a packet, or move a last unknown field into
+ * the payload. So packets belong inside an encrypted session.
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
@@ -24,8 +24,17 @@ export type PacketHeader = {
 export type Packet = PacketHeader & { readonly payload: Uint8Array };
 
 export type PacketRefusal =
-  | 'tooLarge' | 'truncated' | 'trailingBytes' | 'emptyTag' | 'wrongLength' | 'duplicateTag' | 'unorderedTag' | 'missingTag'
-  | 'missingMac' | 'badMac' | 'otherVersion';
+  | 'tooLarge'
+  | 'truncated'
+  | 'trailingBytes'
+  | 'emptyTag'
+  | 'wrongLength'
+  | 'duplicateTag'
+  | 'unorderedTag'
+  | 'missingTag'
+  | 'missingMac'
+  | 'badMac'
+  | 'otherVersion';
 
 export const packetDefaults = { version: 9, currentLayer: 5, targetLayer: 5, threatScore: 0 } as const;
 
@@ -51,9 +60,17 @@ function beginField(bytes: Uint8Array, at: number, generation: Generation, tag: 
   return at + generation + 1;
 }
 
-export function writePacket(primitives: Pick<Primitives, 'mac'>, key: Uint8Array, generation: Generation, packet: Packet): Uint8Array {
+export function writePacket(
+  primitives: Pick<Primitives, 'mac'>,
+  key: Uint8Array,
+  generation: Generation,
+  packet: Packet,
+): Uint8Array {
   const { payload } = packet;
-  assert(payload.length <= payloadBytesMax[generation], 'the payload is too large for a UEPS packet of this generation');
+  assert(
+    payload.length <= payloadBytesMax[generation],
+    'the payload is too large for a UEPS packet of this generation',
+  );
   const bytes = new Uint8Array(overheadBytes[generation] + payload.length);
   const header = [packet.version, packet.currentLayer, packet.targetLayer, packet.intent, packet.threatScore];
   const signed = spaceFor(bytes.length);
@@ -78,7 +95,7 @@ export function writePacket(primitives: Pick<Primitives, 'mac'>, key: Uint8Array
 }
 
 const lengthAt = (bytes: Uint8Array, at: number, generation: Generation): number =>
-  (generation === 1 ? bytes[at]! : (bytes[at]! << 8) | bytes[at + 1]!);
+  generation === 1 ? bytes[at]! : (bytes[at]! << 8) | bytes[at + 1]!;
 
 /** The offsets of the values of tags 1 to 6, and then that of the payload's tag. */
 function fieldsOf(bytes: Uint8Array, generation: Generation): number[] | PacketRefusal {
@@ -112,7 +129,10 @@ function fieldsOf(bytes: Uint8Array, generation: Generation): number[] | PacketR
 
 /** Reads exactly one packet, and checks its form before its HMAC. The payload is a view of `bytes`. */
 export function readPacket(
-  primitives: Pick<Primitives, 'verifyMac'>, key: Uint8Array, generation: Generation, bytes: Uint8Array,
+  primitives: Pick<Primitives, 'verifyMac'>,
+  key: Uint8Array,
+  generation: Generation,
+  bytes: Uint8Array,
 ): Packet | PacketRefusal {
   if (bytes.length > packetBytesMax) return 'tooLarge';
   const offsets = fieldsOf(bytes, generation);
@@ -131,12 +151,18 @@ export function readPacket(
   for (; length < macAt - 1 - generation; length += 1) signed[length] = bytes[length]!;
   for (let at = macEnd; at < end; at += 1, length += 1) signed[length] = bytes[at]!;
   signed.set(payload, length);
-  if (!primitives.verifyMac('SHA256', key, signed.subarray(0, length + payload.length), bytes.subarray(macAt, macEnd))) return 'badMac';
+  if (!primitives.verifyMac('SHA256', key, signed.subarray(0, length + payload.length), bytes.subarray(macAt, macEnd)))
+    return 'badMac';
 
   const version = bytes[offsets[0]!]!;
   if (version !== packetDefaults.version) return 'otherVersion';
   const threatScore = (bytes[offsets[4]!]! << 8) | bytes[offsets[4]! + 1]!;
   return {
-    version, currentLayer: bytes[offsets[1]!]!, targetLayer: bytes[offsets[2]!]!, intent: bytes[offsets[3]!]!, threatScore, payload,
+    version,
+    currentLayer: bytes[offsets[1]!]!,
+    targetLayer: bytes[offsets[2]!]!,
+    intent: bytes[offsets[3]!]!,
+    threatScore,
+    payload,
   };
 }

@@ -1,9 +1,9 @@
 /**
  * All-reduce as a pure module that a role embeds. docs/systems/swarm/all-reduce.md describes the protocol.
  *
- * The role passes each input to `stepAllReduce`, issues the commands, and gives it `wake` at the time that `allReduceWakeUs` names.
- * Every beginning ends in one outcome, unless the role abandons it. The role goes on passing inputs afterwards, because slower
- * members may still ask for something.
+ * The role passes each input to `stepAllReduce`, issues the commands, and gives it `wake` at the time that
+ * `allReduceWakeUs` names. Every beginning ends in one outcome, unless the role abandons it. The role goes on passing
+ * inputs afterwards, because slower members may still ask for something.
  */
 import { assert } from '../../../kernel/assert.ts';
 import { blobBytesIn } from '../../../kernel/blobs.ts';
@@ -11,8 +11,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { membersMax, partBytesMax } from './messages.ts';
-import type { AllReduceMessage } from './messages.ts';
+import { membersMax, partBytesMax, type AllReduceMessage } from './messages.ts';
 import type { AllReduceSettings } from './options.ts';
 import { advance, finishJob, open, refuse, sessionOf } from './phases.ts';
 import { receive } from './receiving.ts';
@@ -52,7 +51,12 @@ const taskFailuresMax = 3;
 /** Groups that run as a butterfly after a cross-check has failed. */
 export const waryGroups: number = 16;
 /** An honest sender's early messages are a lap of the ring and a few requests, with no more than two vectors. */
-export const earlyMax = { ofSender: 2 * membersMax, vectorsOfSender: 2, inAll: 8 * membersMax, vectorsInAll: 16 } as const;
+export const earlyMax = {
+  ofSender: 2 * membersMax,
+  vectorsOfSender: 2,
+  inAll: 8 * membersMax,
+  vectorsInAll: 16,
+} as const;
 
 /** Whether a `computed` or `computeFailed` belongs to this module. */
 export const isAllReduceKey = (key: string): boolean => key.startsWith('all-reduce/');
@@ -60,7 +64,11 @@ export const isAllReduceKey = (key: string): boolean => key.startsWith('all-redu
 /** When the module needs its next `wake`, on the clock of `nowUs`; null if it needs none. */
 export function allReduceWakeUs({ sessions: [session] }: AllReduceState): Micros | null {
   if (session === undefined || session.phase === 'ended') return null;
-  const times = [session.dueUs, session.ring.dueUs, ...session.parts.map(({ collection }) => collection?.dueUs ?? null)];
+  const times = [
+    session.dueUs,
+    session.ring.dueUs,
+    ...session.parts.map(({ collection }) => collection?.dueUs ?? null),
+  ];
   const earliest = Math.min(...times.map((time) => time ?? Infinity));
   return earliest === Infinity ? null : earliest;
 }
@@ -83,11 +91,21 @@ export function stepAllReduce(state: AllReduceState, input: AllReduceInput, cont
 
 const unchanged = (state: AllReduceState): AllReduceStep => ({ state, commands: [], outcome: null });
 
-const abandoned = (state: AllReduceState): AllReduceState =>
-  ({ ...state, sessions: state.sessions.map((session) => (session.phase === 'ended' ? session : { ...session, phase: 'ended' })) });
+const abandoned = (state: AllReduceState): AllReduceState => ({
+  ...state,
+  sessions: state.sessions.map((session) => (session.phase === 'ended' ? session : { ...session, phase: 'ended' })),
+});
 
-/** Lets `act` work on a copy of one session, if there is one at that index, and then takes every step that has become due. */
-function within(state: AllReduceState, index: number, { settings, nowUs }: AllReduceContext, act: (turn: Turn) => void): AllReduceStep {
+/**
+ * Lets `act` work on a copy of one session, if there is one at that index, and then takes every step that has become
+ * due.
+ */
+function within(
+  state: AllReduceState,
+  index: number,
+  { settings, nowUs }: AllReduceContext,
+  act: (turn: Turn) => void,
+): AllReduceStep {
   const before = state.sessions[index];
   if (before === undefined) return unchanged(state);
   const turn: Turn = { settings, nowUs, commands: [], session: { ...before }, outcome: null };
@@ -100,15 +118,28 @@ function within(state: AllReduceState, index: number, { settings, nowUs }: AllRe
 
 function begin(state: AllReduceState, input: Beginning, context: AllReduceContext): AllReduceStep {
   const { group, members, vector, weight, residual, seed, secret } = input;
-  assert(members.some(({ node }) => node === context.self), `${context.self} is no member of the group that it begins`);
+  assert(
+    members.some(({ node }) => node === context.self),
+    `${context.self} is no member of the group that it begins`,
+  );
   const serial = (state.sessions[0]?.serial ?? 0) + 1;
-  const session = sessionOf({ group, members, vector, weight, residual, seed, secret }, serial, state.wary > 0, context);
+  const session = sessionOf(
+    { group, members, vector, weight, residual, seed, secret },
+    serial,
+    state.wary > 0,
+    context,
+  );
   const sessions = [session, ...state.sessions].slice(0, sessionsMax);
   const early = state.early.filter((kept) => kept.serial >= serial - 2);
   return within({ sessions, early, wary: Math.max(0, state.wary - 1) }, 0, context, open);
 }
 
-function deliver(state: AllReduceState, from: NodeId, message: AllReduceMessage, context: AllReduceContext): AllReduceStep {
+function deliver(
+  state: AllReduceState,
+  from: NodeId,
+  message: AllReduceMessage,
+  context: AllReduceContext,
+): AllReduceStep {
   const index = state.sessions.findIndex(({ beginning }) => beginning.group === message.group);
   const isReady = index >= 0 && state.sessions[index]!.phase !== 'cutting';
   if (isReady) return within(state, index, context, (turn) => receive(turn, from, message));
@@ -116,17 +147,28 @@ function deliver(state: AllReduceState, from: NodeId, message: AllReduceMessage,
   const commands: AllReduceCommand[] = [];
   for (let excess = oldestExcess(early, from, context); excess >= 0; excess = oldestExcess(early, from, context)) {
     const [dropped] = early.splice(excess, 1);
-    commands.push({ type: 'reject', reason: 'tooManyEarlyParts', data: { group: dropped!.message.group, from: dropped!.from } });
+    commands.push({
+      type: 'reject',
+      reason: 'tooManyEarlyParts',
+      data: { group: dropped!.message.group, from: dropped!.from },
+    });
   }
   return { state: { ...state, early }, commands, outcome: null };
 }
 
-/** The index of the message to drop, or −1: the oldest of a sender past its limit or, past a limit of all, of the one that holds most. */
+/**
+ * The index of the message to drop, or −1: the oldest of a sender past its limit or, past a limit of all, of the one
+ * that holds most.
+ */
 function oldestExcess(early: readonly EarlyMessage[], from: NodeId, { settings }: AllReduceContext): number {
   const vectorBytes = partBytesMax(settings.length + 2 * membersMax);
   const limits = [
     { sizeOf: () => 1, ofSender: earlyMax.ofSender, inAll: earlyMax.inAll },
-    { sizeOf: blobBytesIn, ofSender: earlyMax.vectorsOfSender * vectorBytes, inAll: earlyMax.vectorsInAll * vectorBytes },
+    {
+      sizeOf: blobBytesIn,
+      ofSender: earlyMax.vectorsOfSender * vectorBytes,
+      inAll: earlyMax.vectorsInAll * vectorBytes,
+    },
   ];
   for (const { sizeOf, ofSender, inAll } of limits) {
     const held = new Map<NodeId, number>();
@@ -139,7 +181,11 @@ function oldestExcess(early: readonly EarlyMessage[], from: NodeId, { settings }
   return -1;
 }
 
-function conclude(state: AllReduceState, input: Extract<AllReduceInput, { key: string }>, context: AllReduceContext): AllReduceStep {
+function conclude(
+  state: AllReduceState,
+  input: Extract<AllReduceInput, { key: string }>,
+  context: AllReduceContext,
+): AllReduceStep {
   const index = state.sessions.findIndex(({ jobs }) => jobs.some(({ command }) => command.key === input.key));
   let { early } = state;
   const step = within(state, index, context, (turn) => {
@@ -150,7 +196,8 @@ function conclude(state: AllReduceState, input: Extract<AllReduceInput, { key: s
     if (input.type === 'computed') {
       finishJob(turn, job.purpose, input.result);
       if (job.purpose.what !== 'cut') return;
-      for (const { from, message } of early) if (message.group === session.beginning.group) receive(turn, from, message);
+      for (const { from, message } of early)
+        if (message.group === session.beginning.group) receive(turn, from, message);
       early = early.filter(({ message }) => message.group !== session.beginning.group);
     } else if (input.reason === deviceFailed && job.failures < taskFailuresMax) {
       session.jobs = [...session.jobs, { ...job, failures: job.failures + 1 }];

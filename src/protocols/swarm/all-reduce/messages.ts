@@ -2,8 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { between, BlobRefSchema, CountSchema, defineMessage, listOf } from '../../define.ts';
-import type { LargestBlob } from '../../define.ts';
+import { between, BlobRefSchema, CountSchema, defineMessage, listOf, type LargestBlob } from '../../define.ts';
 
 export const membersMax: number = 64;
 /** Of one member. The weights of a whole group add up exactly. */
@@ -12,7 +11,11 @@ export const weightMax: number = 1_000_000_000_000;
 export const sketchBuckets: number = 32;
 
 /** The weighted mean of some members' values of one part, compressed. Without contributors it has no values. */
-export type Mean = { readonly values: BlobRef | null; readonly weight: number; readonly contributors: readonly number[] };
+export type Mean = {
+  readonly values: BlobRef | null;
+  readonly weight: number;
+  readonly contributors: readonly number[];
+};
 
 type OfPart = { readonly group: string; readonly part: number };
 
@@ -20,9 +23,14 @@ type OfPart = { readonly group: string; readonly part: number };
 export type PartOffered = OfPart & { readonly kind: 'PartOffered'; readonly values: BlobRef; readonly weight: number };
 /** Asks for a `PartOffered`. */
 export type PartRequested = OfPart & { readonly kind: 'PartRequested' };
-/** Reduce-scatter: the mean so far, to the successor in the ring. The reducer starts it empty, and gets it back last. */
+/**
+ * Reduce-scatter: the mean so far, to the successor in the ring. The reducer starts it empty, and gets it back last.
+ */
 export type PartPassed = OfPart & Mean & { readonly kind: 'PartPassed' };
-/** The result of a part. `relay` asks the receiver to pass it along the ring. Without values, its reducer had too few contributions. */
+/**
+ * The result of a part. `relay` asks the receiver to pass it along the ring. Without values, its reducer had too few
+ * contributions.
+ */
 export type PartReduced = OfPart & Mean & { readonly kind: 'PartReduced'; readonly relay: boolean };
 /** Asks a reducer for the result that the ring did not bring. */
 export type ResultRequested = { readonly kind: 'ResultRequested'; readonly group: string };
@@ -33,7 +41,14 @@ export type SketchRequested = { readonly kind: 'SketchRequested'; readonly group
 export type SketchOffered = { readonly kind: 'SketchOffered'; readonly group: string; readonly sketches: BlobRef };
 
 export type AllReduceMessage =
-  | PartOffered | PartRequested | PartPassed | PartReduced | ResultRequested | HopConfirmed | SketchRequested | SketchOffered;
+  | PartOffered
+  | PartRequested
+  | PartPassed
+  | PartReduced
+  | ResultRequested
+  | HopConfirmed
+  | SketchRequested
+  | SketchOffered;
 
 /** No method takes more than an index and a value for each coordinate, beside a short header. */
 export const partBytesMax = (length: number): number => 8 * length + 16;
@@ -46,12 +61,21 @@ const largestPart: LargestBlob = (config) => {
 
 const group = Schema.String.check(Schema.isMaxLength(200));
 const part = between(0, membersMax - 1);
-const mean = { values: Schema.NullOr(BlobRefSchema), weight: between(0, membersMax * weightMax), contributors: listOf(part, membersMax) };
+const mean = {
+  values: Schema.NullOr(BlobRefSchema),
+  weight: between(0, membersMax * weightMax),
+  contributors: listOf(part, membersMax),
+};
 const withPart = { largestBlob: largestPart, exact: true };
 const urgent = { isUrgent: () => true };
 
 export const allReduceMessages = [
-  defineMessage('PartOffered', { group, part, values: BlobRefSchema, weight: between(1, weightMax) }, ['group', 'part'], withPart),
+  defineMessage(
+    'PartOffered',
+    { group, part, values: BlobRefSchema, weight: between(1, weightMax) },
+    ['group', 'part'],
+    withPart,
+  ),
   defineMessage('PartRequested', { group, part }, ['group', 'part'], urgent),
   defineMessage('PartPassed', { group, part, ...mean }, ['group', 'part'], withPart),
   defineMessage('PartReduced', { group, part, ...mean, relay: Schema.Boolean }, ['group', 'part'], withPart),
@@ -59,6 +83,7 @@ export const allReduceMessages = [
   defineMessage('HopConfirmed', { group }, ['group'], urgent),
   defineMessage('SketchRequested', { group, seed: CountSchema }, ['group'], urgent),
   defineMessage('SketchOffered', { group, sketches: BlobRefSchema }, ['group'], {
-    largestBlob: () => 4 * sketchBuckets * membersMax, exact: true,
+    largestBlob: () => 4 * sketchBuckets * membersMax,
+    exact: true,
   }),
 ];

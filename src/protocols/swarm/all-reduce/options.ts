@@ -1,27 +1,46 @@
-/** What a scenario may set for all-reduce. The section of the role that embeds it spreads `allReduceWords` among its own keys. */
+/**
+ * What a scenario may set for all-reduce. The section of the role that embeds it spreads `allReduceWords` among its own
+ * keys.
+ */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
-import { aggregationRuleNames, leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import {
+  aggregationRuleNames,
+  leastUpdates,
+  refusalOf,
+  type AggregationRule,
+} from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import { SectionRefused } from '../../define.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { membersMax } from './messages.ts';
 import type { UntrainedRange } from './spans.ts';
 
-const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize } = aggregationWords;
+const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize } =
+  aggregationWords;
 
 export const allReduceWords = {
-  topology: described(withDefault(Schema.Literals(['butterfly', 'ring']), 'butterfly'), 'How the parts of a vector travel in a group.'),
+  topology: described(
+    withDefault(Schema.Literals(['butterfly', 'ring']), 'butterfly'),
+    'How the parts of a vector travel in a group.',
+  ),
   // FLTrust trains on a whole model, which no reducer of a part can do.
   aggregate: described(
-    withDefault(Schema.Literals(aggregationRuleNames.filter((name) => name !== 'fltrust')), 'mean'), 'The rule by which a part is reduced.',
+    withDefault(Schema.Literals(aggregationRuleNames.filter((name) => name !== 'fltrust')), 'mean'),
+    'The rule by which a part is reduced.',
   ),
-  byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize,
+  byzantine,
+  clippingRadius,
+  clippingIterations,
+  smoothing,
+  smoothingIterations,
+  preAggregate,
+  bucketSize,
   crossCheck: described(
-    Schema.optionalKey(Schema.Boolean), 'Whether each member tests the result against the others\' sketches; on if byzantine is above 0.',
+    Schema.optionalKey(Schema.Boolean),
+    "Whether each member tests the result against the others' sketches; on if byzantine is above 0.",
   ),
   crossCheckTolerance: described(
     withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0.01, maximum: 100 })), 1),
@@ -29,9 +48,12 @@ export const allReduceWords = {
   ),
   lostParts: described(
     withDefault(Schema.Literals(['zero', 'local']), 'zero'),
-    'What stands in for the part of a silent reducer: zero, which keeps peers alike, or the peer\'s own values.',
+    "What stands in for the part of a silent reducer: zero, which keeps peers alike, or the peer's own values.",
   ),
-  slack: described(withDefault(DurationUs, '2s'), 'What each deadline of all-reduce allows for latency and tasks, beside the transfer.'),
+  slack: described(
+    withDefault(DurationUs, '2s'),
+    'What each deadline of all-reduce allows for latency and tasks, beside the transfer.',
+  ),
 } as const;
 
 export type AllReduceWords = Schema.Struct.Type<typeof allReduceWords>;
@@ -63,19 +85,32 @@ export function refusalOfGroup(rule: AggregationRule, members: number): string |
 
 /** `peers` is the size of the largest group that can form. Throws `SectionRefused`. */
 export function allReduceSettingsOf(
-  words: AllReduceWords, { compression, length, peers }: Pick<AllReduceSettings, 'compression' | 'length'> & { readonly peers: number },
+  words: AllReduceWords,
+  { compression, length, peers }: Pick<AllReduceSettings, 'compression' | 'length'> & { readonly peers: number },
 ): AllReduceSettings {
   const { topology, lostParts, slack: slackUs, crossCheck = words.byzantine > 0 } = words;
   const rule = ruleOf(words);
   const members = Math.min(peers, membersMax);
   if (rule.name === 'mean' && crossCheck) {
     const advice = 'take a robust rule such as trimmed-mean, or set crossCheck to false';
-    throw new SectionRefused(`the mean tolerates no Byzantine peer, so it cannot replace a part that fails: ${advice}`, ['aggregate']);
+    throw new SectionRefused(
+      `the mean tolerates no Byzantine peer, so it cannot replace a part that fails: ${advice}`,
+      ['aggregate'],
+    );
   }
   const refusal = refusalOfGroup(rule, members);
   if (refusal !== undefined) throw new SectionRefused(`${refusal}; add peers or lower byzantine`, ['byzantine']);
   const excess = rule.name === 'mean' ? undefined : excessOf(rule, members, length);
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
-  if (slackUs <= 0) throw new SectionRefused('no message arrives at once: give slack at least the time of a round trip', ['slack']);
-  return { topology, rule, compression, length, tolerance: crossCheck ? words.crossCheckTolerance : null, lostParts, slackUs };
+  if (slackUs <= 0)
+    throw new SectionRefused('no message arrives at once: give slack at least the time of a round trip', ['slack']);
+  return {
+    topology,
+    rule,
+    compression,
+    length,
+    tolerance: crossCheck ? words.crossCheckTolerance : null,
+    lostParts,
+    slackUs,
+  };
 }

@@ -1,4 +1,6 @@
-/** The course of one group: cut the vector, reduce, cross-check by sketches, replace the parts that failed, and join. */
+/**
+ * The course of one group: cut the vector, reduce, cross-check by sketches, replace the parts that failed, and join.
+ */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { compareNodeIds } from '../../../kernel/ids.ts';
@@ -9,20 +11,69 @@ import { bytesOfSpan, planOf, transferUs } from './plan.ts';
 import { finishInspection, offer, requestResult } from './receiving.ts';
 import { advanceCollection, collectDirectly, finishReduction } from './reducer.ts';
 import { finishAddition, passOn, skipSilentSuccessor } from './ring.ts';
-import { blame, changePart, isRobust, nodeAt, noMean, noResult, noteSilent, othersOf, seedFor, startJob, tell } from './session.ts';
-import type { Beginning, Purpose, Reduced, Session, Turn } from './session.ts';
-import type { AddResult, CheckInput, CheckResult, CutInput, CutResult, JoinInput, JoinResult, ReduceResult } from './tasks.ts';
+import {
+  blame,
+  changePart,
+  isRobust,
+  nodeAt,
+  noMean,
+  noResult,
+  noteSilent,
+  othersOf,
+  seedFor,
+  startJob,
+  tell,
+  type Beginning,
+  type Purpose,
+  type Reduced,
+  type Session,
+  type Turn,
+} from './session.ts';
+import type {
+  AddResult,
+  CheckInput,
+  CheckResult,
+  CutInput,
+  CutResult,
+  JoinInput,
+  JoinResult,
+  ReduceResult,
+} from './tasks.ts';
 
-export function sessionOf(beginning: Beginning, serial: number, isWary: boolean, { self, settings, nowUs }: AllReduceContext): Session {
+export function sessionOf(
+  beginning: Beginning,
+  serial: number,
+  isWary: boolean,
+  { self, settings, nowUs }: AllReduceContext,
+): Session {
   const { members } = beginning;
   const plan = planOf(settings, members, beginning.seed);
   return {
-    beginning, serial, plan, me: members.findIndex(({ node }) => node === self), beganUs: nowUs, phase: 'cutting', dueUs: null,
+    beginning,
+    serial,
+    plan,
+    me: members.findIndex(({ node }) => node === self),
+    beganUs: nowUs,
+    phase: 'cutting',
+    dueUs: null,
     usesRing: settings.topology === 'ring' && !isWary && members.length > 1,
-    parts: plan.spans.map(({ length }) => (
-      { piece: null, collection: null, result: length === 0 ? noResult : null, isPassed: false, hopError: null })),
-    owed: null, shared: null, sharedError: null, ring: { stride: 1, unconfirmed: [], dueUs: null },
-    sketches: [], seen: [], jobs: [], corrupt: [], silent: [], invalid: [],
+    parts: plan.spans.map(({ length }) => ({
+      piece: null,
+      collection: null,
+      result: length === 0 ? noResult : null,
+      isPassed: false,
+      hopError: null,
+    })),
+    owed: null,
+    shared: null,
+    sharedError: null,
+    ring: { stride: 1, unconfirmed: [], dueUs: null },
+    sketches: [],
+    seen: [],
+    jobs: [],
+    corrupt: [],
+    silent: [],
+    invalid: [],
   };
 }
 
@@ -34,13 +85,28 @@ export function refuse(turn: Turn, words: string): void {
 }
 
 export function open(turn: Turn): void {
-  const { session: { beginning: { members, vector, residual, weight }, plan: { spans }, me }, settings: { rule, compression } } = turn;
+  const {
+    session: {
+      beginning: { members, vector, residual, weight },
+      plan: { spans },
+      me,
+    },
+    settings: { rule, compression },
+  } = turn;
   const refusal = refusalOfGroup(rule, members.length);
   if (refusal !== undefined) return refuse(turn, refusal);
   if (!Number.isInteger(weight) || weight < 1 || weight > weightMax) {
     return refuse(turn, `the weight is ${weight}, but must be a whole number from 1 to ${weightMax}`);
   }
-  const input: CutInput = { compression, spans, me, vector, residual, isRobust: isRobust(turn), seed: seedFor(turn, 'cut', me) };
+  const input: CutInput = {
+    compression,
+    spans,
+    me,
+    vector,
+    residual,
+    isRobust: isRobust(turn),
+    seed: seedFor(turn, 'cut', me),
+  };
   return startJob(turn, { what: 'cut' }, 'all', input);
 }
 
@@ -53,23 +119,33 @@ function scatter(turn: Turn, { pieces, owed }: CutResult): void {
   session.phase = 'reducing';
   session.dueUs = beganUs + (isRing ? plan.ringUs : plan.reducersUs);
   // Each member starts with its successor, so that no reducer gets all offers at once.
-  if (!isRing) for (const member of [...othersOf(turn).slice(me), ...othersOf(turn).slice(0, me)]) offer(turn, member, member);
+  if (!isRing)
+    for (const member of [...othersOf(turn).slice(me), ...othersOf(turn).slice(0, me)]) offer(turn, member, member);
   if (pieces[me] === null) return;
   if (isRing && !usesRing) return collectDirectly(turn, me, null, plan.stepUs);
-  changePart(turn, me, { collection: { passed: null, offers: [], awaitsRing: usesRing, dueUs: beganUs + plan.sendersUs } });
+  changePart(turn, me, {
+    collection: { passed: null, offers: [], awaitsRing: usesRing, dueUs: beganUs + plan.sendersUs },
+  });
   if (usesRing) passOn(turn, { kind: 'PartPassed', group: session.beginning.group, part: me, ...noMean });
 }
 
 export function finishJob(turn: Turn, purpose: Purpose, result: Value): void {
   const { group } = turn.session.beginning;
   switch (purpose.what) {
-    case 'cut': return scatter(turn, result as CutResult);
-    case 'add': return finishAddition(turn, purpose.from, purpose.message, result as AddResult);
-    case 'inspect': return finishInspection(turn, purpose.from, purpose.message, result as string | null);
-    case 'reduce': return finishReduction(turn, purpose, result as ReduceResult);
-    case 'sketch': return tell(turn, purpose.from, { kind: 'SketchOffered', group, sketches: result as BlobRef });
-    case 'check': return replaceCorrupt(turn, result as CheckResult);
-    case 'join': return end(turn, result as JoinResult);
+    case 'cut':
+      return scatter(turn, result as CutResult);
+    case 'add':
+      return finishAddition(turn, purpose.from, purpose.message, result as AddResult);
+    case 'inspect':
+      return finishInspection(turn, purpose.from, purpose.message, result as string | null);
+    case 'reduce':
+      return finishReduction(turn, purpose, result as ReduceResult);
+    case 'sketch':
+      return tell(turn, purpose.from, { kind: 'SketchOffered', group, sketches: result as BlobRef });
+    case 'check':
+      return replaceCorrupt(turn, result as CheckResult);
+    case 'join':
+      return end(turn, result as JoinResult);
   }
 }
 
@@ -113,29 +189,47 @@ function requestSketches(turn: Turn): void {
 function hasExchangedSketches(turn: Turn): boolean {
   const { silent, sketches, seen } = turn.session;
   const awaited = othersOf(turn).filter((member) => !silent.includes(member));
-  return awaited.length + 1 > 2 * byzantineOf(turn)
-    && awaited.every((other) => sketches.some(({ member }) => member === other) && seen.includes(`SketchRequested ${other}`));
+  return (
+    awaited.length + 1 > 2 * byzantineOf(turn) &&
+    awaited.every(
+      (other) => sketches.some(({ member }) => member === other) && seen.includes(`SketchRequested ${other}`),
+    )
+  );
 }
 
 const byzantineOf = ({ settings: { rule } }: Turn): number => (rule.name === 'mean' ? 0 : rule.byzantine);
 
 function check(turn: Turn): void {
-  const { session, settings: { compression, rule, tolerance } } = turn;
+  const {
+    session,
+    settings: { compression, rule, tolerance },
+  } = turn;
   const { vector, secret: seed } = session.beginning;
   session.phase = 'checking';
   session.dueUs = null;
   startJob(turn, { what: 'check' }, 'all', {
-    compression, rule, tolerance: tolerance!, vector, seed, spans: session.plan.spans,
-    pieces: session.parts.map(({ piece }) => piece), results: session.parts.map(({ result }) => result!.values),
+    compression,
+    rule,
+    tolerance: tolerance!,
+    vector,
+    seed,
+    spans: session.plan.spans,
+    pieces: session.parts.map(({ piece }) => piece),
+    results: session.parts.map(({ result }) => result!.values),
     ringMeans: session.parts.map(({ result }) => result!.isRingMean),
-    sketches: session.sketches.toSorted((a, b) => a.member - b.member).flatMap(({ sketches }) => (sketches === null ? [] : [sketches])),
+    sketches: session.sketches
+      .toSorted((a, b) => a.member - b.member)
+      .flatMap(({ sketches }) => (sketches === null ? [] : [sketches])),
   } satisfies CheckInput);
 }
 
 /** This member reduces each part that failed for itself, by the robust rule, from the members' own values. */
 function replaceCorrupt(turn: Turn, { failed, refusal }: CheckResult): void {
   const { session, settings } = turn;
-  const { plan, beginning: { group } } = session;
+  const {
+    plan,
+    beginning: { group },
+  } = session;
   session.phase = 'replacing';
   if (refusal !== null) {
     turn.commands.push({ type: 'reject', reason: 'tooFewSketches', data: { group, words: refusal } });
@@ -146,19 +240,41 @@ function replaceCorrupt(turn: Turn, { failed, refusal }: CheckResult): void {
   for (const { index: part, words } of failed) {
     if (session.parts[part]!.result!.isDirect) blame(turn, part, 'failedCrossCheck', `part ${part}: ${words}`);
     changePart(turn, part, { result: null });
-    collectDirectly(turn, part, null, plan.stepUs + transferUs(session.parts.length * bytes, plan.slowestBitsPerSecond));
+    collectDirectly(
+      turn,
+      part,
+      null,
+      plan.stepUs + transferUs(session.parts.length * bytes, plan.slowestBitsPerSecond),
+    );
   }
 }
 
 function join(turn: Turn): void {
-  const { session, settings: { compression, lostParts } } = turn;
-  const { me, owed, plan: { spans }, beginning: { vector } } = session;
+  const {
+    session,
+    settings: { compression, lostParts },
+  } = turn;
+  const {
+    me,
+    owed,
+    plan: { spans },
+    beginning: { vector },
+  } = session;
   session.phase = 'joining';
   session.dueUs = null;
   startJob(turn, { what: 'join' }, 'all', {
-    compression, lostParts, spans, me, vector, owed, sharedError: session.corrupt.includes(me) ? null : session.sharedError,
+    compression,
+    lostParts,
+    spans,
+    me,
+    vector,
+    owed,
+    sharedError: session.corrupt.includes(me) ? null : session.sharedError,
     parts: session.parts.map(({ piece, result, hopError }, part) => ({
-      piece, values: result!.values, isPlain: result!.isPlain, isCounted: result!.contributors.includes(me),
+      piece,
+      values: result!.values,
+      isPlain: result!.isPlain,
+      isCounted: result!.contributors.includes(me),
       hopError: session.seen.includes(`PartRequested ${part} ${part}`) ? null : hopError,
     })),
   } satisfies JoinInput);
@@ -166,15 +282,27 @@ function join(turn: Turn): void {
 
 function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
   const { session } = turn;
-  const { plan: { spans }, beginning: { group }, corrupt } = session;
+  const {
+    plan: { spans },
+    beginning: { group },
+    corrupt,
+  } = session;
   for (const { index, words } of unfit) {
     blame(turn, index, 'unfitPart', `part ${index}: ${words}`);
     changePart(turn, index, { result: noResult });
   }
-  const lost = [...spans.keys()].filter((part) => spans[part]!.length > 0 && session.parts[part]!.result!.values === null);
-  const weights = session.parts.flatMap(({ result }) => (result!.values === null ? [] : [result!.weight])).toSorted((a, b) => a - b);
+  const lost = [...spans.keys()].filter(
+    (part) => spans[part]!.length > 0 && session.parts[part]!.result!.values === null,
+  );
+  const weights = session.parts
+    .flatMap(({ result }) => (result!.values === null ? [] : [result!.weight]))
+    .toSorted((a, b) => a - b);
   const facts = {
-    group, digest: mean.blob, weight: weights[weights.length >>> 1] ?? 0, lost, corrupt,
+    group,
+    digest: mean.blob,
+    weight: weights[weights.length >>> 1] ?? 0,
+    lost,
+    corrupt,
     lostLength: lost.reduce((sum, part) => sum + spans[part]!.length, 0),
     silent: session.silent.map((member) => nodeAt(turn, member)),
     invalid: session.invalid.toSorted((a, b) => compareNodeIds(a.node, b.node)),
@@ -182,7 +310,9 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
   session.phase = 'ended';
   turn.outcome = { kind: 'reduced', ...facts, mean, residual } satisfies Reduced;
   const course = {
-    tookUs: turn.nowUs - session.beganUs, members: spans.length, skipped: session.ring.stride - 1,
+    tookUs: turn.nowUs - session.beganUs,
+    members: spans.length,
+    skipped: session.ring.stride - 1,
     lostReducers: lost.map((part) => nodeAt(turn, part)),
   };
   turn.commands.push({ type: 'record', kind: 'all-reduce-ended', data: { ...facts, ...course } });

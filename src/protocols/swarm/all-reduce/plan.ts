@@ -1,10 +1,8 @@
 /** How a group divides a vector, and how long it waits. Every member derives the same plan from the list of members. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import type { AllReduceSettings } from './options.ts';
-import type { Span } from './spans.ts';
-import { partBytes, spanOf } from './spans.ts';
+import { partBytes, spanOf, type Span } from './spans.ts';
 
 /** `bitsPerSecond` is the slower direction of the member's link, above 0. */
 export type Member = { readonly node: NodeId; readonly bitsPerSecond: number };
@@ -25,10 +23,11 @@ export type Plan = {
 };
 
 /** Twice the time that the bytes take on a link. */
-export const transferUs = (bytes: number, bitsPerSecond: number): Micros => Math.ceil((2 * 8 * bytes * microsPerSecond) / bitsPerSecond);
+export const transferUs = (bytes: number, bitsPerSecond: number): Micros =>
+  Math.ceil((2 * 8 * bytes * microsPerSecond) / bitsPerSecond);
 
 export const bytesOfSpan = ({ compression }: AllReduceSettings, span: Span): number =>
-  (span.length === 0 ? 0 : partBytes(compression, span));
+  span.length === 0 ? 0 : partBytes(compression, span);
 
 /** Bounds what a false claim wins of the vector, and adds to the deadlines. A group of two has no such bound. */
 function believedRates(members: readonly Member[]): number[] {
@@ -36,9 +35,14 @@ function believedRates(members: readonly Member[]): number[] {
   return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
 }
 
-const rotated = <Item>(items: readonly Item[], first: number): Item[] => [...items.slice(first), ...items.slice(0, first)];
+const rotated = <Item>(items: readonly Item[], first: number): Item[] => [
+  ...items.slice(first),
+  ...items.slice(0, first),
+];
 
-/** A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds. */
+/**
+ * A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds.
+ */
 const roundsInPlace = 16;
 
 function spansOf({ length, untrained }: AllReduceSettings, shares: readonly number[]): Span[] {
@@ -53,18 +57,23 @@ function spansOf({ length, untrained }: AllReduceSettings, shares: readonly numb
 }
 
 /**
- * Parts follow bandwidth in a butterfly. In a ring they are equal: a member sends the vector twice, less its own part and its
- * successor's, so a smaller part would give a slow member more to send.
+ * Parts follow bandwidth in a butterfly. In a ring they are equal: a member sends the vector twice, less its own part
+ * and its successor's, so a smaller part would give a slow member more to send.
  * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
  */
 export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {
   const { topology, slackUs } = settings;
   const rates = believedRates(members);
   const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
-  const spans = rotated(spansOf(settings, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)), members.length - first);
+  const spans = rotated(
+    spansOf(settings, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)),
+    members.length - first,
+  );
   const bytes = spans.map((span) => bytesOfSpan(settings, span));
   const total = bytes.reduce((sum, part) => sum + part, 0);
-  const busiestUs = Math.max(...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)));
+  const busiestUs = Math.max(
+    ...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)),
+  );
   const stepUs = slackUs + busiestUs;
   // A lap has time to skip two silent members, and an eighth of the slack for each hop.
   const sendersUs = topology === 'ring' ? 3 * stepUs + Math.ceil((members.length * slackUs) / 8) : stepUs;

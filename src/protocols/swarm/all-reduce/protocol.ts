@@ -1,14 +1,16 @@
 /** All-reduce as a protocol: a role lists it, and embeds the module of all-reduce.ts. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import { allReduceMessages } from './messages.ts';
 
 const ended = 'all-reduce-ended';
-const has = (field: string) => (data: ValueMap): boolean => (data[field] as readonly unknown[]).length > 0;
+const has =
+  (field: string) =>
+  (data: ValueMap): boolean =>
+    (data[field] as readonly unknown[]).length > 0;
 
 /** For scenarios without crashes and partitions, where only an adversary is silent. */
 const honestPartsArrive: Property<{ honest: Record<NodeId, true>; lost: Record<NodeId, true> }> = {
@@ -22,7 +24,10 @@ const honestPartsArrive: Property<{ honest: Record<NodeId, true>; lost: Record<N
     for (const reducer of reducers) lost[reducer] = true;
     const victim = [observation.node, ...reducers].find((node) => honest[node] && lost[node]);
     if (victim === undefined) return reducers.length === 0 ? irrelevant : satisfied;
-    return violated(`the part of ${victim} was lost`, factOf(observation, `ended group ${String(observation.data['group'])}`));
+    return violated(
+      `the part of ${victim} was lost`,
+      factOf(observation, `ended group ${String(observation.data['group'])}`),
+    );
   },
 };
 
@@ -38,7 +43,8 @@ export const allReduceProtocol = defineProtocol({
   },
   messages: allReduceMessages,
   records: {
-    [ended]: 'a member has the result of a group: its digest, the lost and corrupt parts, and the silent and invalid members',
+    [ended]:
+      'a member has the result of a group: its digest, the lost and corrupt parts, and the silent and invalid members',
     'all-reduce-refused': 'a member could not take part in a group, and why',
   },
   invariants: [],

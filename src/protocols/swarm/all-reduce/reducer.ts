@@ -2,8 +2,21 @@
 import type { Micros } from '../../../kernel/time.ts';
 import type { Mean } from './messages.ts';
 import { passOn } from './ring.ts';
-import { blame, changePart, isRobust, noMean, noteSilent, othersOf, ownWeight, seedFor, startJob, tell } from './session.ts';
-import type { Collection, Purpose, Turn } from './session.ts';
+import {
+  blame,
+  changePart,
+  isRobust,
+  noMean,
+  noteSilent,
+  othersOf,
+  ownWeight,
+  seedFor,
+  startJob,
+  tell,
+  type Collection,
+  type Purpose,
+  type Turn,
+} from './session.ts';
 import type { ReduceInput, ReduceResult } from './tasks.ts';
 
 function lacking(turn: Turn, { passed, offers }: Pick<Collection, 'passed' | 'offers'>): number[] {
@@ -15,10 +28,14 @@ function lacking(turn: Turn, { passed, offers }: Pick<Collection, 'passed' | 'of
 export function collectDirectly(turn: Turn, part: number, passed: Mean | null, waitUs: Micros): void {
   const collection = { passed, offers: [], awaitsRing: false, dueUs: turn.nowUs + waitUs };
   changePart(turn, part, { collection });
-  for (const member of lacking(turn, collection)) tell(turn, member, { kind: 'PartRequested', group: turn.session.beginning.group, part });
+  for (const member of lacking(turn, collection))
+    tell(turn, member, { kind: 'PartRequested', group: turn.session.beginning.group, part });
 }
 
-/** Reduces a part once its collection is complete or due. The contributions go in by place, so their order of arrival decides nothing. */
+/**
+ * Reduces a part once its collection is complete or due. The contributions go in by place, so their order of arrival
+ * decides nothing.
+ */
 export function advanceCollection(turn: Turn, part: number): void {
   const { session, settings } = turn;
   const { collection, piece } = session.parts[part]!;
@@ -34,25 +51,35 @@ export function advanceCollection(turn: Turn, part: number): void {
   changePart(turn, part, { collection: null });
   const own = { values: piece, weight: ownWeight(turn), contributors: [session.me] };
   const means = [collection.passed ?? noMean, own, ...collection.offers]
-    .filter(({ values }) => values !== null).toSorted((a, b) => a.contributors[0]! - b.contributors[0]!);
+    .filter(({ values }) => values !== null)
+    .toSorted((a, b) => a.contributors[0]! - b.contributors[0]!);
   const isShared = session.phase === 'reducing';
   const isMixed = (collection.passed?.values ?? null) !== null;
   startJob(turn, { what: 'reduce', part, means, isMixed }, `${session.phase}-${part}`, {
-    compression: settings.compression, span: session.plan.spans[part]!, ownWeight: own.weight, isShared,
+    compression: settings.compression,
+    span: session.plan.spans[part]!,
+    ownWeight: own.weight,
+    isShared,
     rule: isMixed ? { name: 'mean' } : settings.rule,
-    // A mean from the ring can hold anything, so its error must not enter the next contribution of a member that expects attacks.
+    // A mean from the ring can hold anything, so its error must not enter the next contribution of a member that
+    // expects attacks.
     owed: isShared && !(isMixed && isRobust(turn)) ? session.owed : null,
-    terms: means.map(({ values, weight }) => ({ values: values!, weight })), seed: seedFor(turn, 'reduce', part),
+    terms: means.map(({ values, weight }) => ({ values: values!, weight })),
+    seed: seedFor(turn, 'reduce', part),
   } satisfies ReduceInput);
 }
 
 export function finishReduction(
-  turn: Turn, { part, means, isMixed }: Extract<Purpose, { what: 'reduce' }>, { values, error, unfit, refusal }: ReduceResult,
+  turn: Turn,
+  { part, means, isMixed }: Extract<Purpose, { what: 'reduce' }>,
+  { values, error, unfit, refusal }: ReduceResult,
 ): void {
   const { session } = turn;
   const { group } = session.beginning;
-  for (const { index, words } of unfit) blame(turn, means[index]!.contributors[0]!, 'unfitPart', `part ${part}: ${words}`);
-  if (refusal !== null) turn.commands.push({ type: 'reject', reason: 'tooFewParts', data: { group, words: `part ${part}: ${refusal}` } });
+  for (const { index, words } of unfit)
+    blame(turn, means[index]!.contributors[0]!, 'unfitPart', `part ${part}: ${words}`);
+  if (refusal !== null)
+    turn.commands.push({ type: 'reject', reason: 'tooFewParts', data: { group, words: `part ${part}: ${refusal}` } });
   const counted = values === null ? [] : means.filter((_, place) => !unfit.some(({ index }) => index === place));
   const mean = {
     values,
@@ -66,11 +93,16 @@ export function finishReduction(
   session.sharedError = error;
   const relay = isMixed && values !== null;
   if (relay) passOn(turn, { kind: 'PartReduced', group, part, ...mean, relay });
-  for (const member of othersOf(turn)) if (!relay || session.seen.includes(`ResultRequested ${member}`)) shareWith(turn, member);
+  for (const member of othersOf(turn))
+    if (!relay || session.seen.includes(`ResultRequested ${member}`)) shareWith(turn, member);
 }
 
 /** Sends the result of this member's part directly, if there is one yet. */
 export function shareWith(turn: Turn, member: number): void {
-  const { shared, beginning: { group }, me: part } = turn.session;
+  const {
+    shared,
+    beginning: { group },
+    me: part,
+  } = turn.session;
   if (shared !== null) tell(turn, member, { kind: 'PartReduced', group, part, ...shared, relay: false });
 }

@@ -20,7 +20,10 @@ export type Beginning = {
   readonly weight: number;
   /** That of the last outcome; null at first. */
   readonly residual: BlobRef | null;
-  /** A whole number that all members share, and that rises by 1 each round. It places the parts, and seeds rounding and rules. */
+  /**
+   * A whole number that all members share, and that rises by 1 each round. It places the parts, and seeds rounding and
+   * rules.
+   */
   readonly seed: number;
   /** A whole number from the member's own dice, which the others must not know: the seed of its cross-check. */
   readonly secret: number;
@@ -35,7 +38,10 @@ export type Reduced = {
   readonly mean: BlobRef;
   /** The SHA-256 of `mean`. */
   readonly digest: string;
-  /** The total weight in a typical part; under a robust rule, its number of contributors. It is 0 if every part was lost. */
+  /**
+   * The total weight in a typical part; under a robust rule, its number of contributors. It is 0 if every part was
+   * lost.
+   */
   readonly weight: number;
   readonly lost: readonly number[];
   /** The coordinates in the lost parts. */
@@ -63,7 +69,9 @@ export type Collection = {
 };
 
 export type Result = Mean & {
-  /** Whether its reducer sent it directly and unasked. An honest one does so only with contributions that came directly. */
+  /**
+   * Whether its reducer sent it directly and unasked. An honest one does so only with contributions that came directly.
+   */
   readonly isDirect: boolean;
   /** Whether the cross-check takes it for a plain mean from the ring. */
   readonly isRingMean: boolean;
@@ -100,7 +108,10 @@ export type Session = {
   readonly me: number;
   readonly plan: Plan;
   readonly beganUs: Micros;
-  /** Whether its own part goes round the ring, and it takes results from there. Otherwise it only serves the others' parts. */
+  /**
+   * Whether its own part goes round the ring, and it takes results from there. Otherwise it only serves the others'
+   * parts.
+   */
   readonly usesRing: boolean;
   readonly phase: 'cutting' | 'reducing' | 'sketching' | 'checking' | 'replacing' | 'joining' | 'ended';
   /** The deadline of the phase. */
@@ -113,7 +124,9 @@ export type Session = {
   readonly sharedError: BlobRef | null;
   /** Its successor is `stride` places on. Until that confirms, `unconfirmed` holds what it was sent. */
   readonly ring: {
-    readonly stride: number; readonly unconfirmed: readonly (PartPassed | PartReduced)[] | null; readonly dueUs: Micros | null;
+    readonly stride: number;
+    readonly unconfirmed: readonly (PartPassed | PartReduced)[] | null;
+    readonly dueUs: Micros | null;
   };
   readonly sketches: readonly { readonly member: number; readonly sketches: BlobRef | null }[];
   /** Names of what may happen only once, such as each message. */
@@ -138,7 +151,8 @@ export const noResult: Result = { ...noMean, isDirect: false, isRingMean: false,
 
 export const nodeAt = ({ session }: Turn, member: number): NodeId => session.beginning.members[member]!.node;
 
-export const othersOf = ({ session }: Turn): number[] => [...session.parts.keys()].filter((member) => member !== session.me);
+export const othersOf = ({ session }: Turn): number[] =>
+  [...session.parts.keys()].filter((member) => member !== session.me);
 
 export const isRobust = ({ settings }: Turn): boolean => settings.rule.name !== 'mean';
 
@@ -168,7 +182,8 @@ export function blame(turn: Turn, member: number, reason: string, words: string)
   const { session } = turn;
   const node = nodeAt(turn, member);
   turn.commands.push({ type: 'reject', reason, data: { group: session.beginning.group, from: node, words } });
-  if (!session.invalid.some((offence) => offence.node === node)) session.invalid = [...session.invalid, { node, reason, words }];
+  if (!session.invalid.some((offence) => offence.node === node))
+    session.invalid = [...session.invalid, { node, reason, words }];
 }
 
 export function startJob(turn: Turn, purpose: Purpose, name: string, input: Value): void {

@@ -1,8 +1,12 @@
 /** The coordinates of a part, and their bytes. Only trained tensors are compressed: the others travel as float32. */
-import type { Compression } from '../../../ml/compression/compression.ts';
-import { compress, compressedBytes, decompress } from '../../../ml/compression/compression.ts';
-import type { Piece } from '../../../ml/compression/pieces.ts';
-import { bytesOfPieces, compressPieces, decompressPieces, pieceOf } from '../../../ml/compression/pieces.ts';
+import { compress, compressedBytes, decompress, type Compression } from '../../../ml/compression/compression.ts';
+import {
+  bytesOfPieces,
+  compressPieces,
+  decompressPieces,
+  pieceOf,
+  type Piece,
+} from '../../../ml/compression/pieces.ts';
 import type { Range } from '../../../ml/models/tensor-kinds.ts';
 
 type Method = Compression | null;
@@ -29,7 +33,13 @@ export function spanOf(part: Range, ranges: readonly UntrainedRange[] = []): Spa
 function piecesOf(method: Method, { length, untrained = [] }: Span): readonly Piece[] {
   const starts = [0, ...untrained.map((range) => range.offset + range.length)];
   const trained = starts.map((offset, index) => ({ offset, length: (untrained[index]?.offset ?? length) - offset }));
-  const pieces = [pieceOf(method, trained), pieceOf(null, untrained.filter(({ isSent }) => isSent))];
+  const pieces = [
+    pieceOf(method, trained),
+    pieceOf(
+      null,
+      untrained.filter(({ isSent }) => isSent),
+    ),
+  ];
   return pieces.filter((piece) => piece.length > 0);
 }
 

@@ -1,19 +1,17 @@
 /**
- * The arithmetic of all-reduce. A task reports another member's unfit values in its result, and fails only for this member's own.
+ * The arithmetic of all-reduce. A task reports another member's unfit values in its result, and fails only for this
+ * member's own.
  *
- * With error feedback a member keeps two vectors in one blob, as in DoubleSqueeze (H. Tang et al., 2019): the error of what it sent as
- * a sender, and then that of what it sent as a reducer. Both are in units of its own vector.
+ * With error feedback a member keeps two vectors in one blob, as in DoubleSqueeze (H. Tang et al., 2019): the error of
+ * what it sent as a sender, and then that of what it sent as a reducer. Both are in units of its own vector.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { seedKey } from '../../../kernel/draws.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
-import { CompressionRefused, decompress } from '../../../ml/compression/compression.ts';
-import type { Compression } from '../../../ml/compression/compression.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { CompressionRefused, decompress, type Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
-import { aggregateUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { aggregateUpdates, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { aggregationWork } from '../../../ml/rules/rule-work.ts';
 import { aggregateBeside } from '../../../ml/rules/untrained-tensors.ts';
 import { streamOf } from '../../../ml/streams.ts';
@@ -32,42 +30,72 @@ type Unfit = { readonly index: number; readonly words: string };
 type Encoded = { readonly values: BlobRef; readonly error: BlobRef | null };
 
 export type CutInput = OfVector & {
-  readonly me: number; readonly vector: BlobRef; readonly residual: BlobRef | null; readonly isRobust: boolean; readonly seed: number;
+  readonly me: number;
+  readonly vector: BlobRef;
+  readonly residual: BlobRef | null;
+  readonly isRobust: boolean;
+  readonly seed: number;
 };
 /** `owed` is the residual with the vector added to its first half; null without error feedback. */
 export type CutResult = { readonly pieces: Pieces; readonly owed: BlobRef | null };
 /** `own` is the whole vector if `isExact`, and otherwise the piece. */
 export type AddInput = OfPart & {
-  readonly passed: Term | null; readonly own: BlobRef; readonly isExact: boolean; readonly ownWeight: number; readonly seed: number;
+  readonly passed: Term | null;
+  readonly own: BlobRef;
+  readonly isExact: boolean;
+  readonly ownWeight: number;
+  readonly seed: number;
 };
 export type AddResult = Encoded & { readonly unfit: string | null };
 export type InspectInput = OfPart & { readonly values: BlobRef };
 export type ScaleInput = InspectInput & { readonly factor: number };
 export type ReduceInput = OfPart & {
-  readonly rule: AggregationRule; readonly terms: readonly Term[]; readonly ownWeight: number; readonly owed: BlobRef | null;
-  readonly isShared: boolean; readonly seed: number;
+  readonly rule: AggregationRule;
+  readonly terms: readonly Term[];
+  readonly ownWeight: number;
+  readonly owed: BlobRef | null;
+  readonly isShared: boolean;
+  readonly seed: number;
 };
 export type ReduceResult = {
-  readonly values: BlobRef | null; readonly error: BlobRef | null; readonly unfit: readonly Unfit[]; readonly refusal: string | null;
+  readonly values: BlobRef | null;
+  readonly error: BlobRef | null;
+  readonly unfit: readonly Unfit[];
+  readonly refusal: string | null;
 };
 export type SketchInput = OfVector & { readonly pieces: Pieces; readonly seed: number };
 export type CheckInput = SketchInput & {
-  readonly rule: AggregationRule; readonly tolerance: number; readonly vector: BlobRef; readonly results: Pieces;
-  readonly ringMeans: readonly boolean[]; readonly sketches: readonly BlobRef[];
+  readonly rule: AggregationRule;
+  readonly tolerance: number;
+  readonly vector: BlobRef;
+  readonly results: Pieces;
+  readonly ringMeans: readonly boolean[];
+  readonly sketches: readonly BlobRef[];
 };
 export type CheckResult = { readonly failed: readonly Unfit[]; readonly refusal: string | null };
 export type JoinInput = OfVector & {
-  readonly lostParts: 'zero' | 'local'; readonly me: number; readonly vector: BlobRef;
-  readonly owed: BlobRef | null; readonly sharedError: BlobRef | null;
+  readonly lostParts: 'zero' | 'local';
+  readonly me: number;
+  readonly vector: BlobRef;
+  readonly owed: BlobRef | null;
+  readonly sharedError: BlobRef | null;
   readonly parts: readonly {
-    readonly piece: BlobRef | null; readonly values: BlobRef | null; readonly hopError: BlobRef | null;
-    readonly isPlain: boolean; readonly isCounted: boolean;
+    readonly piece: BlobRef | null;
+    readonly values: BlobRef | null;
+    readonly hopError: BlobRef | null;
+    readonly isPlain: boolean;
+    readonly isCounted: boolean;
   }[];
 };
-export type JoinResult = { readonly mean: BlobRef; readonly residual: BlobRef | null; readonly unfit: readonly Unfit[] };
+export type JoinResult = {
+  readonly mean: BlobRef;
+  readonly residual: BlobRef | null;
+  readonly unfit: readonly Unfit[];
+};
 
 const lengthOf = (spans: readonly Span[]): number => spans.reduce((sum, { length }) => sum + length, 0);
-const within = (vector: Float32Array, { offset, length }: Span): Float32Array => vector.subarray(offset, offset + length);
+const within = (vector: Float32Array, { offset, length }: Span): Float32Array =>
+  vector.subarray(offset, offset + length);
 const floatsOf = (ref: BlobRef, context: TaskContext): Float32Array => floatsOfBytes(context.read(ref));
 const secondHalf = (both: Float32Array): Float32Array => both.subarray(both.length / 2);
 
@@ -88,15 +116,34 @@ function decoded(method: Method, ref: BlobRef, span: Span, context: TaskContext)
 
 function meanOf(vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
   const total = weights.reduce((sum, weight) => sum + weight, 0);
-  return new Float32Array(weightedSum(vectors, weights.map((weight) => weight / total)));
+  return new Float32Array(
+    weightedSum(
+      vectors,
+      weights.map((weight) => weight / total),
+    ),
+  );
 }
 
-/** 2^48. Compression refuses far larger values, with which a Byzantine member could otherwise make an honest one's task fail. */
+/**
+ * 2^48. Compression refuses far larger values, with which a Byzantine member could otherwise make an honest one's task
+ * fail.
+ */
 const magnitudeMax = 281_474_976_710_656;
 
-/** Clamps `mean` in place. `errorScale` turns an error of the mean into one of this member's vector; null keeps no error. */
-function encoded(method: Method, span: Span, mean: Float32Array, seed: number, errorScale: number | null, context: TaskContext): Encoded {
-  for (let index = 0; index < mean.length; index += 1) mean[index] = Math.max(-magnitudeMax, Math.min(magnitudeMax, mean[index]!));
+/**
+ * Clamps `mean` in place. `errorScale` turns an error of the mean into one of this member's vector; null keeps no
+ * error.
+ */
+function encoded(
+  method: Method,
+  span: Span,
+  mean: Float32Array,
+  seed: number,
+  errorScale: number | null,
+  context: TaskContext,
+): Encoded {
+  for (let index = 0; index < mean.length; index += 1)
+    mean[index] = Math.max(-magnitudeMax, Math.min(magnitudeMax, mean[index]!));
   const bytes = compressPart(method, span, mean, seed);
   if (errorScale === null || !method?.errorFeedback) return { values: context.write(bytes), error: null };
   const error = addTimes(mean.slice(), decompressPart(method, span, bytes), -1).map((value) => value * errorScale);
@@ -105,13 +152,15 @@ function encoded(method: Method, span: Span, mean: Float32Array, seed: number, e
 
 function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutInput, context: TaskContext): CutResult {
   const length = lengthOf(spans);
-  if (vector.bytes !== 4 * length) throw new TaskRefused(`the vector has ${vector.bytes} bytes, but should have ${4 * length}`);
+  if (vector.bytes !== 4 * length)
+    throw new TaskRefused(`the vector has ${vector.bytes} bytes, but should have ${4 * length}`);
   let values = floatsOf(vector, context);
   let owed: Float32Array | null = null;
   if (compression?.errorFeedback) {
     owed = residual === null ? new Float32Array(2 * length) : decompress(null, context.read(residual), 2 * length);
     values = addTimes(owed.subarray(0, length), values, 1);
-    // Coordinates that another member reduces now get their error as a contribution, which a robust rule would take for an outlier.
+    // Coordinates that another member reduces now get their error as a contribution, which a robust rule would take for
+    // an outlier.
     for (const span of spans.toSpliced(me, 1)) {
       const error = within(secondHalf(owed), span);
       if (!isRobust) addTimes(within(values, span), error, 1);
@@ -119,7 +168,8 @@ function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutIn
     }
   }
   const pieces = spans.map((span, part) =>
-    (span.length === 0 ? null : context.write(compressPart(compression, span, within(values, span), seed + part))));
+    span.length === 0 ? null : context.write(compressPart(compression, span, within(values, span), seed + part)),
+  );
   return { pieces, owed: owed === null ? null : context.write(bytesOfFloats(owed)) };
 }
 
@@ -131,7 +181,10 @@ function add({ compression, span, passed, own, isExact, ownWeight, seed }: AddIn
     return { ...encoded(compression, span, values.slice(), seed, isExact ? 1 : null, context), unfit };
   }
   const mean = meanOf([earlier, values], [passed.weight, ownWeight]);
-  return { ...encoded(compression, span, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context), unfit: null };
+  return {
+    ...encoded(compression, span, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context),
+    unfit: null,
+  };
 }
 
 function inspect({ compression, span, values }: InspectInput, context: TaskContext): string | null {
@@ -145,7 +198,10 @@ function scale({ compression, span, values, factor }: ScaleInput, context: TaskC
   return encoded(compression, span, scaled, 0, null, context).values;
 }
 
-function reduce({ compression, span, rule, terms, ownWeight, owed, isShared, seed }: ReduceInput, context: TaskContext): ReduceResult {
+function reduce(
+  { compression, span, rule, terms, ownWeight, owed, isShared, seed }: ReduceInput,
+  context: TaskContext,
+): ReduceResult {
   const found = terms.map(({ values }) => decoded(compression, values, span, context));
   const unfit = found.flatMap((words, index) => (typeof words === 'string' ? [{ index, words }] : []));
   const vectors = found.filter((vector) => typeof vector !== 'string');
@@ -153,24 +209,35 @@ function reduce({ compression, span, rule, terms, ownWeight, owed, isShared, see
   const refusal = refusalOf(rule, vectors.length, 'Byzantine peer');
   if (refusal !== undefined) return { values: null, error: null, unfit, refusal };
   const stream = streamOf(seedKey(seed, 0));
-  const mean = rule.name === 'mean'
-    ? meanOf(vectors, weights)
-    : aggregateBeside(span.untrained ?? [], vectors, (shown) => aggregateUpdates(rule, shown, undefined, { stream }).slice());
+  const mean =
+    rule.name === 'mean'
+      ? meanOf(vectors, weights)
+      : aggregateBeside(span.untrained ?? [], vectors, (shown) =>
+          aggregateUpdates(rule, shown, undefined, { stream }).slice(),
+        );
   const errorScale = weights.reduce((sum, weight) => sum + weight, 0) / ownWeight;
   if (owed !== null) addTimes(mean, within(secondHalf(floatsOf(owed, context)), span), 1 / errorScale);
-  return { ...encoded(isShared ? compression : null, span, mean, seed, owed === null ? null : errorScale, context), unfit, refusal: null };
+  return {
+    ...encoded(isShared ? compression : null, span, mean, seed, owed === null ? null : errorScale, context),
+    unfit,
+    refusal: null,
+  };
 }
 
 function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: TaskContext): Float32Array {
   const sketches = new Float32Array(sketchBuckets * spans.length);
   for (const [part, piece] of pieces.entries()) {
     if (piece === null) continue;
-    sketches.set(sketchOf(decompressPart(compression, spans[part]!, context.read(piece)), seed, part), sketchBuckets * part);
+    sketches.set(
+      sketchOf(decompressPart(compression, spans[part]!, context.read(piece)), seed, part),
+      sketchBuckets * part,
+    );
   }
   return sketches;
 }
 
-const sketch = (input: SketchInput, context: TaskContext): BlobRef => context.write(bytesOfFloats(sketchesOf(input, context)));
+const sketch = (input: SketchInput, context: TaskContext): BlobRef =>
+  context.write(bytesOfFloats(sketchesOf(input, context)));
 
 /** How far rounding and compression may move a result, as a share of its norm. */
 function distortionOf({ compression, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
@@ -182,22 +249,31 @@ function distortionOf({ compression, vector, seed }: CheckInput, span: Span, con
 function check(input: CheckInput, context: TaskContext): CheckResult {
   const { compression, rule, spans, results, seed } = input;
   const byzantine = rule.name === 'mean' ? 0 : rule.byzantine;
-  const offered = input.sketches.map((ref) => floatsOf(ref, context)).filter((sketches) => sketches.every(Number.isFinite));
+  const offered = input.sketches
+    .map((ref) => floatsOf(ref, context))
+    .filter((sketches) => sketches.every(Number.isFinite));
   const all = [sketchesOf(input, context), ...offered];
   if (all.length <= 2 * byzantine) {
-    return { failed: [], refusal: `the cross-check has the sketches of ${all.length}, but needs 2 · ${byzantine} + 1 members` };
+    return {
+      failed: [],
+      refusal: `the cross-check has the sketches of ${all.length}, but needs 2 · ${byzantine} + 1 members`,
+    };
   }
   // Krum returns one of the contributions, which lies a whole spread from their centre.
   const tolerance = input.tolerance + (rule.name === 'krum' ? 1 : 0);
   const clipping = rule.name === 'centered-clipping' || rule.name === 'signguard' ? 1 : 0;
-  // Sketches are linear, so an honest mean lies at their centre, but for the members that gave only values or only a sketch.
+  // Sketches are linear, so an honest mean lies at their centre, but for the members that gave only values or only a
+  // sketch.
   const shareOfMean = (2 * Math.max(1, byzantine)) / all.length;
   const failed = results.flatMap((values, part) => {
     if (values === null) return [];
     const result = decoded(compression, values, spans[part]!, context);
     if (typeof result === 'string') return [{ index: part, words: result }];
     const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
-    const { centre, spread } = cloudOf(all.map((sketches) => within(sketches, buckets)), byzantine);
+    const { centre, spread } = cloudOf(
+      all.map((sketches) => within(sketches, buckets)),
+      byzantine,
+    );
     const distance = distanceOf(centre, sketchOf(result, seed, part));
     const distortion = distortionOf(input, spans[part]!, context);
     const allowed = input.ringMeans[part]
@@ -227,9 +303,12 @@ function join(input: JoinInput, context: TaskContext): JoinResult {
     else if (hopError !== null) residual.set(floatsOf(hopError, context), span.offset);
     else addTimes(within(residual, span), decompressPart(compression, span, context.read(piece)), -1);
   }
-  if (residual !== null && sharedError !== null) secondHalf(residual).set(floatsOf(sharedError, context), spans[me]!.offset);
+  if (residual !== null && sharedError !== null)
+    secondHalf(residual).set(floatsOf(sharedError, context), spans[me]!.offset);
   // An error that has grown that large could make every later vector unfit.
-  const kept = residual?.every((error) => Math.abs(error) < magnitudeMax) ? context.write(bytesOfFloats(residual)) : null;
+  const kept = residual?.every((error) => Math.abs(error) < magnitudeMax)
+    ? context.write(bytesOfFloats(residual))
+    : null;
   return { mean: context.write(bytesOfFloats(mean)), residual: kept, unfit };
 }
 
@@ -237,10 +316,15 @@ function join(input: JoinInput, context: TaskContext): JoinResult {
 const smallWorkMax = 200_000;
 
 function task<Input extends Value>(
-  name: string, work: (input: Input) => number, run: (input: Input, context: TaskContext) => Value,
+  name: string,
+  work: (input: Input) => number,
+  run: (input: Input, context: TaskContext) => Value,
 ): TaskDefinition {
   return {
-    name: `all-reduce/${name}`, version: 1, work: (input) => work(input as Input), small: (input) => work(input as Input) <= smallWorkMax,
+    name: `all-reduce/${name}`,
+    version: 1,
+    work: (input) => work(input as Input),
+    small: (input) => work(input as Input) <= smallWorkMax,
     run(input, context) {
       try {
         return run(input as Input, context);

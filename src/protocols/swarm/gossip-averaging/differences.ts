@@ -1,15 +1,15 @@
 /**
  * `learning/gossip-difference`: what a node's public model lacks of its model, ready to be compressed.
  *
- * Sign and ternary give all coordinates of a block one magnitude. What they leave out gathers in a few large coordinates, which then
- * barely move, and the models never meet. So each difference is first turned by a new random rotation, which spreads those over their
- * block (Vargaftik et al., "DRIVE", NeurIPS 2021). The receiver derives the rotation from the round.
+ * Sign and ternary give all coordinates of a block one magnitude. What they leave out gathers in a few large
+ * coordinates, which then barely move, and the models never meet. So each difference is first turned by a new random
+ * rotation, which spreads those over their block (Vargaftik et al., "DRIVE", NeurIPS 2021). The receiver derives the
+ * rotation from the round.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
-import type { TaskContext } from '../../../kernel/tasks.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';
@@ -50,7 +50,10 @@ interface Form {
   readonly compression?: Compression;
 }
 
-/** Blocks that cover each run of trainable tensors. The last one overlaps the one before, since a short block would spread little. */
+/**
+ * Blocks that cover each run of trainable tensors. The last one overlaps the one before, since a short block would
+ * spread little.
+ */
 function blocksOf(model: Model, vector: Float32Array): Float32Array[] {
   const runs: { first: number; end: number }[] = [];
   for (const { offset, length } of strategyTensorsOf(model).filter(({ trainable }) => trainable)) {
@@ -60,13 +63,20 @@ function blocksOf(model: Model, vector: Float32Array): Float32Array[] {
   }
   return runs.flatMap(({ first, end }) => {
     const size = Math.min(blockLengthMax, 1 << (31 - Math.clz32(end - first)));
-    const starts = Array.from({ length: Math.ceil((end - first) / size) }, (_, index) => Math.min(first + index * size, end - size));
+    const starts = Array.from({ length: Math.ceil((end - first) / size) }, (_, index) =>
+      Math.min(first + index * size, end - size),
+    );
     return starts.map((start) => vector.subarray(start, start + size));
   });
 }
 
 /** Rotates a vector in place, where the method needs it: each block gets random signs, and then the transform. */
-export function rotate({ model, compression }: Form, vector: Float32Array, round: number, way: 'forth' | 'back'): Float32Array {
+export function rotate(
+  { model, compression }: Form,
+  vector: Float32Array,
+  round: number,
+  way: 'forth' | 'back',
+): Float32Array {
   if (compression?.name !== 'sign' && compression?.name !== 'ternary') return vector;
   const key = childKey(seedKey(0, 0), 'rotation');
   const blocks = [...blocksOf(model, vector).entries()];
@@ -85,7 +95,12 @@ export function rotate({ model, compression }: Form, vector: Float32Array, round
 /** A node's model from its terms: the weights, and the update of a training since. */
 export function modelOfTerms(model: Model, terms: readonly BlobRef[], context: TaskContext): Float32Array {
   const vectors = terms.map((term) => readVector(model, term, 'weights', context));
-  const sum = new Float32Array(weightedSum(vectors, vectors.map(() => 1)));
+  const sum = new Float32Array(
+    weightedSum(
+      vectors,
+      vectors.map(() => 1),
+    ),
+  );
   const [weights = sum, update] = vectors;
   return settleModel(model, weights, sum, update && (() => update));
 }
@@ -95,7 +110,11 @@ export const gossipDifferenceTask = defineLearningTask({
   name: 'gossip-difference',
   version: 1,
   input: Schema.Struct({
-    model: Model, compression: Schema.optionalKey(Compression), round: Round, terms: Schema.Array(Blob), copy: Schema.optionalKey(Blob),
+    model: Model,
+    compression: Schema.optionalKey(Compression),
+    round: Round,
+    terms: Schema.Array(Blob),
+    copy: Schema.optionalKey(Blob),
   }),
   work: ({ model, compression }) => (compression === undefined ? 4 : 26) * parameterCount(model),
   run(input, context) {

@@ -1,23 +1,37 @@
 /**
  * One node's rounds: train, send the model to the neighbours, wait for theirs, mix.
  *
- * A node sends before it waits, and waits only for a round that it has sent itself. So the node with the lowest round never waits for
- * a node that waits, and there is no deadlock. `wait` bounds the wait for a dead neighbour or a lost message.
+ * A node sends before it waits, and waits only for a round that it has sent itself. So the node with the lowest round
+ * never waits for a node that waits, and there is no deadlock. `wait` bounds the wait for a dead neighbour or a lost
+ * message.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ComputeCommand, RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
+import type {
+  ComputeCommand,
+  RecordCommand,
+  RejectCommand,
+  SaveCommand,
+  SendCommand,
+} from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import { compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand } from '../../learning/learner/commands.ts';
-import type { Compressed, OptimizerState, OwnShard, Trained } from '../../learning/learner/commands.ts';
+import {
+  compressCommand,
+  evaluateCommand,
+  firstWeightsCommand,
+  shardCommand,
+  trainCommand,
+  type Compressed,
+  type OptimizerState,
+  type OwnShard,
+  type Trained,
+} from '../../learning/learner/commands.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated, lengthOf } from '../../learning/learner/options.ts';
 import { gossipDifferenceTask } from './differences.ts';
-import { firstLink, hearModel, heededOf, refused, roundOfNeighbours } from './links.ts';
-import type { Link } from './links.ts';
-import { gossipMixTask } from './mixing.ts';
-import type { Mixed, MixInput } from './mixing.ts';
+import { firstLink, hearModel, heededOf, refused, roundOfNeighbours, type Link } from './links.ts';
+import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { GossipAveragingMessage } from './protocol.ts';
 import { neighboursOf } from './topology.ts';
@@ -62,28 +76,54 @@ const recordName = 'gossip-model/1';
 const failuresMax = 100;
 
 const record = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
-const after = (earlier: readonly Command[], step: LearnerStep): LearnerStep => ({ ...step, commands: [...earlier, ...step.commands] });
-const run = (learner: Learner, task: ComputeCommand): LearnerStep =>
-  ({ learner: { ...learner, phase: task.key as Working, task, failures: 0 }, commands: [task] });
+const after = (earlier: readonly Command[], step: LearnerStep): LearnerStep => ({
+  ...step,
+  commands: [...earlier, ...step.commands],
+});
+const run = (learner: Learner, task: ComputeCommand): LearnerStep => ({
+  learner: { ...learner, phase: task.key as Working, task, failures: 0 },
+  commands: [task],
+});
 
 export function firstLearner(options: GossipOptions, self: NodeId, incarnation: number): Learner {
   return {
-    options, self, incarnation, phase: 'begin', task: null, failures: 0, round: 0, first: null, shard: null, optimizerState: null,
-    weights: null, update: null, name: '', copy: null, difference: null,
-    links: neighboursOf(options, self).map(firstLink), mixed: [], catchesUp: null,
+    options,
+    self,
+    incarnation,
+    phase: 'begin',
+    task: null,
+    failures: 0,
+    round: 0,
+    first: null,
+    shard: null,
+    optimizerState: null,
+    weights: null,
+    update: null,
+    name: '',
+    copy: null,
+    difference: null,
+    links: neighboursOf(options, self).map(firstLink),
+    mixed: [],
+    catchesUp: null,
   };
 }
 
 /** The public model becomes the model itself, and the next message brings it whole. */
-const republished = (learner: Learner): Learner =>
-  ({ ...learner, copy: learner.weights, links: learner.links.map((link) => ({ ...link, wantsWhole: true })) });
+const republished = (learner: Learner): Learner => ({
+  ...learner,
+  copy: learner.weights,
+  links: learner.links.map((link) => ({ ...link, wantsWhole: true })),
+});
 
 /** A saved model of another size is that of another training, and is left alone. */
 export function restore(learner: Learner, records: ValueMap): LearnerStep {
   const saved = records[recordName] as { readonly round: number; readonly weights: BlobRef } | undefined;
   const fits = saved !== undefined && saved.weights.bytes === 4 * lengthOf(learner.options);
   const round = fits ? Math.min(saved.round, learner.options.rounds - 1) : 0;
-  return run(fits ? republished({ ...learner, round, weights: saved.weights }) : learner, firstWeightsCommand(learner.options, 'begin'));
+  return run(
+    fits ? republished({ ...learner, round, weights: saved.weights }) : learner,
+    firstWeightsCommand(learner.options, 'begin'),
+  );
 }
 
 function openRound(before: Learner): LearnerStep {
@@ -92,14 +132,21 @@ function openRound(before: Learner): LearnerStep {
   const learner = { ...before, round: before.round + 1 };
   const steps = { worker: self, weights: learner.weights!, shard: shard!.shard, round: learner.round, optimizerState };
   // A node without samples still passes on what it hears.
-  return after([roundOpened(learner.round)], shard!.samples === 0 ? sum(learner) : run(learner, trainCommand(options, 'train', steps)));
+  return after(
+    [roundOpened(learner.round)],
+    shard!.samples === 0 ? sum(learner) : run(learner, trainCommand(options, 'train', steps)),
+  );
 }
 
 const termsOf = ({ weights, update }: Learner): BlobRef[] => (update === null ? [weights!] : [weights!, update]);
 
 /** Computes the model, or with compression what the public model lacks of it. */
 function sum(learner: Learner): LearnerStep {
-  const { options: { model, compression }, round, copy } = learner;
+  const {
+    options: { model, compression },
+    round,
+    copy,
+  } = learner;
   const input: object = { model, round, terms: termsOf(learner), ...(compression && { compression, copy }) };
   return run(learner, { type: 'compute', task: gossipDifferenceTask.name, key: 'sum', input: input as ValueMap });
 }
@@ -107,9 +154,18 @@ function sum(learner: Learner): LearnerStep {
 function publish(learner: Learner): LearnerStep {
   const { round, copy, difference, links } = learner;
   const name = `${learner.incarnation}.${round}`;
-  const common = { kind: 'ModelGossiped', round, base: learner.name, name, ...(links.every(({ isLate }) => isLate) && { alone: true }) };
-  const sends = links.map(({ node, wantsWhole }): SendCommand =>
-    ({ type: 'send', to: node, message: { ...common, whole: wantsWhole || difference === null ? copy : null, difference } }));
+  const common = {
+    kind: 'ModelGossiped',
+    round,
+    base: learner.name,
+    name,
+    ...(links.every(({ isLate }) => isLate) && { alone: true }),
+  };
+  const sends = links.map(({ node, wantsWhole }): SendCommand => ({
+    type: 'send',
+    to: node,
+    message: { ...common, whole: wantsWhole || difference === null ? copy : null, difference },
+  }));
   const served = links.map((link) => ({ ...link, wantsWhole: false }));
   return after(sends, mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
 }
@@ -128,13 +184,28 @@ function mixIfComplete(learner: Learner): LearnerStep {
   const counts = (link: Link): boolean => heeded.includes(link) && link.round >= round - staleness;
   const differences = difference === null ? [] : [{ packed: difference, round: learner.round }];
   const input: MixInput = {
-    model, rule, mixing, round, terms: termsOf(learner), adopts: catchesUp !== null, ...(compression && { compression }),
+    model,
+    rule,
+    mixing,
+    round,
+    terms: termsOf(learner),
+    adopts: catchesUp !== null,
+    ...(compression && { compression }),
     own: { node: self, copy: learner.copy!, differences, counts: true },
-    neighbours: mixed.map((link) =>
-      ({ node: link.node, copy: link.copy ?? learner.first!, differences: link.differences, counts: counts(link) })),
+    neighbours: mixed.map((link) => ({
+      node: link.node,
+      copy: link.copy ?? learner.first!,
+      differences: link.differences,
+      counts: counts(link),
+    })),
   };
   const taken = links.map((link) => (mixed.includes(link) ? { ...link, differences: [], isInMix: true } : link));
-  const task: ComputeCommand = { type: 'compute', task: gossipMixTask.name, key: 'mix', input: input as ValueMap & MixInput };
+  const task: ComputeCommand = {
+    type: 'compute',
+    task: gossipMixTask.name,
+    key: 'mix',
+    input: input as ValueMap & MixInput,
+  };
   return run({ ...learner, links: taken, mixed: mixed.map(({ node }) => node), catchesUp }, task);
 }
 
@@ -162,7 +233,10 @@ function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): 
   if (round % options.saveEvery === 0 || round === options.rounds) {
     commands.push({ type: 'save', key: recordName, value: { round, weights }, ticket: '' });
   }
-  return after(commands, isEvaluated(options, round) ? run(learner, evaluateCommand(options, 'evaluate', weights)) : openRound(learner));
+  return after(
+    commands,
+    isEvaluated(options, round) ? run(learner, evaluateCommand(options, 'evaluate', weights)) : openRound(learner),
+  );
 }
 
 /** The result of the task of the phase. */
@@ -171,7 +245,10 @@ export function computed(learner: Learner, result: Value): LearnerStep {
   switch (learner.phase) {
     case 'begin': {
       const { weights: first } = result as { readonly weights: BlobRef };
-      return run({ ...learner, first, weights: learner.weights ?? first, copy: learner.copy ?? first }, shardCommand(options, 'cut', self));
+      return run(
+        { ...learner, first, weights: learner.weights ?? first, copy: learner.copy ?? first },
+        shardCommand(options, 'cut', self),
+      );
     }
     case 'cut':
       return openRound({ ...learner, shard: result as OwnShard });
@@ -182,7 +259,10 @@ export function computed(learner: Learner, result: Value): LearnerStep {
     case 'sum': {
       const { vector } = result as { readonly vector: BlobRef };
       if (options.compression === null) return publish({ ...learner, copy: vector });
-      return run(learner, compressCommand(options, 'compress', { update: vector, residual: null, worker: self, round }));
+      return run(
+        learner,
+        compressCommand(options, 'compress', { update: vector, residual: null, worker: self, round }),
+      );
     }
     case 'compress':
       return publish({ ...learner, difference: (result as Compressed).update });
@@ -193,7 +273,10 @@ export function computed(learner: Learner, result: Value): LearnerStep {
   }
 }
 
-/** The task of the phase refused its input. Training that diverged costs its round; a node whose own model is unusable stops. */
+/**
+ * The task of the phase refused its input. Training that diverged costs its round; a node whose own model is unusable
+ * stops.
+ */
 export function taskRefused(learner: Learner, reason: string): LearnerStep {
   const { phase, update } = learner;
   const told = [taskFailed(learner.task!.task, reason, learner.round)];
@@ -206,18 +289,23 @@ export function taskRefused(learner: Learner, reason: string): LearnerStep {
 /** The device failed, and the role asks for the same task again later. The neighbours go on meanwhile. */
 export function deviceFails(learner: Learner): LearnerStep {
   const failures = learner.failures + 1;
-  const reason = failures < failuresMax ? deviceFailed : `the device failed ${failuresMax} times in a row, so the node stops`;
+  const reason =
+    failures < failuresMax ? deviceFailed : `the device failed ${failuresMax} times in a row, so the node stops`;
   const phase = failures < failuresMax ? learner.phase : 'done';
-  return { learner: { ...learner, failures, phase }, commands: [taskFailed(learner.task!.task, reason, learner.round)] };
+  return {
+    learner: { ...learner, failures, phase },
+    commands: [taskFailed(learner.task!.task, reason, learner.round)],
+  };
 }
 
 export function hear(learner: Learner, from: NodeId, message: GossipAveragingMessage): LearnerStep {
   const index = learner.links.findIndex(({ node }) => node === from);
   if (index < 0) return { learner, commands: [{ type: 'reject', reason: 'gossipNotNeighbour', data: { from } }] };
   const before = learner.links[index]!;
-  const { link, commands } = message.kind === 'WholeModelWanted'
-    ? { link: { ...before, wantsWhole: true }, commands: [] }
-    : hearModel(learner.options, learner.round, before, message);
+  const { link, commands } =
+    message.kind === 'WholeModelWanted'
+      ? { link: { ...before, wantsWhole: true }, commands: [] }
+      : hearModel(learner.options, learner.round, before, message);
   return after(commands, mixIfComplete({ ...learner, links: learner.links.with(index, link) }));
 }
 

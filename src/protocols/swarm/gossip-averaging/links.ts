@@ -35,30 +35,55 @@ export interface LinkStep {
 }
 
 export const firstLink = (node: NodeId): Link => ({
-  node, round: 0, isLate: false, isSuspect: false, isAlone: false, name: '', copy: null, differences: [], isInMix: false, wantsWhole: false,
+  node,
+  round: 0,
+  isLate: false,
+  isSuspect: false,
+  isAlone: false,
+  name: '',
+  copy: null,
+  differences: [],
+  isInMix: false,
+  wantsWhole: false,
 });
 
 const withoutCopy = (link: Link): Link => ({ ...link, name: null, copy: null, differences: [], isInMix: false });
 
 function refusal(node: NodeId, round: number, reason: string, words: string): LinkStep['commands'] {
   const data = { from: node, round, words };
-  return [{ type: 'reject', reason, data }, { type: 'record', kind: 'gossip-model-refused', data: { ...data, reason } }];
+  return [
+    { type: 'reject', reason, data },
+    { type: 'record', kind: 'gossip-model-refused', data: { ...data, reason } },
+  ];
 }
 
-export const refused = (link: Link, reason: string, words: string): LinkStep =>
-  ({ link: { ...withoutCopy(link), isSuspect: true }, commands: refusal(link.node, link.round, reason, words) });
+export const refused = (link: Link, reason: string, words: string): LinkStep => ({
+  link: { ...withoutCopy(link), isSuspect: true },
+  commands: refusal(link.node, link.round, reason, words),
+});
 
-function faultOfLengths({ model, compression }: GossipOptions, { whole, difference }: ModelGossiped): string | undefined {
+function faultOfLengths(
+  { model, compression }: GossipOptions,
+  { whole, difference }: ModelGossiped,
+): string | undefined {
   const plain = updateBytes({ model });
   if (whole !== null && whole.bytes !== plain) return `its model has ${whole.bytes} bytes, but ${plain} are expected`;
-  if (compression === null) return whole === null || difference !== null ? 'it sent no whole model, but compression is off' : undefined;
+  if (compression === null)
+    return whole === null || difference !== null ? 'it sent no whole model, but compression is off' : undefined;
   const packed = updateBytes({ model, compression });
-  return difference === null || difference.bytes === packed ? undefined : `its difference has ${difference.bytes} bytes, not ${packed}`;
+  return difference === null || difference.bytes === packed
+    ? undefined
+    : `its difference has ${difference.bytes} bytes, not ${packed}`;
 }
 
 /** `round` is the receiver's. Even a refused message ends the wait for its sender. */
 export function hearModel(options: GossipOptions, round: number, before: Link, message: ModelGossiped): LinkStep {
-  const link = { ...before, round: message.round, isLate: before.isLate && message.round < round - 1, isAlone: message.alone === true };
+  const link = {
+    ...before,
+    round: message.round,
+    isLate: before.isLate && message.round < round - 1,
+    isAlone: message.alone === true,
+  };
   const fault = faultOfLengths(options, message);
   if (fault !== undefined) return refused(link, 'gossipWrongLength', fault);
   const { name, whole, difference } = message;
@@ -81,15 +106,18 @@ export function hearModel(options: GossipOptions, round: number, before: Link, m
 }
 
 /**
- * The neighbours whose rounds and models count. A node that is cut off waits for no message, and so runs far ahead with a model of its
- * own data only. It is heeded only where there is no other neighbour.
+ * The neighbours whose rounds and models count. A node that is cut off waits for no message, and so runs far ahead with
+ * a model of its own data only. It is heeded only where there is no other neighbour.
  */
 export function heededOf(links: readonly Link[]): readonly Link[] {
   const joined = links.filter(({ isAlone }) => !isAlone);
   return joined.some(({ isLate }) => !isLate) ? joined : links;
 }
 
-/** The highest round that an honest neighbour has reached: `byzantine` of the claims may be false, and a suspect's is ignored. */
+/**
+ * The highest round that an honest neighbour has reached: `byzantine` of the claims may be false, and a suspect's is
+ * ignored.
+ */
 export function roundOfNeighbours({ rule, rounds }: GossipOptions, links: readonly Link[]): number {
   const claims = links.filter(({ isSuspect }) => !isSuspect).map(({ round }) => round);
   return Math.min(rounds, claims.sort((a, b) => b - a)[rule.byzantine] ?? 0);

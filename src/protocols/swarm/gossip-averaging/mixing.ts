@@ -1,14 +1,14 @@
 /**
- * `learning/gossip-mix`: brings the copies of the public models up to date, and moves the node's model by their aggregate.
+ * `learning/gossip-mix`: brings the copies of the public models up to date, and moves the node's model by their
+ * aggregate.
  *
- * x ← x + γ · rule({ x̂ⱼ − x̂ }), over the neighbours and the node itself, where x̂ is a public model. With the mean this is CHOCO-SGD
- * (Koloskova, Stich, Jaggi, ICML 2019); without compression x̂ = x. The node's own difference is 0, so centered clipping is centred
- * on its own model, as ClippedGossip is (He, Karimireddy, Jaggi, 2022).
+ * x ← x + γ · rule({ x̂ⱼ − x̂ }), over the neighbours and the node itself, where x̂ is a public model. With the mean
+ * this is CHOCO-SGD (Koloskova, Stich, Jaggi, ICML 2019); without compression x̂ = x. The node's own difference is 0,
+ * so centered clipping is centred on its own model, as ClippedGossip is (He, Karimireddy, Jaggi, 2022).
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';
@@ -30,7 +30,12 @@ const [, ...robustRules] = AggregationRule.members;
 const Difference = Schema.Struct({ packed: Blob, round: Round });
 export type Difference = typeof Difference.Type;
 
-const Public = Schema.Struct({ node: Schema.String, copy: Blob, differences: Schema.Array(Difference), counts: Schema.Boolean });
+const Public = Schema.Struct({
+  node: Schema.String,
+  copy: Blob,
+  differences: Schema.Array(Difference),
+  counts: Schema.Boolean,
+});
 type Public = typeof Public.Type;
 
 const MixInput = Schema.Struct({
@@ -60,11 +65,16 @@ export type Mixed = {
 const sumOf = (vectors: readonly Float32Array[], factors: readonly number[] = vectors.map(() => 1)): Float32Array =>
   new Float32Array(weightedSum(vectors, factors));
 
-/** Adds one difference at a time, so that a copy has the same bits however many arrived together. Throws `TaskRefused`. */
+/**
+ * Adds one difference at a time, so that a copy has the same bits however many arrived together. Throws `TaskRefused`.
+ */
 function upToDate(input: MixInput, { node, copy, differences }: Public, context: TaskContext): Float32Array {
   let vector = readVector(input.model, copy, `the model of ${node}`, context);
   for (const { packed, round } of differences) {
-    vector = sumOf([vector, rotate(input, readUpdate(input, packed, `a difference of ${node}`, context).slice(), round, 'back')]);
+    vector = sumOf([
+      vector,
+      rotate(input, readUpdate(input, packed, `a difference of ${node}`, context).slice(), round, 'back'),
+    ]);
   }
   refuseOutsized(vector, `the model of ${node}`);
   return vector;
@@ -88,16 +98,25 @@ function mix(input: MixInput, context: TaskContext): Mixed {
     }
   });
   const result = { own: input.own.differences.length === 0 ? input.own.copy : written(own), copies };
-  const skipped = others.length === 0 ? 'no neighbour has sent a recent model' : refusalOf(rule, others.length + 1, 'Byzantine node');
+  const skipped =
+    others.length === 0 ? 'no neighbour has sent a recent model' : refusalOf(rule, others.length + 1, 'Byzantine node');
   if (skipped !== undefined) return { ...result, weights: written(weights), skipped };
   if (input.adopts) {
     const voters = [...others.map(({ vector }) => vector), ...(others.length > 2 * rule.byzantine ? [] : [weights])];
     return { ...result, weights: moved(coordinateMedian(voters)), skipped: null };
   }
   const trusting = rule.name === 'monna' ? { ...rule, trustedWorker: input.own.node } : rule;
-  const aggregate = ruleOfRound(trusting, { model, weights: input.own.copy, before: null, round }, context, 'committee');
-  const pulls = [{ node: input.own.node, vector: own }, ...others]
-    .map(({ node, vector }) => ({ worker: node, samples: 1, delta: sumOf([vector, own], [1, -1]) }));
+  const aggregate = ruleOfRound(
+    trusting,
+    { model, weights: input.own.copy, before: null, round },
+    context,
+    'committee',
+  );
+  const pulls = [{ node: input.own.node, vector: own }, ...others].map(({ node, vector }) => ({
+    worker: node,
+    samples: 1,
+    delta: sumOf([vector, own], [1, -1]),
+  }));
   return { ...result, weights: moved(sumOf([weights, aggregate(pulls)], [1, input.mixing])), skipped: null };
 }
 

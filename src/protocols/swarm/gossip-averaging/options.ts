@@ -2,32 +2,61 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
-import { aggregationFields, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import type { RobustRule } from '../../../ml/rules/aggregation-rule.ts';
+import { aggregationFields, refusalOf, type RobustRule } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import { between, SectionRefused } from '../../define.ts';
 import { idleIf } from '../../idle-keys.ts';
-import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../../learning/learner/options.ts';
-import type { LearnerOptions } from '../../learning/learner/options.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
+import {
+  learnerOptionsOf,
+  learnerSection,
+  learnerWords,
+  lengthOf,
+  type LearnerOptions,
+} from '../../learning/learner/options.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
 
 /** FLTrust and SignGuard judge the direction of an update, which a difference between two models does not have. */
 const ruleNames = [
-  'mean', 'median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping', 'bulyan', 'mda', 'monna', 'meamed',
+  'mean',
+  'median',
+  'trimmed-mean',
+  'krum',
+  'multi-krum',
+  'geometric-median',
+  'centered-clipping',
+  'bulyan',
+  'mda',
+  'monna',
+  'meamed',
 ] as const;
 
 const Words = Schema.Struct({
   ...learnerWords,
-  topology: described(withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'), 'Which nodes are neighbours. The graph is fixed.'),
-  neighbours: described(Schema.optionalKey(between(2, neighboursMax)), 'Neighbours of a node, an even number: 2 in a ring, 4 if random.'),
+  topology: described(
+    withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'),
+    'Which nodes are neighbours. The graph is fixed.',
+  ),
+  neighbours: described(
+    Schema.optionalKey(between(2, neighboursMax)),
+    'Neighbours of a node, an even number: 2 in a ring, 4 if random.',
+  ),
   aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
-  byzantine: described(withDefault(aggregationFields.byzantine, 0), 'f: how many neighbours of one node may be Byzantine.'),
+  byzantine: described(
+    withDefault(aggregationFields.byzantine, 0),
+    'f: how many neighbours of one node may be Byzantine.',
+  ),
   preAggregate: aggregationWords.preAggregate,
-  clippingRadius: described(withDefault(aggregationFields.clippingRadius, 1), 'Centered clipping: the longest pull of a neighbour.'),
-  clippingIterations: described(withDefault(aggregationFields.clippingIterations, 1), 'Centered clipping: steps a round.'),
+  clippingRadius: described(
+    withDefault(aggregationFields.clippingRadius, 1),
+    'Centered clipping: the longest pull of a neighbour.',
+  ),
+  clippingIterations: described(
+    withDefault(aggregationFields.clippingIterations, 1),
+    'Centered clipping: steps a round.',
+  ),
   smoothing: aggregationWords.smoothing,
   smoothingIterations: aggregationWords.smoothingIterations,
   mixing: described(
@@ -38,11 +67,17 @@ const Words = Schema.Struct({
     withDefault(DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' })), '5s'),
     'How long a node waits for a neighbour. One that missed this wait is not awaited until it has caught up.',
   ),
-  staleness: described(withDefault(between(1, 1_000), 4), 'The most rounds by which a model may be behind and still count.'),
-  saveEvery: described(withDefault(between(1, 1_000_000), 10), 'Rounds between two saves of a node\'s model.'),
+  staleness: described(
+    withDefault(between(1, 1_000), 4),
+    'The most rounds by which a model may be behind and still count.',
+  ),
+  saveEvery: described(withDefault(between(1, 1_000_000), 10), "Rounds between two saves of a node's model."),
 });
 
-export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & { readonly rule: RobustRule; readonly mixing: number };
+export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & {
+  readonly rule: RobustRule;
+  readonly mixing: number;
+};
 
 /** The copies must keep up with the models, so a method that leaves out more needs a smaller step. */
 function usualMixing(compression: Compression | null): number {
@@ -53,23 +88,35 @@ function usualMixing(compression: Compression | null): number {
 
 function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions, 'rule' | 'mixing' | 'compression'> {
   const { topology, neighbours, compression, seed } = options;
-  if (neighbours !== undefined && topology === 'all') throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
-  if (neighbours !== undefined && neighbours % 2 === 1) throw new SectionRefused('must be even: half are on each side', ['neighbours']);
+  if (neighbours !== undefined && topology === 'all')
+    throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
+  if (neighbours !== undefined && neighbours % 2 === 1)
+    throw new SectionRefused('must be even: half are on each side', ['neighbours']);
   const degree = degreeOf(options);
   if (degree > neighboursMax) {
-    throw new SectionRefused(`gives each node ${degree} neighbours, and the limit is ${neighboursMax}: take random`, ['topology']);
+    throw new SectionRefused(`gives each node ${degree} neighbours, and the limit is ${neighboursMax}: take random`, [
+      'topology',
+    ]);
   }
   const named = ruleOf(options);
   const rule: RobustRule = named.name === 'mean' ? { name: 'average', byzantine: 0 } : { ...named, seed };
   const refusal = refusalOf(rule, degree + 1, 'Byzantine node');
   if (refusal !== undefined) {
     const remedy = degree + 1 < options.learners.count ? 'Raise neighbours' : 'Add nodes';
-    throw new SectionRefused(`a node has ${degree} + 1 models, with its own: ${refusal}. ${remedy}, or lower byzantine`, ['byzantine']);
+    throw new SectionRefused(
+      `a node has ${degree} + 1 models, with its own: ${refusal}. ${remedy}, or lower byzantine`,
+      ['byzantine'],
+    );
   }
   const excess = excessOf(rule, degree + 1, lengthOf(options));
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
-  // The next difference holds what this one left out, so error feedback cannot be off. The flag also makes QSGD contractive.
-  return { rule, mixing: options.mixing ?? usualMixing(compression), compression: compression && { ...compression, errorFeedback: true } };
+  // The next difference holds what this one left out, so error feedback cannot be off. The flag also makes QSGD
+  // contractive.
+  return {
+    rule,
+    mixing: options.mixing ?? usualMixing(compression),
+    compression: compression && { ...compression, errorFeedback: true },
+  };
 }
 
 export const gossipAveragingSection = learnerSection({
@@ -82,9 +129,13 @@ export const gossipAveragingSection = learnerSection({
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
   prepare,
-  advise: ({ aggregate, byzantine }) => (aggregate !== 'mean' && byzantine === 0
-    ? [`gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`]
-    : []),
+  advise: ({ aggregate, byzantine }) =>
+    aggregate !== 'mean' && byzantine === 0
+      ? [
+          `gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`,
+        ]
+      : [],
 });
 
-export const gossipOptionsOf = (config: ValueMap): GossipOptions => learnerOptionsOf<GossipOptions>(config, gossipAveragingSection.key);
+export const gossipOptionsOf = (config: ValueMap): GossipOptions =>
+  learnerOptionsOf<GossipOptions>(config, gossipAveragingSection.key);

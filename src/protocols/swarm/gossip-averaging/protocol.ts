@@ -8,12 +8,18 @@ import { sometimes } from '../../sometimes.ts';
 import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
 
 /**
- * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus `difference`.
- * The result is named `name`. The first weights, which all nodes have, are named by the empty text.
+ * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus
+ * `difference`. The result is named `name`. The first weights, which all nodes have, are named by the empty text.
  * `alone` says that all neighbours of the sender are late.
  */
 export type ModelGossiped = {
-  kind: 'ModelGossiped'; round: number; base: string; name: string; whole: BlobRef | null; difference: BlobRef | null; alone?: true;
+  kind: 'ModelGossiped';
+  round: number;
+  base: string;
+  name: string;
+  whole: BlobRef | null;
+  difference: BlobRef | null;
+  alone?: true;
 };
 /** The sender has no copy to which differences apply. The next `ModelGossiped` brings a whole model. */
 export type WholeModelWanted = { kind: 'WholeModelWanted' };
@@ -31,7 +37,8 @@ export const gossipAveragingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any node: its neighbours wait for it once, and it catches up when it returns',
-    byzantine: 'with a robust rule, `byzantine` neighbours of each node; with the mean, none that sends well-formed models',
+    byzantine:
+      'with a robust rule, `byzantine` neighbours of each node; with the mean, none that sends well-formed models',
     liars: ['gossip-learner'],
   },
   messages: [
@@ -48,7 +55,8 @@ export const gossipAveragingProtocol = defineProtocol({
     ...learnerRecords,
     'gossip-neighbour-late': 'a neighbour missed the wait, and the node goes on without it',
     'gossip-model-refused': 'the model of a neighbour was malformed or too old, and why',
-    'gossip-copy-lost': 'a difference does not apply to the copy of a neighbour\'s model, so the node asks for the whole',
+    'gossip-copy-lost':
+      "a difference does not apply to the copy of a neighbour's model, so the node asks for the whole",
     'gossip-skipped': 'a node had too few models for its rule and kept its own, with the calculation',
     'gossip-caught-up': 'a node that was far behind took the round and the model of its neighbours',
   },

@@ -1,9 +1,11 @@
-/** The half of a peer that gathers requests. It works whether or not the peer is ready itself, so a slow leader delays no group. */
+/**
+ * The half of a peer that gathers requests. It works whether or not the peer is ready itself, so a slow leader delays
+ * no group.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { GroupAsked } from './messages.ts';
 import { byzantineOf } from './options.ts';
-import { answerOf, behindAnswer, peersOf, readyOf } from './rules.ts';
-import type { Request } from './rules.ts';
+import { answerOf, behindAnswer, peersOf, readyOf, type Request } from './rules.ts';
 import type { Turn } from './state.ts';
 
 export function hearRequest(turn: Turn, peer: NodeId, { ticket, step, profile, silent, again }: GroupAsked): void {
@@ -31,9 +33,13 @@ function hold(turn: Turn, request: Request): void {
   const others = before.filter(({ peer }) => peer !== request.peer);
   const requests = [...others, request].sort((a, b) => (turn.precedes(a.peer, b.peer) ? -1 : 1));
   turn.set({ requests });
-  // Requests for other steps, and false ones, must not use up the wait of this step. But nothing puts off a group that can form.
+  // Requests for other steps, and false ones, must not use up the wait of this step. But nothing puts off a group that
+  // can form.
   const alike = peersOf(before.filter(({ step }) => step === request.step));
-  const waitsAgain = alike.length <= byzantineOf(turn.setup) && !alike.includes(request.peer) && readyOf(turn.setup, before) === undefined;
+  const waitsAgain =
+    alike.length <= byzantineOf(turn.setup) &&
+    !alike.includes(request.peer) &&
+    readyOf(turn.setup, before) === undefined;
   if (waitsAgain) turn.set({ closeAt: turn.now + turn.setup.groupWait });
   if (before.length === 0) offer(turn);
   closeIfComplete(turn);
@@ -41,7 +47,11 @@ function hold(turn: Turn, request: Request): void {
 
 /** Looks for peers that may follow another leader, as they do after a partition or a restart of this one. */
 function offer(turn: Turn): void {
-  const { setup, now, state: { expected, latest, decision, requests, offerAt } } = turn;
+  const {
+    setup,
+    now,
+    state: { expected, latest, decision, requests, offerAt },
+  } = turn;
   if (now < offerAt) return;
   const isSettled = latest !== null && (decision === null || readyOf(setup, decision.requests) !== undefined);
   const found = isSettled ? expected : peersOf(requests);
@@ -79,8 +89,17 @@ function closeIfComplete(turn: Turn): void {
 }
 
 export function close(turn: Turn): void {
-  const { setup, state: { requests, late, latest, decisions } } = turn;
-  const decision = { id: `${setup.self}.${setup.incarnation}.${decisions}`, requests, late, missing: missingOf(turn), latest };
+  const {
+    setup,
+    state: { requests, late, latest, decisions },
+  } = turn;
+  const decision = {
+    id: `${setup.self}.${setup.incarnation}.${decisions}`,
+    requests,
+    late,
+    missing: missingOf(turn),
+    latest,
+  };
   turn.set({ requests: [], closeAt: null, decision, decisions: decisions + 1 });
   for (const request of requests) turn.send(request.peer, answerOf(setup, decision, request));
   const ready = readyOf(setup, requests);

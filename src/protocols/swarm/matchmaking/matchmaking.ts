@@ -1,22 +1,28 @@
 /**
  * Matchmaking: peers that are ready for the same step form a group, without a server. A pure module that a role embeds.
  *
- * All peers share one fixed order, and a request only ever goes to an earlier peer or to the asker itself. So requests cannot form a
- * cycle, and two leaders cannot tie. A leader handles each request when it arrives, also while it has one of its own under way.
- * hivemind (Ryabinin et al., "Moshpit SGD", 2021) orders peers by times that change, and needs time-outs to break cycles.
+ * All peers share one fixed order, and a request only ever goes to an earlier peer or to the asker itself. So requests
+ * cannot form a cycle, and two leaders cannot tie. A leader handles each request when it arrives, also while it has one
+ * of its own under way. hivemind (Ryabinin et al., "Moshpit SGD", 2021) orders peers by times that change, and needs
+ * time-outs to break cycles.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { close, hearOffer, hearRequest, release } from './leading.ts';
 import type { MatchmakingMessage, Profile } from './messages.ts';
 import { followRedirection, giveUp, join, repeatOrMoveOn, seek, withdraw } from './seeking.ts';
-import { Turn } from './state.ts';
-import type { Matchmaking, MatchmakingCommand, MatchmakingOutcome, MatchmakingSetup } from './state.ts';
+import {
+  Turn,
+  type Matchmaking,
+  type MatchmakingCommand,
+  type MatchmakingOutcome,
+  type MatchmakingSetup,
+} from './state.ts';
 
 export type MatchmakingInput =
   /**
-   * The peer is ready for `step`. The search ends with exactly one outcome, unless `seek` or `stop` ends it first. A role that knows
-   * which peers are present names them as `candidates`; otherwise those of the last step are expected.
+   * The peer is ready for `step`. The search ends with exactly one outcome, unless `seek` or `stop` ends it first. A
+   * role that knows which peers are present names them as `candidates`; otherwise those of the last step are expected.
    */
   | { readonly type: 'seek'; readonly step: number; readonly profile: Profile; readonly candidates?: readonly NodeId[] }
   | { readonly type: 'stop' }
@@ -34,8 +40,17 @@ export interface MatchmakingStep {
 /** Nothing is saved: a peer that restarts begins here. */
 export function startMatchmaking({ peers }: MatchmakingSetup): Matchmaking {
   return {
-    leader: peers[0]!, expected: peers, latest: null, searches: 0, search: null,
-    requests: [], closeAt: null, late: [], decisions: 0, decision: null, offerAt: 0,
+    leader: peers[0]!,
+    expected: peers,
+    latest: null,
+    searches: 0,
+    search: null,
+    requests: [],
+    closeAt: null,
+    late: [],
+    decisions: 0,
+    decision: null,
+    offerAt: 0,
   };
 }
 
@@ -65,7 +80,12 @@ function wake(turn: Turn): void {
 }
 
 /** `now` is the input's `mono`. */
-export function stepMatchmaking(setup: MatchmakingSetup, state: Matchmaking, input: MatchmakingInput, now: Micros): MatchmakingStep {
+export function stepMatchmaking(
+  setup: MatchmakingSetup,
+  state: Matchmaking,
+  input: MatchmakingInput,
+  now: Micros,
+): MatchmakingStep {
   const turn = new Turn(setup, state, now);
   if (input.type === 'seek') seek(turn, input.step, input.profile, input.candidates);
   else if (input.type === 'stop') withdraw(turn);

@@ -1,4 +1,7 @@
-/** Messages by which peers form a group. A step without faults costs each follower one `GroupAsked` and one `GroupFormed`. */
+/**
+ * Messages by which peers form a group. A step without faults costs each follower one `GroupAsked` and one
+ * `GroupFormed`.
+ */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { CountSchema, defineMessage, listOf, NodeIdSchema } from '../../define.ts';
@@ -25,12 +28,25 @@ export type Group = {
   readonly step: number;
   /** The same list at every member, in the order of `MatchmakingSetup.peers`. */
   readonly members: readonly Member[];
-  /** Peers that asked with an earlier step or another digest. They need the state after this step, and the next group waits for them. */
+  /**
+   * Peers that asked with an earlier step or another digest. They need the state after this step, and the next group
+   * waits for them.
+   */
   readonly behind: readonly NodeId[];
 };
 
-/** `ticket` names one search of the sender. `silent` lists the leaders that did not answer it, and `again` asks for a sign of life. */
-export type GroupAsked = { kind: 'GroupAsked'; ticket: string; step: number; profile: Profile; silent: readonly NodeId[]; again: boolean };
+/**
+ * `ticket` names one search of the sender. `silent` lists the leaders that did not answer it, and `again` asks for a
+ * sign of life.
+ */
+export type GroupAsked = {
+  kind: 'GroupAsked';
+  ticket: string;
+  step: number;
+  profile: Profile;
+  silent: readonly NodeId[];
+  again: boolean;
+};
 export type GroupWithdrawn = { kind: 'GroupWithdrawn'; ticket: string };
 /** The leader is alive, and holds the request. */
 export type GroupPending = { kind: 'GroupPending'; ticket: string };
@@ -52,7 +68,14 @@ export type GroupRefused = {
 /** The sender leads, and has missed the receiver. */
 export type GroupOffered = { kind: 'GroupOffered' };
 
-export type MatchmakingMessage = GroupAsked | GroupWithdrawn | GroupPending | GroupRedirected | GroupFormed | GroupRefused | GroupOffered;
+export type MatchmakingMessage =
+  | GroupAsked
+  | GroupWithdrawn
+  | GroupPending
+  | GroupRedirected
+  | GroupFormed
+  | GroupRefused
+  | GroupOffered;
 
 const text = (lengthMax: number) => Schema.String.check(Schema.isMaxLength(lengthMax));
 const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }));
@@ -64,7 +87,10 @@ const exact = { exact: true };
 
 export const matchmakingMessages = [
   defineMessage(
-    'GroupAsked', { ticket, step: CountSchema, profile: Schema.Struct(profile), silent: Peers, again: Schema.Boolean }, ['ticket'], exact,
+    'GroupAsked',
+    { ticket, step: CountSchema, profile: Schema.Struct(profile), silent: Peers, again: Schema.Boolean },
+    ['ticket'],
+    exact,
   ),
   defineMessage('GroupWithdrawn', { ticket }, ['ticket']),
   defineMessage('GroupPending', { ticket }, ['ticket']),

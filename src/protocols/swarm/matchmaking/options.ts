@@ -1,7 +1,6 @@
 /** What a scenario may set about groups. The section of the role that forms groups includes these keys. */
 import * as Schema from 'effect/Schema';
-import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { leastUpdates, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { between, SectionRefused } from '../../define.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { groupSizeMax, peersMax } from './messages.ts';
@@ -9,10 +8,22 @@ import { groupSizeMax, peersMax } from './messages.ts';
 const Wait = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' }));
 
 export const matchmakingWords = {
-  minGroup: described(withDefault(between(1, groupSizeMax), 2), 'The fewest members of a group. A majority of the peers rules out a fork.'),
-  maxGroup: described(withDefault(between(1, groupSizeMax), groupSizeMax), 'The most members of a group. More peers form several groups.'),
-  groupWait: described(withDefault(Wait, '5s'), 'How long a leader waits for expected peers, once a step is asked for.'),
-  requestTimeout: described(withDefault(Wait, '1s'), 'When a peer repeats its request. After three silent waits it asks the next leader.'),
+  minGroup: described(
+    withDefault(between(1, groupSizeMax), 2),
+    'The fewest members of a group. A majority of the peers rules out a fork.',
+  ),
+  maxGroup: described(
+    withDefault(between(1, groupSizeMax), groupSizeMax),
+    'The most members of a group. More peers form several groups.',
+  ),
+  groupWait: described(
+    withDefault(Wait, '5s'),
+    'How long a leader waits for expected peers, once a step is asked for.',
+  ),
+  requestTimeout: described(
+    withDefault(Wait, '1s'),
+    'When a peer repeats its request. After three silent waits it asks the next leader.',
+  ),
 };
 
 export type MatchmakingOptions = Schema.Struct.Type<typeof matchmakingWords>;
@@ -20,10 +31,12 @@ export type MatchmakingOptions = Schema.Struct.Type<typeof matchmakingWords>;
 /** The options, and the rule by which a group merges, if that needs a number of members. */
 export type GroupSizes = Pick<MatchmakingOptions, 'minGroup' | 'maxGroup'> & { readonly rule?: AggregationRule };
 
-export const leastMembers = ({ minGroup, rule }: GroupSizes): number => Math.max(minGroup, rule === undefined ? 1 : leastUpdates(rule));
+export const leastMembers = ({ minGroup, rule }: GroupSizes): number =>
+  Math.max(minGroup, rule === undefined ? 1 : leastUpdates(rule));
 
 /** How many requests may be false. */
-export const byzantineOf = ({ rule }: GroupSizes): number => (rule === undefined || rule.name === 'mean' ? 0 : rule.byzantine);
+export const byzantineOf = ({ rule }: GroupSizes): number =>
+  rule === undefined || rule.name === 'mean' ? 0 : rule.byzantine;
 
 /** Why `count` peers are too few for a group, with the calculation. */
 export function shortfallOf({ minGroup, rule }: GroupSizes, count: number): string {
@@ -34,6 +47,8 @@ export function shortfallOf({ minGroup, rule }: GroupSizes, count: number): stri
 export function checkGroupSizes(sizes: GroupSizes, peers: number): void {
   const least = leastMembers(sizes);
   if (peers > peersMax) throw new SectionRefused(`has ${peers} peers, and at most ${peersMax} can form groups`, []);
-  if (sizes.maxGroup < least) throw new SectionRefused(`is too small: ${shortfallOf(sizes, sizes.maxGroup)}. Raise it`, ['maxGroup']);
-  if (peers < least) throw new SectionRefused(`has too few peers for a group (${peers}): ${shortfallOf(sizes, peers)}. Add peers`, []);
+  if (sizes.maxGroup < least)
+    throw new SectionRefused(`is too small: ${shortfallOf(sizes, sizes.maxGroup)}. Raise it`, ['maxGroup']);
+  if (peers < least)
+    throw new SectionRefused(`has too few peers for a group (${peers}): ${shortfallOf(sizes, peers)}. Add peers`, []);
 }

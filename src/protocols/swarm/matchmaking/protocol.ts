@@ -1,7 +1,6 @@
 /** The matchmaking protocol, and what holds of every group. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import { matchmakingMessages } from './messages.ts';
@@ -18,15 +17,20 @@ const membersAgree: Property<Record<NodeId, Seen>> = {
   observe(last, observation) {
     const { node, sequence, at } = observation;
     const joined = observation.data as Joined;
-    const wordsOf = ({ group, step, members }: Joined): string => `joined ${group} for step ${step} with ${members.join(', ')}`;
-    const conflicts = (peer: NodeId): boolean => (peer === node
-      ? last[peer]!.ticket === joined.ticket
-      : last[peer]!.group === joined.group && wordsOf(last[peer]!) !== wordsOf(joined));
+    const wordsOf = ({ group, step, members }: Joined): string =>
+      `joined ${group} for step ${step} with ${members.join(', ')}`;
+    const conflicts = (peer: NodeId): boolean =>
+      peer === node
+        ? last[peer]!.ticket === joined.ticket
+        : last[peer]!.group === joined.group && wordsOf(last[peer]!) !== wordsOf(joined);
     const other = Object.keys(last).sort().find(conflicts);
     const earlier = other === undefined ? undefined : last[other];
     last[node] = { ...joined, sequence, at };
     if (other === undefined || earlier === undefined) return satisfied;
-    const because = other === node ? `${node} joined two groups in one search` : `${node} and ${other} differ on the group ${joined.group}`;
+    const because =
+      other === node
+        ? `${node} joined two groups in one search`
+        : `${node} and ${other} differ on the group ${joined.group}`;
     const first = { sequence: earlier.sequence, at: earlier.at, node: other, words: wordsOf(earlier) };
     return violated(because, first, factOf(observation, wordsOf(joined)));
   },
@@ -39,7 +43,8 @@ export const matchmakingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any peer: the next one leads. Each side of a partition forms groups if it has enough peers',
-    byzantine: 'as many followers as the rule does; a Byzantine leader can prevent groups, leave peers out, or give them different lists',
+    byzantine:
+      'as many followers as the rule does; a Byzantine leader can prevent groups, leave peers out, or give them different lists',
     liars: ['swarm-peer'],
   },
   messages: matchmakingMessages,

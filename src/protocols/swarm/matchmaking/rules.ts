@@ -1,8 +1,7 @@
 /** How a leader divides the requests that it holds into groups, and what it answers to each. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { GroupFormed, GroupRefused, Profile } from './messages.ts';
-import { byzantineOf, leastMembers } from './options.ts';
-import type { GroupSizes } from './options.ts';
+import { byzantineOf, leastMembers, type GroupSizes } from './options.ts';
 
 export type Request = {
   readonly peer: NodeId;
@@ -28,12 +27,17 @@ export type Decision = {
 
 export const peersOf = (items: readonly { readonly peer: NodeId }[]): NodeId[] => items.map(({ peer }) => peer);
 
-const matches = (a: Request) => (b: Request): boolean => a.step === b.step && a.profile.digest === b.profile.digest;
+const matches =
+  (a: Request) =>
+  (b: Request): boolean =>
+    a.step === b.step && a.profile.digest === b.profile.digest;
 
 /** The requests by step and digest: the highest step first, then the largest set. */
 function cohortsOf(requests: readonly Request[]): Request[][] {
   const firsts = requests.filter((one) => requests.find(matches(one)) === one);
-  return firsts.map((first) => requests.filter(matches(first))).sort((a, b) => b[0]!.step - a[0]!.step || b.length - a.length);
+  return firsts
+    .map((first) => requests.filter(matches(first)))
+    .sort((a, b) => b[0]!.step - a[0]!.step || b.length - a.length);
 }
 
 /** The first cohort that is large enough, so that a peer that ran ahead alone holds up no others. */
@@ -42,8 +46,8 @@ export function readyOf(sizes: GroupSizes, requests: readonly Request[]): Reques
 }
 
 /**
- * The fewest groups, of nearly equal size. Peers are left out only if groups with all of them would be too small. The cuts move with
- * the step, so that groups mix and a different peer is left out each time.
+ * The fewest groups, of nearly equal size. Peers are left out only if groups with all of them would be too small. The
+ * cuts move with the step, so that groups mix and a different peer is left out each time.
  */
 export function divided<Item>(sizes: GroupSizes, ready: readonly Item[], step: number): Item[][] {
   const { length } = ready;
@@ -55,14 +59,27 @@ export function divided<Item>(sizes: GroupSizes, ready: readonly Item[], step: n
 }
 
 export function behindAnswer(ticket: string, { step, members }: Latest): GroupRefused {
-  return { kind: 'GroupRefused', ticket, reason: 'behind', step: Math.min(step + 1, Number.MAX_SAFE_INTEGER), ready: members, missing: [] };
+  return {
+    kind: 'GroupRefused',
+    ticket,
+    reason: 'behind',
+    step: Math.min(step + 1, Number.MAX_SAFE_INTEGER),
+    ready: members,
+    missing: [],
+  };
 }
 
 export function answerOf(sizes: GroupSizes, decision: Decision, request: Request): GroupFormed | GroupRefused {
   const { requests, late, missing, latest } = decision;
   const { peer, ticket } = request;
-  const refused = (reason: GroupRefused['reason'], like: Request): GroupRefused =>
-    ({ kind: 'GroupRefused', ticket, reason, step: like.step, ready: peersOf(requests.filter(matches(like))), missing });
+  const refused = (reason: GroupRefused['reason'], like: Request): GroupRefused => ({
+    kind: 'GroupRefused',
+    ticket,
+    reason,
+    step: like.step,
+    ready: peersOf(requests.filter(matches(like))),
+    missing,
+  });
   const ready = readyOf(sizes, requests);
   if (ready === undefined) {
     const first = cohortsOf(requests).find(({ length }) => length > byzantineOf(sizes))?.[0];

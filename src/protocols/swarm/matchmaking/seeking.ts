@@ -1,4 +1,7 @@
-/** The half of a peer that asks for a group. It has one request under way, and takes an answer only from the peer that it asked. */
+/**
+ * The half of a peer that asks for a group. It has one request under way, and takes an answer only from the peer that
+ * it asked.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import type { GroupFormed, GroupRefused, Profile } from './messages.ts';
@@ -11,7 +14,9 @@ const repeatsMax = 2;
 
 function ask(turn: Turn, search: Omit<Search, 'repeatAt'>): void {
   const { ticket, step, profile, asked, silent, repeats } = search;
-  turn.set({ search: { ...search, repeatAt: asked === turn.setup.self ? null : turn.now + turn.setup.requestTimeout } });
+  turn.set({
+    search: { ...search, repeatAt: asked === turn.setup.self ? null : turn.now + turn.setup.requestTimeout },
+  });
   turn.send(asked, { kind: 'GroupAsked', ticket, step, profile, silent, again: repeats > 0 });
 }
 
@@ -48,7 +53,8 @@ export function repeatOrMoveOn(turn: Turn, search: Search): void {
 
 /** A redirection leads to an earlier peer that has not been silent, so every chain of them ends. */
 export function followRedirection(turn: Turn, search: Search, leader: NodeId): void {
-  if (!turn.precedes(leader, search.asked) || search.silent.includes(leader)) return turn.reject('groupRedirectionInvalid', search.asked);
+  if (!turn.precedes(leader, search.asked) || search.silent.includes(leader))
+    return turn.reject('groupRedirectionInvalid', search.asked);
   turn.set({ leader });
   ask(turn, { ...search, asked: leader, repeats: 0 });
 }
@@ -57,13 +63,27 @@ export function join(turn: Turn, search: Search, { group, others }: GroupFormed)
   const { setup } = turn;
   const members = peersOf(group.members);
   const fits = members.length >= leastMembers(setup) && members.length <= setup.maxGroup;
-  const isValid = fits && group.step === search.step && members.includes(setup.self) && turn.ordered(members).length === members.length;
+  const isValid =
+    fits &&
+    group.step === search.step &&
+    members.includes(setup.self) &&
+    turn.ordered(members).length === members.length;
   if (!isValid) return turn.reject('groupInvalid', search.asked);
   turn.set({ search: null });
   if (search.asked !== setup.self) {
-    turn.set({ latest: { step: group.step, members }, late: [], expected: turn.ordered([...members, ...group.behind, ...others]) });
+    turn.set({
+      latest: { step: group.step, members },
+      late: [],
+      expected: turn.ordered([...members, ...group.behind, ...others]),
+    });
   }
-  turn.observe('group-joined', { group: group.id, step: group.step, ticket: search.ticket, leader: search.asked, members });
+  turn.observe('group-joined', {
+    group: group.id,
+    step: group.step,
+    ticket: search.ticket,
+    leader: search.asked,
+    members,
+  });
   turn.outcome = { type: 'formed', group };
 }
 
@@ -74,7 +94,8 @@ function listed(peers: readonly NodeId[]): string {
 function wordsOf(setup: MatchmakingSetup, search: Search, { reason, step, ready, missing }: GroupRefused): string {
   if (reason === 'behind') return `this peer is behind: take the state for step ${step} from ${listed(ready)}`;
   const count = `${counted(ready.length, 'peer')} ready (${listed(ready)})`;
-  if (reason === 'full') return `${count}, and groups of ${leastMembers(setup)} to ${setup.maxGroup} leave no place for this one`;
+  if (reason === 'full')
+    return `${count}, and groups of ${leastMembers(setup)} to ${setup.maxGroup} leave no place for this one`;
   const absent = [...new Set([...search.silent, ...missing])];
   return `only ${count}, but ${shortfallOf(setup, ready.length)}${absent.length === 0 ? '' : `; nothing came from ${listed(absent)}`}`;
 }

@@ -8,12 +8,15 @@ import type { GroupSizes, MatchmakingOptions } from './options.ts';
 import type { Decision, Latest, Request } from './rules.ts';
 
 /** What does not change while a peer runs. */
-export type MatchmakingSetup = MatchmakingOptions & GroupSizes & {
-  readonly self: NodeId;
-  readonly incarnation: number;
-  /** All peers, `self` included, in one order that all share, such as that of their ids. The first that answers leads. */
-  readonly peers: readonly NodeId[];
-};
+export type MatchmakingSetup = MatchmakingOptions &
+  GroupSizes & {
+    readonly self: NodeId;
+    readonly incarnation: number;
+    /**
+     * All peers, `self` included, in one order that all share, such as that of their ids. The first that answers leads.
+     */
+    readonly peers: readonly NodeId[];
+  };
 
 export type Search = {
   readonly ticket: string;
@@ -49,7 +52,12 @@ export type Matchmaking = {
 /** How a search ends. `words` says why no group formed. */
 export type MatchmakingOutcome =
   | { readonly type: 'formed'; readonly group: Group }
-  | { readonly type: GroupRefused['reason']; readonly step: number; readonly peers: readonly NodeId[]; readonly words: string };
+  | {
+      readonly type: GroupRefused['reason'];
+      readonly step: number;
+      readonly peers: readonly NodeId[];
+      readonly words: string;
+    };
 
 export type MatchmakingCommand = SendCommand | RecordCommand | RejectCommand;
 

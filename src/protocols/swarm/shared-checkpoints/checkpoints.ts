@@ -1,20 +1,28 @@
 /**
  * Shared checkpoints as a pure function of state and input, which a role embeds.
  *
- * Peers that hold the same state each compute the same shares and manifest (information dispersal: M. Rabin, JACM 1989, with the
- * fingerprints of H. Krawczyk, PODC 1993), so each saves its own share and sends only an announcement.
+ * Peers that hold the same state each compute the same shares and manifest (information dispersal: M. Rabin, JACM 1989,
+ * with the fingerprints of H. Krawczyk, PODC 1993), so each saves its own share and sends only an announcement.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { HostEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { beginFetch, finishJoin, hearOffers, hearShare, tickFetch } from './fetching.ts';
-import { finishCut, finishSave, giveShare, hearSaved, keepState, lend, recordPrefix, restore, tickHolder } from './holding.ts';
+import {
+  finishCut,
+  finishSave,
+  giveShare,
+  hearSaved,
+  keepState,
+  lend,
+  recordPrefix,
+  restore,
+  tickHolder,
+} from './holding.ts';
 import type { CheckpointMessage } from './messages.ts';
 import type { CheckpointOptions } from './options.ts';
-import { refuse, say, without } from './state.ts';
-import type { Checkpoints, Turn } from './state.ts';
-import { cutTask, joinTask } from './tasks.ts';
-import type { Cut, Joined } from './tasks.ts';
+import { refuse, say, without, type Checkpoints, type Turn } from './state.ts';
+import { cutTask, joinTask, type Cut, type Joined } from './tasks.ts';
 
 export type CheckpointInput =
   /** After each step. All of `holders` must give the same values. */
@@ -29,43 +37,70 @@ export type CheckpointInput =
 
 export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options: CheckpointOptions): Checkpoints {
   return {
-    self, peers: without(peers, self), options,
-    held: [], lent: [], early: {}, cuts: [], last: null, served: {}, request: 0, search: null, wasDamaged: false,
+    self,
+    peers: without(peers, self),
+    options,
+    held: [],
+    lent: [],
+    early: {},
+    cuts: [],
+    last: null,
+    served: {},
+    request: 0,
+    search: null,
+    wasDamaged: false,
   };
 }
 
 export const needsTicks = ({ search, lent, served, held }: Checkpoints): boolean =>
-  search !== null || lent.length > 0 || Object.keys(served).length > 0 || held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
+  search !== null ||
+  lent.length > 0 ||
+  Object.keys(served).length > 0 ||
+  held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
 
 function hear(turn: Turn, from: NodeId, message: CheckpointMessage): void {
-  if (!turn.state.peers.includes(from)) return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);
+  if (!turn.state.peers.includes(from))
+    return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);
   switch (message.kind) {
-    case 'CheckpointShareSaved': return hearSaved(turn, from, message);
-    case 'CheckpointsWanted': return say(turn, [from], { kind: 'CheckpointsOffered', request: message.request, offers: lend(turn) });
-    case 'CheckpointsOffered': return hearOffers(turn, from, message);
-    case 'CheckpointShareWanted': return giveShare(turn, from, message.id);
-    case 'CheckpointShareGiven': return hearShare(turn, from, message.id, message);
-    case 'CheckpointShareGone': return hearShare(turn, from, message.id, null);
+    case 'CheckpointShareSaved':
+      return hearSaved(turn, from, message);
+    case 'CheckpointsWanted':
+      return say(turn, [from], { kind: 'CheckpointsOffered', request: message.request, offers: lend(turn) });
+    case 'CheckpointsOffered':
+      return hearOffers(turn, from, message);
+    case 'CheckpointShareWanted':
+      return giveShare(turn, from, message.id);
+    case 'CheckpointShareGiven':
+      return hearShare(turn, from, message.id, message);
+    case 'CheckpointShareGone':
+      return hearShare(turn, from, message.id, null);
   }
 }
 
 function take(turn: Turn, input: CheckpointInput): void {
   switch (input.type) {
-    case 'keep': return keepState(turn, input);
-    case 'fetch': return beginFetch(turn, input.stepMin);
-    case 'message': return hear(turn, input.from, input.message);
-    case 'restored': return restore(turn, input.records, input.damaged);
+    case 'keep':
+      return keepState(turn, input);
+    case 'fetch':
+      return beginFetch(turn, input.stepMin);
+    case 'message':
+      return hear(turn, input.from, input.message);
+    case 'restored':
+      return restore(turn, input.records, input.damaged);
     case 'tick':
       tickHolder(turn);
       return tickFetch(turn);
     case 'saved':
     case 'saveFailed':
-      if (input.key === recordPrefix + input.ticket) finishSave(turn, input.ticket, input.type === 'saved' ? null : input.reason);
+      if (input.key === recordPrefix + input.ticket)
+        finishSave(turn, input.ticket, input.type === 'saved' ? null : input.reason);
       return;
     case 'computed':
     case 'computeFailed':
-      if (input.task === cutTask.name) finishCut(turn, input.type === 'computed' ? (input.result as Cut) : input.reason);
-      if (input.task === joinTask.name) finishJoin(turn, input.type === 'computed' ? (input.result as Joined) : input.reason);
+      if (input.task === cutTask.name)
+        finishCut(turn, input.type === 'computed' ? (input.result as Cut) : input.reason);
+      if (input.task === joinTask.name)
+        finishJoin(turn, input.type === 'computed' ? (input.result as Joined) : input.reason);
   }
 }
 

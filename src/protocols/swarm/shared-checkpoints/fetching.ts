@@ -1,16 +1,27 @@
-/** A peer that takes the state from the shares. Each attempt asks all peers for their offers, and then some of them for their shares. */
-import { compareNodeIds } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+/**
+ * A peer that takes the state from the shares. Each attempt asks all peers for their offers, and then some of them for
+ * their shares.
+ */
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { sharesOf } from './holding.ts';
 import type { CheckpointShareGiven, CheckpointsOffered } from './messages.ts';
-import { candidatesOf } from './offers.ts';
-import type { Candidate } from './offers.ts';
+import { candidatesOf, type Candidate } from './offers.ts';
 import { neededOf, thirdOf } from './rules.ts';
-import { change, note, refuse, say, shareTicksOf, without } from './state.ts';
-import type { Checkpoints, Fetched, Search, Target, Turn } from './state.ts';
-import { joinTask } from './tasks.ts';
-import type { GivenShare, Joined, JoinInput } from './tasks.ts';
+import {
+  change,
+  note,
+  refuse,
+  say,
+  shareTicksOf,
+  without,
+  type Checkpoints,
+  type Fetched,
+  type Search,
+  type Target,
+  type Turn,
+} from './state.ts';
+import { joinTask, type GivenShare, type Joined, type JoinInput } from './tasks.ts';
 
 function update(turn: Turn, fields: Partial<Search>): Search {
   const search = { ...turn.state.search!, ...fields };
@@ -44,7 +55,9 @@ function signOf({ wasDamaged }: Checkpoints, incomplete: Candidate | undefined):
 /** A fetch under way goes on. */
 export function beginFetch(turn: Turn, stepMin: number): void {
   if (turn.state.search !== null) return;
-  change(turn, { search: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [], doubted: [] } });
+  change(turn, {
+    search: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [], doubted: [] },
+  });
   askForOffers(turn);
 }
 
@@ -59,7 +72,10 @@ function askForOffers(turn: Turn): void {
   choose(turn);
 }
 
-/** A complete checkpoint has a voucher outside any silent third, so the peer need not wait for that third if the newest offer holds. */
+/**
+ * A complete checkpoint has a voucher outside any silent third, so the peer need not wait for that third if the newest
+ * offer holds.
+ */
 function choose(turn: Turn): void {
   const { peers, options } = turn.state;
   const search = turn.state.search!;
@@ -73,23 +89,36 @@ function choose(turn: Turn): void {
   const complete = candidates.filter(({ offer }) => offer.isComplete);
   const isLast = search.attempt >= options.attempts;
   const [newest] = candidates;
-  if (complete.length === 0 && (haveMostAnswered || isLast)) findNone(turn, newest?.offer.step ?? 0, signOf(turn.state, newest));
+  if (complete.length === 0 && (haveMostAnswered || isLast))
+    findNone(turn, newest?.offer.step ?? 0, signOf(turn.state, newest));
   else if (isLast) conclude(turn, complete, silent);
   else if (isOver) askForOffers(turn);
 }
 
-/** A third must not keep a new swarm from starting, so a claim is refused if all other peers deny it and the own disk shows no loss. */
+/**
+ * A third must not keep a new swarm from starting, so a claim is refused if all other peers deny it and the own disk
+ * shows no loss.
+ */
 function conclude(turn: Turn, complete: readonly Candidate[], silent: number): void {
   const { self, peers, wasDamaged } = turn.state;
-  const credible = complete.find(({ vouchers }) => vouchers.includes(self) || vouchers.length + silent > thirdOf(peers.length + 1));
-  const { offer: { step }, lacks } = credible ?? complete[0]!;
+  const credible = complete.find(
+    ({ vouchers }) => vouchers.includes(self) || vouchers.length + silent > thirdOf(peers.length + 1),
+  );
+  const {
+    offer: { step },
+    lacks,
+  } = credible ?? complete[0]!;
   if (credible !== undefined || wasDamaged) return lose(turn, step, lacks!);
   refuse(turn, 'unvouchedCheckpoint', `two thirds of the peers do not know the checkpoint of step ${step}: ${lacks!}`);
-  findNone(turn, step, `too few peers know the checkpoint of step ${step}. Either it is forged, or the others have lost their disks`);
+  findNone(
+    turn,
+    step,
+    `too few peers know the checkpoint of step ${step}. Either it is forged, or the others have lost their disks`,
+  );
 }
 
 const gotOf = ({ got, target }: Search): readonly GivenShare[] =>
-  (got !== null && got.manifest.blob === target?.offer.id ? got.shares : []);
+  got !== null && got.manifest.blob === target?.offer.id ? got.shares : [];
 
 function aimAt(turn: Turn, { offer, vouchers }: Candidate): void {
   const { self } = turn.state;
@@ -103,8 +132,14 @@ function aimAt(turn: Turn, { offer, vouchers }: Candidate): void {
   advance(turn, { spare: without(inTurn, ...gotOf(turn.state.search!).map(({ from }) => from)) });
 }
 
-function addShare(turn: Turn, from: NodeId, { manifest, share }: Pick<CheckpointShareGiven, 'manifest' | 'share'>): void {
-  update(turn, { got: { manifest, shares: [...gotOf(turn.state.search!).filter((one) => one.from !== from), { from, share }] } });
+function addShare(
+  turn: Turn,
+  from: NodeId,
+  { manifest, share }: Pick<CheckpointShareGiven, 'manifest' | 'share'>,
+): void {
+  update(turn, {
+    got: { manifest, shares: [...gotOf(turn.state.search!).filter((one) => one.from !== from), { from, share }] },
+  });
 }
 
 /** Changes the target, then joins its shares or asks for those that are missing. */
@@ -112,7 +147,12 @@ function advance(turn: Turn, fields: Partial<Target>): void {
   const target = { ...turn.state.search!.target!, ...fields };
   const search = update(turn, { target });
   if (target.isJoining) return;
-  const { offer: { step, id, holders }, spare, awaited, late } = target;
+  const {
+    offer: { step, id, holders },
+    spare,
+    awaited,
+    late,
+  } = target;
   const [shares, needed] = [gotOf(search), neededOf(holders)];
   if (shares.length >= needed) {
     const input: JoinInput = { step, holders, manifest: search.got!.manifest, shares: shares.slice(0, needed) };
@@ -123,24 +163,35 @@ function advance(turn: Turn, fields: Partial<Target>): void {
   if (asked.length > 0) {
     say(turn, asked, { kind: 'CheckpointShareWanted', id });
     const ticksLeft = 1 + shareTicksOf(turn.state.options) * (1 << (search.attempt - 1));
-    update(turn, { ticksLeft, target: { ...target, spare: without(spare, ...asked), awaited: [...awaited, ...asked] } });
+    update(turn, {
+      ticksLeft,
+      target: { ...target, spare: without(spare, ...asked), awaited: [...awaited, ...asked] },
+    });
   } else if (awaited.length === 0 && (late.length === 0 || search.ticksLeft === 0)) {
     const other = doubtHolders(turn, id);
     if (other !== undefined) aimAt(turn, other);
-    else giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
+    else
+      giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
   }
 }
 
 /**
- * Doubts those that kept their share of `id` back, and returns a checkpoint that needs no doubted peer. Otherwise one holder could offer
- * the share that an incomplete checkpoint lacks, and so hide the complete one. Each further failure doubts a further peer, so this ends.
+ * Doubts those that kept their share of `id` back, and returns a checkpoint that needs no doubted peer. Otherwise one
+ * holder could offer the share that an incomplete checkpoint lacks, and so hide the complete one. Each further failure
+ * doubts a further peer, so this ends.
  */
 function doubtHolders(turn: Turn, id: string): Candidate | undefined {
   const before = turn.state.search!;
-  const offering = Object.keys(before.offers).sort().filter((node) => before.offers[node]!.some((offer) => offer.id === id));
-  const doubted = [...before.doubted, ...without(offering, ...before.doubted, ...gotOf(before).map(({ from }) => from))];
-  return candidatesOf(turn.state, update(turn, { doubted }))
-    .find(({ offer, vouchers, lacks }) => lacks === null && without(vouchers, ...doubted).length >= neededOf(offer.holders));
+  const offering = Object.keys(before.offers)
+    .sort()
+    .filter((node) => before.offers[node]!.some((offer) => offer.id === id));
+  const doubted = [
+    ...before.doubted,
+    ...without(offering, ...before.doubted, ...gotOf(before).map(({ from }) => from)),
+  ];
+  return candidatesOf(turn.state, update(turn, { doubted })).find(
+    ({ offer, vouchers, lacks }) => lacks === null && without(vouchers, ...doubted).length >= neededOf(offer.holders),
+  );
 }
 
 function giveUpTarget(turn: Turn, lacks: string): void {
@@ -161,7 +212,10 @@ export function hearOffers(turn: Turn, from: NodeId, { request, offers }: Checkp
 function shun(turn: Turn, name: string, reason: string, words: string): void {
   const { shunned, got, target } = turn.state.search!;
   refuse(turn, reason, `checkpoint of step ${target!.offer.step}: ${words}`);
-  update(turn, { shunned: [...shunned, name], got: got && { ...got, shares: got.shares.filter(({ from }) => from !== name) } });
+  update(turn, {
+    shunned: [...shunned, name],
+    got: got && { ...got, shares: got.shares.filter(({ from }) => from !== name) },
+  });
 }
 
 /** `given` is null if the holder no longer has its share. */
@@ -169,7 +223,8 @@ export function hearShare(turn: Turn, from: NodeId, id: string, given: Checkpoin
   const target = turn.state.search?.target;
   if (target?.offer.id !== id || ![...target.awaited, ...target.late].includes(from)) return;
   if (given?.manifest.blob === id) addShare(turn, from, given);
-  else if (given !== null) shun(turn, from, 'forgedManifest', `${from} gave another manifest than the one that the holders vouch for`);
+  else if (given !== null)
+    shun(turn, from, 'forgedManifest', `${from} gave another manifest than the one that the holders vouch for`);
   advance(turn, { awaited: without(target.awaited, from), late: without(target.late, from) });
 }
 
@@ -180,7 +235,7 @@ export function finishJoin(turn: Turn, result: Joined | string): void {
   const { step, id } = target.offer;
   if (typeof result === 'string') {
     if (result !== deviceFailed) shun(turn, id, 'forgedCheckpoint', result);
-    giveUpTarget(turn, result === deviceFailed ? 'this peer\'s device failed to join its shares' : result);
+    giveUpTarget(turn, result === deviceFailed ? "this peer's device failed to join its shares" : result);
   } else if ('refused' in result) {
     for (const { from, reason, words } of result.refused) shun(turn, from, reason, words);
     advance(turn, { isJoining: false });

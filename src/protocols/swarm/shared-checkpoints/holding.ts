@@ -1,26 +1,42 @@
-/** A holder: it cuts and saves its share, announces it, drops what a complete checkpoint replaces, and serves peers that fetch. */
+/**
+ * A holder: it cuts and saves its share, announces it, drops what a complete checkpoint replaces, and serves peers that
+ * fetch.
+ */
 import * as Schema from 'effect/Schema';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { between, BlobRefSchema, CountSchema, DigestSchema } from '../../define.ts';
-import { holdersMax, keptMax } from './messages.ts';
-import type { CheckpointShareSaved, Offer } from './messages.ts';
-import { compareCheckpoints, quorumOf } from './rules.ts';
-import type { CheckpointName } from './rules.ts';
-import { change, note, refuse, say, shareTicksOf, without } from './state.ts';
-import type { Checkpoints, Held, Share, Turn } from './state.ts';
-import { cutTask, storedVersion } from './tasks.ts';
-import type { Cut, CutInput } from './tasks.ts';
+import { holdersMax, keptMax, type CheckpointShareSaved, type Offer } from './messages.ts';
+import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
+import {
+  change,
+  note,
+  refuse,
+  say,
+  shareTicksOf,
+  without,
+  type Checkpoints,
+  type Held,
+  type Share,
+  type Turn,
+} from './state.ts';
+import { cutTask, storedVersion, type Cut, type CutInput } from './tasks.ts';
 
 export const recordPrefix = 'shared-checkpoint/';
-/** Names the last complete checkpoint. A share's own record is never written twice, because a torn write would destroy it. */
+/**
+ * Names the last complete checkpoint. A share's own record is never written twice, because a torn write would destroy
+ * it.
+ */
 const completeKey = `${recordPrefix}complete`;
 
 const version = Schema.Literal(storedVersion);
 const ShareRecord = Schema.Struct({
-  version, step: CountSchema, holders: between(1, holdersMax), manifest: BlobRefSchema, share: BlobRefSchema,
+  version,
+  step: CountSchema,
+  holders: between(1, holdersMax),
+  manifest: BlobRefSchema,
+  share: BlobRefSchema,
 });
 const CompleteRecord = Schema.Struct({ version, step: CountSchema, id: DigestSchema });
 const [acceptsShare, acceptsComplete] = [acceptanceOf(ShareRecord, 'refused'), acceptanceOf(CompleteRecord, 'refused')];
@@ -51,16 +67,33 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
   const mark = records[completeKey];
   const complete = isCompleteRecord(mark) ? mark : undefined;
   const held: Held[] = [];
-  for (const key of Object.keys(records).filter((name) => name.startsWith(recordPrefix)).sort()) {
+  for (const key of Object.keys(records)
+    .filter((name) => name.startsWith(recordPrefix))
+    .sort()) {
     const record = records[key];
     if (isShareRecord(record)) {
       const { step, holders, manifest, share } = record;
       const [id, isComplete] = [manifest.blob, manifest.blob === complete?.id];
-      held.push({ step, id, holders, manifest, share, isComplete, isSaved: true, others: [], confirmed: [], ticksLeft: 0 });
+      held.push({
+        step,
+        id,
+        holders,
+        manifest,
+        share,
+        isComplete,
+        isSaved: true,
+        others: [],
+        confirmed: [],
+        ticksLeft: 0,
+      });
       // A save may reach the disk although a crash takes its `saved`.
       note(turn, 'checkpoint-share-saved', { step, id, holders });
     } else if (!isCompleteRecord(record)) {
-      refuse(turn, 'unreadableShare', `the record ${key} is not of version ${storedVersion}, and stays as it is: use a later release`);
+      refuse(
+        turn,
+        'unreadableShare',
+        `the record ${key} is not of version ${storedVersion}, and stays as it is: use a later release`,
+      );
       change(turn, { wasDamaged: true });
     }
   }
@@ -75,7 +108,8 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
 
 function startCut(turn: Turn): void {
   const [input] = turn.state.cuts;
-  if (input !== undefined) turn.commands.push({ type: 'compute', task: cutTask.name, key: `step ${input.step}`, input });
+  if (input !== undefined)
+    turn.commands.push({ type: 'compute', task: cutTask.name, key: `step ${input.step}`, input });
 }
 
 /** Of a larger group, the first peers in id order are the holders. */
@@ -90,11 +124,18 @@ export function keepState(turn: Turn, { step, state, holders: group }: CutInput)
   if (cuts.length === 0) startCut(turn);
 }
 
-/** Makes room by the share whose checkpoint is least likely to be complete. For that checkpoint, this peer is one of the lost third. */
+/**
+ * Makes room by the share whose checkpoint is least likely to be complete. For that checkpoint, this peer is one of the
+ * lost third.
+ */
 function evict(turn: Turn): void {
   const worth = ({ isComplete, confirmed, holders }: Held): number => (isComplete ? 1 : confirmed.length / holders);
   while (turn.state.held.length >= turn.state.options.keep) {
-    drop(turn, turn.state.held.reduce((least, one) => (worth(one) < worth(least) ? one : least)), 'evicted');
+    drop(
+      turn,
+      turn.state.held.reduce((least, one) => (worth(one) < worth(least) ? one : least)),
+      'evicted',
+    );
   }
 }
 
@@ -116,7 +157,8 @@ export function finishCut(turn: Turn, result: Cut | string): void {
   const [input, ...cuts] = turn.state.cuts;
   if (input === undefined) return;
   change(turn, { cuts });
-  if (typeof result === 'string') refuse(turn, 'checkpointNotCut', `step ${input.step} gets no share from this peer: ${result}`);
+  if (typeof result === 'string')
+    refuse(turn, 'checkpointNotCut', `step ${input.step} gets no share from this peer: ${result}`);
   else saveShare(turn, input, result);
   startCut(turn);
 }
@@ -157,7 +199,8 @@ export function tickHolder(turn: Turn): void {
   for (const { id, isSaved, ticksLeft, others, confirmed } of turn.state.held) {
     if (!isSaved || ticksLeft === 0) continue;
     // The first tick may come at once after the announcement.
-    if (ticksLeft < turn.state.options.attempts) say(turn, without(others, ...confirmed), { kind: 'CheckpointShareSaved', id, asks: true });
+    if (ticksLeft < turn.state.options.attempts)
+      say(turn, without(others, ...confirmed), { kind: 'CheckpointShareSaved', id, asks: true });
     update(turn, id, { ticksLeft: ticksLeft - 1 });
   }
   const lent = turn.state.lent.flatMap((one) => (one.ticksLeft > 1 ? [{ ...one, ticksLeft: one.ticksLeft - 1 }] : []));
@@ -176,9 +219,11 @@ export function lend(turn: Turn): Offer[] {
   const ticksLeft = 2 * shareTicksOf(options) + options.attempts + 1;
   const isHeld = (id: string): boolean => held.some((one) => one.id === id);
   const shares = sharesOf(turn.state).slice(-keptMax);
-  const renewed = shares.filter(({ id }) => isHeld(id)).map(({ step, id, holders, isComplete, manifest, share }) => {
-    return { step, id, holders, isComplete, manifest, share, ticksLeft };
-  });
+  const renewed = shares
+    .filter(({ id }) => isHeld(id))
+    .map(({ step, id, holders, isComplete, manifest, share }) => {
+      return { step, id, holders, isComplete, manifest, share, ticksLeft };
+    });
   change(turn, { lent: [...turn.state.lent.filter(({ id }) => !isHeld(id)), ...renewed].slice(-keptMax) });
   return shares.map(({ step, id, holders, isComplete }) => ({ step, id, holders, isComplete }));
 }
@@ -190,7 +235,8 @@ export function giveShare(turn: Turn, to: NodeId, id: string): void {
   const found = sharesOf(turn.state).find((one) => one.id === id);
   if (found === undefined) return say(turn, [to], { kind: 'CheckpointShareGone', id });
   const count = (turn.state.served[to] ?? 0) + 1;
-  if (count > servedMax) return refuse(turn, 'tooManyShareRequests', `${to} asked for more than ${servedMax} shares within retryAfter`);
+  if (count > servedMax)
+    return refuse(turn, 'tooManyShareRequests', `${to} asked for more than ${servedMax} shares within retryAfter`);
   change(turn, { served: { ...turn.state.served, [to]: count } });
   say(turn, [to], { kind: 'CheckpointShareGiven', id, manifest: found.manifest, share: found.share });
 }

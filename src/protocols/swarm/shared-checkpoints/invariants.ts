@@ -1,20 +1,25 @@
 /** Properties of shared checkpoints. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
-import { compareCheckpoints, quorumOf } from './rules.ts';
-import type { CheckpointName } from './rules.ts';
+import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
 
 /** Who has saved each checkpoint, and the newest that a quorum has saved. */
 type Saves = { savers: Record<string, NodeId[]>; newest: CheckpointName | null };
 
-const isReplaced = (one: CheckpointName, { newest }: Saves): boolean => newest !== null && compareCheckpoints(newest, one) > 0;
+const isReplaced = (one: CheckpointName, { newest }: Saves): boolean =>
+  newest !== null && compareCheckpoints(newest, one) > 0;
 
-/** Judges an honest peer's observation of one kind by who has saved what. An adversary's share counts: it is one of the third. */
+/**
+ * Judges an honest peer's observation of one kind by who has saved what. An adversary's share counts: it is one of the
+ * third.
+ */
 function bySaves(name: string, kind: string, judge: Property<Saves>['observe']): Property<Saves> {
   return {
-    name, kind: 'always', watches: ['checkpoint-share-saved', kind], hearsAdversaries: true,
+    name,
+    kind: 'always',
+    watches: ['checkpoint-share-saved', kind],
+    hearsAdversaries: true,
     start: () => ({ savers: {}, newest: null }),
     observe(saves, observation) {
       if (observation.kind === kind) return observation.honest ? judge(saves, observation) : irrelevant;
@@ -27,21 +32,32 @@ function bySaves(name: string, kind: string, judge: Property<Saves>['observe']):
   };
 }
 
-const completeIsSaved = bySaves('a complete checkpoint survives any third of its holders', 'checkpoint-complete', (saves, observation) => {
-  const { step, id, holders } = observation.data as CheckpointName & { holders: number };
-  const saved = saves.savers[id]?.length ?? 0;
-  if (saved >= quorumOf(holders)) return satisfied;
-  const words = `${observation.node} took the checkpoint of step ${step} as complete`;
-  return violated(`${words} when ${saved} of its ${holders} holders had saved, not ${quorumOf(holders)}`, factOf(observation, words));
-});
+const completeIsSaved = bySaves(
+  'a complete checkpoint survives any third of its holders',
+  'checkpoint-complete',
+  (saves, observation) => {
+    const { step, id, holders } = observation.data as CheckpointName & { holders: number };
+    const saved = saves.savers[id]?.length ?? 0;
+    if (saved >= quorumOf(holders)) return satisfied;
+    const words = `${observation.node} took the checkpoint of step ${step} as complete`;
+    return violated(
+      `${words} when ${saved} of its ${holders} holders had saved, not ${quorumOf(holders)}`,
+      factOf(observation, words),
+    );
+  },
+);
 
-const dropIsSafe = bySaves('a share is dropped only for a newer complete checkpoint', 'checkpoint-share-dropped', (saves, observation) => {
-  const dropped = observation.data as CheckpointName & { reason: string };
-  if (dropped.reason !== 'replaced') return irrelevant;
-  if (isReplaced(dropped, saves)) return satisfied;
-  const words = `${observation.node} dropped its share of step ${dropped.step}`;
-  return violated(`${words} before a newer checkpoint survived any third`, factOf(observation, words));
-});
+const dropIsSafe = bySaves(
+  'a share is dropped only for a newer complete checkpoint',
+  'checkpoint-share-dropped',
+  (saves, observation) => {
+    const dropped = observation.data as CheckpointName & { reason: string };
+    if (dropped.reason !== 'replaced') return irrelevant;
+    if (isReplaced(dropped, saves)) return satisfied;
+    const words = `${observation.node} dropped its share of step ${dropped.step}`;
+    return violated(`${words} before a newer checkpoint survived any third`, factOf(observation, words));
+  },
+);
 
 const takenWasCut: Property<Record<string, boolean>> = {
   name: 'a state from shares is one that an honest peer held',
@@ -55,7 +71,9 @@ const takenWasCut: Property<Record<string, boolean>> = {
       return irrelevant;
     }
     const words = `${observation.node} took a state of step ${step}`;
-    return cut[`${step} ${digest}`] === true ? satisfied : violated(`${words} that no honest peer had`, factOf(observation, words));
+    return cut[`${step} ${digest}`] === true
+      ? satisfied
+      : violated(`${words} that no honest peer had`, factOf(observation, words));
   },
 };
 

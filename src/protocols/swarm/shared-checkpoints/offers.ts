@@ -1,6 +1,5 @@
 /** Which of the offered checkpoints a peer believes. */
-import { inIdOrder } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Offer } from './messages.ts';
 import { compareCheckpoints, neededOf, thirdOf } from './rules.ts';
 import type { Checkpoints, Search } from './state.ts';
@@ -9,7 +8,10 @@ type Vouched = { readonly offer: Offer; readonly vouchers: readonly NodeId[] };
 /** `lacks` says why it cannot be taken, and is null if it can. */
 export type Candidate = Vouched & { readonly lacks: string | null };
 
-/** A manifest names its own holders, so its own threshold does not stop a forger. Silent peers count until the last attempt is over. */
+/**
+ * A manifest names its own holders, so its own threshold does not stop a forger. Silent peers count until the last
+ * attempt is over.
+ */
 function vouchersMinOf({ peers, options }: Checkpoints, { attempt, ticksLeft, offers }: Search): number {
   const counted = attempt >= options.attempts && ticksLeft === 0 ? Object.keys(offers).length : peers.length + 1;
   return options.vouchers ?? Math.max(2, thirdOf(counted) + 1);
@@ -26,7 +28,9 @@ function lackOf(state: Checkpoints, search: Search, { offer: { id, holders }, vo
   return `${least} peers must vouch for it, not ${vouchers.length} (shared-checkpoints.vouchers)`;
 }
 
-/** The offered checkpoints that are new enough, the newest first. Of one step, that with the most vouchers comes first. */
+/**
+ * The offered checkpoints that are new enough, the newest first. Of one step, that with the most vouchers comes first.
+ */
 export function candidatesOf(state: Checkpoints, search: Search): Candidate[] {
   const alike = new Map<string, Vouched>();
   for (const node of inIdOrder(Object.keys(search.offers)).filter((one) => !search.shunned.includes(one))) {
@@ -39,5 +43,8 @@ export function candidatesOf(state: Checkpoints, search: Search): Candidate[] {
   }
   return [...alike.values()]
     .map((vouched) => ({ ...vouched, lacks: lackOf(state, search, vouched) }))
-    .sort((a, b) => b.offer.step - a.offer.step || b.vouchers.length - a.vouchers.length || compareCheckpoints(b.offer, a.offer));
+    .sort(
+      (a, b) =>
+        b.offer.step - a.offer.step || b.vouchers.length - a.vouchers.length || compareCheckpoints(b.offer, a.offer),
+    );
 }

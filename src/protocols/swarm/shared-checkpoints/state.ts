@@ -1,7 +1,13 @@
 /** What a peer knows of shared checkpoints, and the turn that collects the consequences of one input. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ComputeCommand, RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
+import type {
+  ComputeCommand,
+  RecordCommand,
+  RejectCommand,
+  SaveCommand,
+  SendCommand,
+} from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { CheckpointMessage, Offer } from './messages.ts';
 import type { CheckpointOptions } from './options.ts';
@@ -69,7 +75,10 @@ export type Checkpoints = {
   readonly search: Search | null;
 };
 
-/** How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: one is, but too few shares are left. */
+/**
+ * How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: one is, but too few shares are
+ * left.
+ */
 export type Fetched =
   | { readonly type: 'taken'; readonly step: number; readonly state: Value }
   | { readonly type: 'none' }
@@ -97,7 +106,9 @@ export function refuse(turn: Turn, reason: string, words: string): void {
   turn.commands.push({ type: 'reject', reason, data: { words } });
 }
 
-export const without = (nodes: readonly NodeId[], ...others: readonly NodeId[]): NodeId[] => nodes.filter((node) => !others.includes(node));
+export const without = (nodes: readonly NodeId[], ...others: readonly NodeId[]): NodeId[] =>
+  nodes.filter((node) => !others.includes(node));
 
 /** The ticks for which a peer waits for shares in its first attempt. */
-export const shareTicksOf = ({ shareTimeout, retryAfter }: CheckpointOptions): number => Math.ceil(shareTimeout / retryAfter);
+export const shareTicksOf = ({ shareTimeout, retryAfter }: CheckpointOptions): number =>
+  Math.ceil(shareTimeout / retryAfter);

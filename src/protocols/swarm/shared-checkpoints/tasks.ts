@@ -1,17 +1,16 @@
-/** Cuts a state into shares with their manifest, and joins shares to the state. A state is any value; its blobs travel with it. */
+/**
+ * Cuts a state into shares with their manifest, and joins shares to the state. A state is any value; its blobs travel
+ * with it.
+ */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decodeShares, encodeShares, shareBytesOf } from '../../../crypto/erasure-code.ts';
-import { blobBytesIn, forEachBlobRef } from '../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes, toHex } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { compareText } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
+import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { holdersMax, manifestBytesMax } from './messages.ts';
@@ -23,7 +22,10 @@ export const storedVersion = 1;
 const ManifestSchema = Schema.Struct({
   version: Schema.Literal(storedVersion),
   step: CountSchema,
-  /** The bytes that were cut: the state's canonical form, which has `headBytes`, and then its blobs in the order of their names. */
+  /**
+   * The bytes that were cut: the state's canonical form, which has `headBytes`, and then its blobs in the order of
+   * their names.
+   */
   bytes: between(1, limits.blobBytesMax),
   headBytes: between(1, manifestBytesMax),
   digest: DigestSchema,
@@ -39,7 +41,10 @@ export type Cut = { readonly manifest: BlobRef; readonly digest: string; readonl
 export type GivenShare = { readonly from: NodeId; readonly share: BlobRef };
 /** `step` and `holders` are what was offered. */
 export type JoinInput = {
-  readonly step: number; readonly holders: number; readonly manifest: BlobRef; readonly shares: readonly GivenShare[];
+  readonly step: number;
+  readonly holders: number;
+  readonly manifest: BlobRef;
+  readonly shares: readonly GivenShare[];
 };
 export type RefusedShare = { readonly from: NodeId; readonly reason: string; readonly words: string };
 export type Joined = { readonly refused: readonly RefusedShare[] } | { readonly state: Value; readonly digest: string };
@@ -55,12 +60,18 @@ function blobsOf(state: Value): BlobRef[] {
 function cut({ step, state, holders }: CutInput, context: TaskContext): Cut {
   const head = encode(state);
   if (head.length > manifestBytesMax || head.length + blobBytesIn(state) > limits.blobBytesMax) {
-    throw new TaskRefused(`a state may have ${limits.blobBytesMax} bytes, and ${manifestBytesMax} of them outside its blobs`);
+    throw new TaskRefused(
+      `a state may have ${limits.blobBytesMax} bytes, and ${manifestBytesMax} of them outside its blobs`,
+    );
   }
   const whole = concatBytes(head, ...blobsOf(state).map((ref) => context.read(ref)));
   const shares = encodeShares(whole, holders.length, neededOf(holders.length)).map((share) => context.write(share));
   const manifest: Manifest = {
-    version: storedVersion, step, bytes: whole.length, headBytes: head.length, digest: digestOf(whole, context),
+    version: storedVersion,
+    step,
+    bytes: whole.length,
+    headBytes: head.length,
+    digest: digestOf(whole, context),
     holders: holders.map((node, index) => ({ node, share: shares[index]!.blob })),
   };
   return { manifest: context.write(encode(manifest)), digest: manifest.digest, shares };
@@ -70,11 +81,16 @@ function cut({ step, state, holders }: CutInput, context: TaskContext): Cut {
 function refusalsOf({ bytes, holders }: Manifest, { from, share }: GivenShare): RefusedShare[] {
   const length = shareBytesOf(bytes, neededOf(holders.length));
   const digest = holders.find(({ node }) => node === from)?.share;
-  if (digest === undefined) return [{ from, reason: 'notAHolder', words: `the manifest does not list ${from} as a holder` }];
+  if (digest === undefined)
+    return [{ from, reason: 'notAHolder', words: `the manifest does not list ${from} as a holder` }];
   if (share.bytes !== length) {
-    return [{ from, reason: 'wrongShareLength', words: `the share of ${from} has ${share.bytes} bytes instead of ${length}` }];
+    return [
+      { from, reason: 'wrongShareLength', words: `the share of ${from} has ${share.bytes} bytes instead of ${length}` },
+    ];
   }
-  return share.blob === digest ? [] : [{ from, reason: 'forgedShare', words: `the share of ${from} is not the one in the manifest` }];
+  return share.blob === digest
+    ? []
+    : [{ from, reason: 'forgedShare', words: `the share of ${from} is not the one in the manifest` }];
 }
 
 function unpack(whole: Uint8Array, headBytes: number, context: TaskContext): Value {
@@ -83,7 +99,8 @@ function unpack(whole: Uint8Array, headBytes: number, context: TaskContext): Val
   let at = headBytes;
   for (const { blob, bytes } of blobsOf(state)) {
     const written = context.write(whole.slice(at, at + bytes));
-    if (written.blob !== blob || written.bytes !== bytes) throw new TaskRefused('its shares lack a blob that the state names');
+    if (written.blob !== blob || written.bytes !== bytes)
+      throw new TaskRefused('its shares lack a blob that the state names');
     at += bytes;
   }
   return state;
@@ -98,9 +115,12 @@ function join(input: JoinInput, context: TaskContext): Joined {
   }
   const refused = input.shares.flatMap((given) => refusalsOf(manifest, given));
   if (refused.length > 0) return { refused };
-  const shares = new Map(input.shares.map(({ from, share }) => [holders.findIndex(({ node }) => node === from), context.read(share)]));
+  const shares = new Map(
+    input.shares.map(({ from, share }) => [holders.findIndex(({ node }) => node === from), context.read(share)]),
+  );
   const whole = decodeShares(shares, bytes);
-  if (digestOf(whole, context) !== digest) throw new TaskRefused('its shares do not give the state that its manifest names');
+  if (digestOf(whole, context) !== digest)
+    throw new TaskRefused('its shares do not give the state that its manifest names');
   return { state: unpack(whole, headBytes, context), digest };
 }
 
@@ -108,15 +128,26 @@ function join(input: JoinInput, context: TaskContext): Joined {
 const workOf = (bytes: number, holders: number): number => bytes * (holders - neededOf(holders) + 10);
 
 function defineTask<Input extends Value>(
-  verb: string, work: (input: Input) => number, run: (input: Input, context: TaskContext) => Value,
+  verb: string,
+  work: (input: Input) => number,
+  run: (input: Input, context: TaskContext) => Value,
 ): TaskDefinition {
   return {
-    name: `shared-checkpoints/${verb}`, version: 1,
+    name: `shared-checkpoints/${verb}`,
+    version: 1,
     work: (input) => work(input as Input),
     small: (input) => work(input as Input) <= 1_000_000,
     run: (input, context) => run(input as Input, context),
   };
 }
 
-export const cutTask = defineTask<CutInput>('cut', ({ state, holders }) => workOf(blobBytesIn(state), holders.length), cut);
-export const joinTask = defineTask<JoinInput>('join', ({ shares, holders }) => workOf(blobBytesIn(shares), holders), join);
+export const cutTask = defineTask<CutInput>(
+  'cut',
+  ({ state, holders }) => workOf(blobBytesIn(state), holders.length),
+  cut,
+);
+export const joinTask = defineTask<JoinInput>(
+  'join',
+  ({ shares, holders }) => workOf(blobBytesIn(shares), holders),
+  join,
+);

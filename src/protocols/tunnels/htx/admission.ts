@@ -1,13 +1,14 @@
-/** How a server admits tickets: a rate limit for each source, the proof, and the replay window. Its state is a fixed set of entries. */
+/**
+ * How a server admits tickets: a rate limit for each source, the proof, and the replay window. Its state is a fixed set
+ * of entries.
+ */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
-import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import type { ProfileName } from './profiles.ts';
-import { verifyTicket } from './tickets.ts';
-import type { TicketFault } from './tickets.ts';
+import { verifyTicket, type TicketFault } from './tickets.ts';
 
 export type TicketRate = { readonly perSecond: number; readonly burst: number };
 export type TicketRefusal = TicketFault | 'tooManyTickets' | 'replayedTicket' | 'replayWindowFull';
@@ -30,7 +31,10 @@ export const admissionLimits = {
   /** Of each hour. */
   shards: 256,
   ticketsPerShard: 256,
-  /** The second half of a shard takes tickets only from sources that have fewer in it, so that no single source can fill it. */
+  /**
+   * The second half of a shard takes tickets only from sources that have fewer in it, so that no single source can fill
+   * it.
+   */
   fairShare: 4,
 } as const;
 
@@ -68,20 +72,24 @@ function spend(vault: ActContext, hash: Uint8Array, hour: number, bucket: number
     if (equalBytes(marks.subarray(at, at + ticketMarkBytes), ticket)) return 'replayedTicket';
     if (unsignedAt(marks, at + ticketMarkBytes, 2) === bucket) ofSource += 1;
   }
-  if (marks.length / markBytes >= (ofSource < fairShare ? ticketsPerShard : ticketsPerShard / 2)) return 'replayWindowFull';
+  if (marks.length / markBytes >= (ofSource < fairShare ? ticketsPerShard : ticketsPerShard / 2))
+    return 'replayWindowFull';
   vault.put(handle, { hour, marks: concatBytes(marks, ticket, new Uint8Array(unsigned(bucket, 2))) }, 'memory');
   return null;
 }
 
 /**
- * For use in an act. Null admits. The act must return a refusal, and not throw it: that would undo the count of the rate limit.
- * The limit comes before the X25519 operation, and only tickets that verify are remembered.
+ * For use in an act. Null admits. The act must return a refusal, and not throw it: that would undo the count of the
+ * rate limit. The limit comes before the X25519 operation, and only tickets that verify are remembered.
  */
 export function admitTicket(vault: ActContext, own: KeyPair, presented: Presented): TicketRefusal | null {
-  const bucket = unsignedAt(hashOf(vault, own, 0, new TextEncoder().encode(presented.source)), 0, 2) % admissionLimits.rateBuckets;
+  const bucket =
+    unsignedAt(hashOf(vault, own, 0, new TextEncoder().encode(presented.source)), 0, 2) % admissionLimits.rateBuckets;
   if (!takeToken(vault, bucket, presented)) return 'tooManyTickets';
   const verified = verifyTicket(vault.primitives, presented.profile, own, presented.ticket, presented.wallUs);
-  return typeof verified === 'string' ? verified : spend(vault, hashOf(vault, own, 1, verified.proof), verified.hour, bucket);
+  return typeof verified === 'string'
+    ? verified
+    : spend(vault, hashOf(vault, own, 1, verified.proof), verified.hour, bucket);
 }
 
 /** The /24 of an IPv4 address or the /56 of an IPv6 address (1.1 §5.2). Any other name is its own prefix. */

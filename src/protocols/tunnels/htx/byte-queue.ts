@@ -1,6 +1,6 @@
 /**
- * An immutable queue of bytes. Each chunk is more than twice as long as the next when that is added, so a queue of n bytes has at most
- * log₂ n + 2 chunks, and a byte is copied O(log n) times however small the pieces are.
+ * An immutable queue of bytes. Each chunk is more than twice as long as the next when that is added, so a queue of n
+ * bytes has at most log₂ n + 2 chunks, and a byte is copied O(log n) times however small the pieces are.
  */
 
 export type ByteQueue = { readonly chunks: readonly Uint8Array[]; readonly length: number };
@@ -23,8 +23,12 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
 export function pushed(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
   if (bytes.length === 0) return queue;
   let kept = queue.chunks.length;
-  for (let tail = bytes.length; kept > 0 && queue.chunks[kept - 1]!.length <= 2 * tail; kept -= 1) tail += queue.chunks[kept - 1]!.length;
-  return { chunks: [...queue.chunks.slice(0, kept), joined([...queue.chunks.slice(kept), bytes])], length: queue.length + bytes.length };
+  for (let tail = bytes.length; kept > 0 && queue.chunks[kept - 1]!.length <= 2 * tail; kept -= 1)
+    tail += queue.chunks[kept - 1]!.length;
+  return {
+    chunks: [...queue.chunks.slice(0, kept), joined([...queue.chunks.slice(kept), bytes])],
+    length: queue.length + bytes.length,
+  };
 }
 
 /** The first `count` bytes, or all if there are fewer. */

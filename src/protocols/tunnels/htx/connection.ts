@@ -1,19 +1,21 @@
 /** One end of an HTX connection, without I/O: plain immutable state, and a function that advances it by one input. */
 import { noBytes } from '../../../crypto/noise-cipher.ts';
-import { isFinished, split } from '../../../crypto/noise.ts';
-import type { Handshake, KeyPair } from '../../../crypto/noise.ts';
+import { isFinished, split, type Handshake, type KeyPair } from '../../../crypto/noise.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { dropped, emptyQueue, front, pushed } from './byte-queue.ts';
-import type { ByteQueue } from './byte-queue.ts';
-import { beginHandshake, nextMessageBytes, readHandshake, writeHandshake } from './handshake.ts';
-import type { Limits } from './handshake.ts';
+import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
+import { beginHandshake, nextMessageBytes, readHandshake, writeHandshake, type Limits } from './handshake.ts';
 import { firstKeys } from './key-schedule.ts';
-import { advanceOpen, closedBy } from './open-connection.ts';
-import type { ConnectionEvent, Input, OpenConnection, Refusal } from './open-connection.ts';
-import { settingsOf, Violation } from './profiles.ts';
-import type { HtxSettings, ProfileName } from './profiles.ts';
+import {
+  advanceOpen,
+  closedBy,
+  type ConnectionEvent,
+  type Input,
+  type OpenConnection,
+  type Refusal,
+} from './open-connection.ts';
+import { settingsOf, Violation, type HtxSettings, type ProfileName } from './profiles.ts';
 import { receiverOf, senderOf } from './sealing.ts';
 import { noStreams } from './streams.ts';
 
@@ -54,7 +56,14 @@ export interface End {
 
 function begin(primitives: Primitives, { profile, own, settings }: End, peerKey?: Uint8Array): Handshaking {
   const handshake = beginHandshake(primitives, profile, own, peerKey);
-  return { phase: 'handshake', profile, settings: settingsOf(profile, settings), handshake, allowed: null, unread: emptyQueue };
+  return {
+    phase: 'handshake',
+    profile,
+    settings: settingsOf(profile, settings),
+    handshake,
+    allowed: null,
+    unread: emptyQueue,
+  };
 }
 
 const waiting = (connection: Connection, bytes = noBytes): Step => ({ connection, bytes, events: [], refusal: null });
@@ -81,12 +90,24 @@ export function dialConnection({ primitives, random }: Surroundings, end: End, s
 export const acceptConnection = ({ primitives }: Surroundings, end: End, allowed: readonly Uint8Array[] | null): Step =>
   waiting({ ...begin(primitives, end), allowed });
 
-function established({ primitives, nowUs }: Surroundings, { profile, settings, handshake }: Handshaking, peer: Limits): OpenConnection {
+function established(
+  { primitives, nowUs }: Surroundings,
+  { profile, settings, handshake }: Handshaking,
+  peer: Limits,
+): OpenConnection {
   const { client, server } = firstKeys(primitives, profile, split(primitives, handshake).exporter);
   const isClient = handshake.initiator;
   return {
-    phase: 'open', profile, settings, peer, isClient, transcript: handshake.h, unread: emptyQueue, streams: noStreams(isClient, peer),
-    sender: senderOf(isClient ? client : server, nowUs), receiver: receiverOf(isClient ? server : client, nowUs),
+    phase: 'open',
+    profile,
+    settings,
+    peer,
+    isClient,
+    transcript: handshake.h,
+    unread: emptyQueue,
+    streams: noStreams(isClient, peer),
+    sender: senderOf(isClient ? client : server, nowUs),
+    receiver: receiverOf(isClient ? server : client, nowUs),
   };
 }
 
@@ -96,7 +117,9 @@ function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: 
   const length = nextMessageBytes(connection.handshake);
   if (unread.length < length) return waiting({ ...connection, unread });
   const { state, limits } = readHandshake(primitives, connection.handshake, front(unread, length));
-  const answer = isFinished(state) ? { state, bytes: noBytes } : writeHandshake(primitives, state, connection.settings, random);
+  const answer = isFinished(state)
+    ? { state, bytes: noBytes }
+    : writeHandshake(primitives, state, connection.settings, random);
   const next = { ...connection, handshake: answer.state, unread: emptyQueue };
   const rest = front(dropped(unread, length), unread.length);
   if (limits === null) {
@@ -111,10 +134,14 @@ function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: 
   return advanceOpen(surroundings, open, { type: 'receive', bytes: rest }, [answer.bytes], [{ type: 'open', peerKey }]);
 }
 
-/** Nothing that the peer sends makes it throw. The connection keeps the arrays that it is given, so they must not change. */
+/**
+ * Nothing that the peer sends makes it throw. The connection keeps the arrays that it is given, so they must not
+ * change.
+ */
 export function advance(surroundings: Surroundings, connection: Connection, input: Input): Step {
   if (connection.phase === 'open') return advanceOpen(surroundings, connection, input);
   if (input.type === 'receive') return orClosed(() => shakeHands(surroundings, connection, input.bytes));
-  if (input.type === 'close') return { connection: null, bytes: noBytes, events: [closedBy(input.reason)], refusal: null };
+  if (input.type === 'close')
+    return { connection: null, bytes: noBytes, events: [closedBy(input.reason)], refusal: null };
   return { ...waiting(connection), refusal: 'notOpen' };
 }

@@ -35,7 +35,8 @@ export function quicVarintAt(source: Uint8Array, at: number): Varint | undefined
 }
 
 /** Seven bits a byte, lowest first, for values below 2²⁸. */
-export const leb128 = (value: number): number[] => (value < 0x80 ? [value] : [0x80 | (value & 0x7f), ...leb128(value >>> 7)]);
+export const leb128 = (value: number): number[] =>
+  value < 0x80 ? [value] : [0x80 | (value & 0x7f), ...leb128(value >>> 7)];
 
 /** Undefined if the source ends first. A number that goes on after four bytes is infinite. */
 export function leb128At(source: Uint8Array, at: number): Varint | undefined {

@@ -3,12 +3,17 @@ import { noBytes } from '../../../crypto/noise-cipher.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { unsigned, unsignedAt } from './fields.ts';
-import { profiles, Violation, windowBytesMax } from './profiles.ts';
-import type { ProfileName, WireType } from './profiles.ts';
+import { profiles, Violation, windowBytesMax, type ProfileName, type WireType } from './profiles.ts';
 
 export type Frame =
   /** Only 1.2 has an offset, and data beside `fin`. Elsewhere a frame without data ends the stream. */
-  | { readonly type: 'data'; readonly stream: number; readonly bytes: Uint8Array; readonly fin: boolean; readonly offset: number | null }
+  | {
+      readonly type: 'data';
+      readonly stream: number;
+      readonly bytes: Uint8Array;
+      readonly fin: boolean;
+      readonly offset: number | null;
+    }
   /** Stream 0 is the connection. */
   | { readonly type: 'window'; readonly stream: number; readonly credit: number }
   | { readonly type: 'priority'; readonly stream: number; readonly weight: number }
@@ -31,7 +36,8 @@ const controls = { close: 0, application: 1 } as const;
 export const hasFrame = (profile: ProfileName, type: Frame['type']): boolean =>
   type === 'close' || profiles[profile].types.includes(type) || (type === 'padding' && profile === '1.1');
 
-const prefixed = (prefix: readonly number[], bytes: Uint8Array): Uint8Array => concatBytes(new Uint8Array(prefix), bytes);
+const prefixed = (prefix: readonly number[], bytes: Uint8Array): Uint8Array =>
+  concatBytes(new Uint8Array(prefix), bytes);
 
 export function payloadOf(profile: ProfileName, frame: Frame): Payload {
   assert(hasFrame(profile, frame.type), () => `the HTX profile ${profile} has no ${frame.type} frame`);
@@ -40,7 +46,9 @@ export function payloadOf(profile: ProfileName, frame: Frame): Payload {
   switch (frame.type) {
     case 'data':
       if (frame.offset === null) return as(frame.bytes);
-      return as(prefixed([Number(frame.fin), ...unsigned(frame.offset, 8), ...unsigned(frame.bytes.length, 2)], frame.bytes));
+      return as(
+        prefixed([Number(frame.fin), ...unsigned(frame.offset, 8), ...unsigned(frame.bytes.length, 2)], frame.bytes),
+      );
     case 'window':
       return as(new Uint8Array([...(profile === '1.2' ? [Math.sign(stream)] : []), ...unsigned(frame.credit, 4)]));
     case 'priority':
@@ -70,14 +78,24 @@ function restAt(bytes: Uint8Array, at: number): Uint8Array {
   return bytes.subarray(at + 2);
 }
 
-const closeOf = (bytes: Uint8Array): Frame => ({ type: 'close', reason: restAt(bytes, 2), code: unsignedAt(bytes, 0, 2) });
+const closeOf = (bytes: Uint8Array): Frame => ({
+  type: 'close',
+  reason: restAt(bytes, 2),
+  code: unsignedAt(bytes, 0, 2),
+});
 
 function dataOf(profile: ProfileName, { stream, bytes }: Payload): Frame {
   if (profile === '1.1' && stream === 0) return { type: 'padding', length: bytes.length };
   check(stream > 0);
   if (profile !== '1.2') return { type: 'data', stream, bytes, fin: bytes.length === 0, offset: null };
   check(bytes[0] === 0 || bytes[0] === 1);
-  return { type: 'data', stream, bytes: restAt(bytes, dataPrefixBytes - 2), fin: bytes[0] === 1, offset: unsignedAt(bytes, 1, 8) };
+  return {
+    type: 'data',
+    stream,
+    bytes: restAt(bytes, dataPrefixBytes - 2),
+    fin: bytes[0] === 1,
+    offset: unsignedAt(bytes, 1, 8),
+  };
 }
 
 function windowOf(profile: ProfileName, { stream, bytes }: Payload): Frame {

@@ -1,24 +1,30 @@
 /**
- * Frames as an observer of the byte pipe sees them: a header in the clear, which is also the associated data, and a sealed body.
+ * Frames as an observer of the byte pipe sees them: a header in the clear, which is also the associated data, and a
+ * sealed body.
  *
  *   1.1          u24 body without its tag · u8 type · QUIC varint stream, in STREAM and WINDOW_UPDATE only
  *   1.2          u24 all that follows · u8 type · u32 stream · u16 zero
  *   eight-types  u24 all that follows · LEB128 stream · u8 type
  */
 import { tagBytes } from '../../../crypto/primitives.ts';
-import { dropped, front } from './byte-queue.ts';
-import type { ByteQueue } from './byte-queue.ts';
+import { dropped, front, type ByteQueue } from './byte-queue.ts';
 import { leb128, leb128At, quicVarint, quicVarintAt, unsigned, unsignedAt } from './fields.ts';
-import { profiles, Violation } from './profiles.ts';
-import type { ProfileName, WireType } from './profiles.ts';
+import { profiles, Violation, type ProfileName, type WireType } from './profiles.ts';
 
-export type SealedFrame = { readonly type: WireType; readonly stream: number; readonly header: Uint8Array; readonly body: Uint8Array };
+export type SealedFrame = {
+  readonly type: WireType;
+  readonly stream: number;
+  readonly header: Uint8Array;
+  readonly body: Uint8Array;
+};
 
 interface Layout {
   /** What follows the length. */
   readonly write: (code: number, stream: number) => number[];
   /** Gets at least four bytes. Undefined while the header is incomplete. */
-  readonly read: (bytes: Uint8Array) => { readonly code: number; readonly stream: number; readonly end: number } | undefined;
+  readonly read: (
+    bytes: Uint8Array,
+  ) => { readonly code: number; readonly stream: number; readonly end: number } | undefined;
   /** What the length counts besides the payload. */
   readonly counted: (headerBytes: number) => number;
 }
@@ -47,7 +53,9 @@ const layouts: Readonly<Record<ProfileName, Layout>> = {
     write: (code, stream) => [...leb128(stream), code],
     read(bytes) {
       const stream = leb128At(bytes, 3);
-      return stream && stream.end < bytes.length ? { code: bytes[stream.end]!, stream: stream.value, end: stream.end + 1 } : undefined;
+      return stream && stream.end < bytes.length
+        ? { code: bytes[stream.end]!, stream: stream.value, end: stream.end + 1 }
+        : undefined;
     },
     counted: allThatFollows,
   },
@@ -59,9 +67,14 @@ export function headerOf(profile: ProfileName, type: WireType, stream: number, p
   return new Uint8Array([...unsigned(payloadBytes + counted(lengthBytes + rest.length), lengthBytes), ...rest]);
 }
 
-/** Takes a frame from the queue once it is complete. A bad header is a `Violation` at once, before any of the body has to be kept. */
+/**
+ * Takes a frame from the queue once it is complete. A bad header is a `Violation` at once, before any of the body has
+ * to be kept.
+ */
 export function takeFrame(
-  profile: ProfileName, queue: ByteQueue, payloadBytesMax: number,
+  profile: ProfileName,
+  queue: ByteQueue,
+  payloadBytesMax: number,
 ): { readonly frame: SealedFrame; readonly rest: ByteQueue } | undefined {
   const start = front(queue, headerBytesMax);
   const header = start.length > lengthBytes ? layouts[profile].read(start) : undefined;
@@ -75,5 +88,8 @@ export function takeFrame(
   const frameBytes = end + payloadBytes + tagBytes;
   if (queue.length < frameBytes) return undefined;
   const bytes = front(queue, frameBytes);
-  return { frame: { type, stream, header: bytes.subarray(0, end), body: bytes.subarray(end) }, rest: dropped(queue, frameBytes) };
+  return {
+    frame: { type, stream, header: bytes.subarray(0, end), body: bytes.subarray(end) },
+    rest: dropped(queue, frameBytes),
+  };
 }

@@ -1,30 +1,41 @@
 /**
- * Noise XK over a byte pipe. Its three messages have fixed lengths, so they need no framing. The second and the third carry the
- * limits of their sender, for which no profile has a frame.
+ * Noise XK over a byte pipe. Its three messages have fixed lengths, so they need no framing. The second and the third
+ * carry the limits of their sender, for which no profile has a frame.
  */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
-import { readMessage, startHandshake, writeMessage } from '../../../crypto/noise.ts';
-import type { Handshake, KeyPair } from '../../../crypto/noise.ts';
-import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { readMessage, startHandshake, writeMessage, type Handshake, type KeyPair } from '../../../crypto/noise.ts';
+import { keyBytes, tagBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { unsigned, unsignedAt } from './fields.ts';
-import { profiles, settingsMax, Violation } from './profiles.ts';
-import type { HtxSettings, ProfileName } from './profiles.ts';
+import { profiles, settingsMax, Violation, type HtxSettings, type ProfileName } from './profiles.ts';
 
 const announced = ['connectionWindowBytes', 'streamWindowBytes', 'streamsMax', 'frameDataBytesMax'] as const;
 export type Limits = Pick<HtxSettings, (typeof announced)[number]>;
 
 const limitsBytes = 4 * announced.length;
 /** Of each message, the key with which it begins, and its payload. */
-const parts = [[keyBytes, 0], [keyBytes, limitsBytes], [keyBytes + tagBytes, limitsBytes]] as const;
+const parts = [
+  [keyBytes, 0],
+  [keyBytes, limitsBytes],
+  [keyBytes + tagBytes, limitsBytes],
+] as const;
 
 export const nextMessageBytes = ({ step }: Handshake): number => parts[step]![0] + parts[step]![1] + tagBytes;
 
 /** With `peerKey`, of the client. */
-export function beginHandshake(primitives: Primitives, profile: ProfileName, own: KeyPair, peerKey: Uint8Array | undefined): Handshake {
-  const party = { initiator: peerKey !== undefined, prologue: new TextEncoder().encode(profiles[profile].id), own, peerKey };
+export function beginHandshake(
+  primitives: Primitives,
+  profile: ProfileName,
+  own: KeyPair,
+  peerKey: Uint8Array | undefined,
+): Handshake {
+  const party = {
+    initiator: peerKey !== undefined,
+    prologue: new TextEncoder().encode(profiles[profile].id),
+    own,
+    peerKey,
+  };
   return startHandshake(primitives, { pattern: 'XK', cipher: 'ChaChaPoly', hash: 'SHA256' }, party);
 }
 
@@ -37,15 +48,23 @@ function orViolation<Result>(work: () => Result): Result {
 }
 
 export function writeHandshake(
-  primitives: Primitives, before: Handshake, limits: Limits, random: (bytes: number) => Uint8Array,
+  primitives: Primitives,
+  before: Handshake,
+  limits: Limits,
+  random: (bytes: number) => Uint8Array,
 ): { readonly state: Handshake; readonly bytes: Uint8Array } {
   const payload = before.step === 0 ? noBytes : new Uint8Array(announced.flatMap((name) => unsigned(limits[name], 4)));
   const { state, message } = orViolation(() => writeMessage(primitives, before, payload, random));
-  return { state, bytes: concatBytes(message.ephemeral ?? noBytes, message.sealedKey ?? noBytes, message.payload ?? noBytes) };
+  return {
+    state,
+    bytes: concatBytes(message.ephemeral ?? noBytes, message.sealedKey ?? noBytes, message.payload ?? noBytes),
+  };
 }
 
 export function readHandshake(
-  primitives: Primitives, before: Handshake, bytes: Uint8Array,
+  primitives: Primitives,
+  before: Handshake,
+  bytes: Uint8Array,
 ): { readonly state: Handshake; readonly limits: Limits | null } {
   const [key, sealed] = [bytes.slice(0, parts[before.step]![0]), bytes.slice(parts[before.step]![0])];
   const message = before.step < 2 ? { ephemeral: key, payload: sealed } : { sealedKey: key, payload: sealed };

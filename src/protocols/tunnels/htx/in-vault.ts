@@ -1,18 +1,30 @@
 /**
- * Connections that lie in a node's vault under a handle, for use inside acts. They are not acts themselves: they take and give
- * plaintext, and journals hold the inputs and results of acts. Connections are kept in memory only, so no restart repeats a nonce.
+ * Connections that lie in a node's vault under a handle, for use inside acts. They are not acts themselves: they take
+ * and give plaintext, and journals hold the inputs and results of acts. Connections are kept in memory only, so no
+ * restart repeats a nonce.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Handle } from '../../../kernel/vault.ts';
-import { acceptConnection, advance, dialConnection } from './connection.ts';
-import type { Connection, End, Step, Surroundings } from './connection.ts';
+import {
+  acceptConnection,
+  advance,
+  dialConnection,
+  type Connection,
+  type End,
+  type Step,
+  type Surroundings,
+} from './connection.ts';
 import type { Input } from './open-connection.ts';
 
 export type Outcome = Omit<Step, 'connection'>;
 
-const surroundingsOf = ({ primitives, random }: ActContext, nowUs: Micros): Surroundings => ({ primitives, random, nowUs });
+const surroundingsOf = ({ primitives, random }: ActContext, nowUs: Micros): Surroundings => ({
+  primitives,
+  random,
+  nowUs,
+});
 
 function kept(vault: ActContext, handle: Handle, { connection, bytes, events, refusal }: Step): Outcome {
   if (connection === null) vault.forget(handle);
@@ -24,8 +36,12 @@ export const dialHtx = (vault: ActContext, handle: Handle, end: End, serverKey: 
   kept(vault, handle, dialConnection(surroundingsOf(vault, 0), end, serverKey));
 
 /** `allowed` lists the static keys of the clients that may connect; null admits all. */
-export const acceptHtx = (vault: ActContext, handle: Handle, end: End, allowed: readonly Uint8Array[] | null): Outcome =>
-  kept(vault, handle, acceptConnection(surroundingsOf(vault, 0), end, allowed));
+export const acceptHtx = (
+  vault: ActContext,
+  handle: Handle,
+  end: End,
+  allowed: readonly Uint8Array[] | null,
+): Outcome => kept(vault, handle, acceptConnection(surroundingsOf(vault, 0), end, allowed));
 
 /** After the event `closed` the entry is gone, and every input is refused as `notOpen`. */
 export function driveHtx(vault: ActContext, handle: Handle, nowUs: Micros, input: Input): Outcome {

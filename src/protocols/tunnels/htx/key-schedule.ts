@@ -1,24 +1,33 @@
 /**
  * The keys of frames: 1.1 §5.3, which eight-types shares, and 1.2 §8.3 with Appendix D.
  *
- * Both texts start from the exporter of the outer TLS session. The handshake inside would then protect nothing from the party that ends
- * TLS, such as a CDN. Here `exporter` is that of the Noise handshake.
+ * Both texts start from the exporter of the outer TLS session. The handshake inside would then protect nothing from the
+ * party that ends TLS, such as a CDN. Here `exporter` is that of the Noise handshake.
  */
 import { noBytes, writeCounter } from '../../../crypto/noise-cipher.ts';
-import { keyBytes, nonceBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, nonceBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import type { ProfileName } from './profiles.ts';
 
 /** One generation of the keys of one direction. `frames` have used it, so that is the counter of the next nonce. */
-export type Keys = { readonly secret: Uint8Array; readonly key: Uint8Array; readonly salt: Uint8Array; readonly frames: number };
+export type Keys = {
+  readonly secret: Uint8Array;
+  readonly key: Uint8Array;
+  readonly salt: Uint8Array;
+  readonly frames: number;
+};
 
 const encoder = new TextEncoder();
 const saltBytes = nonceBytes.ChaChaPoly;
 
 /** Block `index` of HKDF-Expand (RFC 5869 §2.3). */
-const expand = (primitives: Primitives, secret: Uint8Array, info: Uint8Array, index = 1, previous = noBytes): Uint8Array =>
-  primitives.mac('SHA256', secret, concatBytes(previous, info, Uint8Array.of(index)));
+const expand = (
+  primitives: Primitives,
+  secret: Uint8Array,
+  info: Uint8Array,
+  index = 1,
+  previous = noBytes,
+): Uint8Array => primitives.mac('SHA256', secret, concatBytes(previous, info, Uint8Array.of(index)));
 
 const labelled = (primitives: Primitives, secret: Uint8Array, label: string): Uint8Array =>
   expand(primitives, secret, encoder.encode(`betanet ${label}`));
@@ -29,10 +38,19 @@ const hkdf = (primitives: Primitives, secret: Uint8Array, salt: string, info: Ui
 function keysOf(primitives: Primitives, profile: ProfileName, secret: Uint8Array): Keys {
   const isDraft = profile === '1.2';
   const salt = isDraft ? labelled(primitives, secret, 'nonce') : hkdf(primitives, secret, 'ns', noBytes);
-  return { secret, key: isDraft ? labelled(primitives, secret, 'key') : secret, salt: salt.slice(0, saltBytes), frames: 0 };
+  return {
+    secret,
+    key: isDraft ? labelled(primitives, secret, 'key') : secret,
+    salt: salt.slice(0, saltBytes),
+    frames: 0,
+  };
 }
 
-function firstSecrets(primitives: Primitives, profile: ProfileName, exporter: Uint8Array): readonly [Uint8Array, Uint8Array] {
+function firstSecrets(
+  primitives: Primitives,
+  profile: ProfileName,
+  exporter: Uint8Array,
+): readonly [Uint8Array, Uint8Array] {
   if (profile === '1.2') {
     const root = primitives.mac('SHA256', new Uint8Array(keyBytes), exporter);
     return [labelled(primitives, root, 'ts_c'), labelled(primitives, root, 'ts_s')];
@@ -44,7 +62,11 @@ function firstSecrets(primitives: Primitives, profile: ProfileName, exporter: Ui
   return [client, expand(primitives, exporter, info, 2, client)];
 }
 
-export function firstKeys(primitives: Primitives, profile: ProfileName, exporter: Uint8Array): { client: Keys; server: Keys } {
+export function firstKeys(
+  primitives: Primitives,
+  profile: ProfileName,
+  exporter: Uint8Array,
+): { client: Keys; server: Keys } {
   const [client, server] = firstSecrets(primitives, profile, exporter);
   return { client: keysOf(primitives, profile, client), server: keysOf(primitives, profile, server) };
 }

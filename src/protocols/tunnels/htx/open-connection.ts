@@ -2,19 +2,14 @@
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { joined, pushed } from './byte-queue.ts';
-import type { ByteQueue } from './byte-queue.ts';
+import { joined, pushed, type ByteQueue } from './byte-queue.ts';
 import { unsigned, unsignedAt } from './fields.ts';
-import { dataPrefixBytes, pingBytes, signalBytesMax } from './frames.ts';
-import type { Frame } from './frames.ts';
+import { dataPrefixBytes, pingBytes, signalBytesMax, type Frame } from './frames.ts';
 import { takeFrame } from './framing.ts';
 import type { Limits } from './handshake.ts';
-import { closeCodes, Violation } from './profiles.ts';
-import type { CloseReason, HtxSettings, ProfileName } from './profiles.ts';
-import { isUpdateDue, open, seal } from './sealing.ts';
-import type { Receiver, Sealing, Sender } from './sealing.ts';
-import { Multiplexer } from './streams.ts';
-import type { Streams, Write, WriteRefusal } from './streams.ts';
+import { closeCodes, Violation, type CloseReason, type HtxSettings, type ProfileName } from './profiles.ts';
+import { isUpdateDue, open, seal, type Receiver, type Sealing, type Sender } from './sealing.ts';
+import { Multiplexer, type Streams, type Write, type WriteRefusal } from './streams.ts';
 
 export type OpenConnection = {
   readonly phase: 'open';
@@ -97,7 +92,8 @@ class Turn {
       if (frame.fin) this.#events.push({ type: 'end', stream: frame.stream });
     } else if (frame.type === 'ping') {
       const isAnswer = frame.bytes.length === pingBytes && frame.bytes[0] === askerOf(this.#connection.isClient);
-      if (isAnswer) this.#events.push({ type: 'pong', token: Math.min(unsignedAt(frame.bytes, 1, 7), Number.MAX_SAFE_INTEGER) });
+      if (isAnswer)
+        this.#events.push({ type: 'pong', token: Math.min(unsignedAt(frame.bytes, 1, 7), Number.MAX_SAFE_INTEGER) });
       else this.#send(frame);
     } else if (frame.type === 'keyUpdate') {
       this.#events.push({ type: 'keyUpdate', direction: 'received' });
@@ -123,7 +119,10 @@ class Turn {
 
   #ping(token: number): void {
     assert(Number.isSafeInteger(token) && token >= 0, 'the token of a ping is a whole number below 2⁵³');
-    this.#send({ type: 'ping', bytes: new Uint8Array([askerOf(this.#connection.isClient), ...unsigned(token, pingBytes - 1)]) });
+    this.#send({
+      type: 'ping',
+      bytes: new Uint8Array([askerOf(this.#connection.isClient), ...unsigned(token, pingBytes - 1)]),
+    });
   }
 
   take(input: Input): Refusal | null {
@@ -150,10 +149,23 @@ class Turn {
 
 /** `output` and `events` begin with what the handshake left. */
 export function advanceOpen(
-  { primitives, nowUs }: { readonly primitives: Primitives; readonly nowUs: Micros }, before: OpenConnection, input: Input,
-  output: Uint8Array[] = [], events: ConnectionEvent[] = [],
-): { connection: OpenConnection | null; bytes: Uint8Array; events: readonly ConnectionEvent[]; refusal: Refusal | null } {
-  const turn = new Turn({ primitives, nowUs, profile: before.profile, transcript: before.transcript }, before, output, events);
+  { primitives, nowUs }: { readonly primitives: Primitives; readonly nowUs: Micros },
+  before: OpenConnection,
+  input: Input,
+  output: Uint8Array[] = [],
+  events: ConnectionEvent[] = [],
+): {
+  connection: OpenConnection | null;
+  bytes: Uint8Array;
+  events: readonly ConnectionEvent[];
+  refusal: Refusal | null;
+} {
+  const turn = new Turn(
+    { primitives, nowUs, profile: before.profile, transcript: before.transcript },
+    before,
+    output,
+    events,
+  );
   const refusal = turn.take(input);
   const connection = turn.finish();
   return { connection, bytes: joined(output), events, refusal };

@@ -1,15 +1,23 @@
 /**
- * The three dialects of HTX, as data: Betanet 1.1 (§5), the draft of Betanet 1.2 (§8), and AIVillage's, which has eight frame types.
- * docs/systems/tunnels/htx.md says what was decided where their texts are silent.
+ * The three dialects of HTX, as data: Betanet 1.1 (§5), the draft of Betanet 1.2 (§8), and AIVillage's, which has eight
+ * frame types. docs/systems/tunnels/htx.md says what was decided where their texts are silent.
  */
 import { assert } from '../../../kernel/assert.ts';
-import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 
 export const profileNames = ['1.1', '1.2', 'eight-types'] as const;
 export type ProfileName = (typeof profileNames)[number];
 
-export type WireType = 'data' | 'window' | 'ping' | 'keyUpdate' | 'close' | 'priority' | 'padding' | 'ticket' | 'control';
+export type WireType =
+  | 'data'
+  | 'window'
+  | 'ping'
+  | 'keyUpdate'
+  | 'close'
+  | 'priority'
+  | 'padding'
+  | 'ticket'
+  | 'control';
 
 /** What one end chooses. The handshake tells the peer the first four, so the two ends need not agree. */
 export type HtxSettings = {
@@ -35,10 +43,21 @@ export interface Profile {
   readonly streamIdMax: number;
   /** The windows and the thresholds of key updates are the published ones. */
   readonly defaults: HtxSettings;
-  /** After a KEY_UPDATE, the former key is accepted until so many frames have used the new one, or so much time has passed. */
+  /**
+   * After a KEY_UPDATE, the former key is accepted until so many frames have used the new one, or so much time has
+   * passed.
+   */
   readonly overlap: { readonly frames: number; readonly us: Micros };
-  /** A key update is early if it follows the last one by less than both `frames` and `us`. Early ones draw on a token bucket. */
-  readonly updateLimit: { readonly frames: number; readonly us: Micros; readonly burst: number; readonly refillUs: Micros } | null;
+  /**
+   * A key update is early if it follows the last one by less than both `frames` and `us`. Early ones draw on a token
+   * bucket.
+   */
+  readonly updateLimit: {
+    readonly frames: number;
+    readonly us: Micros;
+    readonly burst: number;
+    readonly refillUs: Micros;
+  } | null;
 }
 
 const defaults: HtxSettings = {
@@ -97,7 +116,10 @@ export function settingsOf(profile: ProfileName, chosen: Partial<HtxSettings> = 
   const settings = { ...profiles[profile].defaults, ...chosen };
   for (const name of Object.keys(settingsMax) as (keyof HtxSettings)[]) {
     const [value, max] = [settings[name], settingsMax[name]];
-    assert(Number.isInteger(value) && value >= 1 && value <= max, () => `HTX's ${name} is ${value}: give a whole number from 1 to ${max}`);
+    assert(
+      Number.isInteger(value) && value >= 1 && value <= max,
+      () => `HTX's ${name} is ${value}: give a whole number from 1 to ${max}`,
+    );
   }
   return settings;
 }

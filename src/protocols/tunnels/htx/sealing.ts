@@ -1,14 +1,12 @@
-/** Seals and opens frames, and updates the keys. Each direction does so by itself, so updates that cross need no rule. */
+/**
+ * Seals and opens frames, and updates the keys. Each direction does so by itself, so updates that cross need no rule.
+ */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { frameOf, payloadOf } from './frames.ts';
-import type { Frame } from './frames.ts';
-import { headerOf } from './framing.ts';
-import type { SealedFrame } from './framing.ts';
-import { nextKeys, nonceOf } from './key-schedule.ts';
-import type { Keys } from './key-schedule.ts';
-import { profiles, Violation } from './profiles.ts';
-import type { HtxSettings, ProfileName } from './profiles.ts';
+import { frameOf, payloadOf, type Frame } from './frames.ts';
+import { headerOf, type SealedFrame } from './framing.ts';
+import { nextKeys, nonceOf, type Keys } from './key-schedule.ts';
+import { profiles, Violation, type HtxSettings, type ProfileName } from './profiles.ts';
 
 export interface Sealing {
   readonly primitives: Primitives;
@@ -25,7 +23,10 @@ export type Receiver = {
   readonly sinceUs: Micros;
   /** Kept for a few frames after an update. */
   readonly former: Keys | null;
-  /** Frames under the next key that overtook its KEY_UPDATE. They wait for it, or an attacker could cut out what lies before them. */
+  /**
+   * Frames under the next key that overtook its KEY_UPDATE. They wait for it, or an attacker could cut out what lies
+   * before them.
+   */
   readonly ahead: readonly Frame[];
   /** When the bucket for early updates is full again. */
   readonly refilledUs: Micros;
@@ -35,10 +36,17 @@ export type Receiver = {
 const overlapFramesMax = 3;
 
 export const senderOf = (keys: Keys, nowUs: Micros): Sender => ({ keys, sinceUs: nowUs, bytes: 0 });
-export const receiverOf = (keys: Keys, nowUs: Micros): Receiver => ({ keys, sinceUs: nowUs, former: null, ahead: [], refilledUs: 0 });
+export const receiverOf = (keys: Keys, nowUs: Micros): Receiver => ({
+  keys,
+  sinceUs: nowUs,
+  former: null,
+  ahead: [],
+  refilledUs: 0,
+});
 
 const advanced = (keys: Keys, frames = 1): Keys => ({ ...keys, frames: keys.frames + frames });
-const following = ({ primitives, profile, transcript }: Sealing, keys: Keys): Keys => nextKeys(primitives, profile, keys, transcript);
+const following = ({ primitives, profile, transcript }: Sealing, keys: Keys): Keys =>
+  nextKeys(primitives, profile, keys, transcript);
 
 function isEarly({ profile, nowUs }: Sealing, { keys, sinceUs }: Sender | Receiver): boolean {
   const limit = profiles[profile].updateLimit;
@@ -46,8 +54,15 @@ function isEarly({ profile, nowUs }: Sealing, { keys, sinceUs }: Sender | Receiv
 }
 
 /** Whether a KEY_UPDATE must go before the next frame. It is itself the last frame under its key. */
-export function isUpdateDue(sealing: Sealing, sender: Sender, { rekeyBytes, rekeyFrames, rekeyAfterUs }: HtxSettings): boolean {
-  const isSpent = sender.bytes >= rekeyBytes || sender.keys.frames + 1 >= rekeyFrames || sealing.nowUs - sender.sinceUs >= rekeyAfterUs;
+export function isUpdateDue(
+  sealing: Sealing,
+  sender: Sender,
+  { rekeyBytes, rekeyFrames, rekeyAfterUs }: HtxSettings,
+): boolean {
+  const isSpent =
+    sender.bytes >= rekeyBytes ||
+    sender.keys.frames + 1 >= rekeyFrames ||
+    sealing.nowUs - sender.sinceUs >= rekeyAfterUs;
   return isSpent && !isEarly(sealing, sender);
 }
 
@@ -61,7 +76,11 @@ export function seal(sealing: Sealing, sender: Sender, frame: Frame, output: Uin
   return { keys: advanced(keys), sinceUs, bytes: sender.bytes + bytes.length };
 }
 
-function openUnder({ primitives, profile }: Sealing, keys: Keys, { type, stream, header, body }: SealedFrame): Frame | undefined {
+function openUnder(
+  { primitives, profile }: Sealing,
+  keys: Keys,
+  { type, stream, header, body }: SealedFrame,
+): Frame | undefined {
   const bytes = primitives.open('ChaChaPoly', keys.key, nonceOf(keys), header, body);
   return bytes && frameOf(profile, { type, stream, bytes });
 }
@@ -79,12 +98,19 @@ function updated(sealing: Sealing, receiver: Receiver): Receiver {
 }
 
 /** The frames that may now be handled, in the order in which they were sent. Throws `Violation`. */
-export function open(sealing: Sealing, receiver: Receiver, sealed: SealedFrame): { receiver: Receiver; frames: readonly Frame[] } {
+export function open(
+  sealing: Sealing,
+  receiver: Receiver,
+  sealed: SealedFrame,
+): { receiver: Receiver; frames: readonly Frame[] } {
   const { keys, former, ahead, sinceUs } = receiver;
   const frame = openUnder(sealing, keys, sealed);
   if (frame?.type === 'keyUpdate') return { receiver: updated(sealing, receiver), frames: [frame, ...ahead] };
   if (frame !== undefined) {
-    return { receiver: { ...receiver, keys: advanced(keys), former: keys.frames < overlapFramesMax ? former : null }, frames: [frame] };
+    return {
+      receiver: { ...receiver, keys: advanced(keys), former: keys.frames < overlapFramesMax ? former : null },
+      frames: [frame],
+    };
   }
   const late = former && openUnder(sealing, former, sealed);
   if (former && late) {
@@ -93,7 +119,10 @@ export function open(sealing: Sealing, receiver: Receiver, sealed: SealedFrame):
     if (!isInTime || late.type === 'keyUpdate') throw new Violation('oldKeyFrame');
     return { receiver: { ...receiver, former: advanced(former) }, frames: [late] };
   }
-  const early = ahead.length < overlapFramesMax ? openUnder(sealing, advanced(following(sealing, keys), ahead.length), sealed) : undefined;
+  const early =
+    ahead.length < overlapFramesMax
+      ? openUnder(sealing, advanced(following(sealing, keys), ahead.length), sealed)
+      : undefined;
   if (early === undefined || early.type === 'keyUpdate') throw new Violation('notAuthentic');
   return { receiver: { ...receiver, ahead: [...ahead, early] }, frames: [] };
 }

@@ -1,10 +1,8 @@
 /** Streams and flow control: which frames an end may send, and which it must refuse. Nothing here knows of keys. */
-import { dropped, emptyQueue, front, pushed } from './byte-queue.ts';
-import type { ByteQueue } from './byte-queue.ts';
+import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
 import type { Frame } from './frames.ts';
 import type { Limits } from './handshake.ts';
-import { profiles, Violation, windowBytesMax } from './profiles.ts';
-import type { HtxSettings, ProfileName } from './profiles.ts';
+import { profiles, Violation, windowBytesMax, type HtxSettings, type ProfileName } from './profiles.ts';
 
 /** The windows of a stream or of the connection. */
 type Flow = {
@@ -45,8 +43,13 @@ export interface Terms {
 }
 
 export const noStreams = (isClient: boolean, peer: Limits): Streams => ({
-  credit: peer.connectionWindowBytes, owed: 0, isPaused: false,
-  open: [], ownNext: isClient ? 1 : 2, peerNext: isClient ? 2 : 1, isBlocked: false,
+  credit: peer.connectionWindowBytes,
+  owed: 0,
+  isPaused: false,
+  open: [],
+  ownNext: isClient ? 1 : 2,
+  peerNext: isClient ? 2 : 1,
+  isBlocked: false,
 });
 
 type Draft<Type> = { -readonly [Key in keyof Type]: Type[Key] };
@@ -75,15 +78,26 @@ export class Multiplexer {
     return this.#open.find((stream) => stream.id === id);
   }
 
-  /** As in QUIC (RFC 9000 §3.2), the first use of an id also opens the lower ones of that end. False if those are too many. */
+  /**
+   * As in QUIC (RFC 9000 §3.2), the first use of an id also opens the lower ones of that end. False if those are too
+   * many.
+   */
   #openUpTo(id: number, next: 'ownNext' | 'peerNext', max: number): boolean {
     const first = this.#state[next];
     if (id < first || id % 2 !== first % 2) return true;
     if (this.#open.filter((stream) => stream.id % 2 === id % 2).length + (id - first) / 2 >= max) return false;
     for (let added = first; added <= id; added += 2) {
       this.#open.push({
-        id: added, credit: this.#terms.peer.streamWindowBytes, owed: 0, isPaused: false,
-        queue: emptyQueue, sentBytes: 0, receivedBytes: 0, sending: 'open', hasPeerEnded: false, weight: 0,
+        id: added,
+        credit: this.#terms.peer.streamWindowBytes,
+        owed: 0,
+        isPaused: false,
+        queue: emptyQueue,
+        sentBytes: 0,
+        receivedBytes: 0,
+        sending: 'open',
+        hasPeerEnded: false,
+        weight: 0,
       });
     }
     this.#state[next] = id + 2;
@@ -137,7 +151,8 @@ export class Multiplexer {
       stream.receivedBytes += frame.bytes.length;
       stream.owed += frame.bytes.length;
       this.#state.owed += frame.bytes.length;
-      if (stream.owed > streamWindowBytes || this.#state.owed > connectionWindowBytes) throw new Violation('windowOverflow');
+      if (stream.owed > streamWindowBytes || this.#state.owed > connectionWindowBytes)
+        throw new Violation('windowOverflow');
       stream.hasPeerEnded = frame.fin;
       this.#removeIfOver(stream);
     }
@@ -154,7 +169,8 @@ export class Multiplexer {
     };
     repay(0, this.#state, connectionWindowBytes);
     for (const stream of this.#open) if (!stream.hasPeerEnded) repay(stream.id, stream, streamWindowBytes);
-    for (let stream = this.#nextToSend(); stream !== undefined; stream = this.#nextToSend()) frames.push(this.#dataOf(stream));
+    for (let stream = this.#nextToSend(); stream !== undefined; stream = this.#nextToSend())
+      frames.push(this.#dataOf(stream));
     return frames;
   }
 
@@ -169,7 +185,8 @@ export class Multiplexer {
   #nextToSend(): Draft<Stream> | undefined {
     let best: Draft<Stream> | undefined;
     for (const stream of this.#open) {
-      const isReady = stream.queue.length > 0 ? stream.credit > 0 && this.#state.credit > 0 : stream.sending === 'ending';
+      const isReady =
+        stream.queue.length > 0 ? stream.credit > 0 && this.#state.credit > 0 : stream.sending === 'ending';
       if (isReady && stream.weight > (best?.weight ?? -1)) best = stream;
     }
     return best;
@@ -177,7 +194,10 @@ export class Multiplexer {
 
   #dataOf(stream: Draft<Stream>): Frame {
     const { profile, settings, peer } = this.#terms;
-    const bytes = front(stream.queue, Math.min(stream.credit, this.#state.credit, settings.frameDataBytesMax, peer.frameDataBytesMax));
+    const bytes = front(
+      stream.queue,
+      Math.min(stream.credit, this.#state.credit, settings.frameDataBytesMax, peer.frameDataBytesMax),
+    );
     const offset = profile === '1.2' ? stream.sentBytes : null;
     stream.queue = dropped(stream.queue, bytes.length);
     stream.sentBytes += bytes.length;

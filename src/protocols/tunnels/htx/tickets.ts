@@ -1,14 +1,12 @@
 /**
- * Access tickets (Betanet 1.1 §5.2). A ticket shows that the client knows the server's ticket key. Without one, a prober sees only the
- * decoy site. It is `01 · client's ephemeral key · key id · nonce · proof · padding`.
+ * Access tickets (Betanet 1.1 §5.2). A ticket shows that the client knows the server's ticket key. Without one, a
+ * prober sees only the decoy site. It is `01 · client's ephemeral key · key id · nonce · proof · padding`.
  */
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
-import type { Primitives } from '../../../crypto/primitives.ts';
+import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
-import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import type { ProfileName } from './profiles.ts';
 
@@ -30,7 +28,8 @@ export const ticketPadding: Readonly<Record<ProfileName, Padding>> = {
 
 export const hourOf = (wallUs: Micros): number => Math.max(0, Math.floor(wallUs / (3_600 * microsPerSecond)));
 
-const keyIdOf = (primitives: Primitives, publicKey: Uint8Array): Uint8Array => primitives.hash('SHA256', publicKey).slice(0, keyIdBytes);
+const keyIdOf = (primitives: Primitives, publicKey: Uint8Array): Uint8Array =>
+  primitives.hash('SHA256', publicKey).slice(0, keyIdBytes);
 
 function proofOf(primitives: Primitives, shared: Uint8Array, keyId: Uint8Array, hour: number): Uint8Array {
   const label = new TextEncoder().encode('betanet-ticket-v1');
@@ -66,14 +65,19 @@ export type TicketFault = 'malformedTicket' | 'unknownTicketKey' | 'forgedTicket
 /**
  * A ticket of this hour, the last or the next is valid; an older one cannot be told from a forgery.
  *
- * Only the proof identifies a ticket. Nothing binds the nonce and the padding, and X25519 ignores the top bit of the client's key, so
- * a replay can change all three.
+ * Only the proof identifies a ticket. Nothing binds the nonce and the padding, and X25519 ignores the top bit of the
+ * client's key, so a replay can change all three.
  */
 export function verifyTicket(
-  primitives: Primitives, profile: ProfileName, own: KeyPair, ticket: Uint8Array, wallUs: Micros,
+  primitives: Primitives,
+  profile: ProfileName,
+  own: KeyPair,
+  ticket: Uint8Array,
+  wallUs: Micros,
 ): { readonly hour: number; readonly proof: Uint8Array } | TicketFault {
   const { min, max } = ticketPadding[profile];
-  if (ticket[0] !== version || ticket.length < ticketBytes + min || ticket.length > ticketBytes + max) return 'malformedTicket';
+  if (ticket[0] !== version || ticket.length < ticketBytes + min || ticket.length > ticketBytes + max)
+    return 'malformedTicket';
   const keyId = keyIdOf(primitives, own.publicKey);
   if (!equalBytes(ticket.subarray(keyIdAt, keyIdAt + keyIdBytes), keyId)) return 'unknownTicketKey';
   const shared = primitives.agree(own.secret, ticket.subarray(1, keyIdAt));

@@ -1,6 +1,8 @@
-/** What the ends of a tunnel do in their vaults. Keys, HTX connections and content stay there; actors see ciphertext and headers. */
-import { ActRefused, defineAct } from '../../../crypto/acts.ts';
-import type { ActContext, AnyAct } from '../../../crypto/acts.ts';
+/**
+ * What the ends of a tunnel do in their vaults. Keys, HTX connections and content stay there; actors see ciphertext and
+ * headers.
+ */
+import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
@@ -9,17 +11,13 @@ import { scenarioKey } from '../../../crypto/scenario-keys.ts';
 import { concatBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { isPrivateRef, privateHandle } from '../../../kernel/vault.ts';
-import type { Handle, PrivateRef } from '../../../kernel/vault.ts';
-import { admitTicket } from '../htx/admission.ts';
-import type { TicketRate } from '../htx/admission.ts';
-import { acceptHtx, dialHtx, driveHtx } from '../htx/in-vault.ts';
-import type { Outcome } from '../htx/in-vault.ts';
+import { isPrivateRef, privateHandle, type Handle, type PrivateRef } from '../../../kernel/vault.ts';
+import { admitTicket, type TicketRate } from '../htx/admission.ts';
+import { acceptHtx, dialHtx, driveHtx, type Outcome } from '../htx/in-vault.ts';
 import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
 import { makeTicket, ticketBytes } from '../htx/tickets.ts';
 import { bytesOf, chunksOf } from './messages.ts';
-import { readRecords, writeRecords } from './records.ts';
-import type { TunnelRecord, WireRecord } from './records.ts';
+import { readRecords, writeRecords, type TunnelRecord, type WireRecord } from './records.ts';
 
 /** A live owner's content is in the vault already; a scenario's is no secret. */
 export type Content = PrivateRef | Uint8Array;
@@ -49,10 +47,12 @@ const stream = 1;
 
 export const digestOf = (bytes: Uint8Array): string => toHex(sha256Pure(bytes).subarray(0, 8));
 /** Of the proof, which is the only part of a ticket that nothing can alter. */
-export const digestOfTicket = (ticket: Uint8Array): string => digestOf(ticket.subarray(ticketBytes - keyBytes, ticketBytes));
+export const digestOfTicket = (ticket: Uint8Array): string =>
+  digestOf(ticket.subarray(ticketBytes - keyBytes, ticketBytes));
 
 function bytesIn(vault: ActContext, content: Content): Uint8Array {
-  const bytes = content instanceof Uint8Array ? content : (isPrivateRef(content) ? vault.get(content.private) : undefined);
+  const bytes =
+    content instanceof Uint8Array ? content : isPrivateRef(content) ? vault.get(content.private) : undefined;
   if (!(bytes instanceof Uint8Array)) throw new ActRefused('unknownContent');
   return bytes;
 }
@@ -64,7 +64,8 @@ function pairOf({ primitives }: ActContext, secret: Uint8Array): KeyPair {
 
 type OwnersKeys = { readonly secret: PrivateRef } & (
   | { readonly serverKey: string; readonly ticketKey: string }
-  | { readonly ticketSecret: PrivateRef; readonly clients: readonly string[] });
+  | { readonly ticketSecret: PrivateRef; readonly clients: readonly string[] }
+);
 
 export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): null => {
   const own = pairOf(vault, bytesIn(vault, given.secret));
@@ -74,7 +75,8 @@ export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): 
     return null;
   }
   const [serverKey, ticketKey] = [fromHex(given.serverKey), fromHex(given.ticketKey)];
-  if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined)) throw new ActRefused('badKey');
+  if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined))
+    throw new ActRefused('badKey');
   vault.put(keysHandle, { own, serverKey, ticketKey }, 'memory');
   return null;
 });
@@ -86,22 +88,31 @@ export const scenarioKeys = defineAct('tunnel/scenario-keys', ({ self, server, c
   if (vault.primitives.isDeployed === true) throw new ActRefused('scenarioIdentity');
   const named = (name: string): KeyPair => pairOf(vault, scenarioKey(vault.primitives, name));
   const [own, ticket] = [named(self), named(`the tickets of ${server}`)];
-  const keys: ClientKeys | ServerKeys = self === server
-    ? { own, ticket, clients: clients.map((client) => named(client).publicKey) }
-    : { own, serverKey: named(server).publicKey, ticketKey: ticket.publicKey };
+  const keys: ClientKeys | ServerKeys =
+    self === server
+      ? { own, ticket, clients: clients.map((client) => named(client).publicKey) }
+      : { own, serverKey: named(server).publicKey, ticketKey: ticket.publicKey };
   vault.put(keysHandle, keys, 'memory');
   return null;
 });
 
-export const ticketForLink = defineAct('tunnel/ticket', (order: { readonly profile: ProfileName; readonly wallUs: Micros }, vault) => {
-  const ticket = makeTicket(vault, { ...order, ticketKey: (vault.get(keysHandle) as ClientKeys).ticketKey });
-  if (ticket === undefined) throw new ActRefused('badKey');
-  return ticket;
-});
+export const ticketForLink = defineAct(
+  'tunnel/ticket',
+  (order: { readonly profile: ProfileName; readonly wallUs: Micros }, vault) => {
+    const ticket = makeTicket(vault, { ...order, ticketKey: (vault.get(keysHandle) as ClientKeys).ticketKey });
+    if (ticket === undefined) throw new ActRefused('badKey');
+    return ticket;
+  },
+);
 
 type Caller = {
-  readonly link: number; readonly htx: HtxChoice; readonly ticket: Uint8Array; readonly source: string; readonly rate: TicketRate;
-  readonly wallUs: Micros; readonly nowUs: Micros;
+  readonly link: number;
+  readonly htx: HtxChoice;
+  readonly ticket: Uint8Array;
+  readonly source: string;
+  readonly rate: TicketRate;
+  readonly wallUs: Micros;
+  readonly nowUs: Micros;
 };
 
 /** Returns the digest of the ticket, or why it is refused. */
@@ -133,40 +144,66 @@ function recordsIn(vault: ActContext, link: number, data: readonly Uint8Array[])
 function exchangeOf(vault: ActContext, link: number, outcomes: readonly Outcome[]): Exchange {
   const events = outcomes.flatMap((outcome) => outcome.events);
   const data = events.filter((event) => event.type === 'data');
-  const records = data.every((event) => event.stream === stream) ? recordsIn(vault, link, data.map(({ bytes }) => bytes)) : undefined;
+  const records = data.every((event) => event.stream === stream)
+    ? recordsIn(
+        vault,
+        link,
+        data.map(({ bytes }) => bytes),
+      )
+    : undefined;
   const peerKey = events.find((event) => event.type === 'open')?.peerKey;
-  const closed = events.find((event) => event.type === 'closed')?.reason ?? outcomes.find(({ refusal }) => refusal !== null)?.refusal;
+  const closed =
+    events.find((event) => event.type === 'closed')?.reason ??
+    outcomes.find(({ refusal }) => refusal !== null)?.refusal;
   return {
     output: chunksOf(concatBytes(...outcomes.map(({ bytes }) => bytes))),
     peerKey: peerKey === undefined ? null : toHex(peerKey),
-    records: [...(records ?? []), ...events.filter(({ type }) => type === 'pong').map(() => ({ type: 'echo' } as const))],
+    records: [
+      ...(records ?? []),
+      ...events.filter(({ type }) => type === 'pong').map(() => ({ type: 'echo' }) as const),
+    ],
     failure: closed ?? (records === undefined ? 'malformedRecord' : null),
   };
 }
 
-export const dialLink = defineAct('tunnel/dial', ({ link, htx }: { readonly link: number; readonly htx: HtxChoice }, vault): Exchange => {
-  const { own, serverKey } = vault.get(keysHandle) as ClientKeys;
-  return exchangeOf(vault, link, [dialHtx(vault, connectionHandle(link), { ...htx, own }, serverKey)]);
-});
+export const dialLink = defineAct(
+  'tunnel/dial',
+  ({ link, htx }: { readonly link: number; readonly htx: HtxChoice }, vault): Exchange => {
+    const { own, serverKey } = vault.get(keysHandle) as ClientKeys;
+    return exchangeOf(vault, link, [dialHtx(vault, connectionHandle(link), { ...htx, own }, serverKey)]);
+  },
+);
 
 type OnLink = { readonly link: number; readonly nowUs: Micros };
 
-export const receiveBytes = defineAct('tunnel/receive', ({ link, nowUs, chunks }: OnLink & { chunks: readonly Uint8Array[] }, vault) =>
-  exchangeOf(vault, link, [driveHtx(vault, connectionHandle(link), nowUs, { type: 'receive', bytes: bytesOf(chunks) })]));
+export const receiveBytes = defineAct(
+  'tunnel/receive',
+  ({ link, nowUs, chunks }: OnLink & { chunks: readonly Uint8Array[] }, vault) =>
+    exchangeOf(vault, link, [
+      driveHtx(vault, connectionHandle(link), nowUs, { type: 'receive', bytes: bytesOf(chunks) }),
+    ]),
+);
 
 /** A probe is a PING of HTX, so flow control does not hold it back. */
-export const sendRecords = defineAct('tunnel/send', ({ link, nowUs, records }: OnLink & { records: readonly TunnelRecord[] }, vault) => {
-  const wire = records.flatMap((record): WireRecord[] => {
-    if (record.type === 'probe' || record.type === 'echo') return [];
-    if (record.type !== 'data') return [record];
-    return [{ type: 'data', seq: record.seq, flow: record.flow, content: bytesIn(vault, { private: record.handle }) }];
-  });
-  const handle = connectionHandle(link);
-  return exchangeOf(vault, link, [
-    ...(wire.length < records.length ? [driveHtx(vault, handle, nowUs, { type: 'ping', token: 0 })] : []),
-    ...(wire.length > 0 ? [driveHtx(vault, handle, nowUs, { type: 'write', stream, bytes: writeRecords(wire) })] : []),
-  ]);
-});
+export const sendRecords = defineAct(
+  'tunnel/send',
+  ({ link, nowUs, records }: OnLink & { records: readonly TunnelRecord[] }, vault) => {
+    const wire = records.flatMap((record): WireRecord[] => {
+      if (record.type === 'probe' || record.type === 'echo') return [];
+      if (record.type !== 'data') return [record];
+      return [
+        { type: 'data', seq: record.seq, flow: record.flow, content: bytesIn(vault, { private: record.handle }) },
+      ];
+    });
+    const handle = connectionHandle(link);
+    return exchangeOf(vault, link, [
+      ...(wire.length < records.length ? [driveHtx(vault, handle, nowUs, { type: 'ping', token: 0 })] : []),
+      ...(wire.length > 0
+        ? [driveHtx(vault, handle, nowUs, { type: 'write', stream, bytes: writeRecords(wire) })]
+        : []),
+    ]);
+  },
+);
 
 export const dropLink = defineAct('tunnel/drop', ({ link }: { readonly link: number }, vault): null => {
   vault.forget(connectionHandle(link));
@@ -175,16 +212,32 @@ export const dropLink = defineAct('tunnel/drop', ({ link }: { readonly link: num
 });
 
 /** Keeps content until it is acknowledged. */
-export const keepContent = defineAct('tunnel/keep', (given: { content: Content; bytes: number; handle: Handle }, vault): null => {
-  const content = bytesIn(vault, given.content);
-  if (content.length !== given.bytes) throw new ActRefused('wrongLength');
-  vault.put(given.handle, content, 'memory');
-  return null;
-});
+export const keepContent = defineAct(
+  'tunnel/keep',
+  (given: { content: Content; bytes: number; handle: Handle }, vault): null => {
+    const content = bytesIn(vault, given.content);
+    if (content.length !== given.bytes) throw new ActRefused('wrongLength');
+    vault.put(given.handle, content, 'memory');
+    return null;
+  },
+);
 
 /** For the workloads of scenarios only: a digest tells of its content. */
-export const digestContents = defineAct('tunnel/digests', ({ contents }: { readonly contents: readonly PrivateRef[] }, vault): string[] =>
-  contents.map((content) => digestOf(bytesIn(vault, content))));
+export const digestContents = defineAct(
+  'tunnel/digests',
+  ({ contents }: { readonly contents: readonly PrivateRef[] }, vault): string[] =>
+    contents.map((content) => digestOf(bytesIn(vault, content))),
+);
 
-export const tunnelActs: readonly AnyAct[] =
-  [installKeys, scenarioKeys, ticketForLink, admitLink, dialLink, receiveBytes, sendRecords, dropLink, keepContent, digestContents];
+export const tunnelActs: readonly AnyAct[] = [
+  installKeys,
+  scenarioKeys,
+  ticketForLink,
+  admitLink,
+  dialLink,
+  receiveBytes,
+  sendRecords,
+  dropLink,
+  keepContent,
+  digestContents,
+];

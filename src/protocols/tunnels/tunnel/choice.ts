@@ -52,7 +52,12 @@ function blend(candidate: Candidate, all: readonly Route[], situation: Situation
   const share = (of: (one: Route) => number): number => (of(route) === 0 ? 0 : of(route) / Math.max(...all.map(of)));
   const delay = delayOf(candidate);
   const energyWeight = isSaving(situation) ? 2 : (1 - situation.battery) / 2;
-  return delay / (delay + halfBadUs) + share(({ costPerMb }) => costPerMb) / 2 + share(powerOf) * energyWeight + (3 - route.privacy) / 6;
+  return (
+    delay / (delay + halfBadUs) +
+    share(({ costPerMb }) => costPerMb) / 2 +
+    share(powerOf) * energyWeight +
+    (3 - route.privacy) / 6
+  );
 }
 
 /** Less is better. */

@@ -1,8 +1,8 @@
 /**
  * Delivery of pieces exactly once and in order, over links that come and go.
  *
- * Each link keeps its own order, and the sender repeats on a new link everything that is unacknowledged. So the receiver may see a
- * piece twice, but never a gap, and needs no buffer to reorder.
+ * Each link keeps its own order, and the sender repeats on a new link everything that is unacknowledged. So the
+ * receiver may see a piece twice, but never a gap, and needs no buffer to reorder.
  */
 import { writeBytesMax } from './operations.ts';
 import type { TunnelOptions } from './options.ts';
@@ -26,11 +26,17 @@ export type Outbox = { readonly pieces: readonly Piece[]; readonly next: number;
 
 export const emptyOutbox: Outbox = { pieces: [], next: 0, weight: 0 };
 
-export const withPiece = ({ pieces, next, weight }: Outbox, piece: Piece): Outbox =>
-  ({ pieces: [...pieces, piece], next: next + 1, weight: weight + weightOfPiece(piece) });
+export const withPiece = ({ pieces, next, weight }: Outbox, piece: Piece): Outbox => ({
+  pieces: [...pieces, piece],
+  next: next + 1,
+  weight: weight + weightOfPiece(piece),
+});
 
 /** Drops the pieces before `next`. Undefined if the peer acknowledges what does not exist. */
-export function acknowledge(outbox: Outbox, next: number): { readonly outbox: Outbox; readonly done: readonly Piece[] } | undefined {
+export function acknowledge(
+  outbox: Outbox,
+  next: number,
+): { readonly outbox: Outbox; readonly done: readonly Piece[] } | undefined {
   if (next > outbox.next) return undefined;
   const done = outbox.pieces.slice(0, Math.max(0, outbox.pieces.length - (outbox.next - next)));
   const weight = done.reduce((left, piece) => left - weightOfPiece(piece), outbox.weight);

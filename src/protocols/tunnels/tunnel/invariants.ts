@@ -1,7 +1,15 @@
 /** What tunnels promise. These properties read observations only, and share no code with the choice of routes. */
 import type { Value } from '../../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
-import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { sometimes } from '../../sometimes.ts';
 import { flowWindow } from './delivery.ts';
@@ -9,15 +17,23 @@ import type { TunnelObserved } from './observations.ts';
 import type { Route } from './options.ts';
 
 function property<State extends Value>(
-  kind: Property['kind'], name: string, watches: readonly string[], start: () => State, observe: Property<State>['observe'],
+  kind: Property['kind'],
+  name: string,
+  watches: readonly string[],
+  start: () => State,
+  observe: Property<State>['observe'],
 ): Property<State> {
   return { name, kind, watches, start, observe };
 }
 
-const broken = (observation: Observation, words: string): Outcome => violated(`${observation.node} ${words}`, factOf(observation, words));
+const broken = (observation: Observation, words: string): Outcome =>
+  violated(`${observation.node} ${words}`, factOf(observation, words));
 
 /** Its state holds what each direction of each flow has written and not read. */
-const deliveredOnce = property('always', 'a tunnel loses, doubles and reorders nothing', ['tunnel-written', 'tunnel-read'],
+const deliveredOnce = property(
+  'always',
+  'a tunnel loses, doubles and reorders nothing',
+  ['tunnel-written', 'tunnel-read'],
   (): Record<string, string[]> => ({}),
   (unread, observation) => {
     const { session, flow, writer, content } = observation.data as TunnelObserved<'tunnel-read'>;
@@ -27,10 +43,15 @@ const deliveredOnce = property('always', 'a tunnel loses, doubles and reorders n
       return irrelevant;
     }
     const due = queue.shift() ?? 'nothing';
-    return due === content ? satisfied : broken(observation, `read ${content} from flow ${flow} of ${session}, where ${due} was due`);
-  });
+    return due === content
+      ? satisfied
+      : broken(observation, `read ${content} from flow ${flow} of ${session}, where ${due} was due`);
+  },
+);
 
-const ticketsHold = property('always', 'only fresh tickets of clients open a link',
+const ticketsHold = property(
+  'always',
+  'only fresh tickets of clients open a link',
   ['tunnel-server-started', 'tunnel-ticket-made', 'tunnel-ticket-admitted'],
   (): Record<string, boolean> => ({}),
   (isSpent, observation) => {
@@ -39,16 +60,24 @@ const ticketsHold = property('always', 'only fresh tickets of clients open a lin
     if (observation.kind === 'tunnel-server-started') for (const made of Object.keys(isSpent)) isSpent[made] = false;
     if (observation.kind === 'tunnel-ticket-made') isSpent[ticket] = false;
     if (observation.kind !== 'tunnel-ticket-admitted') return irrelevant;
-    if (isSpent[ticket] !== false) return broken(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
+    if (isSpent[ticket] !== false)
+      return broken(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
     isSpent[ticket] = true;
     return satisfied;
-  });
+  },
+);
 
-const buffersHold = property('always', 'the buffers of a tunnel are bounded', ['tunnel-held'], () => null, (_, observation) => {
-  const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data as TunnelObserved<'tunnel-held'>;
-  if (unacknowledged > unacknowledgedMax) return broken(observation, `holds ${unacknowledged} unacknowledged bytes`);
-  return mostUnread > flowWindow ? broken(observation, `holds ${mostUnread} unread bytes of one flow`) : satisfied;
-});
+const buffersHold = property(
+  'always',
+  'the buffers of a tunnel are bounded',
+  ['tunnel-held'],
+  () => null,
+  (_, observation) => {
+    const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data as TunnelObserved<'tunnel-held'>;
+    if (unacknowledged > unacknowledgedMax) return broken(observation, `holds ${unacknowledged} unacknowledged bytes`);
+    return mostUnread > flowWindow ? broken(observation, `holds ${mostUnread} unread bytes of one flow`) : satisfied;
+  },
+);
 
 type Client = TunnelObserved<'tunnel-client-started'> & {
   /** By route. One without an entry has never been tried, or was closed although it worked. */
@@ -82,11 +111,18 @@ function debtOf(client: Client, battery: number): string | undefined {
   const missed = better.find(({ name }) => links[name] === 'ready' || (!(name in links) && !isTrying));
   if (missed !== undefined) return `stays on ${client.active}, although ${policy} prefers ${missed.name}`;
   const isSaving = (policy === 'battery-aware' || policy === 'adaptive') && battery < lowBattery;
-  return isSaving && Object.values(links).filter((link) => link === 'ready').length > 1 ? 'keeps a warm route on a low battery' : undefined;
+  return isSaving && Object.values(links).filter((link) => link === 'ready').length > 1
+    ? 'keeps a warm route on a low battery'
+    : undefined;
 }
 
 function judgeChoice(client: Client, observation: Observation): Outcome {
-  const { route, to, reason, battery } = observation.data as { route: string; to: string; reason?: string; battery: number };
+  const { route, to, reason, battery } = observation.data as {
+    route: string;
+    to: string;
+    reason?: string;
+    battery: number;
+  };
   switch (observation.kind) {
     case 'tunnel-link-dialled': {
       client.links[route] = 'opening';
@@ -97,7 +133,9 @@ function judgeChoice(client: Client, observation: Observation): Outcome {
     case 'tunnel-moved': {
       Object.assign(client, { active: to, lingered: 0 });
       const missed = betterThanActive(client, battery).find(({ name }) => client.links[name] === 'ready');
-      return missed === undefined ? satisfied : broken(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
+      return missed === undefined
+        ? satisfied
+        : broken(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
     }
     case 'tunnel-account': {
       const debt = debtOf(client, battery);
@@ -111,39 +149,64 @@ function judgeChoice(client: Client, observation: Observation): Outcome {
   }
 }
 
-const policyKept = property('always', 'a tunnel keeps its policy',
-  ['client-started', 'link-dialled', 'link-ready', 'link-silent', 'link-closed', 'moved', 'account'].map((kind) => `tunnel-${kind}`),
+const policyKept = property(
+  'always',
+  'a tunnel keeps its policy',
+  ['client-started', 'link-dialled', 'link-ready', 'link-silent', 'link-closed', 'moved', 'account'].map(
+    (kind) => `tunnel-${kind}`,
+  ),
   (): Record<string, Client> => ({}),
   (clients, observation) => {
     if (observation.kind !== 'tunnel-client-started') return judgeChoice(clients[observation.node]!, observation);
-    clients[observation.node] = { ...(observation.data as TunnelObserved<'tunnel-client-started'>), links: {}, active: null, lingered: 0 };
+    clients[observation.node] = {
+      ...(observation.data as TunnelObserved<'tunnel-client-started'>),
+      links: {},
+      active: null,
+      lingered: 0,
+    };
     return irrelevant;
-  });
+  },
+);
 
 export const tunnelInvariants: readonly Property[] = [deliveredOnce, policyKept, ticketsHold, buffersHold];
 
-const allDelivered = property('eventually', 'every tunnel delivers all its messages', ['tunnel-client-started', 'tunnel-workload-done'],
+const allDelivered = property(
+  'eventually',
+  'every tunnel delivers all its messages',
+  ['tunnel-client-started', 'tunnel-workload-done'],
   (): Record<string, boolean> => ({}),
   (isDone, { kind, node }) => {
     isDone[node] ||= kind === 'tunnel-workload-done';
     return Object.values(isDone).every(Boolean) ? satisfied : unmet;
-  });
+  },
+);
 
-/** A session that ends takes its unread messages with it, and the workload begins again: no other property sees that. */
-const sessionsLast = property('always', 'no session of a tunnel ends', ['tunnel-read', 'tunnel-session-ended'], () => null,
+/**
+ * A session that ends takes its unread messages with it, and the workload begins again: no other property sees that.
+ */
+const sessionsLast = property(
+  'always',
+  'no session of a tunnel ends',
+  ['tunnel-read', 'tunnel-session-ended'],
+  () => null,
   (_, observation) => {
     if (observation.kind === 'tunnel-read') return satisfied;
     const { session, reason } = observation.data as TunnelObserved<'tunnel-session-ended'>;
     return broken(observation, `ended the session ${session} (${reason})`);
-  });
+  },
+);
 
-const outlives = property('eventually', 'battery-aware outlives performance-first by half', ['tunnel-battery-empty'],
+const outlives = property(
+  'eventually',
+  'battery-aware outlives performance-first by half',
+  ['tunnel-battery-empty'],
   (): Record<string, number> => ({}),
   (lifetimes, { data }) => {
     const { policy, seconds } = data as TunnelObserved<'tunnel-battery-empty'>;
     lifetimes[policy] = seconds;
     return (lifetimes['battery-aware'] ?? 0) >= 1.5 * (lifetimes['performance-first'] ?? Infinity) ? satisfied : unmet;
-  });
+  },
+);
 
 const refused = (name: string, ...reasons: readonly string[]): Property =>
   sometimes(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));

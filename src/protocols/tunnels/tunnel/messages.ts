@@ -1,8 +1,10 @@
 /**
- * What an end of a tunnel and a route say to each other. A route is an ordered pipe of bytes that knows nothing of its content.
+ * What an end of a tunnel and a route say to each other. A route is an ordered pipe of bytes that knows nothing of its
+ * content.
  *
- * A link is one connection over a route. The side that sends `Open` numbers it, and never uses the number again. The client sends `Open`
- * to the route, and the route sends `Open` to the server. The server alone judges the ticket; its answer travels back the same way.
+ * A link is one connection over a route. The side that sends `Open` numbers it, and never uses the number again. The
+ * client sends `Open` to the route, and the route sends `Open` to the server. The server alone judges the ticket; its
+ * answer travels back the same way.
  */
 import * as Schema from 'effect/Schema';
 import { concatBytes } from '../../../kernel/bytes.ts';

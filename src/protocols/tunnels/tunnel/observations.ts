@@ -1,7 +1,6 @@
 /** What the ends of a tunnel observe. Those marked "workload" are never made for a live owner. */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count } from '../../define.ts';
-import type { Measure } from '../../define.ts';
+import { CountSchema as Count, type Measure } from '../../define.ts';
 import { policies, Route } from './options.ts';
 
 const { Finite, String: Text } = Schema;
@@ -10,7 +9,11 @@ const direction = { session: Text, flow: Count, writer: Text };
 
 export const tunnelObservations = {
   'tunnel-client-started': {
-    policy: Schema.Literals(policies), routes: Schema.Array(Schema.toType(Route)), privacyFloor: Count, lowBattery: Finite, dwellUs: Count,
+    policy: Schema.Literals(policies),
+    routes: Schema.Array(Schema.toType(Route)),
+    privacyFloor: Count,
+    lowBattery: Finite,
+    dwellUs: Count,
   },
   'tunnel-server-started': {},
   'tunnel-link-dialled': { route: Text },
@@ -40,16 +43,33 @@ export const tunnelObservations = {
   'tunnel-held': { unacknowledged: Count, unacknowledgedMax: Count, mostUnread: Count },
 };
 
-export type TunnelObserved<Kind extends keyof typeof tunnelObservations> = Schema.Struct<(typeof tunnelObservations)[Kind]>['Type'];
+export type TunnelObserved<Kind extends keyof typeof tunnelObservations> = Schema.Struct<
+  (typeof tunnelObservations)[Kind]
+>['Type'];
 
 export const tunnelMeasures: readonly Measure[] = [
   {
-    name: 'fail-over-time', kind: 'tunnel-failed-over', field: 'ms', unit: 'ms', bounds: { min: 0 }, summary: 'largest',
+    name: 'fail-over-time',
+    kind: 'tunnel-failed-over',
+    field: 'ms',
+    unit: 'ms',
+    bounds: { min: 0 },
+    summary: 'largest',
     about: 'The milliseconds from the last answered probe of a route that failed to the move of its session.',
   },
   {
-    name: 'tunnel-cost', kind: 'tunnel-account', field: 'cost', summary: 'largest',
+    name: 'tunnel-cost',
+    kind: 'tunnel-account',
+    field: 'cost',
+    summary: 'largest',
     about: 'What a client has paid for its routes, in the currency of costPerMb.',
   },
-  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The joules used by a client.' },
+  {
+    name: 'tunnel-energy',
+    kind: 'tunnel-account',
+    field: 'joules',
+    unit: 'J',
+    summary: 'largest',
+    about: 'The joules used by a client.',
+  },
 ];

@@ -1,9 +1,10 @@
 /**
  * What the owner of a live end may ask. A flow is a pipe of private bytes in both directions, used like a socket.
  *
- * An operation that has to wait is answered later: that is the back-pressure. A flow may have one `write` and one `read` under way.
- * Reasons for a decline: `unknownOperation`, `badInput`, `notStarted`, `alreadyStarted`, `badKey`, `busy`, `tooManyFlows`, `unknownFlow`,
- * `flowEnded`, `flowReset` and `sessionEnded`. After one of the last two, the flow is gone.
+ * An operation that has to wait is answered later: that is the back-pressure. A flow may have one `write` and one
+ * `read` under way. Reasons for a decline: `unknownOperation`, `badInput`, `notStarted`, `alreadyStarted`, `badKey`,
+ * `busy`, `tooManyFlows`, `unknownFlow`, `flowEnded`, `flowReset` and `sessionEnded`. After one of the last two, the
+ * flow is gone.
  */
 import * as Schema from 'effect/Schema';
 import { between, DigestSchema, listOf, PrivateRefSchema } from '../../define.ts';
@@ -14,12 +15,18 @@ export const writeBytesMax = 16_384;
 const PublicKey = DigestSchema;
 const flow = Schema.String.check(Schema.isMaxLength(128));
 
-/** Keys are X25519; public ones are in hexadecimal. `PrivateRefSchema` marks the private fields of `LiveNode.operate`. */
+/**
+ * Keys are X25519; public ones are in hexadecimal. `PrivateRefSchema` marks the private fields of `LiveNode.operate`.
+ */
 export const tunnelInputs = {
   /** The client's first operation. Answers null. */
   'tunnel-dial': Schema.Struct({ secret: PrivateRefSchema, serverKey: PublicKey, ticketKey: PublicKey }),
   /** The server's first operation. `clients` are the keys that may have a session. Answers null. */
-  'tunnel-serve': Schema.Struct({ secret: PrivateRefSchema, ticketSecret: PrivateRefSchema, clients: listOf(PublicKey, 1_024) }),
+  'tunnel-serve': Schema.Struct({
+    secret: PrivateRefSchema,
+    ticketSecret: PrivateRefSchema,
+    clients: listOf(PublicKey, 1_024),
+  }),
   /** Of the client. Answers `{ flow }` at once, even while no route works. */
   'tunnel-open': Schema.Struct({}),
   /** Of the server, one at a time. Answers `{ flow, client }` when a client has opened a flow. */
@@ -63,5 +70,9 @@ export type ClientStatus = {
 
 export type ServerStatus = {
   readonly links: number;
-  readonly sessions: readonly { readonly client: string; readonly flows: number; readonly unacknowledgedBytes: number }[];
+  readonly sessions: readonly {
+    readonly client: string;
+    readonly flows: number;
+    readonly unacknowledgedBytes: number;
+  }[];
 };

@@ -1,31 +1,46 @@
 /** The section `tunnels` of a scenario, or of a live end. Durations are decoded to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { between, listOf, SectionRefused } from '../../define.ts';
-import type { PrepareInput } from '../../define.ts';
+import { between, listOf, SectionRefused, type PrepareInput } from '../../define.ts';
+import { idleIf, onlyOfNodes, onlyWith, type IdleKeys, type Settings } from '../../idle-keys.ts';
+import { described, DurationUs, Share, SizeBytes, withDefault } from '../../quantities.ts';
 import { admissionLimits } from '../htx/admission.ts';
 import { profileNames } from '../htx/profiles.ts';
-import { idleIf, onlyOfNodes, onlyWith } from '../../idle-keys.ts';
-import type { IdleKeys, Settings } from '../../idle-keys.ts';
-import { described, DurationUs, Share, SizeBytes, withDefault } from '../../quantities.ts';
 import { writeBytesMax } from './operations.ts';
 
-export const policies = ['offline-first', 'privacy-first', 'performance-first', 'cost-aware', 'battery-aware', 'adaptive'] as const;
+export const policies = [
+  'offline-first',
+  'privacy-first',
+  'performance-first',
+  'cost-aware',
+  'battery-aware',
+  'adaptive',
+] as const;
 export type Policy = (typeof policies)[number];
 
-const option = <S extends Schema.Constraint>(schema: S, words: S['Encoded'], about: string) => described(withDefault(schema, words), about);
+const option = <S extends Schema.Constraint>(schema: S, words: S['Encoded'], about: string) =>
+  described(withDefault(schema, words), about);
 const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e9 }));
 const Period = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' }));
-const Buffer = SizeBytes.check(Schema.isBetween({ minimum: 2 * writeBytesMax, maximum: 4_194_304 }, { expected: '32 KiB to 4 MiB' }));
+const Buffer = SizeBytes.check(
+  Schema.isBetween({ minimum: 2 * writeBytesMax, maximum: 4_194_304 }, { expected: '32 KiB to 4 MiB' }),
+);
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(512));
 
 export const Route = Schema.Struct({
   name: described(Name, 'What reports call the route.'),
-  address: described(Schema.optionalKey(Name), 'The node that carries it; by default the gateway with the same place in id order.'),
+  address: described(
+    Schema.optionalKey(Name),
+    'The node that carries it; by default the gateway with the same place in id order.',
+  ),
   costPerMb: option(Amount, 0, 'The price of a million bytes, in any one currency.'),
   joulesPerMb: option(Amount, 1, 'The energy for a million bytes, sent or received.'),
   watts: option(Amount, 0, 'The power that an open link draws.'),
-  privacy: option(between(0, 3), 1, 'What an observer learns. 0: who talks to whom, and how; 1: who to whom; 2: one end; 3: neither.'),
+  privacy: option(
+    between(0, 3),
+    1,
+    'What an observer learns. 0: who talks to whom, and how; 1: who to whom; 2: one end; 3: neither.',
+  ),
   needsInternet: option(Schema.Boolean, true, 'False for a local radio or cable.'),
 });
 export type Route = typeof Route.Type;
@@ -33,21 +48,41 @@ export type Route = typeof Route.Type;
 export const defaultRoute: Route = Schema.decodeSync(Route)({ name: 'route' });
 
 export const tunnelOptions = {
-  routes: option(listOf(Route, 16), [], 'The routes of each client. If empty, each gateway is a route with the defaults.'),
+  routes: option(
+    listOf(Route, 16),
+    [],
+    'The routes of each client. If empty, each gateway is a route with the defaults.',
+  ),
   policy: option(Schema.Literals(policies), 'adaptive', 'How a client ranks its routes.'),
-  policyOf: option(Schema.Record(Schema.String, Schema.Literals(policies)), {}, 'Another policy for some clients, by node.'),
+  policyOf: option(
+    Schema.Record(Schema.String, Schema.Literals(policies)),
+    {},
+    'Another policy for some clients, by node.',
+  ),
   privacyFloor: option(between(0, 3), 2, 'privacy-first never opens a route with less privacy.'),
   lowBattery: option(Share, '30%', 'Below this charge, battery-aware and adaptive save energy and keep no warm route.'),
   profile: option(Schema.Literals(profileNames), '1.2', 'The profile of HTX.'),
-  keyUpdate: option(Schema.Struct({
-    bytes: option(SizeBytes.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1 B' })), '8 GiB', 'After this many bytes.'),
-    frames: option(between(1, 0xffff_ffff), 65_536, 'After this many frames.'),
-    every: option(Period, '1h', 'After this time.'),
-  }), {}, 'When an end updates the sending key of a link.'),
-  ticketRate: option(Schema.Struct({
-    perSecond: option(between(1, 1_000_000), admissionLimits.rate.perSecond, 'In the long run.'),
-    burst: option(between(1, 1_000_000), admissionLimits.rate.burst, 'At once.'),
-  }), {}, 'How many tickets a server checks for one source.'),
+  keyUpdate: option(
+    Schema.Struct({
+      bytes: option(
+        SizeBytes.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1 B' })),
+        '8 GiB',
+        'After this many bytes.',
+      ),
+      frames: option(between(1, 0xffff_ffff), 65_536, 'After this many frames.'),
+      every: option(Period, '1h', 'After this time.'),
+    }),
+    {},
+    'When an end updates the sending key of a link.',
+  ),
+  ticketRate: option(
+    Schema.Struct({
+      perSecond: option(between(1, 1_000_000), admissionLimits.rate.perSecond, 'In the long run.'),
+      burst: option(between(1, 1_000_000), admissionLimits.rate.burst, 'At once.'),
+    }),
+    {},
+    'How many tickets a server checks for one source.',
+  ),
   probeEvery: option(Period, '250ms', 'The time between probes of the active route.'),
   probeSpareEvery: option(Period, '1s', 'The time between probes of the warm route.'),
   silenceFloor: option(Period, '200ms', 'The least time that a probe may take before its route counts as silent.'),
@@ -58,17 +93,30 @@ export const tunnelOptions = {
   buffer: option(Buffer, '256 KiB', 'The most unacknowledged content of a session, in each direction.'),
   flowsMax: option(between(1, 256), 64, 'The most flows of a session.'),
   sessionsMax: option(between(1, 1_024), 16, 'The most sessions of a server.'),
-  owner: option(Schema.Literals(['workload', 'operations']), 'workload', 'What supplies keys and content: the scenario, or a live owner.'),
-  workload: option(Schema.Struct({
-    flows: option(between(1, 16), 2, 'The flows that each client opens.'),
-    messages: option(between(1, 1_000_000), 40, 'The messages that each end writes to each flow.'),
-    every: option(Period, '250ms', 'The time between two messages of a flow.'),
-    bytes: option(between(16, writeBytesMax), 200, 'The size of a message.'),
-  }), {}, 'What simulated ends send.'),
-  battery: described(Schema.optionalKey(Schema.Struct({
-    joules: described(Amount.check(Schema.isGreaterThan(0)), 'The energy of a full battery.'),
-    idleWatts: option(Amount, 0, 'The power that the device draws without any link.'),
-  })), 'Gives each client a battery. A client stops when it is empty.'),
+  owner: option(
+    Schema.Literals(['workload', 'operations']),
+    'workload',
+    'What supplies keys and content: the scenario, or a live owner.',
+  ),
+  workload: option(
+    Schema.Struct({
+      flows: option(between(1, 16), 2, 'The flows that each client opens.'),
+      messages: option(between(1, 1_000_000), 40, 'The messages that each end writes to each flow.'),
+      every: option(Period, '250ms', 'The time between two messages of a flow.'),
+      bytes: option(between(16, writeBytesMax), 200, 'The size of a message.'),
+    }),
+    {},
+    'What simulated ends send.',
+  ),
+  battery: described(
+    Schema.optionalKey(
+      Schema.Struct({
+        joules: described(Amount.check(Schema.isGreaterThan(0)), 'The energy of a full battery.'),
+        idleWatts: option(Amount, 0, 'The power that the device draws without any link.'),
+      }),
+    ),
+    'Gives each client a battery. A client stops when it is empty.',
+  ),
 };
 
 export type TunnelOptions = Schema.Struct<typeof tunnelOptions>['Type'];
@@ -82,7 +130,9 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
       throw new SectionRefused(`two routes are named "${name}": rename one`, ['routes']);
     }
     if (address === undefined && index >= gateways) {
-      throw new SectionRefused(`the route "${name}" has no gateway: raise nodes.gateway, or give it an address`, ['routes']);
+      throw new SectionRefused(`the route "${name}" has no gateway: raise nodes.gateway, or give it an address`, [
+        'routes',
+      ]);
     }
   });
   return section;
@@ -90,9 +140,13 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
 
 export function adviceOn(section: ValueMap): readonly string[] {
   const { routes, policy, policyOf, privacyFloor } = section as TunnelOptions;
-  const isStuck = [policy, ...Object.values(policyOf)].includes('privacy-first') && !routes.some(({ privacy }) => privacy >= privacyFloor);
+  const isStuck =
+    [policy, ...Object.values(policyOf)].includes('privacy-first') &&
+    !routes.some(({ privacy }) => privacy >= privacyFloor);
   return isStuck && privacyFloor > (routes.length === 0 ? defaultRoute.privacy : 0)
-    ? [`no route has a privacy of ${privacyFloor}, so privacy-first will never connect: lower privacyFloor, or add such a route`]
+    ? [
+        `no route has a privacy of ${privacyFloor}, so privacy-first will never connect: lower privacyFloor, or add such a route`,
+      ]
     : [];
 }
 
@@ -108,8 +162,10 @@ export const idleTunnelKeys: readonly IdleKeys[] = [
   onlyUnder(['privacy-first'], 'privacyFloor'),
   onlyUnder(['battery-aware', 'adaptive'], 'lowBattery'),
   idleIf(
-    ['lowBattery'], ({ at }) => at('battery') === undefined && at('owner') === 'workload',
-    'the clients have no battery', 'set battery',
+    ['lowBattery'],
+    ({ at }) => at('battery') === undefined && at('owner') === 'workload',
+    'the clients have no battery',
+    'set battery',
   ),
   onlyWith('owner', ['workload'], ['workload']),
 ];

@@ -15,15 +15,21 @@ export type Quality = {
 
 export const unmeasured: Quality = { rttUs: null, variationUs: 0, quietRttUs: null, longestUs: 0, loss: 0 };
 
-const smoothed = (before: Micros | null, sample: Micros): Micros => Math.round(before === null ? sample : before + (sample - before) / 8);
+const smoothed = (before: Micros | null, sample: Micros): Micros =>
+  Math.round(before === null ? sample : before + (sample - before) / 8);
 
-/** Of a round trip, at most `countsUpToUs` goes into the averages: one long silence must not blunt the time-out for long. */
+/**
+ * Of a round trip, at most `countsUpToUs` goes into the averages: one long silence must not blunt the time-out for
+ * long.
+ */
 export function withRoundTrip(quality: Quality, tookUs: Micros, isQuiet: boolean, countsUpToUs = Infinity): Quality {
   const { rttUs, variationUs, quietRttUs, longestUs, loss } = quality;
   const sampleUs = Math.min(tookUs, countsUpToUs);
   return {
     rttUs: smoothed(rttUs, sampleUs),
-    variationUs: Math.round(rttUs === null ? sampleUs / 2 : variationUs + (Math.abs(rttUs - sampleUs) - variationUs) / 4),
+    variationUs: Math.round(
+      rttUs === null ? sampleUs / 2 : variationUs + (Math.abs(rttUs - sampleUs) - variationUs) / 4,
+    ),
     quietRttUs: isQuiet ? smoothed(quietRttUs, sampleUs) : quietRttUs,
     longestUs: Math.max(tookUs, Math.floor(longestUs * 0.99)),
     loss: loss < 0.001 ? 0 : loss * 0.95,
@@ -41,12 +47,15 @@ export function silenceAfterUs({ rttUs, variationUs }: Quality, floorUs: Micros)
 const doubled = (times: number): number => 1 << Math.min(5, Math.max(0, times));
 
 /**
- * How long a silent link stays open. On a narrow route a probe waits behind data, and looks like silence. With a fixed time, the client
- * would close each link before a large piece has crossed it.
+ * How long a silent link stays open. On a narrow route a probe waits behind data, and looks like silence. With a fixed
+ * time, the client would close each link before a large piece has crossed it.
  */
 export const patienceUs = ({ longestUs }: Quality, giveUpAfterUs: Micros, failures: number): Micros =>
   Math.max(giveUpAfterUs * doubled(failures), 2 * longestUs);
 
-/** The wait after this many failures in a row. `chance` is in [0, 1) and adds up to a half, so that clients do not return together. */
+/**
+ * The wait after this many failures in a row. `chance` is in [0, 1) and adds up to a half, so that clients do not
+ * return together.
+ */
 export const backOffUs = (retryAfterUs: Micros, failures: number, chance: number): Micros =>
   Math.round(retryAfterUs * doubled(failures - 1) * (1 + chance / 2));

@@ -1,8 +1,9 @@
-/** What the ends say inside the stream of an HTX connection. A record is a 16-bit length and a value in canonical CBOR. */
+/**
+ * What the ends say inside the stream of an HTX connection. A record is a 16-bit length and a value in canonical CBOR.
+ */
 import * as Schema from 'effect/Schema';
 import { concatBytes } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { CountSchema } from '../../define.ts';
 import { writeBytesMax } from './operations.ts';
@@ -34,7 +35,11 @@ export type WireRecord = (typeof schemas)[number]['Type'];
 /** Data as an actor sees it: its content lies in the vault. */
 export type DataPiece = Readonly<{ type: 'data'; seq: number; flow: number; handle: string; bytes: number }>;
 /** `probe` and `echo` stand for a PING of HTX and its answer. */
-export type TunnelRecord = Exclude<WireRecord, { type: 'data' }> | DataPiece | { readonly type: 'probe' } | { readonly type: 'echo' };
+export type TunnelRecord =
+  | Exclude<WireRecord, { type: 'data' }>
+  | DataPiece
+  | { readonly type: 'probe' }
+  | { readonly type: 'echo' };
 export type Piece = Extract<TunnelRecord, { seq: number }>;
 
 const checks = schemas.map((schema) => acceptanceOf(schema));
@@ -43,11 +48,15 @@ const isRecord = (value: Value | undefined): value is WireRecord =>
 const recordBytesMax = writeBytesMax + 128;
 
 export function writeRecords(records: readonly WireRecord[]): Uint8Array {
-  return concatBytes(...records.map((one) => encode(one)).flatMap((body) => [Uint8Array.of(body.length >>> 8, body.length & 255), body]));
+  return concatBytes(
+    ...records.map((one) => encode(one)).flatMap((body) => [Uint8Array.of(body.length >>> 8, body.length & 255), body]),
+  );
 }
 
 /** The complete records, and the bytes after them. Undefined if one is malformed. */
-export function readRecords(bytes: Uint8Array): { readonly records: WireRecord[]; readonly rest: Uint8Array } | undefined {
+export function readRecords(
+  bytes: Uint8Array,
+): { readonly records: WireRecord[]; readonly rest: Uint8Array } | undefined {
   const records: WireRecord[] = [];
   let at = 0;
   while (at + 2 <= bytes.length) {

@@ -1,18 +1,16 @@
 /**
  * Runs live nodes: starts them, injects the scenario's faults, and detects when the run is over.
  *
- * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation strikes while the
- * node that made it is blocked, before any of its later commands take effect.
+ * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation
+ * strikes while the node that made it is blocked, before any of its later commands take effect.
  */
 import type { FromBackup } from '../../../faults/backups.ts';
+import { FaultEngine, type FaultMoment, type FaultWorld } from '../../../faults/fault-engine.ts';
 import type { Fault, RestoreFault } from '../../../faults/faults.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { DrawKey } from '../../../kernel/draws.ts';
-import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { FaultEngine } from '../../../faults/fault-engine.ts';
-import type { FaultMoment, FaultWorld } from '../../../faults/fault-engine.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
 import type { Launcher } from './launcher.ts';
@@ -57,14 +55,24 @@ interface Conducted {
   readonly pausedBy: Set<string>;
   /** Settles when the previous incarnation has ended and released its resources. */
   death: Promise<void>;
-  /** Faults that hit the node while it was starting, deferred until it is up. Processes take time to start; simulated nodes do not. */
+  /**
+   * Faults that hit the node while it was starting, deferred until it is up. Processes take time to start; simulated
+   * nodes do not.
+   */
   readonly onceUp: (() => void)[];
   /** Set from a restore until the next start. */
   fromBackup?: FromBackup;
 }
 
-const unborn = (): Conducted =>
-  ({ status: 'waiting', incarnation: -1, states: [], restarting: false, pausedBy: new Set(), death: Promise.resolve(), onceUp: [] });
+const unborn = (): Conducted => ({
+  status: 'waiting',
+  incarnation: -1,
+  states: [],
+  restarting: false,
+  pausedBy: new Set(),
+  death: Promise.resolve(),
+  onceUp: [],
+});
 
 export class FaultInjector {
   readonly #options: InjectorOptions;
@@ -108,8 +116,8 @@ export class FaultInjector {
   }
 
   /**
-   * Called once all nodes are listening: the actors take their first steps and scenario time starts, as it does in the simulator
-   * when the nodes start.
+   * Called once all nodes are listening: the actors take their first steps and scenario time starts, as it does in the
+   * simulator when the nodes start.
    */
   begin(): void {
     if (this.#isOver) return;
@@ -213,7 +221,9 @@ export class FaultInjector {
     const standing = (): StandingFaults => this.#standing; // made after the engine
     const elapsed = (): Micros => now() - this.#origin;
     return {
-      get now() { return elapsed(); },
+      get now() {
+        return elapsed();
+      },
       schedule: (at, fault, what) => this.#later(at - elapsed(), () => this.#moment(fault, what)),
       nodesInState: (role, state) => inIdOrder([...this.#nodes.keys()].filter((id) => this.#isIn(id, role, state))),
       killNode: (id, how, restartAfterUs) => this.#kill(id, how, restartAfterUs),
@@ -264,12 +274,15 @@ export class FaultInjector {
     node.states = [];
     const { incarnation } = node;
     node.restarting = restartAfterUs !== undefined;
-    node.death = launcher.kill(id, how).then(() => {
-      if (node.status !== 'down') return;
-      // Note the kill only now: until it was dead, the node could still write to its journal.
-      note({ kind: 'killed', at: now(), node: id, incarnation, how });
-      if (restartAfterUs !== undefined) this.#restartAfter(id, restartAfterUs);
-    }).catch((error: unknown) => this.#failed(id, error));
+    node.death = launcher
+      .kill(id, how)
+      .then(() => {
+        if (node.status !== 'down') return;
+        // Note the kill only now: until it was dead, the node could still write to its journal.
+        note({ kind: 'killed', at: now(), node: id, incarnation, how });
+        if (restartAfterUs !== undefined) this.#restartAfter(id, restartAfterUs);
+      })
+      .catch((error: unknown) => this.#failed(id, error));
     this.#lookForEnd();
     return true;
   }
@@ -289,9 +302,11 @@ export class FaultInjector {
     if (node.status === 'starting') return void node.onceUp.push(() => this.#restore(id, fault, restore));
     note({ kind: 'hit', at: now(), node: id, fault, what: 'restore' });
     this.#kill(id, 'kill', restore.down ?? 1);
-    node.death = node.death.then(async () => {
-      if (node.status === 'down') node.fromBackup = await backups.restore(id, fault, restore, now());
-    }).catch((error: unknown) => this.#failed(id, error));
+    node.death = node.death
+      .then(async () => {
+        if (node.status === 'down') node.fromBackup = await backups.restore(id, fault, restore, now());
+      })
+      .catch((error: unknown) => this.#failed(id, error));
     if (!node.restarting) this.#restartAfter(id, restore.down ?? 1);
   }
 
@@ -304,10 +319,14 @@ export class FaultInjector {
     const node = this.#node(id);
     const { incarnation } = node;
     node.restarting = true;
-    this.#later(delayUs, () => void node.death.then(() => {
-      const isDue = !this.#isOver && node.status === 'down' && node.incarnation === incarnation;
-      if (isDue) void this.#launch(id, node); // Otherwise another restart came first.
-    }));
+    this.#later(
+      delayUs,
+      () =>
+        void node.death.then(() => {
+          const isDue = !this.#isOver && node.status === 'down' && node.incarnation === incarnation;
+          if (isDue) void this.#launch(id, node); // Otherwise another restart came first.
+        }),
+    );
     return true;
   }
 

@@ -7,8 +7,8 @@ export interface Launcher {
   start(node: NodeId, standing: Standing): Promise<void>;
   order(node: NodeId, order: NodeOrder): void;
   /**
-   * Kills a node at once: SIGKILL, or the closest equivalent. The machine closes the connections of a killed process, so its peers
-   * learn of it; after `powerOff` they are told nothing.
+   * Kills a node at once: SIGKILL, or the closest equivalent. The machine closes the connections of a killed process,
+   * so its peers learn of it; after `powerOff` they are told nothing.
    */
   kill(node: NodeId, how: 'kill' | 'powerOff'): Promise<void>;
   /** Stops a node gracefully. */

@@ -1,12 +1,10 @@
 /** The fault `restore` on the folders of live nodes, with the code of `orrery backup` and `orrery restore`. */
 import { join } from 'node:path';
-import { fromBackup, ruleFor, storedAfter } from '../../../faults/backups.ts';
-import type { FromBackup } from '../../../faults/backups.ts';
+import { fromBackup, ruleFor, storedAfter, type FromBackup } from '../../../faults/backups.ts';
 import type { RestoreFault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/recovery.ts';
-import { copyStorage, replaceStorage } from '../../../live/node/storage/node-copy.ts';
-import type { StorageCopy } from '../../../live/node/storage/node-copy.ts';
+import { copyStorage, replaceStorage, type StorageCopy } from '../../../live/node/storage/node-copy.ts';
 
 export class NodeBackups {
   readonly #folder: string;

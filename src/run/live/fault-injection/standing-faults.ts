@@ -2,11 +2,10 @@
  * The faults in force, node by node, as orders: sent when they change, and again to nodes that start later.
  */
 import { selectionsOf } from '../../../faults/effects.ts';
+import type { FaultEngine } from '../../../faults/fault-engine.ts';
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { FaultEngine } from '../../../faults/fault-engine.ts';
-import { noFrameFaults } from '../../../live/node/host/orders.ts';
-import type { FrameFaults, NodeOrder, Standing } from '../../../live/node/host/orders.ts';
+import { noFrameFaults, type FrameFaults, type NodeOrder, type Standing } from '../../../live/node/host/orders.ts';
 
 /** An order that stays in force; a node that starts later gets it too. */
 type Lasting = Extract<NodeOrder, { kind: 'compute' | 'disk' | 'clock' }>;
@@ -30,11 +29,18 @@ export class StandingFaults {
   readonly #showsStates: boolean;
 
   /** `send` reaches living nodes only. */
-  constructor(engine: FaultEngine, faults: readonly Fault[], nodes: readonly NodeId[], send: (node: NodeId, order: NodeOrder) => void) {
+  constructor(
+    engine: FaultEngine,
+    faults: readonly Fault[],
+    nodes: readonly NodeId[],
+    send: (node: NodeId, order: NodeOrder) => void,
+  ) {
     this.#engine = engine;
     this.#nodes = nodes;
     this.#send = send;
-    this.#told = new Map(nodes.map((id) => [id, { frames: noFrameFaults, lasting: new Map(), clocks: 0, late: undefined }]));
+    this.#told = new Map(
+      nodes.map((id) => [id, { frames: noFrameFaults, lasting: new Map(), clocks: 0, late: undefined }]),
+    );
     this.#awaited = [...new Set(faults.flatMap(({ trigger }) => (trigger.kind === 'record' ? [trigger.record] : [])))];
     this.#showsStates = faults.some(({ effect }) => selectionsOf(effect).some(({ kind }) => kind === 'state'));
   }
@@ -44,7 +50,11 @@ export class StandingFaults {
     const told = this.#told.get(node)!;
     const { frames, lasting } = told;
     told.late = [];
-    return { awaited: this.#awaited, showsStates: this.#showsStates, orders: [{ kind: 'frames', faults: frames }, ...lasting.values()] };
+    return {
+      awaited: this.#awaited,
+      showsStates: this.#showsStates,
+      orders: [{ kind: 'frames', faults: frames }, ...lasting.values()],
+    };
   }
 
   /** Puts a lasting order in force, or takes it back, and tells its node. */
@@ -100,6 +110,8 @@ export class StandingFaults {
 }
 
 const sameFaults = (a: FrameFaults, b: FrameFaults): boolean =>
-  a.rules.length === b.rules.length && a.rules.every((rule, index) => rule === b.rules[index]) &&
+  a.rules.length === b.rules.length &&
+  a.rules.every((rule, index) => rule === b.rules[index]) &&
   a.named.length === b.named.length &&
-  a.cuts.length === b.cuts.length && a.cuts.every(([peer, fault], index) => peer === b.cuts[index]![0] && fault === b.cuts[index]![1]);
+  a.cuts.length === b.cuts.length &&
+  a.cuts.every(([peer, fault], index) => peer === b.cuts[index]![0] && fault === b.cuts[index]![1]);

@@ -10,8 +10,7 @@ import { copyFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { orRefuseAs } from '../../../platform/system-words.ts';
-import { download, DownloadInterrupted, DownloadRefused } from './download.ts';
-import type { DownloadRequest } from './download.ts';
+import { download, DownloadInterrupted, DownloadRefused, type DownloadRequest } from './download.ts';
 
 export interface CheckedDownload extends Omit<DownloadRequest, 'part'> {
   readonly path: string;
@@ -41,7 +40,10 @@ export async function downloadChecked({ path, damageOf, ...request }: CheckedDow
     return damage;
   };
   onDisk(() => mkdirSync(dirname(path), { recursive: true }));
-  const isContinued = await continueLongest(onDisk(() => partsOf(path)), part);
+  const isContinued = await continueLongest(
+    onDisk(() => partsOf(path)),
+    part,
+  );
   try {
     let damage = await fetchAndCheck();
     if (damage !== undefined && isContinued) {
@@ -63,15 +65,17 @@ export async function downloadChecked({ path, damageOf, ...request }: CheckedDow
 /** The longest part comes first. */
 function partsOf(file: string): Part[] {
   const prefix = `${basename(file)}.part`;
-  return readdirSync(dirname(file)).flatMap((name) => {
-    const owner = name.slice(prefix.length);
-    if (!name.startsWith(prefix) || !/^(?:-[\da-f.-]{36,})?$/u.test(owner)) return [];
-    const path = join(dirname(file), name);
-    const status = statSync(path, { throwIfNoEntry: false });
-    if (status?.isFile() !== true) return [];
-    const isAbandoned = owner === '' || hasEnded(owner) || Date.now() - status.mtimeMs > abandonedAfterMs;
-    return [{ path, bytes: status.size, isAbandoned }];
-  }).sort((a, b) => b.bytes - a.bytes);
+  return readdirSync(dirname(file))
+    .flatMap((name) => {
+      const owner = name.slice(prefix.length);
+      if (!name.startsWith(prefix) || !/^(?:-[\da-f.-]{36,})?$/u.test(owner)) return [];
+      const path = join(dirname(file), name);
+      const status = statSync(path, { throwIfNoEntry: false });
+      if (status?.isFile() !== true) return [];
+      const isAbandoned = owner === '' || hasEnded(owner) || Date.now() - status.mtimeMs > abandonedAfterMs;
+      return [{ path, bytes: status.size, isAbandoned }];
+    })
+    .sort((a, b) => b.bytes - a.bytes);
 }
 
 function hasEnded(owner: string): boolean {

@@ -131,7 +131,8 @@ async function attemptOnce(request: DownloadRequest): Promise<void> {
   } catch (error) {
     if (error instanceof DownloadRefused || error instanceof AttemptFailed) throw error;
     // Errors of the network hide their system call in a cause; one that shows it is of the disk.
-    if ((error as NodeJS.ErrnoException).syscall !== undefined) throw new DownloadRefused(`${part} cannot be written: ${reasonOf(error)}`);
+    if ((error as NodeJS.ErrnoException).syscall !== undefined)
+      throw new DownloadRefused(`${part} cannot be written: ${reasonOf(error)}`);
     throw new AttemptFailed(silence.ended ? `no data arrived for ${request.silenceMsMax / 1_000} s` : reasonOf(error));
   } finally {
     silence.stop();
@@ -147,14 +148,21 @@ interface KnownPart {
 }
 
 async function knownPart({ part, isImmutable = false }: DownloadRequest): Promise<KnownPart> {
-  const bytes = await stat(part).then(({ size }) => size, () => 0);
+  const bytes = await stat(part).then(
+    ({ size }) => size,
+    () => 0,
+  );
   const stored = await readFile(validatorOf(part), 'utf8').catch(() => '');
   const etag = /^"[ -~]*"$/u.exec(stored)?.[0]; // A kill may have cut the file short.
   const canContinue = bytes > 0 && (isImmutable || etag !== undefined);
   return canContinue ? { bytes, etag } : { bytes: 0, etag: undefined };
 }
 
-function answerTo({ url, authorization }: DownloadRequest, { bytes, etag }: KnownPart, signal: AbortSignal): Promise<Response> {
+function answerTo(
+  { url, authorization }: DownloadRequest,
+  { bytes, etag }: KnownPart,
+  signal: AbortSignal,
+): Promise<Response> {
   // With compression in transit, lengths and ranges would refer to the compressed bytes.
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
   if (authorization !== undefined) headers['authorization'] = authorization;
@@ -215,7 +223,8 @@ async function store(
   } finally {
     await file.close();
   }
-  if (total !== undefined && bytes < total) throw new AttemptFailed(`the connection ended after ${bytes} of ${total} bytes`);
+  if (total !== undefined && bytes < total)
+    throw new AttemptFailed(`the connection ended after ${bytes} of ${total} bytes`);
 }
 
 /** The reason of an error of fetch, which hides it in its cause. */

@@ -6,12 +6,10 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { toHex } from '../../../kernel/bytes.ts';
-import { isPublished } from '../data-catalogue.ts';
-import type { KnownDataFile } from '../data-catalogue.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
+import { isPublished, type KnownDataFile } from '../data-catalogue.ts';
 import { downloadChecked } from './checked-download.ts';
-import { DownloadRefused } from './download.ts';
-import type { DownloadRequest } from './download.ts';
+import { DownloadRefused, type DownloadRequest } from './download.ts';
 
 export interface FetchOptions extends Pick<DownloadRequest, 'signal' | 'onProgress' | 'onRetry'> {
   /** The data folder; it is made where it does not exist. */

@@ -2,44 +2,68 @@
 import { describe, expect, test } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
-import type { HeadGiven, ProofGiven } from '../../../../src/protocols/chain/messages.ts';
 import { setDigest } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { accountKey } from '../../../../src/protocols/chain/ledger/entries.ts';
-import { keyOf, Stage, validators } from './stage.ts';
-import type { Lie } from './stage.ts';
+import type { HeadGiven, ProofGiven } from '../../../../src/protocols/chain/messages.ts';
+import { keyOf, Stage, validators, type Lie } from './stage.ts';
 
 const silent: Lie = () => undefined;
 const stake = (stage: Stage, amount: number) => stage.chain.transaction('validator-00', { type: 'stake', amount });
 
 describe('a head', () => {
   const forgeries: Record<string, readonly [reason: string, forge: (given: HeadGiven, stage: Stage) => HeadGiven]> = {
-    'with another state root': ['badCertificate', (given) =>
-      ({ ...given, head: { ...given.head, header: { ...given.head.header, state: 'f'.repeat(64) } } })],
-    'that half of the power signed': ['badCertificate', (given, { chain }) =>
-      ({ ...given, head: { ...given.head, certificate: chain.certify(chain.ledger.set, given.head.header, [0, 1]) } })],
-    'with a set that its header does not name': ['badHandover', (given, { chain }) =>
-      ({ ...given, head: { ...given.head, next: { ...chain.ledger.set, epoch: 1 } } })],
-    'after a handover that its new validator signed': ['badCertificate', (given, { chain, client }) => {
-      const next = { epoch: 1, members: chain.ledger.set.members.slice(0, 1), leaders: [] };
-      const [ending, header] = [{ ...given.head.header, next: setDigest(next) }, { ...given.head.header, epoch: 1, height: 3 }];
-      const handover = { header: ending, certificate: chain.certify(chain.ledger.set, ending, [0]), next };
-      const head = { header, certificate: chain.certify(next, header), next: null };
-      return { ...given, handovers: [client.blobs.put(encode(handover))], head };
-    }],
-    'after a blob that is no handover': ['malformedBlob', (given, { client }) =>
-      ({ ...given, handovers: [client.blobs.put(encode([1]))] })],
+    'with another state root': [
+      'badCertificate',
+      (given) => ({ ...given, head: { ...given.head, header: { ...given.head.header, state: 'f'.repeat(64) } } }),
+    ],
+    'that half of the power signed': [
+      'badCertificate',
+      (given, { chain }) => ({
+        ...given,
+        head: { ...given.head, certificate: chain.certify(chain.ledger.set, given.head.header, [0, 1]) },
+      }),
+    ],
+    'with a set that its header does not name': [
+      'badHandover',
+      (given, { chain }) => ({ ...given, head: { ...given.head, next: { ...chain.ledger.set, epoch: 1 } } }),
+    ],
+    'after a handover that its new validator signed': [
+      'badCertificate',
+      (given, { chain, client }) => {
+        const next = { epoch: 1, members: chain.ledger.set.members.slice(0, 1), leaders: [] };
+        const [ending, header] = [
+          { ...given.head.header, next: setDigest(next) },
+          { ...given.head.header, epoch: 1, height: 3 },
+        ];
+        const handover = { header: ending, certificate: chain.certify(chain.ledger.set, ending, [0]), next };
+        const head = { header, certificate: chain.certify(next, header), next: null };
+        return { ...given, handovers: [client.blobs.put(encode(handover))], head };
+      },
+    ],
+    'after a blob that is no handover': [
+      'malformedBlob',
+      (given, { client }) => ({ ...given, handovers: [client.blobs.put(encode([1]))] }),
+    ],
   };
 
-  test.each(Object.entries(forgeries))('%s is refused, and the client follows another validator', (_, [reason, forge]) => {
-    const stage = new Stage().begin();
-    const { source } = stage;
-    stage.lies[source] = (_asked, honest) => forge(honest as HeadGiven, stage);
-    stage.block();
-    expect([stage.height, stage.of('source-left')]).toEqual([1, [{ source, reason }]]);
-    stage.tick();
-    expect([stage.height, stage.source === source]).toEqual([2, false]);
-    expect(stage.of('head-verified').map(({ digest }) => digest).at(-1)).toBe(stage.chain.ledger.digest);
-  });
+  test.each(Object.entries(forgeries))(
+    '%s is refused, and the client follows another validator',
+    (_, [reason, forge]) => {
+      const stage = new Stage().begin();
+      const { source } = stage;
+      stage.lies[source] = (_asked, honest) => forge(honest as HeadGiven, stage);
+      stage.block();
+      expect([stage.height, stage.of('source-left')]).toEqual([1, [{ source, reason }]]);
+      stage.tick();
+      expect([stage.height, stage.source === source]).toEqual([2, false]);
+      expect(
+        stage
+          .of('head-verified')
+          .map(({ digest }) => digest)
+          .at(-1),
+      ).toBe(stage.chain.ledger.digest);
+    },
+  );
 
   test('costs no verification if it is old or was not asked for', () => {
     const stage = new Stage().begin();
@@ -47,7 +71,12 @@ describe('a head', () => {
     stage.block();
     stage.chain.grow();
     expect(stage.client.hear(stage.source, old).commands).toEqual([]);
-    expect(stage.client.hear(validators.find((node) => node !== stage.source)!, stage.head()).commands).toEqual([]);
+    expect(
+      stage.client.hear(
+        validators.find((node) => node !== stage.source)!,
+        stage.head(),
+      ).commands,
+    ).toEqual([]);
   });
 });
 
@@ -70,7 +99,9 @@ test('a silent source is left, and so is one that gives each head late', () => {
 });
 
 test('clients spread over the validators', () => {
-  expect(new Set([1, 2, 3, 4, 5, 6].map((seed) => new Stage({}, undefined, {}, seed).begin().source)).size).toBeGreaterThan(2);
+  expect(
+    new Set([1, 2, 3, 4, 5, 6].map((seed) => new Stage({}, undefined, {}, seed).begin().source)).size,
+  ).toBeGreaterThan(2);
 });
 
 test('a restart begins at the saved head with the set after a handover, and validators that are behind do not take it back', () => {
@@ -129,7 +160,10 @@ describe('a proof', () => {
   const lies: Record<string, readonly [reason: string, lie: (honest: ProofGiven, old: ProofGiven) => Message]> = {
     'of another value': ['badProof', (honest) => ({ ...honest, value: { balance: 1, nonce: 1, last: null } })],
     'that denies the entry': ['badProof', (honest) => ({ ...honest, value: null })],
-    'under a made-up root': ['wrongHeader', (honest, old) => ({ ...old, header: { ...honest.header, state: old.header.state } })],
+    'under a made-up root': [
+      'wrongHeader',
+      (honest, old) => ({ ...old, header: { ...honest.header, state: old.header.state } }),
+    ],
     'under an older header': ['staleProof', (_, old) => old],
   };
 

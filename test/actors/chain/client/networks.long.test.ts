@@ -72,7 +72,11 @@ expect:
 
 test.each(['ed25519', 'bls'])('a script sends every action of the ledger, with %s votes', async (signatures) => {
   const seed = randomInt(1, 1_000_000);
-  const run = await runScenario(everyAction, { seed, set: { 'ledger.signatures': signatures }, records: ['transaction-finalized'] });
+  const run = await runScenario(everyAction, {
+    seed,
+    set: { 'ledger.signatures': signatures },
+    records: ['transaction-finalized'],
+  });
   expect(run.findings, `seed ${seed}`).toEqual([]);
   expect(new Set(run.observations.map(({ data }) => data['type'])).size).toBe(11);
 });

@@ -1,26 +1,29 @@
-/** One client in a harness, and validators that a test plays: they answer from a chain with real blocks and signatures, or lie. */
-import { lightClient } from '../../../../src/actors/chain/light-client.ts';
 import type { ClientContext } from '../../../../src/actors/chain/client/step.ts';
+/**
+ * One client in a harness, and validators that a test plays: they answer from a chain with real blocks and signatures,
+ * or lie.
+ */
+import { lightClient } from '../../../../src/actors/chain/light-client.ts';
 import type { RoleDefinition } from '../../../../src/actors/define.ts';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
-import { encode } from '../../../../src/kernel/codec.ts';
-import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import type { Head } from '../../../../src/protocols/chain/heads.ts';
-import type { HeadGiven, ProofGiven } from '../../../../src/protocols/chain/messages.ts';
-import { headerDigest } from '../../../../src/protocols/chain/ledger/blocks.ts';
-import type { Header, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
+import { headerDigest, type Header, type Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { admissionRefusal, buildBlock, nonceOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { genesisOf, genesisPlanOf } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action, Transaction } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import { ballotBytes, bitmapOf } from '../../../../src/protocols/chain/simplex/votes.ts';
-import type { Certificate, ValidatorSet } from '../../../../src/protocols/chain/simplex/votes.ts';
-import { actorHarness } from '../../../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../../../src/testing/actor-harness.ts';
+import { transactionId, type Action, type Transaction } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import type { HeadGiven, ProofGiven } from '../../../../src/protocols/chain/messages.ts';
+import {
+  ballotBytes,
+  bitmapOf,
+  type Certificate,
+  type ValidatorSet,
+} from '../../../../src/protocols/chain/simplex/votes.ts';
+import { actorHarness, type ActorHarness } from '../../../../src/testing/actor-harness.ts';
 import { configOf } from '../../../protocols/chain/ledger/test-chain.ts';
 
 const secretOf = (name: string, use: string) => scenarioKey(primitivesNode, `${name} for its ${use}`);
@@ -49,8 +52,16 @@ export class Chain {
   }
 
   certify(set: ValidatorSet, header: Header, signers = [...set.members.keys()]): Certificate {
-    const ballot = { vote: 'finalize', epoch: header.epoch, view: header.view, parent: 0, digest: headerDigest(header) } as const;
-    const signatures = signers.map((seat) => primitivesNode.sign(secretOf(set.members[seat]!.node, 'vote'), ballotBytes(this.id, ballot)));
+    const ballot = {
+      vote: 'finalize',
+      epoch: header.epoch,
+      view: header.view,
+      parent: 0,
+      digest: headerDigest(header),
+    } as const;
+    const signatures = signers.map((seat) =>
+      primitivesNode.sign(secretOf(set.members[seat]!.node, 'vote'), ballotBytes(this.id, ballot)),
+    );
     return { ballot, signers: bitmapOf(set, signers), signatures };
   }
 
@@ -68,7 +79,14 @@ export class Chain {
 
   proof(key: string): ProofGiven {
     const [{ header, certificate }, { state }] = [this.heads.at(-1)!, this.ledger];
-    return { kind: 'ProofGiven', header, certificate, key, value: valueAt(state, key) ?? null, proof: prove(state, key) };
+    return {
+      kind: 'ProofGiven',
+      header,
+      certificate,
+      key,
+      value: valueAt(state, key) ?? null,
+      proof: prove(state, key),
+    };
   }
 }
 
@@ -86,7 +104,12 @@ export class Stage {
   pool: Transaction[] = [];
   readonly #unanswered: { to: string; message: Message }[] = [];
 
-  constructor(sections: Record<string, Record<string, unknown>> = {}, role: RoleDefinition = lightClient, others = {}, seed = 1) {
+  constructor(
+    sections: Record<string, Record<string, unknown>> = {},
+    role: RoleDefinition = lightClient,
+    others = {},
+    seed = 1,
+  ) {
     const nodes = { validator: 4, 'light-client': 1, ...others };
     const plan = genesisPlanOf(configOf(sections['ledger'] ?? {}, nodes));
     this.chain = new Chain(genesisOf(plan, { account: (name) => keyOf(name), vote: (name) => keyOf(name, 'vote') }));
@@ -117,8 +140,13 @@ export class Stage {
   }
 
   answer(asked: Message, chain = this.chain): Message | undefined {
-    const { header: { height }, digest, set } = chain.ledger;
-    if (asked.kind === 'CheckpointWanted') return { kind: 'CheckpointGiven', checkpoint: { chain: chain.id, height, digest, set } };
+    const {
+      header: { height },
+      digest,
+      set,
+    } = chain.ledger;
+    if (asked.kind === 'CheckpointWanted')
+      return { kind: 'CheckpointGiven', checkpoint: { chain: chain.id, height, digest, set } };
     if (asked.kind === 'TransactionSubmitted') {
       const transaction = asked['transaction'] as Transaction;
       const reason = admissionRefusal(chain.ledger, transaction);
@@ -149,7 +177,8 @@ export class Stage {
     for (let next = this.#unanswered.shift(); next !== undefined; next = this.#unanswered.shift()) {
       const [{ to, message }, lie] = [next, this.lies[next.to]];
       const honest = this.answer(message);
-      if (message.kind === 'TransactionSubmitted' && honest === undefined && !lie) this.pool.push(message['transaction'] as Transaction);
+      if (message.kind === 'TransactionSubmitted' && honest === undefined && !lie)
+        this.pool.push(message['transaction'] as Transaction);
       const given = lie === undefined ? honest : lie(message, honest);
       if (given === undefined) continue;
       this.client.hear(to, given);
@@ -173,7 +202,8 @@ export class Stage {
     const { source } = this.context.follower;
     if (source === null) return this;
     const [lie, honest] = [this.lies[source], this.head()];
-    const given = lie === undefined ? honest : lie({ kind: 'HeadWanted', epoch: this.context.follower.set.epoch }, honest);
+    const given =
+      lie === undefined ? honest : lie({ kind: 'HeadWanted', epoch: this.context.follower.set.epoch }, honest);
     return given === undefined ? this : this.hear(source, given);
   }
 

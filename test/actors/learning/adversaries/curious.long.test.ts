@@ -1,8 +1,7 @@
 /** A curious aggregator in whole runs on digits: eight workers of 32 rows train for one round. */
 import { expect, it } from 'vitest';
 import type { Leakage } from '../../../../src/ml/leakage/leakage.ts';
-import { simulate } from '../../../support/simulate.ts';
-import type { Simulated, Simulation } from '../../../support/simulate.ts';
+import { simulate, type Simulated, type Simulation } from '../../../support/simulate.ts';
 import { wrapped } from '../../../support/wrapped-nodes.ts';
 
 const counts = { bootstrap: 1, aggregator: 1, worker: 250, client: 1 };

@@ -6,8 +6,17 @@ import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { blobNamed } from '../../../support/stepped-actor.ts';
 import { adversaryOf, overheard, SteppedLiar } from '../../../support/stepped-liar.ts';
 
-const [shard, weights, update, total, test] = [blobNamed('a'), blobNamed('b'), blobNamed('c'), blobNamed('d'), blobNamed('e')];
-const submission = (round: number): InputEvent => ({ ...overheard('worker-00', round, update), type: 'UpdateSubmitted' });
+const [shard, weights, update, total, test] = [
+  blobNamed('a'),
+  blobNamed('b'),
+  blobNamed('c'),
+  blobNamed('d'),
+  blobNamed('e'),
+];
+const submission = (round: number): InputEvent => ({
+  ...overheard('worker-00', round, update),
+  type: 'UpdateSubmitted',
+});
 const end = observe('training-finished', { rounds: 2 });
 
 function inRoundTwo(training: ValueMap): SteppedLiar {
@@ -21,18 +30,27 @@ function inRoundTwo(training: ValueMap): SteppedLiar {
 describe('a curious aggregator', () => {
   it("attacks a worker's plain update of the open round, once", () => {
     const curious = inRoundTwo({});
-    for (const event of [1, 2, 2].map(submission)) expect(curious.hears(event)).toEqual({ give: [{ copy: 0, event }], say: [] });
-    expect(curious.says(end)).toMatchObject([end, { input: { test, victims: [{ shard, views: [{ weights, update, isTotal: false }] }] } }]);
+    for (const event of [1, 2, 2].map(submission))
+      expect(curious.hears(event)).toEqual({ give: [{ copy: 0, event }], say: [] });
+    expect(curious.says(end)).toMatchObject([
+      end,
+      { input: { test, victims: [{ shard, views: [{ weights, update, isTotal: false }] }] } },
+    ]);
     expect(curious.says(end)).toEqual([end]);
   });
 
   it("has only the total of the worker's group behind masks, also when the training is stopped", () => {
     const curious = inRoundTwo({ secureAggregation: {} });
-    const totals = [{ survivors: ['worker-02', 'worker-03'], total: test }, { survivors: ['worker-00', 'worker-01'], total }];
+    const totals = [
+      { survivors: ['worker-02', 'worker-03'], total: test },
+      { survivors: ['worker-00', 'worker-01'], total },
+    ];
     curious.hears(submission(2));
     curious.hears({ type: 'vaultDone', ticket: 'sum', results: [{ kind: 'unmasked', totals }] });
     const [, attack] = curious.says(observe('training-stopped', { round: 2 }));
-    expect(attack).toMatchObject({ input: { victims: [{ shard, views: [{ weights, update: total, isTotal: true }] }] } });
+    expect(attack).toMatchObject({
+      input: { victims: [{ shard, views: [{ weights, update: total, isTotal: true }] }] },
+    });
   });
 
   it('reports nothing if no sum was unmasked', () => {

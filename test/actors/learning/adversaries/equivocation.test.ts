@@ -22,7 +22,11 @@ it('says the same lie again, since a repeated claim has to agree with itself', (
 
 it('is honest in everything else', () => {
   const liar = new SteppedLiar('equivocation');
-  for (const command of [training(1), submitted(1, blobNamed('a')), send('aggregator-00', { kind: 'HeartbeatSent', sequence: 1 })]) {
+  for (const command of [
+    training(1),
+    submitted(1, blobNamed('a')),
+    send('aggregator-00', { kind: 'HeartbeatSent', sequence: 1 }),
+  ]) {
     expect(liar.says(command)).toEqual([command]);
   }
 });

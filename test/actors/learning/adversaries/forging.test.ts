@@ -1,7 +1,7 @@
 /** Forged updates: when a liar forges, from what, and what its worker believes to have learned. */
 import { describe, expect, it } from 'vitest';
-import { compute } from '../../../../src/actors/define.ts';
 import type { AdversaryCommand } from '../../../../src/actors/adversaries/define.ts';
+import { compute } from '../../../../src/actors/define.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { blobNamed } from '../../../support/stepped-actor.ts';
 import { overheard, SteppedLiar, submitted, trained, training } from '../../../support/stepped-liar.ts';
@@ -11,7 +11,8 @@ const liars = ['worker-00', 'worker-04'];
 const [own, lie] = [blobNamed('a'), blobNamed('b')];
 const updateOf = (worker: string) => blobNamed(worker.slice(-1));
 const patience: InputEvent = { type: 'adversary/patience' };
-const tasksIn = (said: readonly AdversaryCommand[]) => said.flatMap((command) => (command.type === 'compute' ? [command] : []));
+const tasksIn = (said: readonly AdversaryCommand[]) =>
+  said.flatMap((command) => (command.type === 'compute' ? [command] : []));
 const kinds = (said: readonly AdversaryCommand[]) => said.map(({ type }) => type);
 /** What the forging task reads of others, by the command that asks for it. */
 const readIn = (said: readonly AdversaryCommand[]) =>
@@ -19,7 +20,12 @@ const readIn = (said: readonly AdversaryCommand[]) =>
 
 /** The result of a forgery, under the key of the command that asked for it. */
 const forged = (round: number): InputEvent =>
-  ({ type: 'computed', task: 'learning/forge', key: `adversary/round-${round}`, result: { update: lie } }) as unknown as InputEvent;
+  ({
+    type: 'computed',
+    task: 'learning/forge',
+    key: `adversary/round-${round}`,
+    result: { update: lie },
+  }) as unknown as InputEvent;
 const given = (event: InputEvent) => ({ give: [{ copy: 0, event }], say: [] });
 
 /** A liar whose worker has asked for the training of a round. */
@@ -31,17 +37,31 @@ function asked(name: string, round = 1): SteppedLiar {
 
 describe('a forger that reads nobody', () => {
   it.each([
-    ['sign-flip', { name: 'sign-flip', factor: 1 }], ['scaling', { name: 'scaling', factor: 10 }], ['zero', { name: 'zero' }],
-    ['gaussian', { name: 'gaussian', mean: 0, deviation: 1 }], ['non-finite', { name: 'non-finite', share: 0.01 }],
+    ['sign-flip', { name: 'sign-flip', factor: 1 }],
+    ['scaling', { name: 'scaling', factor: 10 }],
+    ['zero', { name: 'zero' }],
+    ['gaussian', { name: 'gaussian', mean: 0, deviation: 1 }],
+    ['non-finite', { name: 'non-finite', share: 0.01 }],
   ])('%s: forges at once, without waiting or reading', (name, attack) => {
     const liar = asked(name, 4);
     const { give, say } = liar.hears(trained(4, own));
     expect(give).toEqual([]);
-    expect(say).toEqual([compute('learning/forge', 'adversary/round-4', {
-      attack, own, honest: [], model: { name: 'bowl', dimensions: 16 }, seed: 1, worker: 'worker-00', round: 4, workers: 2, liars: 2,
-    } as never)]);
+    expect(say).toEqual([
+      compute('learning/forge', 'adversary/round-4', {
+        attack,
+        own,
+        honest: [],
+        model: { name: 'bowl', dimensions: 16 },
+        seed: 1,
+        worker: 'worker-00',
+        round: 4,
+        workers: 2,
+        liars: 2,
+      } as never),
+    ]);
     expect(liar.notices(forged(4))).toEqual({
-      give: [{ copy: 0, event: trained(4, lie) }], say: [{ type: 'act', what: 'sent a forged update' }],
+      give: [{ copy: 0, event: trained(4, lie) }],
+      say: [{ type: 'act', what: 'sent a forged update' }],
     });
   });
 
@@ -49,7 +69,8 @@ describe('a forger that reads nobody', () => {
     const liar = asked('sign-flip');
     const other: InputEvent = { type: 'computed', task: 'learning/evaluate', key: 'round-1', result: 1 };
     const failed: InputEvent = { type: 'computeFailed', task: 'learning/train', key: 'round-1', reason: 'no' };
-    for (const event of [other, failed, { type: 'linkUp', peer: 'worker-01' }]) expect(liar.hears(event)).toEqual(given(event));
+    for (const event of [other, failed, { type: 'linkUp', peer: 'worker-01' }])
+      expect(liar.hears(event)).toEqual(given(event));
     expect(liar.says(submitted(1, lie))).toEqual([submitted(1, lie)]);
   });
 
@@ -57,7 +78,12 @@ describe('a forger that reads nobody', () => {
     const liar = asked('sign-flip');
     liar.hears(trained(1, own));
     const refusal = { type: 'computeFailed', task: 'learning/forge', key: 'adversary/round-1', reason: 'not finite' };
-    const data = { attack: 'sign-flip', round: 1, cause: 'not forged', detail: 'it sent its honest update: not finite' };
+    const data = {
+      attack: 'sign-flip',
+      round: 1,
+      cause: 'not forged',
+      detail: 'it sent its honest update: not finite',
+    };
     expect(liar.notices(refusal)).toMatchObject({ ...given(trained(1, own)), say: [{ type: 'record', data }] });
     expect(liar.notices(forged(1))).toEqual({ give: [], say: [] });
   });
@@ -84,7 +110,9 @@ describe.each(readers)('%s, which reads the honest', (name) => {
     expect(said).toEqual([]);
     const waiting = liar.hears(trained(1, own));
     expect(waiting.give).toEqual([]);
-    expect(waiting.say).toEqual([{ type: 'arm', id: 'adversary/patience', delayUs: 1_000_000, event: 'adversary/patience' }]);
+    expect(waiting.say).toEqual([
+      { type: 'arm', id: 'adversary/patience', delayUs: 1_000_000, event: 'adversary/patience' },
+    ]);
     const { say } = liar.notices(overheard(order[2]!, 1, updateOf(order[2]!)));
     expect(kinds(say)).toEqual(['compute', 'cancel']);
     expect(readIn(say)).toEqual([honest.map(updateOf)]);
@@ -108,12 +136,13 @@ describe.each(readers)('%s, which reads the honest', (name) => {
     for (const worker of honest) expect(liar.notices(overheard(worker, 1, updateOf(worker))).say).toEqual([]);
     expect(liar.notices(patience).say).toEqual([]);
   });
-
 });
 
 describe.each(readers)('%s and what it overhears', (name) => {
   it.each([
-    ['of a fellow liar', 'worker-04', 1], ['of a round before', 'worker-03', 0], ['of a node that is no worker', 'client-00', 1],
+    ['of a fellow liar', 'worker-04', 1],
+    ['of a round before', 'worker-03', 0],
+    ['of a node that is no worker', 'client-00', 1],
   ])('does not count an update %s', (_, from, round) => {
     const liar = asked(name);
     for (const worker of honest.slice(0, 2)) liar.notices(overheard(worker, 1, updateOf(worker)));
@@ -149,7 +178,9 @@ describe.each(readers)('%s and what it overhears', (name) => {
     for (const worker of honest) expect(liar.notices(overheard(worker, 2, updateOf(worker))).say).toEqual([]);
     expect(liar.notices(patience).say).toEqual([]);
     expect(liar.hears(trained(1, own))).toEqual(given(trained(1, own)));
-    expect(tasksIn(liar.hears(trained(2, own)).say)).toMatchObject([{ key: 'adversary/round-2', input: { round: 2, own } }]);
+    expect(tasksIn(liar.hears(trained(2, own)).say)).toMatchObject([
+      { key: 'adversary/round-2', input: { round: 2, own } },
+    ]);
   });
 });
 
@@ -165,7 +196,10 @@ it('a forger notes that it knew only some updates, or came too late', () => {
   liar.hears(trained(1, own));
   liar.notices(overheard('worker-02', 1, updateOf('worker-02')));
   liar.notices(patience);
-  expect(liar.notices(forged(1)).say).toMatchObject([{ type: 'act' }, { data: { round: 1, cause: 'partial knowledge' } }]);
+  expect(liar.notices(forged(1)).say).toMatchObject([
+    { type: 'act' },
+    { data: { round: 1, cause: 'partial knowledge' } },
+  ]);
   liar.says(training(2));
   liar.hears(trained(2, own));
   expect(liar.says(training(3))).toMatchObject([training(3), { data: { round: 2, cause: 'late' } }]);

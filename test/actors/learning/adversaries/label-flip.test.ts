@@ -10,12 +10,16 @@ describe('label flip', () => {
   it('has its worker train on flipped labels, and changes nothing else of the task', () => {
     const honest = training(3) as Extract<ReturnType<typeof training>, { type: 'compute' }>;
     expect(liar.says(honest)).toEqual([
-      { ...honest, input: { ...(honest.input as ValueMap), labels: 'flipped' } }, { type: 'act', what: 'flipped labels' },
+      { ...honest, input: { ...(honest.input as ValueMap), labels: 'flipped' } },
+      { type: 'act', what: 'flipped labels' },
     ]);
   });
 
   it('lets its worker learn and send what comes of that', () => {
-    expect(liar.hears(trained(3, blobNamed('a')))).toEqual({ give: [{ copy: 0, event: trained(3, blobNamed('a')) }], say: [] });
+    expect(liar.hears(trained(3, blobNamed('a')))).toEqual({
+      give: [{ copy: 0, event: trained(3, blobNamed('a')) }],
+      say: [],
+    });
     for (const command of [submitted(3, blobNamed('a')), compute('learning/evaluate', 'round-3', {})]) {
       expect(liar.says(command)).toEqual([command]);
     }

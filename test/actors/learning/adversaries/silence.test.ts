@@ -13,7 +13,12 @@ it('keeps its update back, and the digest of it', () => {
 
 it('joins, trains and says that it lives', () => {
   const join = send('aggregator-00', { kind: 'JoinRequested', attempt: 1, holding: null });
-  for (const command of [join, training(1), send('aggregator-00', { kind: 'HeartbeatSent', sequence: 1 }), record('update-sent', {})]) {
+  for (const command of [
+    join,
+    training(1),
+    send('aggregator-00', { kind: 'HeartbeatSent', sequence: 1 }),
+    record('update-sent', {}),
+  ]) {
     expect(liar.says(command)).toEqual([command]);
   }
   const event = trained(1, blobNamed('a'));

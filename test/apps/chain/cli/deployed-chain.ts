@@ -9,8 +9,7 @@ import { entriesOf } from '../../../../src/live/node/storage/merged-journals.ts'
 import { ended, startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { command } from './served-ledger.ts';
-import type { Json, Said } from './served-ledger.ts';
+import { command, type Json, type Said } from './served-ledger.ts';
 
 /** Only for what hangs. */
 const patienceMs = 300_000;
@@ -23,8 +22,10 @@ export class DeployedChain {
   #failure: string | undefined;
 
   readonly file = (...names: readonly string[]): string => join(this.folder, ...names);
-  readonly dataOf = (node: string, ...names: readonly string[]): string => this.file('127.0.0.1', node, 'data', ...names);
-  readonly chain = (...words: readonly string[]): Promise<Said> => command(['chain', ...words, '--json'], { ORRERY_CHAIN: this.folder });
+  readonly dataOf = (node: string, ...names: readonly string[]): string =>
+    this.file('127.0.0.1', node, 'data', ...names);
+  readonly chain = (...words: readonly string[]): Promise<Said> =>
+    command(['chain', ...words, '--json'], { ORRERY_CHAIN: this.folder });
 
   async deploy(...words: readonly string[]): Promise<void> {
     this.#port ??= await freeRange(10);
@@ -53,19 +54,26 @@ export class DeployedChain {
   }
 
   async kill(...nodes: readonly string[]): Promise<void> {
-    await Promise.all(nodes.map(async (node) => {
-      const child = this.#processes.get(node)!;
-      if (child.kill('SIGKILL')) await once(child, 'exit');
-    }));
+    await Promise.all(
+      nodes.map(async (node) => {
+        const child = this.#processes.get(node)!;
+        if (child.kill('SIGKILL')) await once(child, 'exit');
+      }),
+    );
   }
 
   /** Repeats a verb until its result passes. */
-  async until(words: readonly string[], passes: (json: Json) => boolean = () => true, exitCode: number = 0): Promise<Json> {
+  async until(
+    words: readonly string[],
+    passes: (json: Json) => boolean = () => true,
+    exitCode: number = 0,
+  ): Promise<Json> {
     for (const untilMs = performance.now() + patienceMs; ; await sleep(100)) {
       const said = await this.chain(...words);
       if (said.exitCode === exitCode && passes(said.json)) return said.json;
       if (this.#failure !== undefined) throw new Error(`a node ended by itself:\n${this.#failure}`);
-      if (performance.now() > untilMs) throw new Error(`${words.join(' ')} never gave the result:\n${said.out}\n${said.words}`);
+      if (performance.now() > untilMs)
+        throw new Error(`${words.join(' ')} never gave the result:\n${said.out}\n${said.words}`);
     }
   }
 
@@ -76,7 +84,10 @@ export class DeployedChain {
 
   /** What a node observed in all of its lives. */
   observed(node: string): { kind: string; data: ValueMap }[] {
-    return Array.from({ length: countLives(this.dataOf(node)) }, (_, life) => [...entriesOf(this.dataOf(node), node, life)]).flat()
+    return Array.from({ length: countLives(this.dataOf(node)) }, (_, life) => [
+      ...entriesOf(this.dataOf(node), node, life),
+    ])
+      .flat()
       .flatMap(({ entry }) => (entry.entry === 'observed' ? [entry] : []));
   }
 }

@@ -9,8 +9,10 @@ import { command, readJson } from './served-ledger.ts';
 function network() {
   const folder = temporaryFolder();
   const chain = (...words: readonly string[]) => command(['chain', ...words, '--json'], { ORRERY_CHAIN: folder });
-  const secrets = (): Record<string, string> => Object.fromEntries(globSync('{keys,wallets}/*', { cwd: folder })
-    .map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+  const secrets = (): Record<string, string> =>
+    Object.fromEntries(
+      globSync('{keys,wallets}/*', { cwd: folder }).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+    );
   return { folder, chain, secrets, file: (name: string) => join(folder, name) };
 }
 
@@ -18,14 +20,22 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
   const { chain, secrets, file } = network();
   const made = await chain('init', '--validators', '2', '--account', 'alice=7');
   const before = secrets();
-  expect(made.json['wallets']).toEqual(['alice', ...[...'abcde'].map((letter) => `council-${letter}`), 'validator-00', 'validator-01']);
+  expect(made.json['wallets']).toEqual([
+    'alice',
+    ...[...'abcde'].map((letter) => `council-${letter}`),
+    'validator-00',
+    'validator-01',
+  ]);
   for (const name of Object.keys(before)) expect(statSync(file(name)).mode & 0o777, name).toBe(0o600);
   const { secret } = readJson(file('wallets/alice.wallet'));
   const scenario = readFileSync(file('chain.yaml'), 'utf8');
   expect(made.out + made.words + scenario).not.toContain(secret);
   expect(readFileSync(file('.gitignore'), 'utf8')).toContain('*.wallet');
   expect((await chain('init', '--validators', '2', '--account', 'alice=7')).json).toEqual(made.json);
-  expect(await chain('init', '--validators', '2')).toMatchObject({ exitCode: 2, words: expect.stringContaining('holds another chain') });
+  expect(await chain('init', '--validators', '2')).toMatchObject({
+    exitCode: 2,
+    words: expect.stringContaining('holds another chain'),
+  });
   expect((await chain('key', 'new', 'alice')).words).toContain('exists already');
   expect([secrets(), readFileSync(file('chain.yaml'), 'utf8')]).toEqual([before, scenario]);
   // A node that is added later leaves the genesis as it is.
@@ -35,10 +45,15 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
 it('keeps the accounts that a scenario gives, and derives those of other nodes', async () => {
   const [{ chain, file }, source] = [network(), join(temporaryFolder(), 'own.yaml')];
   const account = 'ab'.repeat(32);
-  writeFileSync(source, JSON.stringify({
-    name: 'own', nodes: { validator: 1, 'light-client': 1 }, expect: [{ sometimes: 'a transfer was finalized' }],
-    ledger: { signatures: 'bls', keys: { 'validator-00': { account } } },
-  }));
+  writeFileSync(
+    source,
+    JSON.stringify({
+      name: 'own',
+      nodes: { validator: 1, 'light-client': 1 },
+      expect: [{ sometimes: 'a transfer was finalized' }],
+      ledger: { signatures: 'bls', keys: { 'validator-00': { account } } },
+    }),
+  );
   const { json } = await chain('init', source);
   expect(json['accounts']).toMatchObject({ 'validator-00': account, 'light-client-00': expect.any(String) });
   expect(globSync('wallets/*-00.wallet', { cwd: file('.') })).toEqual([]);
@@ -47,7 +62,9 @@ it('keeps the accounts that a scenario gives, and derives those of other nodes',
 });
 
 it.each([
-  [['--validators', '0'], 'from 1 to 128'], [['--account', 'Alice'], 'lower-case'], [['--set', 'ledger.supply=5'], 'add up to'],
+  [['--validators', '0'], 'from 1 to 128'],
+  [['--account', 'Alice'], 'lower-case'],
+  [['--set', 'ledger.supply=5'], 'add up to'],
   [['calm'], 'has no validators'],
 ])('init %j is refused before anything is written', async (words, why) => {
   const { chain, file } = network();
@@ -61,7 +78,11 @@ it('a wallet that is damaged or open to others is refused without being quoted',
   expect((await chain('key', 'show', file('wallets/carol.wallet'))).json).toMatchObject({ account });
   const path = file('wallets/carol.wallet');
   const [text, secret] = [readFileSync(path, 'utf8'), readJson(path)['secret']! as string];
-  for (const damaged of [text.replace(secret, `${secret}0`), text.replace(account!, '0'.repeat(64)), text.slice(0, -4)]) {
+  for (const damaged of [
+    text.replace(secret, `${secret}0`),
+    text.replace(account!, '0'.repeat(64)),
+    text.slice(0, -4),
+  ]) {
     writeFileSync(path, damaged);
     const { exitCode, words, out } = await chain('key', 'show', 'carol');
     expect([exitCode, (words + out).includes(secret.slice(0, 8))]).toEqual([2, false]);
@@ -79,13 +100,19 @@ it('every target of deploy gives validators a token and a control server', async
     (await command(['deploy', file('chain.yaml'), '--target', target, '--out', folder, ...words])).exitCode;
   const yamlOf = (name: string): unknown => parse(readFileSync(file(name), 'utf8'), { merge: true });
   expect(await deploy('systemd', '--port', '5001', '--host', 'a.example.org', '--host', 'b.example.org')).toBe(0);
-  expect(yamlOf('b.example.org/validator-03/node.yaml')).toMatchObject({ control: '127.0.0.1:5004', tokenFile: '../control.token' });
+  expect(yamlOf('b.example.org/validator-03/node.yaml')).toMatchObject({
+    control: '127.0.0.1:5004',
+    tokenFile: '../control.token',
+  });
   expect(statSync(file('b.example.org/control.token')).mode & 0o777).toBe(0o600);
   expect((await chain('start')).words).toContain('several machines');
   expect(await deploy('compose')).toBe(0);
   expect(yamlOf('compose.yaml')).toMatchObject({ services: { 'validator-03': { ports: ['127.0.0.1:7073:7070'] } } });
   expect(await deploy('kubernetes')).toBe(0);
-  expect(yamlOf('disruption-budget.yaml')).toMatchObject({ metadata: { name: 'chain-validator' }, spec: { maxUnavailable: 1 } });
+  expect(yamlOf('disruption-budget.yaml')).toMatchObject({
+    metadata: { name: 'chain-validator' },
+    spec: { maxUnavailable: 1 },
+  });
 });
 
 it('gives the parties of a market their keys and balances, and refuses a market in which cheating pays', async () => {
@@ -93,9 +120,14 @@ it('gives the parties of a market their keys and balances, and refuses a market 
   const refused = await chain('init', 'lazy-workers', '--set', 'ledger.market.stakeBps=1');
   expect([refused.exitCode, existsSync(file('keys'))]).toEqual([2, false]);
   const { json } = await chain('init', 'lazy-workers');
-  const { ledger: { keys, balances } } = parse(readFileSync(file('chain.yaml'), 'utf8'));
+  const {
+    ledger: { keys, balances },
+  } = parse(readFileSync(file('chain.yaml'), 'utf8'));
   for (const node of ['requester-02', 'provider-03', 'auditor-02']) {
-    expect([keys[node], balances[node]], node).toEqual([{ account: expect.stringMatching(/^[\da-f]{64}$/u) }, 1_000_000]);
+    expect([keys[node], balances[node]], node).toEqual([
+      { account: expect.stringMatching(/^[\da-f]{64}$/u) },
+      1_000_000,
+    ]);
     expect(json['accounts']).toHaveProperty(node, keys[node].account);
   }
 });
@@ -107,6 +139,10 @@ it.each([
 ])('with %j, steadyBlocks is %s', async (changes, steadyBlocks, note) => {
   const { chain, file } = network();
   const { words } = await chain('init', '--validators', '1', ...changes.flatMap((change) => ['--set', change]));
-  expect(parse(readFileSync(file('chain.yaml'), 'utf8')).simplex).toEqual({ delta: '1s', emptyBlockAfter: '500ms', steadyBlocks });
+  expect(parse(readFileSync(file('chain.yaml'), 'utf8')).simplex).toEqual({
+    delta: '1s',
+    emptyBlockAfter: '500ms',
+    steadyBlocks,
+  });
   expect(words).toMatch(note);
 });

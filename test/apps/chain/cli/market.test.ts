@@ -22,23 +22,38 @@ it('shows the members, and a job from its audit to its deletion', async () => {
   const { market, served, publish } = await servedMarket({ probationLeases: 1, sweepBlocks: 4 });
   const job = market.revealed();
   publish();
-  const worker = { account: digest('wen'), node: 'provider-00', standing: 'active', stake: '100000', work: { speed: 16_000_000 } };
+  const worker = {
+    account: digest('wen'),
+    node: 'provider-00',
+    standing: 'active',
+    stake: '100000',
+    work: { speed: 16_000_000 },
+  };
   expect((await served.chain('market')).json).toMatchObject({
-    baseFee: '8', beacon: { round: 1, deadline: null }, workers: [worker], auditors: [{ stake: '20000' }, { stake: '20000' }],
-    jobs: [{ job, status: 'revealed', done: 0, steps: 16, deadline: market.job(job).deadline }], height: market.height,
+    baseFee: '8',
+    beacon: { round: 1, deadline: null },
+    workers: [worker],
+    auditors: [{ stake: '20000' }, { stake: '20000' }],
+    jobs: [{ job, status: 'revealed', done: 0, steps: 16, deadline: market.job(job).deadline }],
+    height: market.height,
   });
   expect((await served.chain('market', 'wen')).json).toMatchObject({ member: worker, sponsor: null, jobs: [{ job }] });
   const { model } = (await served.chain('market', job)).json;
   expect(await served.chain('model', job)).toMatchObject({ exitCode: 0, json: { job, model } });
   expect((await served.chain('model', job, '--round', '1')).json).toMatchObject({ reason: 'unknownRound' });
-  expect((await served.inWords('market', job)).out).toMatch(/leased to .*16 steps for 1600\nauditor +auditor-00: no finding yet/u);
+  expect((await served.inWords('market', job)).out).toMatch(
+    /leased to .*16 steps for 1600\nauditor +auditor-00: no finding yet/u,
+  );
   expect((await served.inWords('account', 'wen')).out).toContain('100000, of which 8000 is locked; worker, active');
-  expect((await served.chain('prove', 'market/member/wen', served.file('proof.json'))).json).toMatchObject({ value: { role: 'worker' } });
+  expect((await served.chain('prove', 'market/member/wen', served.file('proof.json'))).json).toMatchObject({
+    value: { role: 'worker' },
+  });
 
   market.calls(market.seated(job).map((name) => [name, { type: 'attest', job, lease: 1, finding: 'sound' }]));
   market.call('sponsor', { type: 'approve', job, lease: 1 });
   publish();
-  for (const words of [[], ['sponsor']]) expect((await served.inWords('market', ...words)).out).toMatch(/settled +16 of 16 +ended in/u);
+  for (const words of [[], ['sponsor']])
+    expect((await served.inWords('market', ...words)).out).toMatch(/settled +16 of 16 +ended in/u);
 
   for (let blocks = 0; blocks < 8; blocks += 1) publish();
   expect((await served.chain('market', 'sponsor')).json).toMatchObject({ sponsor: { drafted: 1, open: 0 }, jobs: [] });
@@ -56,5 +71,8 @@ it('refuses an entry that its proof does not show', async () => {
 it('refuses a chain without a market, and a name that the folder does not know', async () => {
   const served = await ServedLedger.open();
   expect(await served.chain('market')).toMatchObject({ exitCode: 20, json: { reason: 'noMarket' } });
-  expect(await served.chain('market', 'carol')).toMatchObject({ exitCode: 2, words: expect.stringContaining('`ledger.keys`') });
+  expect(await served.chain('market', 'carol')).toMatchObject({
+    exitCode: 2,
+    words: expect.stringContaining('`ledger.keys`'),
+  });
 });

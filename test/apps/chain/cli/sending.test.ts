@@ -4,8 +4,7 @@ import { expect, it } from 'vitest';
 import { readWallet } from '../../../../src/apps/chain/cli/wallets.ts';
 import { nonceOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { bytesToSign, transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { bytesToSign, transactionId, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { readJson, ServedLedger } from './served-ledger.ts';
 
 const pay = ['transfer', 'bob', '100', '--from', 'alice'];
@@ -16,13 +15,18 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   const late = await served.chain(...pay, '--timeout', '0');
   expect(late).toMatchObject({ exitCode: 22, json: { error: 'pending', nonce: 0, fee: '1' } });
   const again = /Repeat the command with (--nonce \d+ --fee \d+)/u.exec(late.words)![1]!.split(' ');
-  expect((await served.chain(...pay, ...again, '--no-wait')).json).toMatchObject({ status: 'submitted', id: late.json['id'] });
+  expect((await served.chain(...pay, ...again, '--no-wait')).json).toMatchObject({
+    status: 'submitted',
+    id: late.json['id'],
+  });
   served.finalize();
   served.isLive = true;
   const final = { exitCode: 0, json: { status: 'final', id: late.json['id'] } };
   expect(await served.chain(...pay, ...again)).toMatchObject(final);
-  expect(await served.chain('transfer', 'bob', '7', '--from', 'alice', ...again))
-    .toMatchObject({ exitCode: 20, json: { reason: 'nonceUsed' } });
+  expect(await served.chain('transfer', 'bob', '7', '--from', 'alice', ...again)).toMatchObject({
+    exitCode: 20,
+    json: { reason: 'nonceUsed' },
+  });
   // Once the account has moved on, only the blocks say which transaction took the nonce.
   await served.chain('transfer', 'bob', '1', '--from', 'alice');
   expect(await served.chain(...pay, ...again)).toMatchObject(final);
@@ -36,9 +40,18 @@ it('a validator that claims a high block and shows an old state gets no transfer
   const mine = served.file('mine.json');
   await served.chain('checkpoint', mine);
   await served.chain(...pay);
-  const { block: { header }, certificate, ledger: { state } } = served.finals[0]!;
-  served.forgeries['chain.prove'] = ({ key }) =>
-    ({ header, certificate, key, value: valueAt(state, key) ?? null, proof: prove(state, key) });
+  const {
+    block: { header },
+    certificate,
+    ledger: { state },
+  } = served.finals[0]!;
+  served.forgeries['chain.prove'] = ({ key }) => ({
+    header,
+    certificate,
+    key,
+    value: valueAt(state, key) ?? null,
+    proof: prove(state, key),
+  });
   const behind = { exitCode: 22, json: { error: 'unavailable', reason: 'behind' } };
   expect(await served.chain(...pay, '--checkpoint', mine, '--timeout', '0')).toMatchObject(behind);
   served.forgeries['chain.status'] = (status) => ({ ...status, height: 1 });
@@ -48,8 +61,11 @@ it('a validator that claims a high block and shows an old state gets no transfer
 it('a refusal says why, and wide amounts stay exact', async () => {
   const wide = 2n ** 200n + 1n;
   const served = await ServedLedger.open(`balances.alice="${2n ** 201n}"`);
-  expect(await served.chain('transfer', 'alice', '500', '--from', 'bob'))
-    .toMatchObject({ exitCode: 20, json: { error: 'declined', reason: 'insufficientFunds' }, words: expect.stringContaining('the fee') });
+  expect(await served.chain('transfer', 'alice', '500', '--from', 'bob')).toMatchObject({
+    exitCode: 20,
+    json: { error: 'declined', reason: 'insufficientFunds' },
+    words: expect.stringContaining('the fee'),
+  });
   expect((await served.chain('prove', 'acount/bob', served.file('proof.json'))).exitCode).toBe(2);
   expect((await served.chain('unjail', '--from', 'validator-00')).json).toMatchObject({ reason: 'notJailed' });
   for (const amount of ['1.5', '1,000', '1e3', '', `${2n ** 256n}`]) {
@@ -58,17 +74,25 @@ it('a refusal says why, and wide amounts stay exact', async () => {
   expect((await served.chain('transfer', 'bbo', '1', '--from', 'alice')).words).toContain('bbo.wallet does not exist');
   await served.chain('stake', `${wide}`, '--from', 'alice', '--no-wait');
   await served.chain('unstake', '1_000', '--from', 'alice', '--no-wait');
-  expect((await served.chain('account', 'alice')).json).toMatchObject({ bonded: `${wide - 1_000n}`, unbonding: [{ amount: '1000' }] });
+  expect((await served.chain('account', 'alice')).json).toMatchObject({
+    bonded: `${wide - 1_000n}`,
+    unbonding: [{ amount: '1000' }],
+  });
   writeFileSync(served.file('token'), 'another-token-altogether');
   expect(await served.chain(...pay)).toMatchObject({ exitCode: 2, words: expect.stringContaining('--token-file') });
 });
 
 it('a proposal is voted on and takes effect', async () => {
   const served = await ServedLedger.open('votingBlocks=3', 'lateQuorumBlocks=0', 'timelockBlocks=1');
-  expect((await served.chain('propose', 'Fees', 'minimumFe=2', '--from', 'validator-00')).words).toContain('did you mean minimumFee?');
+  expect((await served.chain('propose', 'Fees', 'minimumFe=2', '--from', 'validator-00')).words).toContain(
+    'did you mean minimumFee?',
+  );
   const { id } = (await served.chain('propose', 'Fees', 'minimumFee=2', '--from', 'validator-00')).json;
-  for (const voter of ['validator-00', 'validator-01']) await served.chain('vote', id!, 'for', '--from', voter, '--no-wait');
-  expect((await served.chain('proposal')).json).toMatchObject({ proposals: [{ id, status: 'active', poll: { for: '20000' } }] });
+  for (const voter of ['validator-00', 'validator-01'])
+    await served.chain('vote', id!, 'for', '--from', voter, '--no-wait');
+  expect((await served.chain('proposal')).json).toMatchObject({
+    proposals: [{ id, status: 'active', poll: { for: '20000' } }],
+  });
   served.finalize(2);
   expect((await served.inWords('proposal', id!)).out).toMatch(/^status +executed$/mu);
   expect((await served.chain(...pay, '--no-wait')).json).toMatchObject({ fee: '2' });
@@ -79,19 +103,35 @@ it('councillors sign copies of an order without a network, and any account sends
   const [first, second, third] = ['a.json', 'b.json', 'c.json'].map(served.file) as [string, string, string];
   await served.chain('council', 'schedule', first, 'Jail', 'jailBlocks=9');
   copyFileSync(first, second);
-  for (const [file, member] of [[first, 'a'], [first, 'b'], [second, 'b'], [second, 'e']] as const) {
-    expect((await served.offline('council', 'sign', file, '--from', `council-${member}`)).out).toContain('schedule jailBlocks=9');
+  for (const [file, member] of [
+    [first, 'a'],
+    [first, 'b'],
+    [second, 'b'],
+    [second, 'e'],
+  ] as const) {
+    expect((await served.offline('council', 'sign', file, '--from', `council-${member}`)).out).toContain(
+      'schedule jailBlocks=9',
+    );
   }
-  const send = (...files: readonly string[]) => served.chain('council', 'send', ...files, '--from', 'alice', '--nonce', '0');
+  const send = (...files: readonly string[]) =>
+    served.chain('council', 'send', ...files, '--from', 'alice', '--nonce', '0');
   copyFileSync(first, third);
   await served.offline('council', 'sign', third, '--from', 'bob');
-  expect(await send(third)).toMatchObject({ json: { reason: 'tooFewApprovals' }, words: expect.stringContaining('is no member') });
+  expect(await send(third)).toMatchObject({
+    json: { reason: 'tooFewApprovals' },
+    words: expect.stringContaining('is no member'),
+  });
   writeFileSync(third, JSON.stringify({ ...readJson(first), nonce: 1 }));
-  expect((await served.offline('council', 'sign', third, '--from', 'council-c')).words).toContain('the file was changed');
+  expect((await served.offline('council', 'sign', third, '--from', 'council-c')).words).toContain(
+    'the file was changed',
+  );
   const { id } = (await send(first, second)).json;
   expect((await send(second, first)).json).toMatchObject({ id, status: 'final' });
 
-  const orders = [['cancel', id!], ['members', '1', 'alice', 'bob']];
+  const orders = [
+    ['cancel', id!],
+    ['members', '1', 'alice', 'bob'],
+  ];
   for (const [index, [verb, ...words]] of orders.entries()) {
     const file = served.file(`order-${index}.json`);
     await served.chain('council', verb!, file, ...words);
@@ -99,8 +139,14 @@ it('councillors sign copies of an order without a network, and any account sends
     expect((await served.chain('council', 'send', file, first, '--from', 'bob')).words).toContain('different orders');
     await served.chain('council', 'send', file, '--from', 'bob', '--no-wait');
   }
-  expect((await served.chain('proposal', id!)).json).toMatchObject({ proposals: [{ status: 'cancelled', changes: { jailBlocks: '9' } }] });
-  expect((await served.chain('council', 'show')).json).toMatchObject({ threshold: 1, nonce: 3, members: { length: 2 } });
+  expect((await served.chain('proposal', id!)).json).toMatchObject({
+    proposals: [{ status: 'cancelled', changes: { jailBlocks: '9' } }],
+  });
+  expect((await served.chain('council', 'show')).json).toMatchObject({
+    threshold: 1,
+    nonce: 3,
+    members: { length: 2 },
+  });
 });
 
 it('the model of a job comes with those who earned it', async () => {
@@ -117,7 +163,10 @@ it('the model of a job comes with those who earned it', async () => {
   expect((await served.chain('model', job)).json).toMatchObject({ model: base, round: null, escrow: '180' });
   const { from: account } = execute('bob', { type: 'contribute', job, round: 1, base, update, samples: 5 });
   execute('alice', { type: 'close-round', job, round: 1, model, accepted: [account] });
-  expect((await served.chain('model', job)).json).toMatchObject({ model, round: { number: 1, contributors: [{ account, pay: '90' }] } });
+  expect((await served.chain('model', job)).json).toMatchObject({
+    model,
+    round: { number: 1, contributors: [{ account, pay: '90' }] },
+  });
   expect((await served.inWords('model', job)).out).toMatch(new RegExp(`^${account} +5 +90$`, 'mu'));
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '589', reputation: expect.any(Number) });
   expect((await served.chain('model', job, '--round', '2')).json).toMatchObject({ reason: 'unknownRound' });

@@ -1,4 +1,6 @@
-/** A real ledger behind a real control server, whose blocks a test finalizes by hand, and whose answers it may forge. */
+/**
+ * A real ledger behind a real control server, whose blocks a test finalizes by hand, and whose answers it may forge.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -10,19 +12,25 @@ import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import type { ControlledNode } from '../../../../src/live/node/control/answers.ts';
 import { serveControl } from '../../../../src/live/node/control/control-server.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
-import { chainOperations } from '../../../../src/protocols/chain/operations.ts';
-import type { OperationResults } from '../../../../src/protocols/chain/operations.ts';
 import type { Block, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { admissionRefusal, buildBlock } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { genesisOf } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../../../src/protocols/chain/ledger/options.ts';
 import { planOf } from '../../../../src/protocols/chain/ledger/plan.ts';
 import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { signatureChecksOf, transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Transaction } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import {
+  signatureChecksOf,
+  transactionId,
+  type Transaction,
+} from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { chainOperations, type OperationResults } from '../../../../src/protocols/chain/operations.ts';
 import { passesCheck, schemeOf } from '../../../../src/protocols/chain/simplex/signatures.ts';
-import { ballotBytes, bitmapOf } from '../../../../src/protocols/chain/simplex/votes.ts';
-import type { Certificate, ValidatorSet } from '../../../../src/protocols/chain/simplex/votes.ts';
+import {
+  ballotBytes,
+  bitmapOf,
+  type Certificate,
+  type ValidatorSet,
+} from '../../../../src/protocols/chain/simplex/votes.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -37,13 +45,20 @@ export interface Said {
 }
 
 /** Runs the command line in this process. `json` is the last line of its results, if `--json` is among the words. */
-export async function command(words: readonly string[], environment: Readonly<Record<string, string>> = {}): Promise<Said> {
+export async function command(
+  words: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+): Promise<Said> {
   const [results, said]: [string[], string[]] = [[], []];
   const exitCode = await main(words, {
-    result: (line) => void results.push(line), words: (line) => void said.push(line), bytes: async () => {},
-    nowMs: () => performance.now(), environment, interrupted: new AbortController().signal,
+    result: (line) => void results.push(line),
+    words: (line) => void said.push(line),
+    bytes: async () => {},
+    nowMs: () => performance.now(),
+    environment,
+    interrupted: new AbortController().signal,
   });
-  const json = words.includes('--json') ? JSON.parse(results.at(-1) ?? '{}') as Json : {};
+  const json = words.includes('--json') ? (JSON.parse(results.at(-1) ?? '{}') as Json) : {};
   return { exitCode, out: results.join('\n'), words: said.join('\n'), json };
 }
 
@@ -75,7 +90,14 @@ export class ServedLedger {
   }
 
   async #open(set: readonly string[]): Promise<void> {
-    await this.offline('init', '--account', 'alice', '--account', 'bob=500', ...set.flatMap((one) => ['--set', `ledger.${one}`]));
+    await this.offline(
+      'init',
+      '--account',
+      'alice',
+      '--account',
+      'bob=500',
+      ...set.flatMap((one) => ['--set', `ledger.${one}`]),
+    );
     const loaded = await loadScenario({ file: this.file('chain.yaml'), overrides: [], systems });
     if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
     const plan = planOf(ledgerOptionsOf(loaded.scenario.sections), {});
@@ -89,13 +111,20 @@ export class ServedLedger {
       return { result: (this.forgeries[name as Name]?.(result as never) ?? result) as Value };
     };
     const operations = { definitions: chainOperations, operate };
-    const server = await serveControl({} as ControlledNode, { host: '127.0.0.1', port: 0, token, work: trainingWork, operations });
+    const server = await serveControl({} as ControlledNode, {
+      host: '127.0.0.1',
+      port: 0,
+      token,
+      work: trainingWork,
+      operations,
+    });
     onTestFinished(() => server.close());
     this.#address = server.address;
   }
 
   readonly file = (name: string): string => join(this.folder, name);
-  readonly offline = (...words: readonly string[]): Promise<Said> => command(['chain', ...words], { ORRERY_CHAIN: this.folder });
+  readonly offline = (...words: readonly string[]): Promise<Said> =>
+    command(['chain', ...words], { ORRERY_CHAIN: this.folder });
   readonly inWords = (...words: readonly string[]): Promise<Said> =>
     this.offline(...words, '--node', this.#address, '--token-file', this.file('token'));
   readonly chain = (...words: readonly string[]): Promise<Said> => this.inWords(...words, '--json');
@@ -110,7 +139,9 @@ export class ServedLedger {
 
   certificateOf(set: ValidatorSet, digest: string, view: number, signers: readonly number[] = [0, 1, 2]): Certificate {
     const ballot = { vote: 'finalize', epoch: set.epoch, view, parent: 0, digest } as const;
-    const signatures = signers.map((signer) => scheme.sign(secretOf(set.members[signer]!.node), ballotBytes(this.id, ballot)));
+    const signatures = signers.map((signer) =>
+      scheme.sign(secretOf(set.members[signer]!.node), ballotBytes(this.id, ballot)),
+    );
     return { ballot, signers: bitmapOf(set, signers), signatures };
   }
 
@@ -119,12 +150,18 @@ export class ServedLedger {
       const { tip } = this;
       const view = tip.header.epoch === tip.set.epoch ? tip.header.view + 1 : 1;
       const { block, executed } = buildBlock(tip, view, this.mempool.splice(0), []);
-      this.finals.push({ block, ledger: executed, certificate: this.certificateOf(tip.set, executed.digest, view, [0, 1, 2, 3]) });
+      this.finals.push({
+        block,
+        ledger: executed,
+        certificate: this.certificateOf(tip.set, executed.digest, view, [0, 1, 2, 3]),
+      });
     }
   }
 
   #submit(transaction: Transaction): Value {
-    const isSigned = signatureChecksOf(this.id, transaction).every((check) => passesCheck(primitivesNode, 'ed25519', check));
+    const isSigned = signatureChecksOf(this.id, transaction).every((check) =>
+      passesCheck(primitivesNode, 'ed25519', check),
+    );
     const refusal = isSigned ? admissionRefusal(this.tip, transaction) : 'badSignature';
     if (refusal !== undefined) return refusal;
     this.mempool.push(transaction);
@@ -138,8 +175,18 @@ export class ServedLedger {
     switch (name) {
       case 'chain.status':
         return {
-          node, chain, signatures: 'ed25519', standing: 'voting', height, digest, epoch, view, leader: node, validators: set.members.length,
-          oldestBlock: this.oldestBlock, mempool: this.mempool.length,
+          node,
+          chain,
+          signatures: 'ed25519',
+          standing: 'voting',
+          height,
+          digest,
+          epoch,
+          view,
+          leader: node,
+          validators: set.members.length,
+          oldestBlock: this.oldestBlock,
+          mempool: this.mempool.length,
         };
       case 'chain.block': {
         const final = this.finals[input.height - 1];
@@ -148,15 +195,26 @@ export class ServedLedger {
       }
       case 'chain.prove': {
         const { key } = input;
-        return { header, certificate: this.finals.at(-1)!.certificate, key, value: valueAt(state, key) ?? null, proof: prove(state, key) };
+        return {
+          header,
+          certificate: this.finals.at(-1)!.certificate,
+          key,
+          value: valueAt(state, key) ?? null,
+          proof: prove(state, key),
+        };
       }
       case 'chain.handover': {
         const final = this.finals.find(({ block }) => block.header.epoch === input.epoch && block.header.next !== null);
-        return final === undefined ? 'notFinal' : { header: final.block.header, certificate: final.certificate, next: final.ledger.set };
+        return final === undefined
+          ? 'notFinal'
+          : { header: final.block.header, certificate: final.certificate, next: final.ledger.set };
       }
-      case 'chain.checkpoint': return { chain, height, digest, set };
-      case 'chain.submit': return this.#submit(input.transaction);
-      default: return 'unknownOperation';
+      case 'chain.checkpoint':
+        return { chain, height, digest, set };
+      case 'chain.submit':
+        return this.#submit(input.transaction);
+      default:
+        return 'unknownOperation';
     }
   }
 }

@@ -17,16 +17,27 @@ async function afterHandover(...set: readonly string[]) {
 
 it('a read follows handovers from the checkpoint, and names what it trusted', async () => {
   const { served, trusted } = await afterHandover();
-  expect((await served.chain('account', 'bob', ...trusted)).json)
-    .toMatchObject({ balance: '500', height: 5, verified: { against: 'checkpoint', height: 1 } });
-  expect((await served.inWords('account', 'bob')).out).toContain('only against the validator set that validator-00 itself names');
-  expect((await served.chain('account', '0'.repeat(64), ...trusted)).json).toMatchObject({ exists: false, balance: '0' });
-  expect((await served.chain('validators', ...trusted)).json)
-    .toMatchObject({ epoch: 1, validators: [{ power: 10_000 }, { node: 'validator-01', power: 10_700, standing: 'member' }, {}, {}] });
+  expect((await served.chain('account', 'bob', ...trusted)).json).toMatchObject({
+    balance: '500',
+    height: 5,
+    verified: { against: 'checkpoint', height: 1 },
+  });
+  expect((await served.inWords('account', 'bob')).out).toContain(
+    'only against the validator set that validator-00 itself names',
+  );
+  expect((await served.chain('account', '0'.repeat(64), ...trusted)).json).toMatchObject({
+    exists: false,
+    balance: '0',
+  });
+  expect((await served.chain('validators', ...trusted)).json).toMatchObject({
+    epoch: 1,
+    validators: [{ power: 10_000 }, { node: 'validator-01', power: 10_700, standing: 'member' }, {}, {}],
+  });
   // By the node's own word, a block of the epoch before is verified through its descendants.
   for (const flags of [trusted, []]) {
-    expect((await served.chain('block', '2', ...flags)).json)
-      .toMatchObject({ transactions: [{ action: { type: 'stake', amount: '700' } }] });
+    expect((await served.chain('block', '2', ...flags)).json).toMatchObject({
+      transactions: [{ action: { type: 'stake', amount: '700' } }],
+    });
   }
   expect(await served.chain('block', '9')).toMatchObject({ exitCode: 20, json: { reason: 'notFinal' } });
 });
@@ -45,19 +56,44 @@ it('every forged answer is refused with its reason', async () => {
     ['badProof', account, { 'chain.prove': (real) => ({ ...real, value: null }) }],
     ['otherKey', account, { 'chain.prove': (real) => ({ ...real, key: 'x', value: null, proof: prove(state, 'x') }) }],
     ['badCertificate', account, { 'chain.prove': (real) => ({ ...real, ...withRich(real.key) }) }],
-    ['badCertificate', account, { 'chain.prove': (real) => ({ ...real, certificate: served.certificateOf(set, digest, 1, [0, 1]) }) }],
-    ['badHandover', account, { 'chain.handover': (real) => ({ ...real, next: { ...set, members: set.members.slice(0, 1) } }) }],
+    [
+      'badCertificate',
+      account,
+      { 'chain.prove': (real) => ({ ...real, certificate: served.certificateOf(set, digest, 1, [0, 1]) }) },
+    ],
+    [
+      'badHandover',
+      account,
+      { 'chain.handover': (real) => ({ ...real, next: { ...set, members: set.members.slice(0, 1) } }) },
+    ],
     ['otherChain', account, { 'chain.status': (real) => ({ ...real, chain: digest }) }],
-    ['badBlock', ['block', '2'], { 'chain.block': (real) => ({ ...real, block: { ...real.block, transactions: [] } }) }],
-    ['badBlock', ['block', '2'], { 'chain.block': () => ({ block: served.finals[2]!.block, certificate: served.finals[2]!.certificate }) }],
-    ['badBlock', ['block', '2'], {
-      'chain.block': (real) => (real.block.header.height > 2 ? real
-        : { block: { ...real.block, header: { ...real.block.header, state: digest } }, certificate: null }),
-    }],
+    [
+      'badBlock',
+      ['block', '2'],
+      { 'chain.block': (real) => ({ ...real, block: { ...real.block, transactions: [] } }) },
+    ],
+    [
+      'badBlock',
+      ['block', '2'],
+      { 'chain.block': () => ({ block: served.finals[2]!.block, certificate: served.finals[2]!.certificate }) },
+    ],
+    [
+      'badBlock',
+      ['block', '2'],
+      {
+        'chain.block': (real) =>
+          real.block.header.height > 2
+            ? real
+            : { block: { ...real.block, header: { ...real.block.header, state: digest } }, certificate: null },
+      },
+    ],
   ];
   for (const [reason, verb, forgeries] of cases) {
     served.forgeries = forgeries;
-    expect(await served.chain(...verb, ...trusted), reason).toMatchObject({ exitCode: 20, json: { error: 'notVerified', reason } });
+    expect(await served.chain(...verb, ...trusted), reason).toMatchObject({
+      exitCode: 20,
+      json: { error: 'notVerified', reason },
+    });
   }
   served.forgeries = { 'chain.prove': () => ({ header: 1 }) };
   expect(await served.chain('account', 'bob')).toMatchObject({ exitCode: 22, json: { reason: 'notValidator' } });
@@ -83,8 +119,11 @@ it('a proof verifies without a node, and a changed one does not', async () => {
   expect((await verify(served.file('genesis.json'))).json).toMatchObject({ reason: 'otherChain' });
   const proof = readJson(file);
   const changes = [
-    [{ value: { balance: 501, nonce: 0, last: null } }, 20, 'does not have that entry'], [{ handovers: [] }, 20, 'lacks the handover'],
-    [{ value: '\ud800' }, 20, 'does not have that entry'], [{ version: 2 }, 2, 'has version 2'], [{ header: {} }, 2, 'damaged proof file'],
+    [{ value: { balance: 501, nonce: 0, last: null } }, 20, 'does not have that entry'],
+    [{ handovers: [] }, 20, 'lacks the handover'],
+    [{ value: '\ud800' }, 20, 'does not have that entry'],
+    [{ version: 2 }, 2, 'has version 2'],
+    [{ header: {} }, 2, 'damaged proof file'],
     [{ format: 'orrery-chain-order' }, 2, 'is no proof file'],
   ] as const;
   for (const [change, exitCode, words] of changes) {

@@ -24,20 +24,34 @@ async function infer(parameters: readonly string[], changes: Partial<Terminal> =
 const jsonOf = async (...parameters: string[]) => JSON.parse((await infer([...parameters, '--json'])).stdout);
 
 it.each(['float32', 'int8'])('streams a continuation in %s, and tells its speed', async (precision) => {
-  const { exitCode, pieces, stdout, stderr } = await infer(['tiny', 'An orrery is', '--max-tokens', '12', '--precision', precision]);
+  const { exitCode, pieces, stdout, stderr } = await infer([
+    'tiny',
+    'An orrery is',
+    '--max-tokens',
+    '12',
+    '--precision',
+    precision,
+  ]);
   expect([exitCode, pieces.length]).toEqual([0, 13]);
   expect(stdout).toMatch(/^ a clockwork model of the solar system\./u);
-  expect(stderr).toMatch(/^prompt: 3 tokens, [\d.]+ a second; generated: 12 tokens, [\d.]+ a second; stopped at --max-tokens\n.*--chat/u);
+  expect(stderr).toMatch(
+    /^prompt: 3 tokens, [\d.]+ a second; generated: 12 tokens, [\d.]+ a second; stopped at --max-tokens\n.*--chat/u,
+  );
 });
 
 it('answers a question from standard input, and stops at the end of its turn', async () => {
-  const { stdout, stderr } = await infer(['tiny', '-', '--chat'], { input: () => Readable.from([Buffer.from('Why is Mars red?\r\n')]) });
+  const { stdout, stderr } = await infer(['tiny', '-', '--chat'], {
+    input: () => Readable.from([Buffer.from('Why is Mars red?\r\n')]),
+  });
   expect(stdout).toBe('Mars is the fourth planet. Rust makes its dust red.\n');
   expect(stderr).toMatch(/the model ended its text$/u);
 });
 
 it('puts a system message before the question', async () => {
-  const [plain, instructed] = [await jsonOf('tiny', 'Hi', '--chat'), await jsonOf('tiny', 'Hi', '--system', 'Be brief.')];
+  const [plain, instructed] = [
+    await jsonOf('tiny', 'Hi', '--chat'),
+    await jsonOf('tiny', 'Hi', '--system', 'Be brief.'),
+  ];
   expect(instructed.promptTokens.length).toBeGreaterThan(plain.promptTokens.length);
   expect(instructed.promptTokens.slice(-plain.promptTokens.length)).toEqual(plain.promptTokens);
 });
@@ -61,7 +75,9 @@ it('continues a prompt of several chunks until the context is full', async () =>
 });
 
 it('warns of ternary rounding', async () => {
-  expect((await infer(['tiny', 'The', '--precision', 'ternary', '--max-tokens', '1'])).stderr).toContain('Ternary rounding ruins a model');
+  expect((await infer(['tiny', 'The', '--precision', 'ternary', '--max-tokens', '1'])).stderr).toContain(
+    'Ternary rounding ruins a model',
+  );
 });
 
 it('stops when the reader closes the output, and with 130 when the user interrupts', async () => {
@@ -76,14 +92,27 @@ it('stops when the reader closes the output, and with 130 when the user interrup
 it('stops with 130 when the user interrupts while it waits for standard input', async () => {
   const interruption = new AbortController();
   const input = (): Readable => new Readable({ read: () => interruption.abort() });
-  expect(await infer(['tiny', '-'], { interrupted: interruption.signal, input })).toMatchObject({ exitCode: 130, stdout: '' });
+  expect(await infer(['tiny', '-'], { interrupted: interruption.signal, input })).toMatchObject({
+    exitCode: 130,
+    stdout: '',
+  });
 });
 
-const huge = { hidden_size: 8_192, intermediate_size: 28_672, num_hidden_layers: 256, head_dim: 512, num_attention_heads: 16 };
+const huge = {
+  hidden_size: 8_192,
+  intermediate_size: 28_672,
+  num_hidden_layers: 256,
+  head_dim: 512,
+  num_attention_heads: 16,
+};
 
 it.each([
   ['the architecture "bert" is not supported', { 'config.json': { model_type: 'bert' } }, ['a']],
-  ['the file is cut short', { 'model.safetensors': readFileSync(join(tinyFolder, 'model.safetensors')).subarray(0, 300_000) }, ['a']],
+  [
+    'the file is cut short',
+    { 'model.safetensors': readFileSync(join(tinyFolder, 'model.safetensors')).subarray(0, 300_000) },
+    ['a'],
+  ],
   ["the prompt has 600 tokens, and the model's context holds 512", {}, [' planet'.repeat(600)]],
   ['the text is empty', {}, ['']],
   ['has no chat template', { 'tokenizer_config.json': null }, ['a', '--chat']],
@@ -92,6 +121,8 @@ it.each([
   ['a whole number from 1', {}, ['a', '--max-tokens', '1.5']],
 ])('exits with 2: %s', async (words, changes, parameters) => {
   expect(await infer([modelFolder('tiny', changes), ...parameters])).toMatchObject({
-    exitCode: 2, stdout: '', stderr: expect.stringContaining(words),
+    exitCode: 2,
+    stdout: '',
+    stderr: expect.stringContaining(words),
   });
 });

@@ -7,8 +7,8 @@ import { json } from 'node:stream/consumers';
 import OpenAI from 'openai';
 import { expect, it, onTestFinished } from 'vitest';
 import { main } from '../../../../src/cli/main.ts';
-import { openModel } from '../../../../src/scenario/language-models/open-model.ts';
 import { ended, listening } from '../../../../src/explorer/loopback.ts';
+import { openModel } from '../../../../src/scenario/language-models/open-model.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -28,14 +28,21 @@ function secretFile(mode = 0o600): string {
 async function serving(words: readonly string[], awaited: string): Promise<OpenAI> {
   const [stop, printed, said] = [new AbortController(), Promise.withResolvers<string>(), Promise.withResolvers<void>()];
   const exitCode = main(['serve', 'tiny', '--port', '0', ...words], {
-    result: printed.resolve, words: (line) => void (line.startsWith(awaited) && said.resolve()), bytes: async () => {},
-    nowMs: () => 0, environment: {}, interrupted: stop.signal,
+    result: printed.resolve,
+    words: (line) => void (line.startsWith(awaited) && said.resolve()),
+    bytes: async () => {},
+    nowMs: () => 0,
+    environment: {},
+    interrupted: stop.signal,
   });
   onTestFinished(async () => {
     stop.abort();
     expect(await exitCode).toBe(0);
   });
-  await Promise.race([said.promise, exitCode.then((code) => Promise.reject(new Error(`orrery serve ended with code ${code}`)))]);
+  await Promise.race([
+    said.promise,
+    exitCode.then((code) => Promise.reject(new Error(`orrery serve ended with code ${code}`))),
+  ]);
   return new OpenAI({ baseURL: (await printed.promise).replace('endpoint=', ''), apiKey: secret, maxRetries: 0 });
 }
 
@@ -47,7 +54,7 @@ async function clientNode(answers: Answer[], model: Answer = [200, { result: des
   const server = createServer(async (request, response) => {
     const [name, input] = [request.url!.split('.').at(-1)!, await json(request)];
     if (name !== 'model') heard.push([name, input]);
-    const [status, body] = name === 'model' ? model : answers.shift() ?? [200, { result: {} }];
+    const [status, body] = name === 'model' ? model : (answers.shift() ?? [200, { result: {} }]);
     response.writeHead(request.headers.authorization === `Bearer ${secret}` ? status : 401).end(JSON.stringify(body));
     server.emit(name);
   });
@@ -60,7 +67,9 @@ const read = (tokens: number[], end: string | null, words = ''): Answer => [200,
 
 it('serves what orrery infer gives, under another name and with a key', async () => {
   const api = await serving(['--name', 'mine', '--key-file', secretFile()], 'Serving mine');
-  const { stdout } = await orreryHere(['infer', 'tiny', asked.prompt, '--max-tokens', '4'], { folder: temporaryFolder() });
+  const { stdout } = await orreryHere(['infer', 'tiny', asked.prompt, '--max-tokens', '4'], {
+    folder: temporaryFolder(),
+  });
   expect(`${(await api.completions.create({ ...asked, model: 'mine' })).choices[0]!.text}\n`).toBe(stdout);
   await expect(api.withOptions({ apiKey: 'other' }).models.list()).rejects.toMatchObject({ status: 401 });
 });
@@ -71,10 +80,13 @@ it('repeats a read that timed out, and tells the node to forget the request', as
   const [{ choices }] = await Promise.all([api.completions.create(asked), once(node.server, 'cancel')]);
   expect(choices).toMatchObject([{ text: tokenizer.decode([40, 41, 42]), finish_reason: 'stop' }]);
   expect(node.heard).toMatchObject([
-    ['begin', { prompt: tokenizer.encode(asked.prompt), tokensMax: 4 }], ...[0, 1, 1].map((from) => ['read', { from }]),
+    ['begin', { prompt: tokenizer.encode(asked.prompt), tokensMax: 4 }],
+    ...[0, 1, 1].map((from) => ['read', { from }]),
     ['cancel', { request: 'r' }],
   ]);
-  await expect(api.completions.create({ ...asked, max_tokens: 64 })).rejects.toThrow('maximum context length is 64 tokens');
+  await expect(api.completions.create({ ...asked, max_tokens: 64 })).rejects.toThrow(
+    'maximum context length is 64 tokens',
+  );
 });
 
 it.each<[Answer[], RegExp]>([
@@ -88,7 +100,10 @@ it.each<[Answer[], RegExp]>([
 });
 
 it('refuses what cannot work, and says why', async () => {
-  const other = await clientNode([], [200, { result: { ...described, name: 'large', shape: { ...shape, blocks: 9 } } }]);
+  const other = await clientNode(
+    [],
+    [200, { result: { ...described, name: 'large', shape: { ...shape, blocks: 9 } } }],
+  );
   const base = await clientNode([], [200, { result: { ...described, name: 'base', endTokens: [99] } }]);
   const locked = await clientNode([], [401, { message: "send this node's token" }]);
   for (const [words, message] of [

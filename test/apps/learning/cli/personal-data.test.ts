@@ -2,8 +2,8 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { StoppedWorker } from '../../../../src/apps/learning/cli/privacy/worker-folder.ts';
-import { modelFileOf } from '../../../../src/ml/models/model-file.ts';
 import { readVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
+import { modelFileOf } from '../../../../src/ml/models/model-file.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
 import { clinic, PrivateProject } from '../../../support/private-project.ts';
 import { filesWith } from '../../../support/secret-search.ts';
@@ -36,7 +36,8 @@ test('the commands of the manual print what it shows', async () => {
   const examples = [...manual.matchAll(/^\$ orrery (.*)\n((?:[^$`].*\n)*)/gmu)];
   expect(examples.length).toBeGreaterThan(4);
   for (const [, line, shown] of examples) {
-    if (line!.includes('backups/')) cpSync(project.path('nodes/worker-00'), project.path('backups/monday'), { recursive: true });
+    if (line!.includes('backups/'))
+      cpSync(project.path('nodes/worker-00'), project.path('backups/monday'), { recursive: true });
     expect(await project.output(line!)).toBe(shown);
   }
 });
@@ -60,8 +61,15 @@ test('the configuration beside a deployed folder says whose it is', async () => 
 test('a plan says how long the budget lasts, and refuses what it would ignore', async () => {
   const project = new PrivateProject();
   const plan = JSON.parse(await project.output('privacy plan clinic.yaml --set training.privacy.epsilon=2 --json'));
-  expect(plan).toMatchObject({ rounds: 2, steps: 2, budgets: [{ lastsRounds: 1 }], guarantees: [{ observer: 'everyone', epsilon: 2 }] });
-  expect(await project.refusal('privacy plan clinic.yaml --delta 1e-5')).toContain('--delta does not go with a scenario');
+  expect(plan).toMatchObject({
+    rounds: 2,
+    steps: 2,
+    budgets: [{ lastsRounds: 1 }],
+    guarantees: [{ observer: 'everyone', epsilon: 2 }],
+  });
+  expect(await project.refusal('privacy plan clinic.yaml --delta 1e-5')).toContain(
+    '--delta does not go with a scenario',
+  );
   expect(await project.refusal('privacy plan --set a=1')).toContain('--set changes a scenario');
   project.write('plain.yaml', clinic({ privacy: undefined }));
   expect(await project.refusal('privacy plan plain.yaml')).toContain('has no training.privacy');
@@ -71,7 +79,11 @@ test.each([
   ['ada', '--from 2020-01-01 --until 2999-01-01', 'has rows of "007", who gave no consent'],
   ['ada 007 cy', '--from 2020-01-01 --until 2999-01-01', 'there are no rows of "cy"'],
   ['ada 007', '--from 2020-01-01 --until 2021-01-01', 'the retention has ended'],
-  ['ada 007', '--until 2999-01-01 --purpose marketing', 'it covers marketing on training-data, and the scenario needs training'],
+  [
+    'ada 007',
+    '--until 2999-01-01 --purpose marketing',
+    'it covers marketing on training-data, and the scenario needs training',
+  ],
 ])('the consents of %s with %s enrol no person', async (subjects, flags, words) => {
   const project = new PrivateProject();
   await project.consent(subjects, flags);
@@ -81,15 +93,24 @@ test.each([
 
 test('enrolling refuses other folders, other workers, dealt rows and rows of another layout', async () => {
   const project = await enrolled();
-  expect(await project.refusal(enrolRows.replace('nodes/worker-00', 'nodes'))).toContain('is not the folder of a worker');
+  expect(await project.refusal(enrolRows.replace('nodes/worker-00', 'nodes'))).toContain(
+    'is not the folder of a worker',
+  );
   expect(await project.refusal(`${enrolRows} --id worker-09`)).toContain('has no worker-09');
-  expect(await project.refusal(`${enrolRows} --set training.consent.rows=dealt`)).toContain('set consent.rows to enrolled');
+  expect(await project.refusal(`${enrolRows} --set training.consent.rows=dealt`)).toContain(
+    'set consent.rows to enrolled',
+  );
   await project.consent('cy');
   project.write('rows.csv', 'age,pulse,height,site,label\n40,60,1.6,south,low\n');
-  expect(await project.refusal(`${enrolRows} --set training.ignore=[pulse]`)).toContain('were enrolled for another data set');
+  expect(await project.refusal(`${enrolRows} --set training.ignore=[pulse]`)).toContain(
+    'were enrolled for another data set',
+  );
   expect(await project.refusal(`${enrolRows} --subject-column patient`)).toContain('has no column "patient"');
   await project.output(`${enrolRows} --epsilon 1`);
-  expect(await project.accounts()).toMatchObject({ ada: { limit: { epsilon: 8 } }, cy: { limit: { epsilon: 1 }, spent: 0 } });
+  expect(await project.accounts()).toMatchObject({
+    ada: { limit: { epsilon: 8 } },
+    cy: { limit: { epsilon: 1 }, spent: 0 },
+  });
 });
 
 test('a running worker can be asked what it spent, but not changed', async () => {
@@ -108,10 +129,19 @@ test('missing, damaged and foreign budgets are named, and enrolling again mends 
   const project = await enrolled();
   const folder = project.path('nodes/worker-00');
   expect(await project.output('privacy spent nodes/worker-00 --id worker-01')).toContain('belongs to another worker');
-  writeVaultFile(folder, readVaultFile(folder).filter(({ handle }) => !handle.includes('budget/007'))
-    .map((entry) => (entry.handle.includes('budget/ada') ? { ...entry, value: 0 } : entry)));
-  expect((await project.orrery(enrol)).stderr).toMatch(/"007": the budget record is missing.*\n"ada": the budget record is damaged/u);
-  expect(await project.accounts()).toMatchObject({ '007': { budget: 'missingBudget', spent: null }, ada: { budget: 'damagedBudget' } });
+  writeVaultFile(
+    folder,
+    readVaultFile(folder)
+      .filter(({ handle }) => !handle.includes('budget/007'))
+      .map((entry) => (entry.handle.includes('budget/ada') ? { ...entry, value: 0 } : entry)),
+  );
+  expect((await project.orrery(enrol)).stderr).toMatch(
+    /"007": the budget record is missing.*\n"ada": the budget record is damaged/u,
+  );
+  expect(await project.accounts()).toMatchObject({
+    '007': { budget: 'missingBudget', spent: null },
+    ada: { budget: 'damagedBudget' },
+  });
   project.write('nodes/worker-00/vault', 'rot');
   expect(await project.refusal('privacy spent nodes/worker-00')).toContain('is damaged');
 });
@@ -121,7 +151,10 @@ test('a revoked manifest cannot be enrolled again', async () => {
   expect(await project.refusal('privacy revoke bo nodes/worker-00')).toContain('has no consent of bo');
   await project.output('privacy revoke ada nodes/worker-00');
   expect(await project.refusal(enrolRows)).toContain('ada has revoked their consent');
-  expect(await project.accounts()).toMatchObject({ ada: { consent: 'revoked', hasKey: true }, '007': { consent: 'valid' } });
+  expect(await project.accounts()).toMatchObject({
+    ada: { consent: 'revoked', hasKey: true },
+    '007': { consent: 'valid' },
+  });
 });
 
 test('a deletion goes on after a backup that fails, and leaves neither key nor ciphertext', async () => {
@@ -134,7 +167,10 @@ test('a deletion goes on after a backup that fails, and leaves neither key nor c
   chmodSync(project.path('open/vault'), 0o644);
   const line = 'privacy delete ada nodes/worker-00 open good';
   expect(await project.refusal(line)).toMatch(/chmod 600.*not complete: mend open,/su);
-  expect([filesWith(project.folder, key), filesWith(project.folder, sealed)]).toEqual([['open/vault'], ['open/records.sqlite']]);
+  expect([filesWith(project.folder, key), filesWith(project.folder, sealed)]).toEqual([
+    ['open/vault'],
+    ['open/records.sqlite'],
+  ]);
   chmodSync(project.path('open/vault'), 0o600);
   expect(await project.output(line)).toContain('keep what they learned');
   expect([...filesWith(project.folder, key), ...filesWith(project.folder, sealed)]).toEqual([]);
@@ -168,13 +204,22 @@ test('manifests are read as editors save them, and refused when they were change
     return project.orrery('privacy verify file.json');
   };
   const indented = `\uFEFF${JSON.stringify(JSON.parse(first), null, 2).replaceAll('\n', '\r\n')}`;
-  for (const content of [indented, Buffer.from(indented, 'utf16le'), `\uFEFF${lines.replaceAll('\n', '\r\n')}`, `[${first}]`]) {
+  for (const content of [
+    indented,
+    Buffer.from(indented, 'utf16le'),
+    `\uFEFF${lines.replaceAll('\n', '\r\n')}`,
+    `[${first}]`,
+  ]) {
     expect(await verify(content)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('The consent of ada') });
   }
   for (const [content, words] of [
-    [lines.replace('"bo"', '"cy"'), 'file.json:2 does not match its hash'], [first.replace('{', '{"purpose":"ads",'), '"purpose" twice'],
-    [first.replace('consent:1', 'consent:2'), 'use the one that wrote it'], [first.replace('2020-01', '2020-13'), 'retention.from: '],
-    [first.slice(0, 50), 'is not JSON'], ['null', 'neither an artifact nor a consent'], [' ', 'is empty'],
+    [lines.replace('"bo"', '"cy"'), 'file.json:2 does not match its hash'],
+    [first.replace('{', '{"purpose":"ads",'), '"purpose" twice'],
+    [first.replace('consent:1', 'consent:2'), 'use the one that wrote it'],
+    [first.replace('2020-01', '2020-13'), 'retention.from: '],
+    [first.slice(0, 50), 'is not JSON'],
+    ['null', 'neither an artifact nor a consent'],
+    [' ', 'is empty'],
   ] as const) {
     expect(await verify(content)).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(words) });
   }
@@ -184,16 +229,25 @@ test('manifests are read as editors save them, and refused when they were change
 
 test('the artifact of an earlier deployment claims no privacy, and is refused without the digest of its seed', async () => {
   const project = new PrivateProject();
-  const marks = (round = '2', scenario = 'clinic') => ({ 'orrery.deployed.round': round, 'orrery.deployed.scenario': scenario });
+  const marks = (round = '2', scenario = 'clinic') => ({
+    'orrery.deployed.round': round,
+    'orrery.deployed.scenario': scenario,
+  });
   const write = (name: string, inputs: number, metadata: Record<string, string> = marks()): void =>
-    project.write(name, modelFileOf({ name: 'softmax', inputs, classes: 2 }, new Uint8Array(8 * (inputs + 1)), metadata));
+    project.write(
+      name,
+      modelFileOf({ name: 'softmax', inputs, classes: 2 }, new Uint8Array(8 * (inputs + 1)), metadata),
+    );
   write('model', 6);
   write('other', 5);
   const line = 'privacy artifact clinic.yaml --model model';
   expect(await project.refusal(line.replace('--model model', '--model other'))).toContain('does not hold the model');
   const unfit = [
-    [{}, 'not from a deployed training'], [marks('2', 'ward'), 'not from a deployed training'],
-    [marks('3'), 'of round 3'], [marks('0'), 'of round 0'], [marks('x'), 'of round NaN'],
+    [{}, 'not from a deployed training'],
+    [marks('2', 'ward'), 'not from a deployed training'],
+    [marks('3'), 'of round 3'],
+    [marks('0'), 'of round 0'],
+    [marks('x'), 'of round NaN'],
   ] as const;
   for (const [metadata, words] of unfit) {
     write('unfit', 6, metadata);
@@ -203,8 +257,12 @@ test('the artifact of an earlier deployment claims no privacy, and is refused wi
   await project.output(`${line} --out artifact.json`);
   const { seedDigest: _, ...artifact } = JSON.parse(project.read('artifact.json'));
   expect(artifact).toMatchObject({ private: false, job: 'clinic', rounds: 2 });
-  expect(await project.output('privacy verify artifact.json --model model')).toContain('against everyone, aggregators included');
-  expect(await project.refusal('privacy verify artifact.json --model other')).toContain('other is not the model of artifact.json');
+  expect(await project.output('privacy verify artifact.json --model model')).toContain(
+    'against everyone, aggregators included',
+  );
+  expect(await project.refusal('privacy verify artifact.json --model other')).toContain(
+    'other is not the model of artifact.json',
+  );
   project.write('artifact.json', JSON.stringify(withHash(artifact)));
   expect(await project.refusal('privacy verify artifact.json')).toContain('has no digest of its seed');
 });

@@ -8,14 +8,17 @@ test('the examples of the manual print what it shows', async () => {
   const manual = readFileSync(new URL('../../../../docs/learning/privacy.md', import.meta.url), 'utf8');
   const examples = [...manual.matchAll(/^\$ orrery privacy plan (.*)\n([^`]*)\n```/gmu)];
   expect(examples).toHaveLength(2);
-  for (const [, flags, output] of examples) expect(await plan(flags!)).toMatchObject({ exitCode: 0, results: output!.split('\n') });
+  for (const [, flags, output] of examples)
+    expect(await plan(flags!)).toMatchObject({ exitCode: 0, results: output!.split('\n') });
 });
 
 // That statement has a noise multiplier of 2 with microbatches, which double the sensitivity.
 test('both observers get the ε of the statement that TensorFlow Privacy tests', async () => {
   const { results } = await plan('--samples 10000 --batch 64 --epochs 5 --delta 1e-6 --noise 1 --json');
   expect(JSON.parse(results[0]!)).toMatchObject({
-    steps: 782, secretSampling: { epsilon: expect.closeTo(1.199, 3) }, knownSampling: { epsilon: expect.closeTo(12.595, 3), uses: 5 },
+    steps: 782,
+    secretSampling: { epsilon: expect.closeTo(1.199, 3) },
+    knownSampling: { epsilon: expect.closeTo(12.595, 3), uses: 5 },
   });
 });
 

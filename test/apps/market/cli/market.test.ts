@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { exitCodes } from '../../../../src/terminal/exit-codes.ts';
 import { drawDigits } from '../../../../src/ml/data/digits.ts';
 import { makeJob } from '../../../../src/protocols/market/work-proof/kinds.ts';
+import { exitCodes } from '../../../../src/terminal/exit-codes.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -26,27 +26,49 @@ test('the estimate of a kind has the gas of the real job', async () => {
 });
 
 test('the estimate of any contract, in words', async () => {
-  const { stdout, exitCode } = await market('estimate --step-gas 250000 --steps 100 --reward 5000 --base-fee 80 --wait 1');
+  const { stdout, exitCode } = await market(
+    'estimate --step-gas 250000 --steps 100 --reward 5000 --base-fee 80 --wait 1',
+  );
   expect(exitCode).toBe(0);
   expect(stdout).toContain('25,000,000 gas in 25 units');
-  expect(stdout).toMatch(/base fee, burned +2,000 \(80 a unit\) +2,250 \(90 a unit\)\ntotal, without transaction fees +7,500 +7,750/u);
+  expect(stdout).toMatch(
+    /base fee, burned +2,000 \(80 a unit\) +2,250 \(90 a unit\)\ntotal, without transaction fees +7,500 +7,750/u,
+  );
   expect(stdout).toContain('pays 5,000 and locks a stake of 30,000');
 });
 
-const estimated = async (...words: string[]) => (await orreryHere(['market', 'estimate', ...words], { folder: temporaryFolder() })).stdout;
+const estimated = async (...words: string[]) =>
+  (await orreryHere(['market', 'estimate', ...words], { folder: temporaryFolder() })).stdout;
 
-test('the estimate is of the scenario\'s own job, and a flag replaces one of its values', async () => {
+test("the estimate is of the scenario's own job, and a flag replaces one of its values", async () => {
   const { stepGas } = makeJob('softmax', { seed: 1, data: drawDigits(1, 32, 1).train, batch: 32 }).work;
   expect(JSON.parse(await estimated('lazy-workers', '--json'))).toMatchObject({
-    kind: 'softmax', layers: [784, 10], batch: 32, steps: 128, stepGas, reward: 100 * Math.ceil((128 * stepGas) / 100_000), warnings: [],
+    kind: 'softmax',
+    layers: [784, 10],
+    batch: 32,
+    steps: 128,
+    stepGas,
+    reward: 100 * Math.ceil((128 * stepGas) / 100_000),
+    warnings: [],
   });
-  expect(await estimated('lazy-workers', '--kind', 'mlp')).toMatch(/^An mlp of 784-64-10 with batches of 32\.\n128 steps/u);
-  expect(JSON.parse(await estimated('marketplace', '--steps', '8', '--json')))
-    .toMatchObject({ kind: 'surrogate', stepGas: 10_000_000, reward: 8 * 400 });
+  expect(await estimated('lazy-workers', '--kind', 'mlp')).toMatch(
+    /^An mlp of 784-64-10 with batches of 32\.\n128 steps/u,
+  );
+  expect(JSON.parse(await estimated('marketplace', '--steps', '8', '--json'))).toMatchObject({
+    kind: 'surrogate',
+    stepGas: 10_000_000,
+    reward: 8 * 400,
+  });
 });
 
-test.each([[30_000, 0], [29_999, 1], [5_000, 2]])('a balance of %i brings %i warnings', async (balance, count) => {
-  const { stdout } = await market(`estimate --step-gas 250000 --steps 100 --reward 5000 --set ledger.balance=${balance}`);
+test.each([
+  [30_000, 0],
+  [29_999, 1],
+  [5_000, 2],
+])('a balance of %i brings %i warnings', async (balance, count) => {
+  const { stdout } = await market(
+    `estimate --step-gas 250000 --steps 100 --reward 5000 --set ledger.balance=${balance}`,
+  );
   expect(stdout.match(/exceeds ledger\.balance/gu) ?? []).toHaveLength(count);
 });
 
@@ -56,9 +78,14 @@ test('large amounts stay exact in JSON', async () => {
 });
 
 test.each([
-  ['--steps 0', '--steps is 0'], ['--reward 5', 'raise --reward to 1000'], ['--step-gas 2000000000', 'stepGasMax'],
-  ['--steps 1000000', 'split the job'], ['--hidden 500', 'choose a smaller batch or model'], ['--wait 100000', '2^256'],
-  ['--step-gas 5 --kind mlp', 'cannot be used with'], ['--set ledger.market.panel=0', 'panel'],
+  ['--steps 0', '--steps is 0'],
+  ['--reward 5', 'raise --reward to 1000'],
+  ['--step-gas 2000000000', 'stepGasMax'],
+  ['--steps 1000000', 'split the job'],
+  ['--hidden 500', 'choose a smaller batch or model'],
+  ['--wait 100000', '2^256'],
+  ['--step-gas 5 --kind mlp', 'cannot be used with'],
+  ['--set ledger.market.panel=0', 'panel'],
 ])('estimate %s is refused', async (flags, words) => {
   const { exitCode, stderr, stdout } = await market(`estimate ${flags}`);
   expect([exitCode, stdout]).toEqual([exitCodes.invalid, '']);
@@ -66,9 +93,15 @@ test.each([
 });
 
 test('deterrence passes where cheating is a loss, and else fails with a remedy that passes', async () => {
-  expect(await market('deterrence')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('Cheating is a loss.') });
+  expect(await market('deterrence')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('Cheating is a loss.'),
+  });
   const rare = 'deterrence --set ledger.market.auditRateBps=100';
-  expect(await market(rare)).toMatchObject({ exitCode: exitCodes.fail, stdout: expect.stringContaining('Cheating would pay') });
+  expect(await market(rare)).toMatchObject({
+    exitCode: exitCodes.fail,
+    stdout: expect.stringContaining('Cheating would pay'),
+  });
   const { stakeBpsMin } = JSON.parse((await market(`${rare} --json`)).stdout);
   expect((await market(`${rare} --set ledger.market.stakeBps=${stakeBpsMin}`)).exitCode).toBe(0);
 });

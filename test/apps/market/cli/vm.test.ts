@@ -7,8 +7,11 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 function project(files: Readonly<Record<string, string | Uint8Array>> = {}) {
   const folder = temporaryFolder();
-  cpSync(new URL('../../../../examples/contracts', import.meta.url), join(folder, 'examples/contracts'), { recursive: true });
-  for (const [name, content] of Object.entries({ 'halt.asm': 'halt', ...files })) writeFileSync(join(folder, name), content);
+  cpSync(new URL('../../../../examples/contracts', import.meta.url), join(folder, 'examples/contracts'), {
+    recursive: true,
+  });
+  for (const [name, content] of Object.entries({ 'halt.asm': 'halt', ...files }))
+    writeFileSync(join(folder, name), content);
   return { folder, vm: (words: string) => orreryHere(['vm', ...words.split(' ')], { folder }) };
 }
 
@@ -38,13 +41,23 @@ test('a run that is continued from its checkpoint ends as one that never stopped
 
 test('JSON has the values, and the digests are those of the written files', async () => {
   const { folder, vm } = project();
-  const digestOf = (name: string): string => createHash('sha256').update(readFileSync(join(folder, name))).digest('hex');
+  const digestOf = (name: string): string =>
+    createHash('sha256')
+      .update(readFileSync(join(folder, name)))
+      .digest('hex');
   const { code } = JSON.parse((await vm('assemble halt.asm --json')).stdout) as { code: string };
   const { exitCode, stdout } = await vm('run halt.ovm --input=-3 --input u8:[[1,2]] --out out.ovt --json');
   expect([exitCode, code]).toEqual([0, digestOf('halt.ovm')]);
   expect(JSON.parse(stdout)).toEqual({
-    vm: 'halted', gas: 1_238, steps: 1, code, result: digestOf('out.ovt'),
-    outputs: [{ type: 'i32', shape: [], values: -3 }, { type: 'u8', shape: [1, 2], values: [[1, 2]] }],
+    vm: 'halted',
+    gas: 1_238,
+    steps: 1,
+    code,
+    result: digestOf('out.ovt'),
+    outputs: [
+      { type: 'i32', shape: [], values: -3 },
+      { type: 'u8', shape: [1, 2], values: [[1, 2]] },
+    ],
   });
   const trapped = await vm(`run ${factorial} --input 13 --json --out never.ovt`);
   expect([trapped.exitCode, existsSync(join(folder, 'never.ovt'))]).toEqual([20, false]);
@@ -74,14 +87,20 @@ test('files as Windows saves them are read', async () => {
 });
 
 const refusable = {
-  'typo.asm': 'push 1\n  ad\njump end', 'later.ovm': 'OVM\u0002\u0001', 'cut.ovm': 'OVM\u0001\u0010\u0000', 'cut.ovc': 'OVC\u0001',
+  'typo.asm': 'push 1\n  ad\njump end',
+  'later.ovm': 'OVM\u0002\u0001',
+  'cut.ovm': 'OVM\u0001\u0010\u0000',
+  'cut.ovc': 'OVC\u0001',
   'cut.ovt': 'OVT\u0001\u0001\u0000',
 };
 
 test.each([
   ['run missing.asm', 'missing.asm'],
   ['run examples', 'examples'],
-  ['run typo.asm', 'typo.asm:2:3: "ad" is not an instruction; did you mean "add"?\ntypo.asm:3:6: there is no label "end"'],
+  [
+    'run typo.asm',
+    'typo.asm:2:3: "ad" is not an instruction; did you mean "add"?\ntypo.asm:3:6: there is no label "end"',
+  ],
   ['run later.ovm', 'it has version 2'],
   ['disassemble cut.ovm', 'at byte 4, the code ends inside push'],
   ['run cut.ovc', 'damaged checkpoint'],
@@ -99,5 +118,9 @@ test.each([
   ['run halt.asm --out typo.asm', 'typo.asm exists, and holds no tensors'],
   ['assemble halt.asm --out halt.asm', 'halt.asm exists, and holds no bytecode'],
 ])('vm %s is refused', async (words, message) => {
-  expect(await project(refusable).vm(words)).toEqual({ exitCode: 2, stdout: '', stderr: expect.stringContaining(message) });
+  expect(await project(refusable).vm(words)).toEqual({
+    exitCode: 2,
+    stdout: '',
+    stderr: expect.stringContaining(message),
+  });
 });

@@ -7,7 +7,11 @@ describe.each(carrierNames)('%s', (carrier) => {
   testSlowContract(carrier);
 });
 
-describe.each([['h2', 'chrome'], ['http1', 'firefox'], ['sse', 'firefox']] as const)('%s like %s', (carrier, looksLike) => {
+describe.each([
+  ['h2', 'chrome'],
+  ['http1', 'firefox'],
+  ['sse', 'firefox'],
+] as const)('%s like %s', (carrier, looksLike) => {
   testContract(carrier, { looksLike });
   testSlowContract(carrier, { looksLike });
 });

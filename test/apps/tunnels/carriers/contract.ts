@@ -4,11 +4,9 @@ import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { expect, test } from 'vitest';
 import type { CarrierName, DialOptions, ListenOptions, Shaper } from '../../../../src/apps/tunnels/carriers/carrier.ts';
-import { Pair, utf8 } from '../../../protocols/tunnels/htx/pair.ts';
-import type { Side } from '../../../protocols/tunnels/htx/pair.ts';
+import { Pair, utf8, type Side } from '../../../protocols/tunnels/htx/pair.ts';
 import { randomBytes } from '../../../support/random.ts';
-import { carries, closed, forgedTicket, otherCertificate, read, serve, validTicket } from './served.ts';
-import type { Served } from './served.ts';
+import { carries, closed, forgedTicket, otherCertificate, read, serve, validTicket, type Served } from './served.ts';
 
 type Serve = (options?: Partial<ListenOptions>) => Promise<Served>;
 
@@ -80,7 +78,8 @@ function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial
     const served = await start({ limits: { sessionsMax: 2 } });
     const ticket = validTicket();
     const honest = await served.pair({ ticket });
-    for (const bad of [forgedTicket(), ticket]) await expect(served.dial({ ticket: bad })).rejects.toMatchObject({ reason: 'refused' });
+    for (const bad of [forgedTicket(), ticket])
+      await expect(served.dial({ ticket: bad })).rejects.toMatchObject({ reason: 'refused' });
     const second = await served.pair();
     await expect(served.dial()).rejects.toMatchObject({ reason: 'refused' });
     expect(served.refusals).toEqual(['bad-ticket', 'bad-ticket', 'too-many-sessions']);
@@ -111,16 +110,23 @@ function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial
     if (carrier === 'dns' || carrier === 'h3') {
       const socket = createSocket('udp4');
       for (let bytes = 1; bytes < 1_400; bytes += 37) {
-        await new Promise((sent) => { socket.send(randomBytes(bytes), served.port, '127.0.0.1', sent); });
+        await new Promise((sent) => {
+          socket.send(randomBytes(bytes), served.port, '127.0.0.1', sent);
+        });
       }
       // The long header of each type of QUIC packet, with two empty connection ids.
       for (const first of [0xc0, 0xd0, 0xe0, 0xf0]) {
         const packet = Buffer.concat([Buffer.of(first, 0, 0, 0, 1, 0, 0), Buffer.alloc(1_200)]);
-        await new Promise((sent) => { socket.send(packet, served.port, '127.0.0.1', sent); });
+        await new Promise((sent) => {
+          socket.send(packet, served.port, '127.0.0.1', sent);
+        });
       }
       socket.close();
     } else {
-      connect(served.port, '127.0.0.1').on('error', () => undefined).end(Buffer.concat([Buffer.of(1), randomBytes(999)])).resume();
+      connect(served.port, '127.0.0.1')
+        .on('error', () => undefined)
+        .end(Buffer.concat([Buffer.of(1), randomBytes(999)]))
+        .resume();
     }
     await served.refusal('malformed');
     expect(await carries(honest)).toBe(true);
@@ -150,7 +156,8 @@ export function testSlowContract(carrier: CarrierName, dialing: Partial<DialOpti
     const chunk = randomBytes(16_384);
     const chunksMax = 2_048;
     let [written, isWriting] = [0, true];
-    const writeOn = (): void => void (isWriting && written < chunksMax && writer.write(chunk, writeOn) !== undefined && written++);
+    const writeOn = (): void =>
+      void (isWriting && written < chunksMax && writer.write(chunk, writeOn) !== undefined && written++);
     writeOn();
     // Round trips of another pipe are the clock.
     for (let still = 0; still < 20;) {

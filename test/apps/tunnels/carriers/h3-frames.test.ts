@@ -1,7 +1,13 @@
 import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { controlPreface, dataFrame, errorCodes, FrameReader, headersFrame } from '../../../../src/apps/tunnels/carriers/h3-frames.ts';
+import {
+  controlPreface,
+  dataFrame,
+  errorCodes,
+  FrameReader,
+  headersFrame,
+} from '../../../../src/apps/tunnels/carriers/h3-frames.ts';
 import { decodeFields, encodeFields, Http3Error } from '../../../../src/apps/tunnels/carriers/qpack.ts';
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
@@ -19,37 +25,63 @@ test('the field section of RFC 9204, B.1, and the ends of the static table', () 
   const section = hex('0000 510b 2f69 6e64 6578 2e68 746d 6c');
   expect(encodeFields([[':path', '/index.html']])).toEqual(section);
   expect(decodeFields(section)).toEqual([[':path', '/index.html']]);
-  expect(decodeFields(hex('0000 c0 ff01 ff23'))).toEqual([[':authority', ''], [':status', '204'], ['x-frame-options', 'sameorigin']]);
+  expect(decodeFields(hex('0000 c0 ff01 ff23'))).toEqual([
+    [':authority', ''],
+    [':status', '204'],
+    ['x-frame-options', 'sameorigin'],
+  ]);
 });
 
 test('the Huffman strings of RFC 7541, C.4', () => {
   const section = hex('0000 50 8c f1e3c2e5f23a6ba0ab90f4ff 2f01 25a849e95ba97d7f 89 25a849e95bb8e8b4bf');
-  expect(decodeFields(section)).toEqual([[':authority', 'www.example.com'], ['custom-key', 'custom-value']]);
+  expect(decodeFields(section)).toEqual([
+    [':authority', 'www.example.com'],
+    ['custom-key', 'custom-value'],
+  ]);
 });
 
-test.each(['0100 80', '0000 80', '0000 10', '0000 ff24', '0000 5105 2f', '0000 5181 00', '0000 5184 ffffffff', '0000 ff ffffffffff01'])(
-  'the field section %s is refused',
-  (section) => expect(() => decodeFields(hex(section))).toThrow(Http3Error),
-);
+test.each([
+  '0100 80',
+  '0000 80',
+  '0000 10',
+  '0000 ff24',
+  '0000 5105 2f',
+  '0000 5181 00',
+  '0000 5184 ffffffff',
+  '0000 ff ffffffffff01',
+])('the field section %s is refused', (section) => expect(() => decodeFields(hex(section))).toThrow(Http3Error));
 
 test('any fields come back, and any bytes are fields or a named error', () => {
   const name = fc.oneof(fc.constantFrom('cookie', 'user-agent'), fc.string());
-  fc.assert(fc.property(fc.array(fc.tuple(name, fc.string({ maxLength: 300, size: 'max' })), { maxLength: 4 }), (fields) => {
-    expect(decodeFields(encodeFields(fields))).toEqual(fields);
-  }), { numRuns: 30 });
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => {
-    try {
-      decodeFields(Buffer.of(0, 0, ...bytes));
-    } catch (error) {
-      return error instanceof Http3Error;
-    }
-    return true;
-  }), { numRuns: 500 });
+  fc.assert(
+    fc.property(fc.array(fc.tuple(name, fc.string({ maxLength: 300, size: 'max' })), { maxLength: 4 }), (fields) => {
+      expect(decodeFields(encodeFields(fields))).toEqual(fields);
+    }),
+    { numRuns: 30 },
+  );
+  fc.assert(
+    fc.property(fc.uint8Array(), (bytes) => {
+      try {
+        decodeFields(Buffer.of(0, 0, ...bytes));
+      } catch (error) {
+        return error instanceof Http3Error;
+      }
+      return true;
+    }),
+    { numRuns: 500 },
+  );
 });
 
 test('a message is read past unknown frames and trailers', async () => {
   const grease = hex('21 02 abcd');
-  const reader = readerOf(grease, head, dataFrame(Buffer.from('ab')), grease, dataFrame(Buffer.from('c')), headersFrame([]));
+  const reader = readerOf(
+    grease,
+    head,
+    dataFrame(Buffer.from('ab')),
+    grease,
+    dataFrame(Buffer.from('c')),
+    headersFrame([]),
+  );
   expect(await messageOf(reader)).toEqual([[[':status', '200']], 'abc']);
 });
 

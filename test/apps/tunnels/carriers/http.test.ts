@@ -1,12 +1,10 @@
 /** What visitors, probers and captive portals meet. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer as createPlainServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { createServer as createPlainServer, type IncomingMessage } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import { request } from 'node:https';
-import { connect } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { connect, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -30,12 +28,15 @@ async function ask(port: number, { path = `/${zone}`, headers = {}, body }: Aski
   const method = body === undefined ? 'GET' : 'POST';
   const asking = request({ host: '127.0.0.1', port, path, method, headers, ca: certificate.cert, agent: false });
   asking.on('error', () => undefined);
-  const [response] = await once(asking.end(body), 'response') as [IncomingMessage];
+  const [response] = (await once(asking.end(body), 'response')) as [IncomingMessage];
   return response.on('error', () => undefined);
 }
 
 /** All that a visitor sees, but the date. */
-async function visit(port: number, asking: Asking): Promise<{ status: number | undefined; headers: string[]; text: string }> {
+async function visit(
+  port: number,
+  asking: Asking,
+): Promise<{ status: number | undefined; headers: string[]; text: string }> {
   const response = await ask(port, asking);
   const headers = response.rawHeaders.map((part) => part.replace(/.* GMT$/u, ''));
   return { status: response.statusCode, headers, text: (await response.toArray()).join('') };
@@ -56,12 +57,17 @@ describe.each(overTcp)('%s', (carrier) => {
     }
   });
 
-  test('a prober gets at the carrier\'s path exactly what it gets at any missing page', async () => {
+  test("a prober gets at the carrier's path exactly what it gets at any missing page", async () => {
     const { port, refusals } = await serve(carrier);
     const forged = forgedTicket().toString('base64url');
     const upgrade = { ...bareUpgrade, 'sec-websocket-version': '13', 'sec-websocket-key': `${'A'.repeat(22)}==` };
     const cookie = `${ticketCookie}=${forged}`;
-    const probes: Asking[] = [{}, { headers: { cookie } }, { path: `/${zone}?bn1=${forged}` }, { headers: { ...upgrade, cookie } }];
+    const probes: Asking[] = [
+      {},
+      { headers: { cookie } },
+      { path: `/${zone}?bn1=${forged}` },
+      { headers: { ...upgrade, cookie } },
+    ];
     for (const probe of probes) {
       const missing = await visit(port, { ...probe, path: '/elsewhere' });
       expect(missing.status).toBe(404);
@@ -76,11 +82,16 @@ describe.each(overTcp)('%s', (carrier) => {
   test('a captive portal is named, and its redirect is not followed', async () => {
     const asked: string[] = [];
     let status = 0;
-    const port = await portOf(createSecureServer({ ...certificate, allowHTTP1: true }, ({ url }, response) => {
-      asked.push(url);
-      response.writeHead(status, { location: '/sign-in', 'content-type': 'text/html' }).end(`<html>${'Please sign in. '.repeat(9)}</html>`);
-    }));
-    const dialPortal = (at: number): Promise<unknown> => dial(addressOf(carrier, at), { ticket: validTicket(), trust: certificate.cert });
+    const port = await portOf(
+      createSecureServer({ ...certificate, allowHTTP1: true }, ({ url }, response) => {
+        asked.push(url);
+        response
+          .writeHead(status, { location: '/sign-in', 'content-type': 'text/html' })
+          .end(`<html>${'Please sign in. '.repeat(9)}</html>`);
+      }),
+    );
+    const dialPortal = (at: number): Promise<unknown> =>
+      dial(addressOf(carrier, at), { ticket: validTicket(), trust: certificate.cert });
     for (status of [302, 200, 511]) await expect(dialPortal(port)).rejects.toMatchObject({ reason: 'captive-portal' });
     expect(asked).toEqual(Array.from({ length: 3 }, () => `/${zone}`));
     await expect(dialPortal(await portOf(createPlainServer()))).rejects.toMatchObject({ reason: 'captive-portal' });
@@ -98,7 +109,12 @@ test('the decoy serves a folder, and nothing hidden, linked or outside', async (
   const root = mkdtempSync(join(tmpdir(), 'orrery-decoy-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(join(root, 'site/our cats'), { recursive: true });
-  const files = { secret: 'secret', 'site/.env': 'secret', 'site/404.html': 'gone', 'site/our cats/index.html': 'cats' };
+  const files = {
+    secret: 'secret',
+    'site/.env': 'secret',
+    'site/404.html': 'gone',
+    'site/our cats/index.html': 'cats',
+  };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
   symlinkSync(join(root, 'secret'), join(root, 'site/link'));
   const { port } = await serve('http1', { decoyFolder: join(root, 'site') });
@@ -106,19 +122,21 @@ test('the decoy serves a folder, and nothing hidden, linked or outside', async (
   for (const path of ['/../secret', '/%2e%2e/secret', '/.env', '/link', '/%']) {
     expect(await visit(port, { path }), path).toMatchObject({ status: 404, text: 'gone' });
   }
-  await expect(serve('http1', { decoyFolder: join(root, 'none') })).rejects.toThrow(/The decoy site .* cannot be served/u);
+  await expect(serve('http1', { decoyFolder: join(root, 'none') })).rejects.toThrow(
+    /The decoy site .* cannot be served/u,
+  );
 });
 
 test.each([
   ['too-large', Buffer.alloc(messageBytesMax + 1)],
   ['malformed', Buffer.from('no record')],
   ['malformed', Buffer.of(0, 0xff, 0xff, 0xff, 0, 0, 0)],
-] as const)('an admitted client\'s body that is %s ends only its own pipe', async (reason, body) => {
+] as const)("an admitted client's body that is %s ends only its own pipe", async (reason, body) => {
   const served = await serve('http1');
   const honest = await served.pair();
   const ticket = validTicket();
   const download = await ask(served.port, { path: `/${zone}?bn1=${ticket.toString('base64url')}` });
-  const [greeting] = await once(download, 'data') as [Buffer];
+  const [greeting] = (await once(download, 'data')) as [Buffer];
   const cookie = `${sessionCookie}=${readGreeting(greeting, ticket)!.toString('base64url')}`;
   await ask(served.port, { headers: { cookie }, body }).catch(() => undefined);
   expect(await closed(await served.accepted(ticket))).not.toBeNull();
@@ -154,10 +172,14 @@ test('mistakes in addresses and options say what to do', async () => {
   await expect(dial('dns://127.0.0.1:1/', { ticket })).rejects.toThrow(/end it with a zone/u);
   await expect(dial('h2://127.0.0.1:1/a', { ticket: Buffer.alloc(257) })).rejects.toThrow(/1 to 256 bytes/u);
   await expect(dial('h2://127.0.0.1:1/a', { ticket, ticketPlace: 'header' })).rejects.toThrow(/120 bytes/u);
-  await expect(dial('websocket://127.0.0.1:1/a', { ticket, looksLike: 'chrome' })).rejects.toThrow(/Use http1, h2 or sse/u);
+  await expect(dial('websocket://127.0.0.1:1/a', { ticket, looksLike: 'chrome' })).rejects.toThrow(
+    /Use http1, h2 or sse/u,
+  );
   await expect(dial('websocket://127.0.0.1:1/a', { ticket, ticketPlace: 'body' })).rejects.toThrow(/has no body/u);
   await expect(listen('h2://127.0.0.1:0/a', { admit })).rejects.toThrow(/needs a certificate/u);
   for (const carrier of ['h2', 'dns'] as const) {
-    await expect(listen((await serve(carrier)).address, { admit, certificate })).rejects.toThrow(/Cannot listen at .*EADDRINUSE/u);
+    await expect(listen((await serve(carrier)).address, { admit, certificate })).rejects.toThrow(
+      /Cannot listen at .*EADDRINUSE/u,
+    );
   }
 });

@@ -2,8 +2,14 @@
 import { EventEmitter, once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { onTestFinished } from 'vitest';
-import { parseAddress } from '../../../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName, Certificate, DialOptions, ListenOptions, Refusal } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import {
+  parseAddress,
+  type CarrierName,
+  type Certificate,
+  type DialOptions,
+  type ListenOptions,
+  type Refusal,
+} from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { dial } from '../../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../../src/apps/tunnels/carriers/listen.ts';
@@ -35,7 +41,11 @@ export interface Served {
   close(): Promise<void>;
 }
 
-export async function serve(carrier: CarrierName, options: Partial<ListenOptions> = {}, usual: Partial<DialOptions> = {}): Promise<Served> {
+export async function serve(
+  carrier: CarrierName,
+  options: Partial<ListenOptions> = {},
+  usual: Partial<DialOptions> = {},
+): Promise<Served> {
   const events = new EventEmitter();
   const pipes = new Map<string, Duplex | undefined>();
   const refusals: Refusal[] = [];
@@ -56,7 +66,7 @@ export async function serve(carrier: CarrierName, options: Partial<ListenOptions
     ...listener,
     port: parseAddress(listener.address).port,
     refusals,
-    refusal: async (reason) => void (refusals.includes(reason) || await once(events, reason)),
+    refusal: async (reason) => void (refusals.includes(reason) || (await once(events, reason))),
     accepted: async (ticket) => {
       const key = Buffer.from(ticket).toString('hex');
       if (pipes.get(key) === undefined) await once(events, key);
@@ -80,7 +90,10 @@ export async function serve(carrier: CarrierName, options: Partial<ListenOptions
 
 /** Resolves with the error that the pipe closed with, or null. */
 export async function closed(pipe: Duplex): Promise<Error | null> {
-  if (!pipe.closed) await new Promise((resolve) => { pipe.once('close', resolve); });
+  if (!pipe.closed)
+    await new Promise((resolve) => {
+      pipe.once('close', resolve);
+    });
   return pipe.errored;
 }
 

@@ -7,7 +7,9 @@ const recording = readRecording('websocket');
 
 function measure(name: string, ...sides: Parameters<typeof classify>) {
   const recognition = classify(...sides);
-  process.stdout.write(`${name}, ${sides.map(({ length }) => length).join('+')} sessions: ${describeRecognition(recognition)}\n`);
+  process.stdout.write(
+    `${name}, ${sides.map(({ length }) => length).join('+')} sessions: ${describeRecognition(recognition)}\n`,
+  );
   return recognition;
 }
 
@@ -19,8 +21,15 @@ test('ordinary traffic is not told from ordinary traffic', () => {
   expect(high).toBeGreaterThan(0.5);
 });
 
-test.each(['', ' without path'])('mimic hides much of what cover shows among sessions of editor-node%s, but does not blend in', (path) => {
-  const mimic = measure(`websocket with mimic against editor-node${path}`, recording[`editor-node${path}`]!, recording[`mimic${path}`]!);
-  expect(mimic.high).toBeLessThan(classify(recording['editor-node']!.slice(0, 30), recording['cover']!).low);
-  expect(verdictOf(mimic)).not.toBe('blends');
-});
+test.each(['', ' without path'])(
+  'mimic hides much of what cover shows among sessions of editor-node%s, but does not blend in',
+  (path) => {
+    const mimic = measure(
+      `websocket with mimic against editor-node${path}`,
+      recording[`editor-node${path}`]!,
+      recording[`mimic${path}`]!,
+    );
+    expect(mimic.high).toBeLessThan(classify(recording['editor-node']!.slice(0, 30), recording['cover']!).low);
+    expect(verdictOf(mimic)).not.toBe('blends');
+  },
+);

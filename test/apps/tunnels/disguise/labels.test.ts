@@ -1,4 +1,6 @@
-/** Trains the classifier on the recorded sessions, prints its accuracy for each carrier, and holds the label against it. */
+/**
+ * Trains the classifier on the recorded sessions, prints its accuracy for each carrier, and holds the label against it.
+ */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
@@ -19,7 +21,12 @@ test.each(carrierNames)('%s is recognisable with every shaping, as its label say
       if (shaping === 'mimic' && kind === 'editor-node') continue;
       const [ordinary, suspect] = [kind, shaping].map((name) => recording[name]!.slice(0, fewSessions));
       const recognition = classify(ordinary!, suspect!);
-      const columns = [carrier.padEnd(9), shaping.padEnd(7), kind.padEnd(14), `${ordinary!.length}+${suspect!.length}`.padEnd(8)];
+      const columns = [
+        carrier.padEnd(9),
+        shaping.padEnd(7),
+        kind.padEnd(14),
+        `${ordinary!.length}+${suspect!.length}`.padEnd(8),
+      ];
       table.push(`${columns.join(' ')} ${describeRecognition(recognition)}`);
       expect(verdictOf(recognition), `${shaping} against ${kind}`).toBe('recognisable');
     }
@@ -27,5 +34,7 @@ test.each(carrierNames)('%s is recognisable with every shaping, as its label say
 });
 
 test('the sessions were recorded with the present shaper and scripts', () => {
-  expect(mimicDigest(), 'record them again: node tools/bench/record-traffic.ts websocket').toBe(readFileSync(mimicDigestFile, 'utf8'));
+  expect(mimicDigest(), 'record them again: node tools/bench/record-traffic.ts websocket').toBe(
+    readFileSync(mimicDigestFile, 'utf8'),
+  );
 });

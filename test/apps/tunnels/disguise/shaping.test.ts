@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
-import type { CarrierName, Emission } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import { carrierNames, type CarrierName, type Emission } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { shaperOf } from '../../../../src/apps/tunnels/disguise/shaping.ts';
 import { dialCarrier, exchange, serveCarrier } from '../../../support/traffic/tunnel-use.ts';
@@ -36,18 +35,24 @@ function converse(carrier: CarrierName, seed: number, waitingBytes: number, orde
     ends[1 - end]!.received!(emission.bytes, clocksMs[1 - end]!);
     return true;
   };
-  for (const isClientFirst of order) expect(emit(isClientFirst ? 0 : 1) || emit(isClientFirst ? 1 : 0), 'both ends wait').toBe(true);
+  for (const isClientFirst of order)
+    expect(emit(isClientFirst ? 0 : 1) || emit(isClientFirst ? 1 : 0), 'both ends wait').toBe(true);
   return plans;
 }
 
 test('the ends of mimic never both wait, and their plans do not depend on the data', () => {
   const orders = fc.array(fc.boolean(), { minLength: 100, maxLength: 100 });
-  fc.assert(fc.property(fc.constantFrom(...carrierNames), fc.nat(), orders, (carrier, seed, order) => {
-    const plans = converse(carrier, seed, 0, order);
-    expect(converse(carrier, seed, 100_000, order)).toEqual(plans);
-    expect(converse(carrier, seed + 1, 0, order)).not.toEqual(plans);
-    expect(plans.flat().every(({ bytes, delayMs }) => bytes >= 0 && delayMs >= 0 && Number.isInteger(bytes + delayMs))).toBe(true);
-  }), { numRuns: 40 });
+  fc.assert(
+    fc.property(fc.constantFrom(...carrierNames), fc.nat(), orders, (carrier, seed, order) => {
+      const plans = converse(carrier, seed, 0, order);
+      expect(converse(carrier, seed, 100_000, order)).toEqual(plans);
+      expect(converse(carrier, seed + 1, 0, order)).not.toEqual(plans);
+      expect(
+        plans.flat().every(({ bytes, delayMs }) => bytes >= 0 && delayMs >= 0 && Number.isInteger(bytes + delayMs)),
+      ).toBe(true);
+    }),
+    { numRuns: 40 },
+  );
 });
 
 test('the server of mimic does not answer before the request has come', () => {
@@ -57,11 +62,14 @@ test('the server of mimic does not answer before the request has come', () => {
   expect(server.next(500, 1_000)).toBeDefined();
 });
 
-test.each(['cover', 'mimic'] as const)('a real carrier shaped by %s carries a request and its answer', async (shaping) => {
-  const certificate = await makeCertificate(['127.0.0.1']);
-  const server = await serveCarrier({ carrier: 'websocket', shaping }, certificate);
-  onTestFinished(() => server.close());
-  const pipe = await dialCarrier({ carrier: 'websocket', shaping }, certificate, server.port);
-  onTestFinished(() => void pipe.destroy());
-  expect(await exchange(pipe, 16, 60, new AbortController().signal)).toBe(60);
-});
+test.each(['cover', 'mimic'] as const)(
+  'a real carrier shaped by %s carries a request and its answer',
+  async (shaping) => {
+    const certificate = await makeCertificate(['127.0.0.1']);
+    const server = await serveCarrier({ carrier: 'websocket', shaping }, certificate);
+    onTestFinished(() => server.close());
+    const pipe = await dialCarrier({ carrier: 'websocket', shaping }, certificate, server.port);
+    onTestFinished(() => void pipe.destroy());
+    expect(await exchange(pipe, 16, 60, new AbortController().signal)).toBe(60);
+  },
+);

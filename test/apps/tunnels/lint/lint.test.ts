@@ -3,20 +3,30 @@ import { once } from 'node:events';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import type { ClientHello } from '../../../../src/apps/tunnels/capture/hello.ts';
-import { ticketPadding } from '../../../../src/protocols/tunnels/htx/tickets.ts';
 import { parseAddress } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { dial } from '../../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../../src/apps/tunnels/carriers/listen.ts';
 import { parseTunnelConfiguration } from '../../../../src/apps/tunnels/configuration.ts';
-import { lint, lintedRoutes, rules } from '../../../../src/apps/tunnels/lint/lint.ts';
-import type { RuleResult } from '../../../../src/apps/tunnels/lint/lint.ts';
+import { lint, lintedRoutes, rules, type RuleResult } from '../../../../src/apps/tunnels/lint/lint.ts';
 import type { Outcome } from '../../../../src/apps/tunnels/lint/rule.ts';
 import { readTraffic } from '../../../../src/apps/tunnels/lint/traffic.ts';
+import { ticketPadding } from '../../../../src/protocols/tunnels/htx/tickets.ts';
 import { capturingRelay } from '../../../support/capturing-relay.ts';
 import {
-  browserBytes, cryptoFrame, helloMessage, hex, initialPacket, pcapOf, record, serverHelloMessage, streamOf, tcpConnection, udpPacket,
+  browserBytes,
+  cryptoFrame,
+  helloMessage,
+  hex,
+  initialPacket,
+  pcapOf,
+  record,
+  serverHelloMessage,
+  streamOf,
+  tcpConnection,
+  udpPacket,
+  type HelloFields,
+  type Timed,
 } from '../../../support/made-captures.ts';
-import type { HelloFields, Timed } from '../../../support/made-captures.ts';
 import { randomBytes } from '../../../support/random.ts';
 import { certificate } from '../carriers/served.ts';
 
@@ -25,7 +35,12 @@ const web = { name: 'web', address: 'h2://192.0.2.9/feed', looksLike: 'firefox',
 const quic = { name: 'quic', address: 'h3://192.0.2.9/feed' };
 const clientWords = { end: 'client', listen: 9_000, server: { key, ticketKey: key }, routes: [web] };
 const serverWords = {
-  end: 'server', target: 80, ticketKeyFile: 't', certificateFile: 'c', certificateKeyFile: 'k', clients: [],
+  end: 'server',
+  target: 80,
+  ticketKeyFile: 't',
+  certificateFile: 'c',
+  certificateKeyFile: 'k',
+  clients: [],
   routes: [{ name: 'web', address: 'h2://0.0.0.0/feed' }],
 };
 
@@ -37,14 +52,31 @@ interface Case {
   readonly date?: string;
 }
 
-async function resultsOf({ words, isServer, capture, references = [], date = '2026-12-31' }: Case): Promise<Record<string, RuleResult>> {
-  const text = JSON.stringify({ version: 1, keyFile: 'key', profile: '1.1', ...(isServer ? serverWords : clientWords), ...words });
+async function resultsOf({
+  words,
+  isServer,
+  capture,
+  references = [],
+  date = '2026-12-31',
+}: Case): Promise<Record<string, RuleResult>> {
+  const text = JSON.stringify({
+    version: 1,
+    keyFile: 'key',
+    profile: '1.1',
+    ...(isServer ? serverWords : clientWords),
+    ...words,
+  });
   const read = parseTunnelConfiguration(text, 'tunnel.yaml');
   if (read.kind === 'refused') throw new Error(JSON.stringify(read.problems));
   const routes = lintedRoutes(read.configuration);
-  const file = capture === undefined || Buffer.isBuffer(capture) ? capture : pcapOf(capture.toSorted((a, b) => a.timeMs - b.timeMs));
-  const traffic = file && await readTraffic(streamOf(file), routes);
-  return Object.fromEntries(lint({ configuration: read.configuration, routes, traffic, references, date }).map((rule) => [rule.id, rule]));
+  const file =
+    capture === undefined || Buffer.isBuffer(capture)
+      ? capture
+      : pcapOf(capture.toSorted((a, b) => a.timeMs - b.timeMs));
+  const traffic = file && (await readTraffic(streamOf(file), routes));
+  return Object.fromEntries(
+    lint({ configuration: read.configuration, routes, traffic, references, date }).map((rule) => [rule.id, rule]),
+  );
 }
 
 const firefox = browserBytes('firefox-153.hex');
@@ -67,22 +99,30 @@ function session(first: Buffer, { atMs = 0, version = 0x304, silencesMs = [0], t
   send('client', atMs, first);
   send('server', atMs, record(serverHelloMessage(version)));
   let timeMs = atMs;
-  for (const silenceMs of silencesMs) send('client', timeMs += silenceMs, record(hex('00'), 23));
+  for (const silenceMs of silencesMs) send('client', (timeMs += silenceMs), record(hex('00'), 23));
   return packets;
 }
 
 const initial = initialPacket(cryptoFrame(0, helloMessage({ randomByte: 1 })));
-const unanswered = (timeMs: number): Timed => ({ timeMs, bytes: udpPacket(from(), { address: '192.0.2.9', port: 443 }, initial) });
-const covers = (atMs: number, ...hosts: number[]): Timed[] => hosts.flatMap((host) => session(firefox, { atMs, to: `203.0.113.${host}` }));
-const fallback = (atMs: number, hello = firefox, ...others: Timed[]): Case =>
-  ({ words: { routes: [quic, web], retryAfter: '10s' }, capture: [unanswered(0), ...session(hello, { atMs }), ...others] });
+const unanswered = (timeMs: number): Timed => ({
+  timeMs,
+  bytes: udpPacket(from(), { address: '192.0.2.9', port: 443 }, initial),
+});
+const covers = (atMs: number, ...hosts: number[]): Timed[] =>
+  hosts.flatMap((host) => session(firefox, { atMs, to: `203.0.113.${host}` }));
+const fallback = (atMs: number, hello = firefox, ...others: Timed[]): Case => ({
+  words: { routes: [quic, web], retryAfter: '10s' },
+  capture: [unanswered(0), ...session(hello, { atMs }), ...others],
+});
 
 const route = (changes: object): Case => ({ words: { routes: [{ ...web, ...changes }] } });
 const seen = (...hellos: Buffer[]): Case => ({ capture: hellos.flatMap((hello) => session(hello)) });
 const dns = route({ address: 'dns://192.0.2.9/t.example.org', looksLike: 'node' });
 const [asChrome, asNode] = [route({ looksLike: 'chrome' }), route({ looksLike: 'node' })];
-const pings = (...seconds: number[]): Case =>
-  ({ words: { probeEvery: '20s' }, capture: session(firefox, { silencesMs: seconds.map((second) => second * 1_000) }) });
+const pings = (...seconds: number[]): Case => ({
+  words: { probeEvery: '20s' },
+  capture: session(firefox, { silencesMs: seconds.map((second) => second * 1_000) }),
+});
 const plain = { references: [clientHelloOf(made({}))!] };
 
 const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp, given: Case])[] = [
@@ -127,11 +167,21 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['calibration', 'not applicable', /clients/u, { isServer: true }],
   ['ticket-place', 'pass', /cookie/u, {}],
   ['ticket-place', 'fail', /in a name/u, dns],
-  ['ticket-place', 'pass', /only request/u, { words: { profile: '1.2', routes: [{ name: 'web', address: 'websocket://192.0.2.9/f' }] } }],
+  [
+    'ticket-place',
+    'pass',
+    /only request/u,
+    { words: { profile: '1.2', routes: [{ name: 'web', address: 'websocket://192.0.2.9/f' }] } },
+  ],
   ['ticket-place', 'fail', /only the request that opens/u, { words: { profile: '1.2' } }],
   ['ticket-padding', 'pass', /24 to 64/u, {}],
   ['key-update', 'pass', /within/u, {}],
-  ['key-update', 'fail', /bytes.*frames.*every/u, { words: { keyUpdate: { bytes: '9 GiB', frames: 65_537, every: '61m' } } }],
+  [
+    'key-update',
+    'fail',
+    /bytes.*frames.*every/u,
+    { words: { keyUpdate: { bytes: '9 GiB', frames: 65_537, every: '61m' } } },
+  ],
   ['keys-from-tls', 'fail', /Noise/u, {}],
   ['post-quantum', 'pass', /allowed on 2026-12-31/u, {}],
   ['post-quantum', 'fail', /not allowed/u, { date: '2027-01-01' }],
@@ -140,7 +190,12 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['ping-cadence', 'fail', /90.0 s/u, pings(20, 11, 90, 33, 41)],
   ['ping-cadence', 'fail', /fixed period/u, pings()],
   ['ping-cadence', 'fail', /probeEvery is 250 ms/u, {}],
-  ['idle-padding', 'pass', /no longer/u, { capture: [...session(firefox, { silencesMs: [1_190] }), ...session(firefox, { atMs: 9e3 })] }],
+  [
+    'idle-padding',
+    'pass',
+    /no longer/u,
+    { capture: [...session(firefox, { silencesMs: [1_190] }), ...session(firefox, { atMs: 9e3 })] },
+  ],
   ['idle-padding', 'fail', /silence of 3.0 s/u, { capture: session(firefox, { silencesMs: [300, 3_000] }) }],
   ['idle-padding', 'fail', /shaping is none/u, route({ shaping: 'none' })],
   ['sizes-and-times', 'fail', /recognisable/u, {}],
@@ -154,9 +209,19 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['fallback-back-off', 'not observable', /no failure of QUIC/u, { words: { routes: [quic, web] }, ...seen(firefox) }],
   ['fallback-back-off', 'not applicable', /needs an h3 route/u, {}],
   ['cover-connections', 'pass', /2 other origins/u, fallback(900, firefox, ...covers(1_000, 1, 2))],
-  ['cover-connections', 'fail', /1 other origin /u, fallback(900, firefox, ...covers(1_000, 1, 1), ...covers(5_000, 2))],
+  [
+    'cover-connections',
+    'fail',
+    /1 other origin /u,
+    fallback(900, firefox, ...covers(1_000, 1, 1), ...covers(5_000, 2)),
+  ],
   ['retry-rate', 'pass', /60.0 s/u, fallback(900, firefox, unanswered(10_000), unanswered(30_000), unanswered(70_000))],
-  ['retry-rate', 'fail', /third retry/u, fallback(900, firefox, unanswered(10_000), unanswered(30_000), unanswered(50_000))],
+  [
+    'retry-rate',
+    'fail',
+    /third retry/u,
+    fallback(900, firefox, unanswered(10_000), unanswered(30_000), unanswered(50_000)),
+  ],
   ['retry-rate', 'fail', /6.0 s/u, { words: { routes: [quic, web] } }],
 ];
 
@@ -168,7 +233,8 @@ test.each(cases)('%s ends as %s: %s', async (id, outcome, evidence, given) => {
 });
 
 test('every rule has both cases, except those with tests below and those whose outcome nothing can change', () => {
-  const without = (outcome: Outcome) => rules.map(({ id }) => id).filter((id) => !cases.some((row) => row[0] === id && row[1] === outcome));
+  const without = (outcome: Outcome) =>
+    rules.map(({ id }) => id).filter((id) => !cases.some((row) => row[0] === id && row[1] === outcome));
   expect(without('pass')).toEqual(['origin-settings', 'calibration', 'keys-from-tls', 'sizes-and-times']);
   expect(without('fail')).toEqual(['origin-settings', 'ticket-padding']);
 });
@@ -186,11 +252,20 @@ test('without a capture, no rule on the wire passes', async () => {
   expect(ids.map((id) => results[id]!.outcome)).toEqual(ids.map(() => 'not observable'));
 });
 
-const hasImpit = await import('impit').then(() => true, () => false);
+const hasImpit = await import('impit').then(
+  () => true,
+  () => false,
+);
 
 describe('a capture of the real carrier h2', () => {
-  async function outcomesOf(looksLike: 'node' | 'chrome' | 'firefox', claim: string = looksLike): Promise<Record<string, Outcome>> {
-    const listener = await listen('h2://127.0.0.1:0/feed', { certificate, admit: async () => (pipe) => void pipe.pipe(pipe) });
+  async function outcomesOf(
+    looksLike: 'node' | 'chrome' | 'firefox',
+    claim: string = looksLike,
+  ): Promise<Record<string, Outcome>> {
+    const listener = await listen('h2://127.0.0.1:0/feed', {
+      certificate,
+      admit: async () => (pipe) => void pipe.pipe(pipe),
+    });
     onTestFinished(() => listener.close());
     const relay = await capturingRelay(parseAddress(listener.address).port);
     const address = `h2://127.0.0.1:${relay.port}/feed`;
@@ -207,11 +282,13 @@ describe('a capture of the real carrier h2', () => {
   const hidden = { 'tls-1.3': 'pass', 'no-0-rtt': 'pass', 'no-plaintext': 'pass', 'port-443': 'fail' };
 
   test('shows that Node.js is not the browser that a configuration claims', async () => {
-    expect(await outcomesOf('node', 'chrome')).toMatchObject({ ...hidden, 'ja4': 'fail', 'extension-order': 'fail' });
+    expect(await outcomesOf('node', 'chrome')).toMatchObject({ ...hidden, ja4: 'fail', 'extension-order': 'fail' });
   });
 
-  test.skipIf(!hasImpit)
-    .each(['chrome', 'firefox'] as const)('has the JA4 and ALPN of %s, but not its extension order (needs impit)', async (look) => {
-    expect(await outcomesOf(look)).toMatchObject({ ...hidden, 'ja4': 'pass', 'alpn': 'pass', 'extension-order': 'fail' });
-  });
+  test.skipIf(!hasImpit).each(['chrome', 'firefox'] as const)(
+    'has the JA4 and ALPN of %s, but not its extension order (needs impit)',
+    async (look) => {
+      expect(await outcomesOf(look)).toMatchObject({ ...hidden, ja4: 'pass', alpn: 'pass', 'extension-order': 'fail' });
+    },
+  );
 });

@@ -1,11 +1,10 @@
+import { request } from 'node:http';
 /** The control server: who is answered, who has to show the token, and a description that fits what it says. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { request } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { ControlledNode, Health } from '../../../../src/live/node/control/answers.ts';
-import { serveControl } from '../../../../src/live/node/control/control-server.ts';
-import type { ControlServer } from '../../../../src/live/node/control/control-server.ts';
 import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
+import type { ControlledNode, Health } from '../../../../src/live/node/control/answers.ts';
+import { serveControl, type ControlServer } from '../../../../src/live/node/control/control-server.ts';
 
 const token = 'open sesame';
 
@@ -16,8 +15,19 @@ class StillNode implements ControlledNode {
   readonly health = () => ({ checks: this.checks });
   readonly readiness = this.health;
   readonly status = () => ({
-    node: 'client-00', role: 'client', scenario: 'calm', run: '0123456789ab', phase: 'living' as const, life: 0,
-    states: ['following'], round: 3, peersConnected: 1, mailbox: 0, lastStep: '2026-12-17T00:00:00.000Z', addresses: [], reachable: true,
+    node: 'client-00',
+    role: 'client',
+    scenario: 'calm',
+    run: '0123456789ab',
+    phase: 'living' as const,
+    life: 0,
+    states: ['following'],
+    round: 3,
+    peersConnected: 1,
+    mailbox: 0,
+    lastStep: '2026-12-17T00:00:00.000Z',
+    addresses: [],
+    reachable: true,
   });
   readonly peers = () => ({ peers: [{ id: 'aggregator-00', connected: true, relayed: false }] });
   readonly work = () => ({ phase: 'running' as const, round: 3, quality: null });
@@ -33,7 +43,12 @@ class StillNode implements ControlledNode {
 }
 
 async function served(node: ControlledNode, options: { host?: string; token?: string } = {}): Promise<ControlServer> {
-  const server = await serveControl(node, { host: options.host ?? '127.0.0.1', port: 0, token: options.token, work: trainingWork });
+  const server = await serveControl(node, {
+    host: options.host ?? '127.0.0.1',
+    port: 0,
+    token: options.token,
+    work: trainingWork,
+  });
   onTestFinished(() => server.close());
   return server;
 }
@@ -70,13 +85,16 @@ describe('on loopback', () => {
     expect([refused.status, await refused.text()]).toEqual([401, expect.stringContaining('--token-file')]);
   });
 
-  it.each(['evil.example.org', '127.evil.example.org:7070'])('a page that the name %s brought here is turned away', async (host) => {
-    const { address } = await served(new StillNode());
-    const status = await new Promise((resolve) => {
-      request(`${address}/v1/status`, { headers: { host } }, ({ statusCode }) => resolve(statusCode)).end();
-    });
-    expect(status).toBe(421);
-  });
+  it.each(['evil.example.org', '127.evil.example.org:7070'])(
+    'a page that the name %s brought here is turned away',
+    async (host) => {
+      const { address } = await served(new StillNode());
+      const status = await new Promise((resolve) => {
+        request(`${address}/v1/status`, { headers: { host } }, ({ statusCode }) => resolve(statusCode)).end();
+      });
+      expect(status).toBe(421);
+    },
+  );
 
   it('a request with a body is turned away', async () => {
     const { address } = await served(new StillNode());
@@ -106,15 +124,24 @@ it('a node that does not pass its checks says which', async () => {
 it('the description is OpenAPI 3.1, and its schemas fit the answers', async () => {
   const node = new StillNode();
   const { address } = await served(node);
-  const description = await (await fetch(`${address}/openapi.json`)).json() as {
-    openapi: string; paths: Record<string, Record<string, unknown>>; components: { schemas: Record<string, object> };
+  const description = (await (await fetch(`${address}/openapi.json`)).json()) as {
+    openapi: string;
+    paths: Record<string, Record<string, unknown>>;
+    components: { schemas: Record<string, object> };
   };
   expect(description.openapi).toMatch(/^3\.1\./u);
   const paths = Object.entries(description.paths);
   const operations = paths.flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method} ${path}`));
   expect(operations.sort()).toEqual([
-    'delete /v1/training', 'get /healthz', 'get /metrics', 'get /openapi.json', 'get /readyz', 'get /v1/peers', 'get /v1/status',
-    'get /v1/training', 'post /v1/training',
+    'delete /v1/training',
+    'get /healthz',
+    'get /metrics',
+    'get /openapi.json',
+    'get /readyz',
+    'get /v1/peers',
+    'get /v1/status',
+    'get /v1/training',
+    'post /v1/training',
   ]);
   const ajv = new Ajv2020({ strict: false });
   expect(ajv.validate(description.components.schemas['Status']!, node.status()), ajv.errorsText()).toBe(true);

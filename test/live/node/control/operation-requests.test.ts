@@ -1,6 +1,6 @@
+import { request } from 'node:http';
 /** Operations over HTTP: who may ask, what reaches the actor, and what comes back. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { request } from 'node:http';
 import * as Schema from 'effect/Schema';
 import { expect, it, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
@@ -13,7 +13,11 @@ import { bodyBytesMax } from '../../../../src/live/node/control/operation-reques
 const token = 'open sesame';
 const definitions = {
   'box.look': { about: 'Looks.', changes: false, input: Schema.Struct({}) },
-  'box.put': { about: 'Puts.', changes: true, input: Schema.Struct({ content: Schema.Uint8Array, label: Schema.Unknown }) },
+  'box.put': {
+    about: 'Puts.',
+    changes: true,
+    input: Schema.Struct({ content: Schema.Uint8Array, label: Schema.Unknown }),
+  },
 };
 const put = '{"content":{"$bytes":"00ff"},"label":{"$$bytes":"text"}}';
 
@@ -22,13 +26,22 @@ type Operate = (input: ValueMap, signal: AbortSignal) => Promise<OperationOutcom
 async function served({ host = '127.0.0.1', operate = (async (input) => ({ result: input })) as Operate } = {}) {
   const asked: [string, ValueMap][] = [];
   const operations = {
-    definitions, timeoutMs: 20,
-    operate: (name: string, input: ValueMap, signal: AbortSignal) => (asked.push([name, input]), operate(input, signal)),
+    definitions,
+    timeoutMs: 20,
+    operate: (name: string, input: ValueMap, signal: AbortSignal) => (
+      asked.push([name, input]),
+      operate(input, signal)
+    ),
   };
   const server = await serveControl({} as ControlledNode, { host, port: 0, token, work: trainingWork, operations });
   onTestFinished(() => server.close());
   const address = server.address.replace('0.0.0.0', '127.0.0.1');
-  const post = async (name: string, body: string, shown?: string, type = 'application/json'): Promise<[number, string]> => {
+  const post = async (
+    name: string,
+    body: string,
+    shown?: string,
+    type = 'application/json',
+  ): Promise<[number, string]> => {
     const headers = { 'content-type': type, ...(shown === undefined ? {} : { authorization: `Bearer ${shown}` }) };
     const answer = await fetch(`${address}/v1/operations/${name}`, { method: 'POST', body, headers });
     return [answer.status, await answer.text()];
@@ -41,7 +54,10 @@ it('on loopback a read needs no token, a change does, and bytes arrive as bytes'
   expect(await post('box.look', '')).toEqual([200, '{"result":{}}']);
   for (const shown of [undefined, 'open barley']) expect((await post('box.put', put, shown))[0]).toBe(401);
   expect(await post('box.put', put, token)).toEqual([200, `{"result":${put}}`]);
-  expect(asked).toEqual([['box.look', {}], ['box.put', { content: Uint8Array.of(0, 255), label: { $bytes: 'text' } }]]);
+  expect(asked).toEqual([
+    ['box.look', {}],
+    ['box.put', { content: Uint8Array.of(0, 255), label: { $bytes: 'text' } }],
+  ]);
 });
 
 it('open to other machines, even the names of operations need the token', async () => {
@@ -54,8 +70,16 @@ it('no bad request reaches the actor', async () => {
   const { address, asked, post } = await served();
   const labelled = (label: string): string => `{"content":{"$bytes":""},"label":${label}}`;
   const malformed = [
-    '{', '[]', 'null', '{"$bytes":"00"}', '{"content":"00ff","label":1}', '{"content":{"$bytes":"0g"},"label":1}', labelled('1,"more":2'),
-    labelled('"\\ud800"'), labelled(`${'['.repeat(30)}${']'.repeat(30)}`), labelled(`${'['.repeat(50_000)}${']'.repeat(50_000)}`),
+    '{',
+    '[]',
+    'null',
+    '{"$bytes":"00"}',
+    '{"content":"00ff","label":1}',
+    '{"content":{"$bytes":"0g"},"label":1}',
+    labelled('1,"more":2'),
+    labelled('"\\ud800"'),
+    labelled(`${'['.repeat(30)}${']'.repeat(30)}`),
+    labelled(`${'['.repeat(50_000)}${']'.repeat(50_000)}`),
   ];
   for (const body of malformed) expect((await post('box.put', body, token))[0], body.slice(0, 60)).toBe(400);
   expect(await post('box.put', '{"label":1}', token)).toEqual([400, expect.stringContaining('content')]);
@@ -66,21 +90,27 @@ it('no bad request reaches the actor', async () => {
   // Without a declared length, and never ended.
   const status = await new Promise((resolve, reject) => {
     const options = { method: 'POST', headers: { 'content-type': 'application/json' } };
-    request(`${address}/v1/operations/box.look`, options, ({ statusCode }) => resolve(statusCode)).on('error', reject)
+    request(`${address}/v1/operations/box.look`, options, ({ statusCode }) => resolve(statusCode))
+      .on('error', reject)
       .write(' '.repeat(bodyBytesMax + 1));
   });
   expect(status).toBe(413);
   expect(asked).toEqual([]);
 });
 
-it.each([['notFinal', 409], ['nodeStopped', 503], ['tooManyOperations', 503]])('declined as %s is %i', async (declined, status) => {
+it.each([
+  ['notFinal', 409],
+  ['nodeStopped', 503],
+  ['tooManyOperations', 503],
+])('declined as %s is %i', async (declined, status) => {
   const { post } = await served({ operate: async () => ({ declined }) });
   expect(await post('box.look', '')).toEqual([status, expect.stringContaining(`"declined":"${declined}"`)]);
 });
 
 it('an actor that does not answer ends the wait', async () => {
   const { post } = await served({
-    operate: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', () => resolve({ declined: 'aborted' }))),
+    operate: (_, signal) =>
+      new Promise((resolve) => signal.addEventListener('abort', () => resolve({ declined: 'aborted' }))),
   });
   expect(await post('box.look', '')).toEqual([504, expect.stringContaining('may still do')]);
 });
@@ -88,7 +118,7 @@ it('an actor that does not answer ends the wait', async () => {
 it('the description has each operation, with a schema that fits its JSON', async () => {
   const { address } = await served();
   type Described = { post: { summary: string; requestBody: { content: Record<string, { schema: object }> } } };
-  const { paths } = await (await fetch(`${address}/openapi.json`)).json() as { paths: Record<string, Described> };
+  const { paths } = (await (await fetch(`${address}/openapi.json`)).json()) as { paths: Record<string, Described> };
   expect(paths['/v1/operations/box.look']!.post.summary).toBe('Looks.');
   const { schema } = paths['/v1/operations/box.put']!.post.requestBody.content['application/json']!;
   const fits = new Ajv2020({ strict: false }).compile(schema);

@@ -1,18 +1,18 @@
 /** What others can make a live node keep: on its disk, and in its memory. */
 import { expect, test } from 'vitest';
 import { aggregator } from '../../../../src/actors/learning/aggregator.ts';
-import type { HostedNode } from '../../../../src/host/node.ts';
 import { Vocabulary } from '../../../../src/host/frames.ts';
+import type { HostedNode } from '../../../../src/host/node.ts';
 import type { BlobRef } from '../../../../src/kernel/blobs.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { packedSumBytesMax } from '../../../../src/ml/merging/packed-sums.ts';
-import { parameterCount } from '../../../../src/ml/models/models.ts';
 import { Arrivals } from '../../../../src/live/node/host/arrivals.ts';
 import { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import type { Transport } from '../../../../src/live/node/transport/transport.ts';
+import { packedSumBytesMax } from '../../../../src/ml/merging/packed-sums.ts';
+import { parameterCount } from '../../../../src/ml/models/models.ts';
 
 const life = { entry: 'life', node: 'worker-00', role: 'worker', incarnation: 0, configuration: '', code: '' } as const;
 
@@ -20,7 +20,10 @@ const life = { entry: 'life', node: 'worker-00', role: 'worker', incarnation: 0,
 function countedJournal(): { journal: NodeJournal; counts: { written: number; watched: number } } {
   const counts = { written: 0, watched: 0 };
   const writer = { append: () => void (counts.written += 1), flush: () => {}, close: () => {} };
-  return { counts, journal: new NodeJournal(writer, () => 0, life, { wrote: () => void (counts.watched += 1), settled: () => {} }) };
+  return {
+    counts,
+    journal: new NodeJournal(writer, () => 0, life, { wrote: () => void (counts.watched += 1), settled: () => {} }),
+  };
 }
 
 test('strangers who knock without end do not fill the disk, and are all counted', () => {
@@ -37,19 +40,29 @@ function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fet
   const fetched: BlobRef[] = [];
   const [stored, received]: [Set<string>, number[]] = [new Set(), []];
   const arrivals = new Arrivals({
-    journal, hosted: { id: 'worker-00', refusalOf: () => 'missingBlob', isSealed: () => false, blobsOf } as unknown as HostedNode,
+    journal,
+    hosted: {
+      id: 'worker-00',
+      refusalOf: () => 'missingBlob',
+      isSealed: () => false,
+      blobsOf,
+    } as unknown as HostedNode,
     hasBlob: ({ blob }) => stored.has(blob),
     received: (bytes) => received.push(bytes),
-    transport: () => ({
-      fetch: (peer, refs) => {
-        fetched.push(...refs);
-        return fetch(peer, refs);
-      },
-    }) as Transport,
+    transport: () =>
+      ({
+        fetch: (peer, refs) => {
+          fetched.push(...refs);
+          return fetch(peer, refs);
+        },
+      }) as Transport,
     mailbox: { full: false, put: async () => {} },
   });
   const hear = (from: NodeId, message: Message): Promise<void> =>
-    arrivals.take({ from, incarnation: 0, protocol: 'training', key: '', occurrence: 0, cause: 0, bytes: encode(message) }, stays);
+    arrivals.take(
+      { from, incarnation: 0, protocol: 'training', key: '', occurrence: 0, cause: 0, bytes: encode(message) },
+      stays,
+    );
   return { hear, fetched, stored, received, rejected: journal.counters.rejected };
 }
 
@@ -69,7 +82,10 @@ test('nothing is fetched for a message whose blobs together are larger than one 
 
 test('a metered link counts the frame and the blobs that came, and none that a peer only names', async () => {
   const [sent, named] = [blobOf(5_000), blobOf(1_000_000, 'b')];
-  const { hear, stored, received } = connectionGaterOf(() => anything, async () => void stored.add(sent.blob));
+  const { hear, stored, received } = connectionGaterOf(
+    () => anything,
+    async () => void stored.add(sent.blob),
+  );
   const message = { kind: 'UpdatesGiven', blobs: [sent, named] };
   await hear('worker-01', message);
   expect(received).toEqual([encode(message).length, sent.bytes]);
@@ -83,9 +99,15 @@ test('nothing is fetched that is larger than what honest nodes of a training nam
   const modelBytes = 4 * parameterCount(model);
   const largestSum = packedSumBytesMax(parameterCount(model));
   const honest: readonly (readonly [string, number])[] = [
-    ['TrainingFinished', modelBytes], ['JoinAccepted', 100_000], ['RoundOpened', modelBytes], ['UpdateSubmitted', modelBytes],
-    ['PartOffered', largestSum], ['UpdatesSent', modelBytes], ['RemovalRequested', modelBytes],
-    ['EntriesAppended', largestSum], ['CheckpointSent', modelBytes],
+    ['TrainingFinished', modelBytes],
+    ['JoinAccepted', 100_000],
+    ['RoundOpened', modelBytes],
+    ['UpdateSubmitted', modelBytes],
+    ['PartOffered', largestSum],
+    ['UpdatesSent', modelBytes],
+    ['RemovalRequested', modelBytes],
+    ['EntriesAppended', largestSum],
+    ['CheckpointSent', modelBytes],
   ];
   for (const [kind, bytes] of honest) {
     await hear('worker-01', { kind, blob: blobOf(bytes) });
@@ -100,9 +122,13 @@ test('nothing is fetched that is larger than what honest nodes of a training nam
 });
 
 test('peers who name blobs and keep them back have a node wait for no more than there is room for', async () => {
-  const { hear, fetched } = connectionGaterOf(() => anything, () => new Promise(() => {}));
+  const { hear, fetched } = connectionGaterOf(
+    () => anything,
+    () => new Promise(() => {}),
+  );
   for (const peer of ['worker-01', 'worker-02', 'worker-03']) {
-    for (let message = 0; message < 4; message += 1) void hear(peer, { kind: 'UpdateSubmitted', update: blobOf(100_000_000) });
+    for (let message = 0; message < 4; message += 1)
+      void hear(peer, { kind: 'UpdateSubmitted', update: blobOf(100_000_000) });
   }
   await new Promise((resolve) => setImmediate(resolve));
   expect(fetched.length).toBe(5);

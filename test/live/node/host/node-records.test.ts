@@ -4,14 +4,21 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
 import { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import { NodeRecords } from '../../../../src/live/node/host/node-records.ts';
+import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const cause = { node: 'aggregator-00', incarnation: 0, number: 0 };
-const life = { entry: 'life', node: cause.node, role: 'aggregator', incarnation: 0, configuration: '', code: '' } as const;
+const life = {
+  entry: 'life',
+  node: cause.node,
+  role: 'aggregator',
+  incarnation: 0,
+  configuration: '',
+  code: '',
+} as const;
 
 test('a committee that removes a record in each round can go on for ever', async () => {
   const path = join(temporaryFolder(), 'records.sqlite');
@@ -20,14 +27,21 @@ test('a committee that removes a record in each round can go on for ever', async
   const journal = new NodeJournal({ append: () => {}, flush: () => {}, close: () => {} }, () => 0, life);
   const answers = new Map<string, (event: InputEvent) => void>();
   const records = new NodeRecords({
-    store, journal, root: seedKey(1, 0), saveMs: 0, blobs: new BlobStore(sha256Node),
+    store,
+    journal,
+    root: seedKey(1, 0),
+    saveMs: 0,
+    blobs: new BlobStore(sha256Node),
     inform: (event) => answers.get(String(event['ticket']))!(event),
-    failed: (error) => { throw error; },
+    failed: (error) => {
+      throw error;
+    },
   });
-  const save = (key: string, value: number | null, ticket: string): Promise<InputEvent> => new Promise((resolve) => {
-    answers.set(ticket, resolve);
-    records.save({ type: 'save', key, value, ticket }, cause);
-  });
+  const save = (key: string, value: number | null, ticket: string): Promise<InputEvent> =>
+    new Promise((resolve) => {
+      answers.set(ticket, resolve);
+      records.save({ type: 'save', key, value, ticket }, cause);
+    });
   const rounds = limits.recordsPerNodeMax + 500;
   for (let round = 0; round < rounds; round += 100) {
     const some = Array.from({ length: 100 }, (_, index) => round + index);
@@ -46,15 +60,27 @@ test('a committee that removes a record in each round can go on for ever', async
 });
 
 test('a disk that has no room for the journal any more ends the node in order, also after the last of many removals', async () => {
-  const store = new SqliteRecords(join(temporaryFolder(), 'records.sqlite'), { bytesMax: limits.diskBytesMax, hasLived: false });
+  const store = new SqliteRecords(join(temporaryFolder(), 'records.sqlite'), {
+    bytesMax: limits.diskBytesMax,
+    hasLived: false,
+  });
   onTestFinished(() => store.close());
   const full = new Error('no space left on device');
-  const flush = (): void => { throw full; };
+  const flush = (): void => {
+    throw full;
+  };
   const journal = new NodeJournal({ append: () => {}, flush, close: () => {} }, () => 0, life);
   const { promise: ended, resolve: failed } = Promise.withResolvers<unknown>();
   const records = new NodeRecords({
-    store, journal, root: seedKey(1, 0), saveMs: 0, blobs: new BlobStore(sha256Node), inform: () => {}, failed,
+    store,
+    journal,
+    root: seedKey(1, 0),
+    saveMs: 0,
+    blobs: new BlobStore(sha256Node),
+    inform: () => {},
+    failed,
   });
-  for (let index = 0; index < 64; index += 1) records.save({ type: 'save', key: `log ${index}`, value: null, ticket: `${index}` }, cause);
+  for (let index = 0; index < 64; index += 1)
+    records.save({ type: 'save', key: `log ${index}`, value: null, ticket: `${index}` }, cause);
   expect(await ended).toBe(full);
 });

@@ -10,7 +10,8 @@ test('a faulty device fails attempts with the same key independently', async () 
   const life = { entry: 'life', node: 'node-00', role: 'node', incarnation: 0, configuration: '', code: '' } as const;
   let answer = Promise.withResolvers<string>();
   const tasks = new NodeTasks({
-    tasks: new Map([[task.name, task]]), root: seedKey(1, 0),
+    tasks: new Map([[task.name, task]]),
+    root: seedKey(1, 0),
     runner: { begin: () => ({ answer: () => ({ result: 0 }), ready: () => Promise.resolve() }) },
     journal: new NodeJournal({ append: () => {}, flush: () => {}, close: () => {} }, () => 0, life),
     inform: ({ type }) => answer.resolve(type),
@@ -20,8 +21,11 @@ test('a faulty device fails attempts with the same key independently', async () 
   let failures = 0;
   for (let attempt = 0; attempt < 200; attempt += 1) {
     answer = Promise.withResolvers();
-    tasks.begin({ type: 'compute', task: task.name, key: 'same', input: null }, { node: life.node, incarnation: 0, number: attempt });
-    if (await answer.promise === 'computeFailed') failures += 1;
+    tasks.begin(
+      { type: 'compute', task: task.name, key: 'same', input: null },
+      { node: life.node, incarnation: 0, number: attempt },
+    );
+    if ((await answer.promise) === 'computeFailed') failures += 1;
   }
   expect(failures).toSatisfy((count: number) => count > 40 && count < 80);
 });

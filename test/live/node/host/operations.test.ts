@@ -1,6 +1,6 @@
+import { role as roleOf } from 'orrery';
 /** The operations of a live node's owner, and its vault on a faulty disk. */
 import { expect, onTestFinished, test } from 'vitest';
-import { role as roleOf } from 'orrery';
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
@@ -22,9 +22,21 @@ async function started(path = temporaryFolder(), role = speaker): Promise<LiveNo
   const [folder, blobs] = [openNodeFolder(path), new BlobStore(sha256Node)];
   const alone = { addresses: [], connected: [], send: () => {}, close: async () => {} } as unknown as Transport;
   const node = new LiveNode({
-    specification: { id: 'speaker-00', role, config: {} }, folder, blobs, pinned: [], tasks: new Map(), code: '',
-    runner: new InlineRunner(blobs), signer: signerOf(1), sha256: sha256Node, root: seedKey(1, 0), now: () => 0, dice: () => 0,
-    environment: { network: calmNetwork, disk: { saveUs: 1, bytesMax: 1e6 } }, standing: unconducted, report: () => {},
+    specification: { id: 'speaker-00', role, config: {} },
+    folder,
+    blobs,
+    pinned: [],
+    tasks: new Map(),
+    code: '',
+    runner: new InlineRunner(blobs),
+    signer: signerOf(1),
+    sha256: sha256Node,
+    root: seedKey(1, 0),
+    now: () => 0,
+    dice: () => 0,
+    environment: { network: calmNetwork, disk: { saveUs: 1, bytesMax: 1e6 } },
+    standing: unconducted,
+    report: () => {},
     startTransport: async () => alone,
   });
   onTestFinished(() => node.stop().then(() => folder.close()));
@@ -45,12 +57,15 @@ test('every wait ends: by a refusal, a signal, the limit or the end of the node'
   const node = await started();
   expect(await node.operate('other', {})).toEqual({ declined: 'unknownOperation' });
   expect(await node.operate('echo', { text: 5 }, ['text'])).toEqual({ declined: 'badPrivateField' });
-  expect(await node.operate('echo', { text: new Uint8Array(limits.journalEntryBytesMax) })).toEqual({ declined: 'tooLarge' });
+  expect(await node.operate('echo', { text: new Uint8Array(limits.journalEntryBytesMax) })).toEqual({
+    declined: 'tooLarge',
+  });
   expect(await node.operate('ignore', {}, [], AbortSignal.timeout(1))).toEqual({ declined: 'aborted' });
   const waiting = Array.from({ length: limits.operationsPerNodeMax }, () => node.operate('ignore', {}));
   expect(await node.operate('echo', {})).toEqual({ declined: 'tooManyOperations' });
   await node.stop();
-  for (const outcome of [waiting.at(-1), node.operate('echo', {})]) expect(await outcome).toEqual({ declined: 'nodeStopped' });
+  for (const outcome of [waiting.at(-1), node.operate('echo', {})])
+    expect(await outcome).toEqual({ declined: 'nodeStopped' });
 });
 
 /** Each operation raises a counter on the disk. */

@@ -1,4 +1,7 @@
-/** Both transports behind a SOCKS5 server. Every target can also be reached directly, so a way around the proxy would show. */
+/**
+ * Both transports behind a SOCKS5 server. Every target can also be reached directly, so a way around the proxy would
+ * show.
+ */
 import dns from 'node:dns';
 import { Socket } from 'node:net';
 import { inspect } from 'node:util';
@@ -24,7 +27,8 @@ function watchNetwork(): { readonly names: string[]; dialled(...ports: number[])
   });
   vi.spyOn(dns.promises.Resolver.prototype, 'resolveTxt').mockImplementation(async (name) => (names.push(name), []));
   onTestFinished(() => void vi.restoreAllMocks());
-  const all = (): number[] => dials.mock.calls.map((call) => Number((call.flat()[0] as unknown as { port: number }).port));
+  const all = (): number[] =>
+    dials.mock.calls.map((call) => Number((call.flat()[0] as unknown as { port: number }).port));
   return { names, dialled: (...ports) => ports.filter((port) => all().includes(port)) };
 }
 
@@ -47,13 +51,22 @@ function spoil(server: SocksServer, how: (typeof failures)[number][0]): void {
 describe('the address of a proxy', () => {
   it('never shows its credentials', () => {
     const proxy = parseProxy('socks5h://ada:hunter%402@[::1]:9050');
-    expect([proxy.url, proxy.host, proxy.credentials!()]).toEqual(['socks5://[::1]:9050', '::1', { userId: 'ada', password: 'hunter@2' }]);
+    expect([proxy.url, proxy.host, proxy.credentials!()]).toEqual([
+      'socks5://[::1]:9050',
+      '::1',
+      { userId: 'ada', password: 'hunter@2' },
+    ]);
     expect(inspect(proxy) + JSON.stringify(proxy)).not.toMatch(/ada|hunter/u);
   });
 
   it.each([
-    'hunter', 'http://a:hunter@h:1', 'socks5://a:hunter@h', 'socks5://a:hunter@h:99999', 'socks5://a:1/hunter@h:1',
-    'socks5://a:hunter%@h:1', `socks5://a:${'hunter'.repeat(43)}@h:1`,
+    'hunter',
+    'http://a:hunter@h:1',
+    'socks5://a:hunter@h',
+    'socks5://a:hunter@h:99999',
+    'socks5://a:1/hunter@h:1',
+    'socks5://a:hunter%@h:1',
+    `socks5://a:${'hunter'.repeat(43)}@h:1`,
   ])('is refused without being quoted: %#', (text) => {
     expect(() => parseProxy(text)).toThrow(/^the address of the proxy (?!.*hunter).*write socks5:/u);
   });
@@ -89,7 +102,10 @@ describe('the WebSocket transport', () => {
     node.send(target.url, 0);
     await node.until(() => node.happened.length === 2);
     expect(node.happened).toEqual([`counted ${reason}`, `down ${target.url} ${reason}`]);
-    expect(node.transport.proxy).toMatchObject({ failures: { [reason]: 1 }, lastFailure: expect.stringContaining(words) });
+    expect(node.transport.proxy).toMatchObject({
+      failures: { [reason]: 1 },
+      lastFailure: expect.stringContaining(words),
+    });
     expect(node.logged).toEqual([expect.stringContaining(words)]);
     expect(inspect([node.logged, node.transport.proxy])).not.toMatch(/ada|hunter/u);
     expect([dialled(proxy.port, target.port), target.happened]).toEqual([[proxy.port], []]);
@@ -126,7 +142,10 @@ describe('the libp2p transport', () => {
     const [server, { names }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 2)];
     server.routes.set(`${host}:4001`, portOf(nodes, 0));
     const target = await nodes.start(0);
-    const node = await nodes.start(1, { proxy: parseProxy(server.url), peers: at(nodes, '/dnsaddr/peer.test', `/dns4/${host}/tcp/4001`) });
+    const node = await nodes.start(1, {
+      proxy: parseProxy(server.url),
+      peers: at(nodes, '/dnsaddr/peer.test', `/dns4/${host}/tcp/4001`),
+    });
     node.send(target.id, 0);
     await target.until(() => target.arrived.length === 1);
     expect([names, server.requested, node.transport.addresses]).toEqual([[], [`${host}:4001`], []]);
@@ -157,8 +176,15 @@ describe('the libp2p transport', () => {
     const [server, { dialled }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 3)];
     for (const index of [0, 1]) server.routes.set(`127.0.0.1:${portOf(nodes, index)}`, portOf(nodes, index));
     await nodes.start(0, { relaying: { serves: true, isServed: false } });
-    const [common, proxy] = [{ peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses }, parseProxy(server.url)];
-    const open = await nodes.start(1, { ...common, relaying: { serves: false, isServed: false }, limits: { dialTimeoutMs: 300_000 } });
+    const [common, proxy] = [
+      { peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses },
+      parseProxy(server.url),
+    ];
+    const open = await nodes.start(1, {
+      ...common,
+      relaying: { serves: false, isServed: false },
+      limits: { dialTimeoutMs: 300_000 },
+    });
     const hidden = await nodes.start(2, { ...common, proxy, relaying: { serves: false, isServed: true } });
     for (let count = 1; count <= 30; count += 1) {
       open.send(hidden.id, count);

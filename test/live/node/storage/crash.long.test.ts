@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import type { Value } from '../../../../src/kernel/codec.ts';
-import { journalPath } from '../../../../src/live/node/storage/journals.ts';
 import { readJournal } from '../../../../src/live/node/storage/journal-reader.ts';
+import { journalPath } from '../../../../src/live/node/storage/journals.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 

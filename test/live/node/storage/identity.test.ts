@@ -12,7 +12,10 @@ const { publicKey } = ed25519Pure.signerOf(secret);
 const otherKey = ed25519Pure.signerOf(new Uint8Array(32).fill(8)).publicKey;
 
 const refusal = (...words: string[]) =>
-  expect.objectContaining({ name: 'IdentityRefused', message: expect.stringMatching(new RegExp(words.join('.*'), 'su')) });
+  expect.objectContaining({
+    name: 'IdentityRefused',
+    message: expect.stringMatching(new RegExp(words.join('.*'), 'su')),
+  });
 
 /** A folder whose key file holds some text. */
 function folderWith(text: string, mode = 0o600): string {
@@ -38,15 +41,23 @@ describe('the key of a node', () => {
     expect(openIdentity(folder, { secret, publicKey }, false)).toEqual(secret);
     expect(openIdentity(folder, { publicKey }, true)).toEqual(secret);
     const before = readFileSync(join(folder, identityFileName));
-    expect(() => openIdentity(folder, { publicKey: otherKey }, true)).toThrow(refusal('others know this node by', 'nothing was changed'));
-    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, true)).toThrow(refusal('a different key from the secret'));
-    expect(() => openIdentity(temporaryFolder(), { secret, publicKey: otherKey }, false)).toThrow(refusal('the secret that was given has'));
+    expect(() => openIdentity(folder, { publicKey: otherKey }, true)).toThrow(
+      refusal('others know this node by', 'nothing was changed'),
+    );
+    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, true)).toThrow(
+      refusal('a different key from the secret'),
+    );
+    expect(() => openIdentity(temporaryFolder(), { secret, publicKey: otherKey }, false)).toThrow(
+      refusal('the secret that was given has'),
+    );
     expect(readFileSync(join(folder, identityFileName))).toEqual(before);
   });
 
   it('is not made anew where the node is known already', () => {
     const folder = temporaryFolder();
-    expect(() => openIdentity(folder, { publicKey }, false)).toThrow(refusal('is missing, but others know', 'restore the file'));
+    expect(() => openIdentity(folder, { publicKey }, false)).toThrow(
+      refusal('is missing, but others know', 'restore the file'),
+    );
     expect(() => openIdentity(folder, {}, true)).toThrow(refusal('is missing, but the node has run here before'));
     expect(readdirSync(folder)).toEqual([]);
   });

@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/kernel/bytes.ts';
-import type { Value } from '../../../../src/kernel/codec.ts';
-import { encode } from '../../../../src/kernel/codec.ts';
+import { encode, type Value } from '../../../../src/kernel/codec.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
 import { frameHeadBytes, journalHead } from '../../../../src/live/node/storage/journal-format.ts';
-import { readJournal } from '../../../../src/live/node/storage/journal-reader.ts';
-import type { JournalEnd } from '../../../../src/live/node/storage/journal-reader.ts';
+import { readJournal, type JournalEnd } from '../../../../src/live/node/storage/journal-reader.ts';
 import { FileJournalWriter } from '../../../../src/live/node/storage/journal-writer.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -32,9 +30,17 @@ function read(path: string): { entries: Value[]; end: JournalEnd } {
   }
 }
 
-const refusal = (words: string) => expect.objectContaining({ name: 'JournalRefused', message: expect.stringContaining(words) });
+const refusal = (words: string) =>
+  expect.objectContaining({ name: 'JournalRefused', message: expect.stringContaining(words) });
 
-const someEntries: readonly Value[] = [{ type: 'restored', at: 1 }, 'text', new Uint8Array(300).fill(3), [1, null, true], 0, {}];
+const someEntries: readonly Value[] = [
+  { type: 'restored', at: 1 },
+  'text',
+  new Uint8Array(300).fill(3),
+  [1, null, true],
+  0,
+  {},
+];
 
 /** Where each entry ends, the head of the file being the first such place. */
 function endsOf(entries: readonly Value[]): number[] {
@@ -136,7 +142,10 @@ describe('a journal', () => {
 
   it('yields only what was appended, in order, whatever was cut off and changed', () => {
     const path = newPath();
-    const values = fc.array(fc.oneof(fc.integer(), fc.string({ unit: 'grapheme' }), fc.uint8Array({ maxLength: 400 })), { maxLength: 12 });
+    const values = fc.array(
+      fc.oneof(fc.integer(), fc.string({ unit: 'grapheme' }), fc.uint8Array({ maxLength: 400 })),
+      { maxLength: 12 },
+    );
     const changes = fc.array(fc.record({ at: fc.nat(), bits: fc.integer({ min: 1, max: 255 }) }), { maxLength: 3 });
     const property = fc.property(values, fc.nat(), changes, (entries, cut, flips) => {
       const source = newJournalBytes(entries);

@@ -6,8 +6,8 @@
  */
 import { writeSync } from 'node:fs';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 
 const say = (line: string) => writeSync(1, `${line}\n`);
 const folder = openNodeFolder(process.argv[2]!);

@@ -7,7 +7,9 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 it('a copy of a node that writes without a pause has the records and the vault of one instant', async () => {
   const folder = temporaryFolder();
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'busy-node.ts'), folder], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'busy-node.ts'), folder], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   try {
     await once(child.stdout, 'data');
     for (const seen = new Set<number>(); seen.size < 200;) {

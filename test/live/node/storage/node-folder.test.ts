@@ -4,11 +4,10 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { readJournal } from '../../../../src/live/node/storage/journal-reader.ts';
 import { journalPath } from '../../../../src/live/node/storage/journals.ts';
 import type { NodeFolder } from '../../../../src/live/node/storage/node-folder.ts';
-import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
-import type { NodeFolderOptions } from '../../../../src/live/node/storage/open-node-folder.ts';
-import { readJournal } from '../../../../src/live/node/storage/journal-reader.ts';
+import { openNodeFolder, type NodeFolderOptions } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 function open(path: string, options: NodeFolderOptions = {}): NodeFolder {
@@ -17,7 +16,8 @@ function open(path: string, options: NodeFolderOptions = {}): NodeFolder {
   return folder;
 }
 
-const refusal = (name: string, words: string) => expect.objectContaining({ name, message: expect.stringContaining(words) });
+const refusal = (name: string, words: string) =>
+  expect.objectContaining({ name, message: expect.stringContaining(words) });
 const noBlob = () => expect.unreachable('no record of this test names a blob');
 
 describe('the folder of a node', () => {
@@ -72,7 +72,9 @@ describe('the folder of a node', () => {
       openNodeFolder(${JSON.stringify(path)});
       console.log('open');
       process.stdin.resume();`;
-    const other = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+    const other = spawn(process.execPath, ['--input-type=module', '-e', script], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     await once(other.stdout, 'data');
     expect(() => open(path)).toThrow(refusal('NodeFolderInUse', `is in use by process ${other.pid}: a node runs once`));
     other.kill('SIGKILL');
@@ -83,7 +85,9 @@ describe('the folder of a node', () => {
   it('is refused where it cannot be locked', () => {
     const path = temporaryFolder();
     mkdirSync(join(path, 'node.lock'));
-    expect(() => open(path)).toThrow(refusal('NodeFolderRefused', 'unable to open database file; the node needs to write there'));
+    expect(() => open(path)).toThrow(
+      refusal('NodeFolderRefused', 'unable to open database file; the node needs to write there'),
+    );
   });
 
   it('is free again where a part of it was refused', () => {
@@ -91,6 +95,8 @@ describe('the folder of a node', () => {
     writeFileSync(join(path, 'records.sqlite'), 'no database');
     expect(() => open(path)).toThrow(refusal('RecordsRefused', 'is damaged'));
     expect(() => open(path)).toThrow(refusal('RecordsRefused', 'is damaged'));
-    expect(() => open(join(path, 'records.sqlite', 'below'))).toThrow(refusal('NodeFolderRefused', 'a part of the path is a file'));
+    expect(() => open(join(path, 'records.sqlite', 'below'))).toThrow(
+      refusal('NodeFolderRefused', 'a part of the path is a file'),
+    );
   });
 });

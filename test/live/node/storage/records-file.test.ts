@@ -8,10 +8,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import type { Restored } from '../../../../src/live/node/storage/node-folder.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
 import { RecordsRefused } from '../../../../src/live/node/storage/refused.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const blobs = new BlobStore(sha256Node);
@@ -50,7 +50,8 @@ function copyAsKilled(path: string): string {
   return copy;
 }
 
-const refusal = (words: string) => expect.objectContaining({ name: 'RecordsRefused', message: expect.stringContaining(words) });
+const refusal = (words: string) =>
+  expect.objectContaining({ name: 'RecordsRefused', message: expect.stringContaining(words) });
 
 function expectRefusedAsItIs(path: string, words: string): void {
   const files = [path, `${path}-wal`].filter(existsSync);
@@ -120,9 +121,16 @@ describe('a file of records', () => {
     const path = newPath();
     copyFileSync(fileURLToPath(new URL('records-version-1.sqlite', import.meta.url)), path);
     const model = blobs.put(new Uint8Array(300).fill(7));
-    const values = { 'entry-1': { model, round: 1 }, 'entry-2': { model, round: 2 }, term: { term: 4, vote: 'aggregator-01' } };
+    const values = {
+      'entry-1': { model, round: 1 },
+      'entry-2': { model, round: 2 },
+      term: { term: 4, vote: 'aggregator-01' },
+    };
     const records = open(path);
-    expect(records.restore((bytes) => expect(blobs.put(bytes)).toEqual(model))).toEqual({ records: values, damaged: [] });
+    expect(records.restore((bytes) => expect(blobs.put(bytes)).toEqual(model))).toEqual({
+      records: values,
+      damaged: [],
+    });
     await records.save('entry-2', null, readBlob);
     expect(records.restore(() => {}).records).toEqual({ 'entry-1': values['entry-1'], term: values.term });
   });
@@ -139,7 +147,9 @@ describe('a file of records', () => {
       const found = restoredUnlessRefused(path);
       if (found === undefined) return;
       for (const key of found.damaged) expect(found.records).not.toHaveProperty(key);
-      expect({ ...found.records, ...Object.fromEntries(found.damaged.map((key) => [key, values[key]])) }).toEqual(values);
+      expect({ ...found.records, ...Object.fromEntries(found.damaged.map((key) => [key, values[key]])) }).toEqual(
+        values,
+      );
     });
     fc.assert(property, { numRuns: 300 });
   });

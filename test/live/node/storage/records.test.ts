@@ -6,8 +6,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const blobs = new BlobStore(sha256Node);
@@ -28,7 +28,11 @@ function open(path: string, { bytesMax = limits.diskBytesMax, hasLived = false }
 const newPath = () => join(temporaryFolder(), 'records.sqlite');
 
 /** What another start of the node reads, with the first byte of each blob. */
-function restored(path: string): { records: { readonly [key: string]: Value }; damaged: readonly string[]; blobs: number[] } {
+function restored(path: string): {
+  records: { readonly [key: string]: Value };
+  damaged: readonly string[];
+  blobs: number[];
+} {
   const records = open(path, { hasLived: true });
   const found: number[] = [];
   const { records: values, damaged } = records.restore((bytes) => found.push(bytes[0]!));
@@ -55,7 +59,11 @@ describe('the records of a node', () => {
     await records.save('gone', 1, readBlob);
     await records.save('gone', null, readBlob);
     records.close();
-    const values = { backup: second, model: { model: first, others: [second, first] }, term: { term: 4, vote: 'aggregator-01' } };
+    const values = {
+      backup: second,
+      model: { model: first, others: [second, first] },
+      term: { term: 4, vote: 'aggregator-01' },
+    };
     expect(restored(path)).toEqual({ records: values, damaged: [], blobs: [1, 2] });
   });
 
@@ -107,7 +115,9 @@ describe('the records of a node', () => {
 
   it('are as many as a node may have, and as large', async () => {
     const records = open(newPath());
-    await Promise.all(Array.from({ length: limits.recordsPerNodeMax }, (_, index) => records.save(`key-${index}`, index, readBlob)));
+    await Promise.all(
+      Array.from({ length: limits.recordsPerNodeMax }, (_, index) => records.save(`key-${index}`, index, readBlob)),
+    );
     await expect(records.save('one more', 1, readBlob)).rejects.toMatchObject({ reason: 'tooManyRecords' });
     await records.save('key-0', 'another value', readBlob);
     await expect(records.save('key-0', 'x'.repeat(2_000), readBlob)).rejects.toThrow('name a blob instead');
@@ -119,12 +129,15 @@ describe('the records of a node', () => {
     const keys = ['value', 'checksum', 'missing blob', 'changed blob', 'sound'];
     await Promise.all(keys.map((key, index) => records.save(key, [key, blobOf(index)], readBlob)));
     records.close();
-    change(path, `
+    change(
+      path,
+      `
       UPDATE records SET value = zeroblob(length(value)) WHERE key = 'value';
       UPDATE records SET checksum = checksum + 1 WHERE key = 'checksum';
       DELETE FROM blobs WHERE name = '${blobOf(2).blob}';
       UPDATE blobs SET bytes = zeroblob(5000) WHERE name = '${blobOf(3).blob}';
-    `);
+    `,
+    );
     const damaged = ['changed blob', 'checksum', 'missing blob', 'value'];
     expect(restored(path)).toEqual({ records: { sound: ['sound', blobOf(4)] }, damaged, blobs: [4] });
     const again = open(path);

@@ -48,6 +48,8 @@ test('a file that is cut or changed anywhere is refused', () => {
     writeFileSync(path, bytes.subarray(0, at));
     expect(() => readVaultFile(folder)).toThrow(`${path} is damaged`);
     writeFileSync(path, bytes.with(at, bytes[at]! ^ 2));
-    expect(() => readVaultFile(folder)).toThrow(at >= 8 && at < 12 ? 'this Orrery reads versions 1 and 2' : 'move it away');
+    expect(() => readVaultFile(folder)).toThrow(
+      at >= 8 && at < 12 ? 'this Orrery reads versions 1 and 2' : 'move it away',
+    );
   }
 });

@@ -1,13 +1,13 @@
 /** How far the training is, as a live node shows it: by its own word, whatever others say. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { mergedJournals } from '../../../../src/live/node/storage/merged-journals.ts';
+import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
+import type { WorkView } from '../../../../src/actors/system.ts';
 import type { InputTaken, JournalEntry } from '../../../../src/live/node/host/journal-entry.ts';
+import { mergedJournals } from '../../../../src/live/node/storage/merged-journals.ts';
 import { NodeView } from '../../../../src/live/node/telemetry/node-view.ts';
 import { liveRun } from '../../../support/live-run.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
-import type { WorkView } from '../../../../src/actors/system.ts';
 
 /** What a worker says of a round that nobody has come to. */
 function lie(kind: string): JournalEntry & InputTaken {
@@ -32,7 +32,16 @@ it('every node shows the round that the training came to, although a worker name
     views.set(node, { view, work });
     for (const one of [...lies, entry, ...lies]) view.wrote(one);
   }
-  const shown = [...views].map(([node, { work: { state: { round, phase, quality } } }]) => [node, round, phase, (quality ?? 0) <= 1]);
+  const shown = [...views].map(
+    ([
+      node,
+      {
+        work: {
+          state: { round, phase, quality },
+        },
+      },
+    ]) => [node, round, phase, (quality ?? 0) <= 1],
+  );
   // A worker that was killed may miss the last one.
   const aRealOne: unknown = expect.toSatisfy((round: unknown) => [1, 2, 3].includes(round as number));
   expect(shown.sort()).toEqual([

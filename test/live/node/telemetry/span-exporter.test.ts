@@ -8,8 +8,15 @@ it('repeats a request to a busy collector, and names each kind of failure once',
   const { url, asked } = await serve(busy, busy, status(401));
   const told: string[] = [];
   const exporter = await openSpanExporter({
-    url, headers: {}, resource: { 'service.name': 'test' }, protocol: 'http/json', compression: 'none',
-    timeoutMs: patienceMs, sendEveryMs: patienceMs, spansPerRequestMax: 1, sampledShare: 1,
+    url,
+    headers: {},
+    resource: { 'service.name': 'test' },
+    protocol: 'http/json',
+    compression: 'none',
+    timeoutMs: patienceMs,
+    sendEveryMs: patienceMs,
+    spansPerRequestMax: 1,
+    sampledShare: 1,
     warn: (line) => told.push(line),
   });
   onTestFinished(exporter.close);

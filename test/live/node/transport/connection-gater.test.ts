@@ -2,8 +2,7 @@ import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
-import { LiveNodes, secretOf } from '../../../support/live-nodes.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
 import { LoopbackProxy, portOf } from '../../../support/loopback-proxy.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 
@@ -46,7 +45,10 @@ describe('the door of a transport', () => {
       await node.until(() => node.happened.length === 1);
       first.abort(new Error('once more'));
       await node.until(() => node.happened.length === 2);
-      const second = await raw.connect(addressOf(node)).then(() => 'let in', () => 'kept out');
+      const second = await raw.connect(addressOf(node)).then(
+        () => 'let in',
+        () => 'kept out',
+      );
       expect(second).toBe('kept out');
       await node.until(() => node.happened.length === 3);
     }
@@ -70,7 +72,10 @@ describe('the door of a transport', () => {
 
   it('cuts off a peer that opens streams without end', async () => {
     const nodes = await LiveNodes.of('tcp', 2);
-    const a = await nodes.start(0, { now: () => 0, limits: { streamsOfPeer: { perSecond: 20, burst: 5 }, questionTimeoutMs: 100 } });
+    const a = await nodes.start(0, {
+      now: () => 0,
+      limits: { streamsOfPeer: { perSecond: 20, burst: 5 }, questionTimeoutMs: 100 },
+    });
     const raw = await rawPeer('peer-01');
     const connection = await raw.connect(addressOf(a));
     for (let index = 0; index < 8; index += 1) await raw.say(connection, '/orrery/versions/1').catch(() => {});
@@ -148,14 +153,24 @@ describe('a peer that is there no more', () => {
 describe('versions of protocols', () => {
   it('end a link when they differ, and refuse frames that the peer has no protocol for', async () => {
     const nodes = await LiveNodes.of('tcp', 2);
-    const a = await nodes.start(0, { protocols: [{ name: 'echo', version: 2 }, { name: 'gossip', version: 1 }] });
+    const a = await nodes.start(0, {
+      protocols: [
+        { name: 'echo', version: 2 },
+        { name: 'gossip', version: 1 },
+      ],
+    });
     const b = await nodes.start(1);
     a.send(b.id, 'hello?', 'gossip');
     a.send(b.id, 'anybody?', 'gossip');
     await a.until(() => a.happened.length === 3);
     a.send(b.id, 'hello', 'echo');
     await a.until(() => a.happened.length === 4);
-    expect(a.happened).toEqual([`up ${b.id}`, 'refused unknownProtocol', 'refused unknownProtocol', `down ${b.id} version`]);
+    expect(a.happened).toEqual([
+      `up ${b.id}`,
+      'refused unknownProtocol',
+      'refused unknownProtocol',
+      `down ${b.id} version`,
+    ]);
     await b.until(() => b.happened.length === 3);
     expect(b.happened).toEqual([`up ${a.id}`, `turned away ${a.id} version`, `down ${a.id} reset`]);
   });

@@ -1,4 +1,7 @@
-/** A write throws when the stream below a relayed connection has closed. Here a socket throws, because each of its writes can be chosen. */
+/**
+ * A write throws when the stream below a relayed connection has closed. Here a socket throws, because each of its
+ * writes can be chosen.
+ */
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { LiveNodes } from '../../../support/live-nodes.ts';
@@ -14,7 +17,10 @@ async function breakWrite(broken: number): Promise<boolean> {
   });
   onTestFinished(() => spy.mockRestore());
   a!.send(b!.id, 'hello');
-  await Promise.race([b!.until(() => b!.arrived.length > 0), a!.until(() => a!.happened.some((what) => what.startsWith('down')))]);
+  await Promise.race([
+    b!.until(() => b!.arrived.length > 0),
+    a!.until(() => a!.happened.some((what) => what.startsWith('down'))),
+  ]);
   spy.mockRestore();
   await Promise.all([a!.transport.abort(), b!.transport.abort()]);
   return writes >= broken;

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { LiveNodes, newMemoryAddress, withoutAddresses } from '../../../support/live-nodes.ts';
 import type { Medium, TransportOptions } from '../../../../src/live/node/transport/options.ts';
+import { LiveNodes, newMemoryAddress, withoutAddresses } from '../../../support/live-nodes.ts';
 import { freePort } from '../../../support/ports.ts';
 
 /** What nodes have that know one address, the first node's, and come up wherever there is room. */
@@ -11,30 +11,41 @@ function anywhere(nodes: LiveNodes, medium: Medium): Partial<TransportOptions> {
 }
 
 describe.each(['memory', 'tcp'] as const)('peers without addresses, over %s', (medium) => {
-  it.each([0, 3_600_000])('are found through a bootstrap, and again elsewhere with a clock set back by %i ms', async (setBackMs) => {
-    const nodes = await LiveNodes.of(medium, 3);
-    const bootstrap = await nodes.start(0, { ...anywhere(nodes, medium), listen: nodes.peers[0]!.addresses });
-    const wallClock = { now: () => Date.now() + setBackMs, compared: () => {} };
-    const [a, b] = [await nodes.start(1, anywhere(nodes, medium)), await nodes.start(2, { ...anywhere(nodes, medium), wallClock })];
-    a.send(b.id, 'hello');
-    await b.until(() => b.arrived.length === 1);
-    await b.transport.abort();
-    await a.until(() => a.happened.includes(`down ${b.id} reset`));
-    const again = await nodes.start(2, anywhere(nodes, medium));
-    expect(again.transport.addresses).not.toEqual(b.transport.addresses);
-    await again.until(() => again.happened.includes(`up ${bootstrap.id}`));
-    // Until the bootstrap has its new address, whoever sends finds nobody at the old one, and sends once more as actors do.
-    const sending = setInterval(() => a.send(again.id, 'hello again'), 100);
-    onTestFinished(() => clearInterval(sending));
-    await again.until(() => again.arrived.length > 0);
-  });
+  it.each([0, 3_600_000])(
+    'are found through a bootstrap, and again elsewhere with a clock set back by %i ms',
+    async (setBackMs) => {
+      const nodes = await LiveNodes.of(medium, 3);
+      const bootstrap = await nodes.start(0, { ...anywhere(nodes, medium), listen: nodes.peers[0]!.addresses });
+      const wallClock = { now: () => Date.now() + setBackMs, compared: () => {} };
+      const [a, b] = [
+        await nodes.start(1, anywhere(nodes, medium)),
+        await nodes.start(2, { ...anywhere(nodes, medium), wallClock }),
+      ];
+      a.send(b.id, 'hello');
+      await b.until(() => b.arrived.length === 1);
+      await b.transport.abort();
+      await a.until(() => a.happened.includes(`down ${b.id} reset`));
+      const again = await nodes.start(2, anywhere(nodes, medium));
+      expect(again.transport.addresses).not.toEqual(b.transport.addresses);
+      await again.until(() => again.happened.includes(`up ${bootstrap.id}`));
+      // Until the bootstrap has its new address, whoever sends finds nobody at the old one, and sends once more as
+      // actors do.
+      const sending = setInterval(() => a.send(again.id, 'hello again'), 100);
+      onTestFinished(() => clearInterval(sending));
+      await again.until(() => again.arrived.length > 0);
+    },
+  );
 });
 
 it('a node whose clock was set back is found through each of its bootstraps', async () => {
   const nodes = await LiveNodes.of('tcp', 5);
   const [x, y] = [nodes.peers[0]!.addresses, nodes.peers[1]!.addresses];
-  const knowing = (bootstrap: readonly string[]): Partial<TransportOptions> => ({ ...anywhere(nodes, 'tcp'), bootstrap });
-  for (const index of [0, 1]) await nodes.start(index, { ...anywhere(nodes, 'tcp'), bootstrap: [], listen: nodes.peers[index]!.addresses });
+  const knowing = (bootstrap: readonly string[]): Partial<TransportOptions> => ({
+    ...anywhere(nodes, 'tcp'),
+    bootstrap,
+  });
+  for (const index of [0, 1])
+    await nodes.start(index, { ...anywhere(nodes, 'tcp'), bootstrap: [], listen: nodes.peers[index]!.addresses });
   const wallClock = { now: () => Date.now() + 3_600_000, compared: () => {} };
   const before = await nodes.start(2, { ...knowing([...x, ...y]), wallClock });
   const [a, b] = [await nodes.start(3, knowing(x)), await nodes.start(4, knowing(y))];
@@ -54,7 +65,11 @@ describe('a bootstrap address', () => {
     const nodes = await LiveNodes.of('tcp', 2);
     const limits = { bootstrapRetryMs: 20 };
     const [address] = nodes.peers[0]!.addresses;
-    const a = await nodes.start(1, { bootstrap: [address!, 'somewhere'], peers: withoutAddresses(nodes.peers), limits });
+    const a = await nodes.start(1, {
+      bootstrap: [address!, 'somewhere'],
+      peers: withoutAddresses(nodes.peers),
+      limits,
+    });
     await a.until(() => a.logged.length === 2);
     expect(a.logged).toEqual([
       'the bootstrap address "somewhere" is invalid: expected an address such as /ip4/10.0.0.1/tcp/4001',
@@ -71,11 +86,16 @@ describe('a bootstrap address', () => {
     const [right] = b.transport.addresses;
     const wrong = right!.replace(/tcp\/\d+/u, `tcp/${await freePort()}`);
     const c = await nodes.start(1, { listen: [wrong.replace(/\/p2p\/.*/u, '')] });
-    const a = await nodes.start(2, { bootstrap: [wrong, ...c.transport.addresses], peers: nodes.peers.filter(({ id }) => id !== c.id) });
+    const a = await nodes.start(2, {
+      bootstrap: [wrong, ...c.transport.addresses],
+      peers: nodes.peers.filter(({ id }) => id !== c.id),
+    });
     await a.until(() => a.logged.length === 2);
-    expect(a.logged.toSorted()).toEqual([
-      `the bootstrap address ${wrong} belongs to another node than it says; it is tried again`,
-      `the bootstrap address ${c.transport.addresses[0]} belongs to a node that is not in the roster; it is tried again`,
-    ].toSorted());
+    expect(a.logged.toSorted()).toEqual(
+      [
+        `the bootstrap address ${wrong} belongs to another node than it says; it is tried again`,
+        `the bootstrap address ${c.transport.addresses[0]} belongs to a node that is not in the roster; it is tried again`,
+      ].toSorted(),
+    );
   });
 });

@@ -3,8 +3,15 @@ import { limits } from '../../../../src/kernel/limits.ts';
 import { Handover } from '../../../../src/live/node/transport/handover.ts';
 import type { ArrivedFrame } from '../../../../src/live/node/transport/transport.ts';
 
-const frame = (key: string, length = 10): ArrivedFrame =>
-  ({ from: 'worker-00', incarnation: 0, protocol: 'training', key, occurrence: 0, bytes: new Uint8Array(length), cause: 0 });
+const frame = (key: string, length = 10): ArrivedFrame => ({
+  from: 'worker-00',
+  incarnation: 0,
+  protocol: 'training',
+  key,
+  occurrence: 0,
+  bytes: new Uint8Array(length),
+  cause: 0,
+});
 
 it('what is urgent passes a frame that waits for its model, and everything else keeps its order in little memory', async () => {
   const taken: string[] = [];

@@ -1,6 +1,5 @@
 /** A node on the open internet, and two behind routers of their own, neither of which can be dialed. */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { canRoute, namespaces, publicHost } from '../../../support/behind-routers.ts';
@@ -57,9 +56,11 @@ it.skipIf(!canRoute()).each([
   for (const node of [first, second].slice(0, greetings)) node.greet();
   await Promise.all([first, second].map((node) => node.says('addresses 1, connected 2, relayed 0')));
   relay.process.kill('SIGKILL');
-  await Promise.all([first, second].map(async (node) => {
-    await node.says('down peer-00 reset');
-    await node.says('heard', node.lines.length);
-  }));
+  await Promise.all(
+    [first, second].map(async (node) => {
+      await node.says('down peer-00 reset');
+      await node.says('heard', node.lines.length);
+    }),
+  );
   expect([first.lines, second.lines].flat().filter((line) => /^down peer-0[12]/u.test(line))).toEqual([]);
 });

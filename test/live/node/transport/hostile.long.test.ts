@@ -1,11 +1,10 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { HostedNode } from '../../../../src/host/node.ts';
 import type { ReceivedFrame } from '../../../../src/host/frames.ts';
+import type { HostedNode } from '../../../../src/host/node.ts';
 import { namesBlobs } from '../../../../src/kernel/blobs.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
@@ -13,10 +12,8 @@ import { limits as allLimits } from '../../../../src/kernel/limits.ts';
 import { Arrivals } from '../../../../src/live/node/host/arrivals.ts';
 import type { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import type { Transport } from '../../../../src/live/node/transport/transport.ts';
-import { attackNames } from '../../../support/hostile-peer.ts';
-import type { Target } from '../../../support/hostile-peer.ts';
-import { LiveNodes, secretOf } from '../../../support/live-nodes.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
+import { attackNames, type Target } from '../../../support/hostile-peer.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
 import { LoopbackProxy, portOf } from '../../../support/loopback-proxy.ts';
 
 const program = join(import.meta.dirname, '../../../support/hostile-peer.ts');
@@ -49,17 +46,21 @@ async function talk(from: LiveNode, to: LiveNode, times: number): Promise<void> 
       return next < to.arrived.length;
     };
     while (!hasCome()) {
-      // On a busy machine so many wait for their handshake that an honest peer may be refused as well. It is told, and tries again.
+      // On a busy machine so many wait for their handshake that an honest peer may be refused as well. It is told, and
+      // tries again.
       const known = from.happened.length;
       from.send(to.id, 'an honest word');
-      await Promise.race([to.until(hasCome), from.until(() => from.happened.slice(known).some((what) => what.startsWith('down')))]);
+      await Promise.race([
+        to.until(hasCome),
+        from.until(() => from.happened.slice(known).some((what) => what.startsWith('down'))),
+      ]);
     }
   }
 }
 
 /**
- * Has a node take what one peer says as its actor's door does, which fetches the blobs that are named. Gives the most bytes
- * that it ever awaited.
+ * Has a node take what one peer says as its actor's door does, which fetches the blobs that are named. Gives the most
+ * bytes that it ever awaited.
  */
 function takeBlobsOf(peer: NodeId, node: LiveNode): () => number {
   let [awaited, most] = [0, 0];
@@ -71,7 +72,8 @@ function takeBlobsOf(peer: NodeId, node: LiveNode): () => number {
   };
   const arrivals = new Arrivals({
     hosted: {
-      id: node.id, blobsOf: () => ({ blobsMax: Infinity, bytesMax: allLimits.blobBytesMax }),
+      id: node.id,
+      blobsOf: () => ({ blobsMax: Infinity, bytesMax: allLimits.blobBytesMax }),
       refusalOf: ({ message }: ReceivedFrame) => (namesBlobs(message) ? 'missingBlob' : undefined),
       isSealed: () => false,
     } as unknown as HostedNode,
@@ -91,10 +93,15 @@ describe.skipIf(process.platform !== 'linux')('a node under attack (needs Linux)
     // So many connections are let in that every attack gets as far as it can.
     const many = { perSecond: 1_000, burst: 1_000 };
     const limits = {
-      connectionsOfPeer: many, connectionsOfAddress: many, streamsOfPeer: many, handshakesOfAddressMax: 20, offencesOfPeer: many,
+      connectionsOfPeer: many,
+      connectionsOfAddress: many,
+      streamsOfPeer: many,
+      handshakesOfAddressMax: 20,
+      offencesOfPeer: many,
       handshakeBudgets: { suspect: many, unknown: many, greylisted: many },
     };
-    // One turn of the event loop takes in 2 MB of a flood. On a busy machine that lasts seconds, and a handshake needs several turns.
+    // One turn of the event loop takes in 2 MB of a flood. On a busy machine that lasts seconds, and a handshake needs
+    // several turns.
     const a = await nodes.start(0, { limits: { ...limits, handshakeTimeoutMs: 120_000 } });
     const proxy = await LoopbackProxy.to(portOf(a.transport.addresses[0]!));
     onTestFinished(() => proxy.stop());
@@ -112,7 +119,9 @@ describe.skipIf(process.platform !== 'linux')('a node under attack (needs Linux)
     for (const name of attackNames) {
       const enough = told(child);
       child.send(name);
-      const c = await nodes.start(2, { limits: { dialTimeoutMs: 240_000, questionTimeoutMs: 120_000, keepAliveTimeoutMs: 120_000 } });
+      const c = await nodes.start(2, {
+        limits: { dialTimeoutMs: 240_000, questionTimeoutMs: 120_000, keepAliveTimeoutMs: 120_000 },
+      });
       await talk(c, a, 10);
       await talk(b, a, 10);
       await enough;
@@ -127,7 +136,13 @@ describe.skipIf(process.platform !== 'linux')('a node under attack (needs Linux)
     a.arrived.length = 0;
     const somebody = 'turned away somebody';
     const known = 'turned away peer-03';
-    const reasons = [`${somebody} handshake`, `${somebody} stranger`, `${somebody} evicted`, `${known} malformed`, `${known} tooLarge`];
+    const reasons = [
+      `${somebody} handshake`,
+      `${somebody} stranger`,
+      `${somebody} evicted`,
+      `${known} malformed`,
+      `${known} tooLarge`,
+    ];
     expect(reasons.filter((reason) => !a.happened.includes(reason))).toEqual([]);
     expect(mostBytesAwaited()).toBe(allLimits.blobBytesMax);
     // libp2p lets go of streams ten seconds after they were negotiated: 90 MB at this moment, and then 4 MB.

@@ -5,8 +5,8 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { expect, it, onTestFinished } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { LiveNodes, secretOf, withoutAddresses } from '../../../support/live-nodes.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 
@@ -79,7 +79,10 @@ it('believes nobody about where others are', async () => {
   // The truth about peer-01, but under the key of another.
   const own = await generateKeyPairFromSeed('Ed25519', secretOf('peer-02'));
   const wanted = await generateKeyPairFromSeed('Ed25519', secretOf(b.id));
-  const record = new PeerRecord({ peerId: peerIdFromPrivateKey(wanted), multiaddrs: b.transport.addresses.map((one) => multiaddr(one)) });
+  const record = new PeerRecord({
+    peerId: peerIdFromPrivateKey(wanted),
+    multiaddrs: b.transport.addresses.map((one) => multiaddr(one)),
+  });
   const answerWith = async (key: typeof own): Promise<void> => {
     const bytes = (await RecordEnvelope.seal(record, key)).marshal();
     await liar.node.unhandle('/orrery/directory/1');

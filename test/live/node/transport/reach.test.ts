@@ -1,12 +1,11 @@
 /** A node learns from its peers whether they can dial it. */
 import { expect, it, onTestFinished } from 'vitest';
-import { LiveNodes, secretOf } from '../../../support/live-nodes.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
-import { freePort } from '../../../support/ports.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
 import type { TransportOptions } from '../../../../src/live/node/transport/options.ts';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { reachStreamName } from '../../../../src/live/node/transport/reach.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
+import { freePort } from '../../../support/ports.ts';
+import { RawPeer } from '../../../support/raw-peer.ts';
 
 const limits = { reachPatienceMs: 20 };
 
@@ -71,6 +70,8 @@ it('is not led to another node by a peer that names that one instead of itself',
   const liar = await RawPeer.of(secretOf(nodes.peers[0]!.id));
   onTestFinished(() => liar.stop());
   const connection = await liar.connect(asked.transport.addresses[0]!);
-  expect(await ask(connection, reachStreamName, [other.transport.addresses[0]!], AbortSignal.timeout(120_000))).toBe(false);
+  expect(await ask(connection, reachStreamName, [other.transport.addresses[0]!], AbortSignal.timeout(120_000))).toBe(
+    false,
+  );
   expect(other.happened).not.toContain(`up ${asked.id}`);
 });

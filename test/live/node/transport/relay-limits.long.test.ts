@@ -1,12 +1,16 @@
-/** libp2p allows a node 32 connections through a relay, and a multiplexer 64 streams; the limits of Orrery follow the roster. */
+/**
+ * libp2p allows a node 32 connections through a relay, and a multiplexer 64 streams; the limits of Orrery follow the
+ * roster.
+ */
 import { expect, it, vi } from 'vitest';
-import { LiveNodes, withoutAddresses } from '../../../support/live-nodes.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 
 const others = 70;
 
-/** Sends until a frame arrives, as a role does; the first ones may leave before the receiver has its place at the relay. */
+/**
+ * Sends until a frame arrives, as a role does; the first ones may leave before the receiver has its place at the relay.
+ */
 async function reach(from: LiveNode, to: LiveNode): Promise<void> {
   const hasArrived = (): boolean => to.arrived.some((frame) => frame.from === from.id);
   const failures = (): number => from.happened.filter((what) => what.startsWith(`down ${to.id}`)).length;
@@ -19,10 +23,18 @@ async function reach(from: LiveNode, to: LiveNode): Promise<void> {
 
 it(`one relay carries ${others} connections from one node and ${others} to another, all at the same time`, async () => {
   const nodes = await LiveNodes.of('tcp', 3 + others);
-  const limits = { keepAliveMs: 600_000, dialTimeoutMs: 120_000, handshakeTimeoutMs: 120_000, questionTimeoutMs: 60_000 };
+  const limits = {
+    keepAliveMs: 600_000,
+    dialTimeoutMs: 120_000,
+    handshakeTimeoutMs: 120_000,
+    questionTimeoutMs: 60_000,
+  };
   await nodes.start(0, { relaying: { serves: true, isServed: false }, limits });
   const hidden = {
-    listen: [], peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses, limits,
+    listen: [],
+    peers: withoutAddresses(nodes.peers),
+    bootstrap: nodes.peers[0]!.addresses,
+    limits,
     relaying: { serves: false, isServed: true },
   };
   // One after the other: all share this process, and libp2p's own time limits run out in a crowd on a busy machine.

@@ -1,20 +1,20 @@
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { multicodec as upgradeStreamName } from '@libp2p/dcutr';
 import { expect, it, onTestFinished } from 'vitest';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { Roster } from '../../../../src/live/node/transport/roster.ts';
 import { clockStreamName } from '../../../../src/live/node/transport/wall-clock.ts';
-import { LiveNodes, secretOf, withoutAddresses } from '../../../support/live-nodes.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, secretOf, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 
 it('joins two nodes that nobody can dial through a third', async () => {
   const nodes = await LiveNodes.of('tcp', 3);
   const relay = await nodes.start(0, { relaying: { serves: true, isServed: false } });
   const hidden = {
-    listen: [], peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses,
+    listen: [],
+    peers: withoutAddresses(nodes.peers),
+    bootstrap: nodes.peers[0]!.addresses,
     relaying: { serves: false, isServed: true },
   };
   const [a, b] = [await nodes.start(1, hidden), await nodes.start(2, hidden)];
@@ -44,7 +44,8 @@ it('leaves the relay as soon as one of two nodes can be dialed, and loses nothin
     await hidden.until(() => hidden.arrived.length > index);
     if (index % 10 === 0) hidden.send(open.id, index);
   }
-  while (open.transport.relayed.length + hidden.transport.relayed.filter((peer) => peer !== relay.id).length > 0) await sleep(5);
+  while (open.transport.relayed.length + hidden.transport.relayed.filter((peer) => peer !== relay.id).length > 0)
+    await sleep(5);
   await relay.transport.abort();
   open.send(hidden.id, 'directly');
   hidden.send(open.id, 'directly');
@@ -57,18 +58,30 @@ it('leaves the relay as soon as one of two nodes can be dialed, and loses nothin
 it('outlives a peer that wants to be met at a place that is none', async () => {
   const nodes = await LiveNodes.of('tcp', 3);
   await nodes.start(0, { relaying: { serves: true, isServed: false } });
-  const hidden = await nodes.start(1, { listen: [], bootstrap: nodes.peers[0]!.addresses, relaying: { serves: false, isServed: true } });
+  const hidden = await nodes.start(1, {
+    listen: [],
+    bootstrap: nodes.peers[0]!.addresses,
+    relaying: { serves: false, isServed: true },
+  });
   while (hidden.transport.addresses.length === 0) await sleep(5);
   const liar = await RawPeer.of(secretOf(nodes.peers[2]!.id), '127.0.0.1', true);
   onTestFinished(() => liar.stop());
   const connection = await liar.connect(hidden.transport.addresses[0]!);
-  // The message CONNECT of DCUtR with one address, behind its length: /ip4/127.0.0.1 with bytes of no protocol after it.
-  const stream = await liar.say(connection, upgradeStreamName, Uint8Array.of(11, 8, 100, 18, 7, 4, 127, 0, 0, 1, 255, 255));
+  // The message CONNECT of DCUtR with one address, behind its length: /ip4/127.0.0.1 with bytes of no protocol after
+  // it.
+  const stream = await liar.say(
+    connection,
+    upgradeStreamName,
+    Uint8Array.of(11, 8, 100, 18, 7, 4, 127, 0, 0, 1, 255, 255),
+  );
   while (stream.status === 'open') await sleep(5);
   expect(await ask(connection, clockStreamName, null, AbortSignal.timeout(120_000))).toEqual(expect.any(Number));
 });
 
-it.each([['of the roster', true], ['that is a stranger', false]])('a relay %s is dialed: %s', async (_, isKnown) => {
+it.each([
+  ['of the roster', true],
+  ['that is a stranger', false],
+])('a relay %s is dialed: %s', async (_, isKnown) => {
   const nodes = await LiveNodes.of('tcp', 3);
   const [self, hidden, relay] = nodes.peers;
   let dials = 0;
@@ -79,7 +92,9 @@ it.each([['of the roster', true], ['that is a stranger', false]])('a relay %s is
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const { peerId } = [...new Roster(self!.id, [relay!]).peers()][0]!;
-  const addresses = [`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}/p2p/${peerId.toString()}/p2p-circuit`];
+  const addresses = [
+    `/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}/p2p/${peerId.toString()}/p2p-circuit`,
+  ];
   const peers = [self!, { ...hidden!, addresses }, ...(isKnown ? [relay!] : [])];
   const limits = isKnown ? {} : { dialTimeoutMs: 1_000 };
   const node = await nodes.start(0, { peers, limits, relaying: { serves: false, isServed: false } });

@@ -1,4 +1,7 @@
-/** The contract of transports. Its cases name nodes, so a thin layer maps links to names, as a role does after its handshake. */
+/**
+ * The contract of transports. Its cases name nodes, so a thin layer maps links to names, as a role does after its
+ * handshake.
+ */
 import { expect, it } from 'vitest';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { TransportOptions } from '../../../../src/live/node/transport/options.ts';
@@ -10,7 +13,11 @@ import { SocketNode, socketNode } from '../../../support/websocket-nodes.ts';
 /** Two dials make two links here; partitions need a roster; and blobs come with their frame, not on request. */
 const inapplicable = /dial at once|may not talk|blobs|^takes nothing/u;
 
-async function namedNode(id: string, urls: Map<string, string>, { limits = {} }: Partial<TransportOptions>): Promise<SocketNode> {
+async function namedNode(
+  id: string,
+  urls: Map<string, string>,
+  { limits = {} }: Partial<TransportOptions>,
+): Promise<SocketNode> {
   const node = new SocketNode(id);
   const names = new Map<string, string>();
   const events: TransportEvents = {
@@ -41,14 +48,18 @@ async function namedNode(id: string, urls: Map<string, string>, { limits = {} }:
   return node;
 }
 
-it.each(transportCases.filter(({ name }) => !inapplicable.test(name)))('a transport over WebSocket $name', async ({ nodes, run }) => {
-  const urls = new Map<string, string>();
-  const start = async (index: number, changes = {}): Promise<SocketNode> => {
-    const node = await namedNode(makeNodeId('peer', index), urls, changes);
-    const closed = `127.0.0.1:${await freePort()}`;
-    if (!urls.has('peer-01')) urls.set('peer-01', closed);
-    return node;
-  };
-  const startAll = (): Promise<SocketNode[]> => Promise.all(Array.from({ length: nodes }, (_, index) => start(index)));
-  await expect(run({ start, startAll })).resolves.toBeUndefined();
-});
+it.each(transportCases.filter(({ name }) => !inapplicable.test(name)))(
+  'a transport over WebSocket $name',
+  async ({ nodes, run }) => {
+    const urls = new Map<string, string>();
+    const start = async (index: number, changes = {}): Promise<SocketNode> => {
+      const node = await namedNode(makeNodeId('peer', index), urls, changes);
+      const closed = `127.0.0.1:${await freePort()}`;
+      if (!urls.has('peer-01')) urls.set('peer-01', closed);
+      return node;
+    };
+    const startAll = (): Promise<SocketNode[]> =>
+      Promise.all(Array.from({ length: nodes }, (_, index) => start(index)));
+    await expect(run({ start, startAll })).resolves.toBeUndefined();
+  },
+);

@@ -15,11 +15,18 @@ const firstCaller = '127.0.0.1#1';
 describe('before the upgrade', () => {
   it('admits programs and local pages at its path only', async () => {
     const node = await socketNode();
-    for (const origin of ['http://localhost:3000', 'http://127.0.0.1', 'http://[::1]:1']) await plainClient(node.url, { origin });
-    for (const origin of ['http://localhost.example', 'null']) await expect(plainClient(node.url, { origin })).rejects.toThrow('403');
+    for (const origin of ['http://localhost:3000', 'http://127.0.0.1', 'http://[::1]:1'])
+      await plainClient(node.url, { origin });
+    for (const origin of ['http://localhost.example', 'null'])
+      await expect(plainClient(node.url, { origin })).rejects.toThrow('403');
     await expect(plainClient(`${node.url}x`)).rejects.toThrow('404');
     expect((await fetch(node.url.replace('ws', 'http'))).status).toBe(426);
-    expect(node.happened.slice(3)).toEqual(['counted origin', 'counted origin', 'counted malformed', 'counted malformed']);
+    expect(node.happened.slice(3)).toEqual([
+      'counted origin',
+      'counted origin',
+      'counted malformed',
+      'counted malformed',
+    ]);
   });
 
   it('answers 503 at the cap, still dials, and admits again when a caller has left', async () => {
@@ -66,7 +73,11 @@ describe('before the upgrade', () => {
   });
 
   it('limits the connections of an address in number and rate, and remembers a bounded number of addresses', () => {
-    const limits = { ...defaultWebSocketLimits, connectionsOfAddressMax: 1, connectionsOfAddress: { perSecond: 1, burst: 3 } };
+    const limits = {
+      ...defaultWebSocketLimits,
+      connectionsOfAddressMax: 1,
+      connectionsOfAddress: { perSecond: 1, burst: 3 },
+    };
     const callers = new Callers(limits, () => 0);
     const [busy, idle] = [callers.of('192.0.2.1'), callers.of('192.0.2.2')];
     expect([busy.enter(), busy.enter()]).toEqual([undefined, 'flood']);
@@ -141,7 +152,10 @@ describe('a connection', () => {
   });
 
   it('is closed by the role with a last frame, which never dials', async () => {
-    const [node, other] = [await socketNode({ isLast: ({ message }) => message['value'] === 'bye' }), await socketNode()];
+    const [node, other] = [
+      await socketNode({ isLast: ({ message }) => message['value'] === 'bye' }),
+      await socketNode(),
+    ];
     for (const value of ['bye', 'hello']) node.send(other.url, value);
     await node.hears(`up ${other.url}`);
     node.send(other.url, 'bye');
@@ -157,13 +171,20 @@ describe('blobs', () => {
     a.send(b.url, []);
     await b.until(() => b.arrived.length === 1);
     const sizes = [0, 3, pieceBytes, pieceBytes + 1, 3_000_000];
-    await Promise.all(([[a, b, b.url], [b, a, firstCaller]] as const).map(async ([sender, receiver, link], index) => {
-      receiver.taking = ({ from }) => receiver.transport.fetch(from, saidTo(receiver).at(-1) as BlobRef[]);
-      const refs = sizes.map((size) => sender.blobs.put(new Uint8Array(size).fill(index)));
-      for (const value of [refs.slice(2), refs.slice(0, 2), []]) sender.send(link, value);
-      await receiver.until(() => receiver.arrived.length === 4 - index);
-      expect(refs.filter((ref) => !receiver.blobs.has(ref))).toEqual([]);
-    }));
+    await Promise.all(
+      (
+        [
+          [a, b, b.url],
+          [b, a, firstCaller],
+        ] as const
+      ).map(async ([sender, receiver, link], index) => {
+        receiver.taking = ({ from }) => receiver.transport.fetch(from, saidTo(receiver).at(-1) as BlobRef[]);
+        const refs = sizes.map((size) => sender.blobs.put(new Uint8Array(size).fill(index)));
+        for (const value of [refs.slice(2), refs.slice(0, 2), []]) sender.send(link, value);
+        await receiver.until(() => receiver.arrived.length === 4 - index);
+        expect(refs.filter((ref) => !receiver.blobs.has(ref))).toEqual([]);
+      }),
+    );
   });
 
   it('cannot be requested by name, and have a limit', async () => {
@@ -172,13 +193,27 @@ describe('blobs', () => {
     expect(a.happened).toEqual(['refused tooLarge']);
     a.send(b.url, 0);
     await a.hears(`up ${b.url}`);
-    await expect(a.transport.fetch(b.url, [b.blobs.put(Uint8Array.of(1))])).rejects.toThrow('did not come with its frame');
+    await expect(a.transport.fetch(b.url, [b.blobs.put(Uint8Array.of(1))])).rejects.toThrow(
+      'did not come with its frame',
+    );
   });
 });
 
 it('reads addresses', () => {
   const read = (...links: string[]): unknown[] => links.map((link) => urlOf(link)?.href);
-  expect(read('a.test:9091', '[::1]:1', 'ws://a.test/other')).toEqual(['ws://a.test:9091/ws', 'ws://[::1]:1/ws', 'ws://a.test/other']);
-  const invalid = read('peer-01', firstCaller, 'ws+unix:/a', 'http://a.test', 'ws://u:p@a.test', 'a.test:0', `${'a'.repeat(256)}:1`);
+  expect(read('a.test:9091', '[::1]:1', 'ws://a.test/other')).toEqual([
+    'ws://a.test:9091/ws',
+    'ws://[::1]:1/ws',
+    'ws://a.test/other',
+  ]);
+  const invalid = read(
+    'peer-01',
+    firstCaller,
+    'ws+unix:/a',
+    'http://a.test',
+    'ws://u:p@a.test',
+    'a.test:0',
+    `${'a'.repeat(256)}:1`,
+  );
   expect(new Set(invalid)).toEqual(new Set([undefined]));
 });

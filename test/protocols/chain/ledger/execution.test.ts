@@ -2,12 +2,16 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromBigInt, toBigInt } from '../../../../src/kernel/integers.ts';
-import { stateLimits } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { blockBytesMax, bodyRoot } from '../../../../src/protocols/chain/ledger/blocks.ts';
-import type { Block, Header } from '../../../../src/protocols/chain/ledger/blocks.ts';
+import { blockBytesMax, bodyRoot, type Block, type Header } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { accountKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
-import { admissionRefusal, attemptsMax, buildBlock, executeBlock, nonceGapMax } from '../../../../src/protocols/chain/ledger/execution.ts';
-import { bytesOf, withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
+import {
+  admissionRefusal,
+  attemptsMax,
+  buildBlock,
+  executeBlock,
+  nonceGapMax,
+} from '../../../../src/protocols/chain/ledger/execution.ts';
+import { stateLimits, bytesOf, withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import { ActionSchema, transactionId, transactionSize } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { viewMax } from '../../../../src/protocols/chain/simplex/votes.ts';
 import { valuesOf } from '../../../../src/testing/schema-arbitrary.ts';
@@ -19,11 +23,17 @@ test('a transfer moves its amount, and its fee is burned, kept and paid to the p
   const chain = new TestChain({ ...people, blockReward: 5 });
   const transaction = chain.transaction('alice', transfer('carol', 300), 0, 101);
   chain.block([transaction]);
-  expect(chain.entry(accountKey(digest('alice')))).toEqual({ balance: 599, nonce: 1, last: transactionId(transaction) });
+  expect(chain.entry(accountKey(digest('alice')))).toEqual({
+    balance: 599,
+    nonce: 1,
+    last: transactionId(transaction),
+  });
   expect([chain.balance('carol'), chain.balance(v0)]).toEqual([300, 1_000_000 + 73 + 5]);
   expect(chain.entry(supplyKey)).toMatchObject({ minted: 4_041_015, burned: 20, treasury: 8 });
   expect(chain.events('balance-changed')).toHaveLength(3);
-  expect(chain.events('transaction-finalized')).toMatchObject([{ type: 'transfer', to: digest('carol'), amount: 300, fee: 101 }]);
+  expect(chain.events('transaction-finalized')).toMatchObject([
+    { type: 'transfer', to: digest('carol'), amount: 300, fee: 101 },
+  ]);
 });
 
 test('an empty block changes no state and reports nothing', () => {
@@ -39,7 +49,9 @@ test('amounts have 256 bits, and minting stops before the supply overflows', () 
   chain.until(3);
   expect(toBigInt(chain.entry(supplyKey).minted)).toBe(2n ** 256n - 6n);
   const reward = fromBigInt(rest)!;
-  expect(chain.refusal('bob', { type: 'post-job', model: digest('m'), rounds: 2, reward, deadline: 9 })).toBe('overflow');
+  expect(chain.refusal('bob', { type: 'post-job', model: digest('m'), rounds: 2, reward, deadline: 9 })).toBe(
+    'overflow',
+  );
 });
 
 test('a mempool is told why a transaction is useless', () => {
@@ -51,9 +63,18 @@ test('a mempool is told why a transaction is useless', () => {
   expect(why({ from: digest('carol') })).toBe('unknownAccount');
   expect(why({ from: digest('alice') })).toBe('staleNonce');
   expect([why({ nonce: nonceGapMax }), why({ nonce: nonceGapMax + 1 })]).toEqual([undefined, 'nonceTooFar']);
-  expect([why({ fee: 0 }), why({ fee: 2 }), why({ fee: 12 })]).toEqual(['feeTooLow', 'insufficientFunds', 'feeUnaffordable']);
+  expect([why({ fee: 0 }), why({ fee: 2 }), why({ fee: 12 })]).toEqual([
+    'feeTooLow',
+    'insufficientFunds',
+    'feeUnaffordable',
+  ]);
   expect(why({ action: transfer('alice', 0) })).toBe('zeroAmount');
-  for (const change of [{ memo: 'unsigned' }, { action: { ...good.action, memo: 1 } }, { fee: new Uint8Array(32) }, { fee: 1.5 }]) {
+  for (const change of [
+    { memo: 'unsigned' },
+    { action: { ...good.action, memo: 1 } },
+    { fee: new Uint8Array(32) },
+    { fee: 1.5 },
+  ]) {
     expect(why(change)).toBe('malformed');
   }
 });
@@ -62,7 +83,11 @@ test('a builder reports failures, leaves no trace of them, and passes over nonce
   const chain = new TestChain(people);
   const first = chain.transaction('alice', transfer('bob', 900));
   const spentTwice = chain.transaction('alice', transfer('carol', 900));
-  const tooMuch = chain.transaction('alice', { type: 'post-job', model: digest('m'), rounds: 1, reward: 100, deadline: 9 }, 1);
+  const tooMuch = chain.transaction(
+    'alice',
+    { type: 'post-job', model: digest('m'), rounds: 1, reward: 100, deadline: 9 },
+    1,
+  );
   const waiting = chain.transaction('alice', transfer('bob', 1), 2);
   const funded = chain.transaction('bob', transfer('carol', 905));
   const clean = buildBlock(chain.ledger, 1, [first, funded], []);
@@ -76,10 +101,21 @@ test('a block ends at its size, and its builder at a number of attempts', () => 
   const many = Array.from({ length: 300 }, (_, nonce) => chain.transaction(v0, transfer(v1, 1), nonce));
   const { block, refused } = buildBlock(chain.ledger, 1, many, []);
   const bytes = block.transactions.reduce((sum, one) => sum + transactionSize(one), 0);
-  expect([refused, bytes <= blockBytesMax, bytes + transactionSize(many.at(-1)!) > blockBytesMax]).toEqual([[], true, true]);
+  expect([refused, bytes <= blockBytesMax, bytes + transactionSize(many.at(-1)!) > blockBytesMax]).toEqual([
+    [],
+    true,
+    true,
+  ]);
   expect(executeBlock(chain.ledger, { ...block, transactions: many })).toEqual({ refusal: 'blockTooLarge' });
   const failing = chain.transaction('stranger', transfer(v1, 1));
-  expect(buildBlock(chain.ledger, 1, Array.from({ length: 2 * attemptsMax }, () => failing), []).refused).toHaveLength(attemptsMax);
+  expect(
+    buildBlock(
+      chain.ledger,
+      1,
+      Array.from({ length: 2 * attemptsMax }, () => failing),
+      [],
+    ).refused,
+  ).toHaveLength(attemptsMax);
 });
 
 test('every altered header or body is refused', () => {
@@ -89,17 +125,29 @@ test('every altered header or body is refused', () => {
   const [first, second] = [chain.transaction('alice', transfer('bob', 5)), chain.transaction('alice', stake(5), 1)];
   const { block, executed } = chain.block([first, second], [doubleVote(v3, 0)]);
   const withHeader = (change: Partial<Header>): Block => ({ ...block, header: { ...block.header, ...change } });
-  const withBody = (change: Partial<Block>): Block => ({ ...withHeader({ body: bodyRoot({ ...block, ...change }) }), ...change });
+  const withBody = (change: Partial<Block>): Block => ({
+    ...withHeader({ body: bodyRoot({ ...block, ...change }) }),
+    ...change,
+  });
   const cases: [Block, string][] = [
-    [withHeader({ height: 3 }), 'wrongHeight'], [withHeader({ epoch: 1 }), 'wrongEpoch'], [withHeader({ view: 3 }), 'wrongView'],
-    [withHeader({ view: 5 }), 'wrongState'], [withHeader({ view: viewMax }), 'wrongState'],
-    [withHeader({ parent: digest('x') }), 'wrongParent'], [withHeader({ body: digest('x') }), 'wrongBody'],
-    [withHeader({ state: digest('x') }), 'wrongState'], [withHeader({ next: null }), 'wrongNext'],
-    [withHeader({ next: digest('x') }), 'wrongNext'], [withHeader({ memo: 1 } as Partial<Header>), 'malformed'],
-    [{ ...block, transactions: [first] }, 'wrongBody'], [withBody({ transactions: [first] }), 'wrongState'],
-    [withBody({ transactions: [second, first] }), 'nonceAhead'], [withBody({ transactions: [first, first] }), 'staleNonce'],
+    [withHeader({ height: 3 }), 'wrongHeight'],
+    [withHeader({ epoch: 1 }), 'wrongEpoch'],
+    [withHeader({ view: 3 }), 'wrongView'],
+    [withHeader({ view: 5 }), 'wrongState'],
+    [withHeader({ view: viewMax }), 'wrongState'],
+    [withHeader({ parent: digest('x') }), 'wrongParent'],
+    [withHeader({ body: digest('x') }), 'wrongBody'],
+    [withHeader({ state: digest('x') }), 'wrongState'],
+    [withHeader({ next: null }), 'wrongNext'],
+    [withHeader({ next: digest('x') }), 'wrongNext'],
+    [withHeader({ memo: 1 } as Partial<Header>), 'malformed'],
+    [{ ...block, transactions: [first] }, 'wrongBody'],
+    [withBody({ transactions: [first] }), 'wrongState'],
+    [withBody({ transactions: [second, first] }), 'nonceAhead'],
+    [withBody({ transactions: [first, first] }), 'staleNonce'],
     [withBody({ transactions: [{ ...first, action: transfer('bob', 1_000) }] }), 'insufficientFunds'],
-    [withBody({ evidence: [] }), 'wrongState'], [withBody({ evidence: [doubleVote(v3, 0), doubleVote(v3, 0, 2)] }), 'alreadySlashed'],
+    [withBody({ evidence: [] }), 'wrongState'],
+    [withBody({ evidence: [doubleVote(v3, 0), doubleVote(v3, 0, 2)] }), 'alreadySlashed'],
   ];
   expect(cases.map(([altered]) => executeBlock(parent, altered))).toEqual(cases.map(([, refusal]) => ({ refusal })));
   expect(executeBlock(parent, block)).toEqual(executed);
@@ -111,13 +159,16 @@ test('every altered header or body is refused', () => {
 
 test('any action that passes its schema is executed or refused in one word', () => {
   const chain = new TestChain({ balance: `${2n ** 250n}` });
-  fc.assert(fc.property(valuesOf(ActionSchema), (action) => {
-    const transaction = chain.transaction(v2, action);
-    const refusal = admissionRefusal(chain.ledger, transaction);
-    const { block, refused } = buildBlock(chain.ledger, 1, [transaction], []);
-    expect([block.transactions.length, refused[0]?.reason]).toEqual([refusal === undefined ? 1 : 0, refusal]);
-    expect(refusal ?? 'none').toMatch(/^[a-z][A-Za-z]+$/u);
-  }), { numRuns: 100 });
+  fc.assert(
+    fc.property(valuesOf(ActionSchema), (action) => {
+      const transaction = chain.transaction(v2, action);
+      const refusal = admissionRefusal(chain.ledger, transaction);
+      const { block, refused } = buildBlock(chain.ledger, 1, [transaction], []);
+      expect([block.transactions.length, refused[0]?.reason]).toEqual([refusal === undefined ? 1 : 0, refusal]);
+      expect(refusal ?? 'none').toMatch(/^[a-z][A-Za-z]+$/u);
+    }),
+    { numRuns: 100 },
+  );
 });
 
 test('a full state takes no new entry, but tokens still move and stake still leaves', () => {
@@ -131,11 +182,18 @@ test('a full state takes no new entry, but tokens still move and stake still lea
     expect(bytesOf(chain.ledger.state)).toBe(bytes);
   };
   fill(stateLimits.entries);
-  expect([transfer('carol', 1), transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action)))
-    .toEqual(['stateFull', undefined, undefined]);
+  expect(
+    [transfer('carol', 1), transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action)),
+  ).toEqual(['stateFull', undefined, undefined]);
   fill(stateLimits.growth);
-  expect([transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action))).toEqual([undefined, 'stateFull']);
+  expect([transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action))).toEqual([
+    undefined,
+    'stateFull',
+  ]);
   expect(chain.refusal('dora', transfer('bob', 1))).toBeUndefined();
   fill(stateLimits.elections + 1_000);
-  expect(buildBlock(chain.ledger, 3, [], [doubleVote(v3, 0)]).block).toMatchObject({ header: { next: null }, evidence: [{}] });
+  expect(buildBlock(chain.ledger, 3, [], [doubleVote(v3, 0)]).block).toMatchObject({
+    header: { next: null },
+    evidence: [{}],
+  });
 });

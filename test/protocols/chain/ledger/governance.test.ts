@@ -3,14 +3,27 @@ import { describe, expect, test } from 'vitest';
 import type { Unsigned } from '../../../../src/kernel/integers.ts';
 import { parametersKey, proposalKey, stakeKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { councilPlaces, openProposalsMax } from '../../../../src/protocols/chain/ledger/governance.ts';
-import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action, Choice, CouncilOrder } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import {
+  transactionId,
+  type Action,
+  type Choice,
+  type CouncilOrder,
+} from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { digest, stake, TestChain, transfer, unstake, v0, v1, v2, v3 } from './test-chain.ts';
 
 /** The four validators stake 10,000 each, so the quorum is 16,000. */
-const quick = { votingBlocks: 10, lateQuorumBlocks: 4, timelockBlocks: 3, unbondingBlocks: 1, balances: { whale: 900_000 } };
+const quick = {
+  votingBlocks: 10,
+  lateQuorumBlocks: 4,
+  timelockBlocks: 3,
+  unbondingBlocks: 1,
+  balances: { whale: 900_000 },
+};
 
-const motion = (parameter = 'minimumFee', value: Unsigned = 2) => ({ title: 'A change', changes: [{ parameter, value }] });
+const motion = (parameter = 'minimumFee', value: Unsigned = 2) => ({
+  title: 'A change',
+  changes: [{ parameter, value }],
+});
 const propose = (...change: Parameters<typeof motion>): Action => ({ type: 'propose', ...motion(...change) });
 const schedule = (...change: Parameters<typeof motion>): CouncilOrder => ({ type: 'schedule', ...motion(...change) });
 const vote = (proposal: string, choice: Choice = 'for'): Action => ({ type: 'vote', proposal, choice });
@@ -29,12 +42,17 @@ describe('a proposal', () => {
     expect(chain.refusal(v1, vote(id, 'against'))).toBe('alreadyVoted');
     chain.until(10);
     chain.send(v2, vote(id, 'against'));
-    expect([chain.refusal(v3, vote(id)), chain.refusal(v3, vote(digest('x')))]).toEqual(['votingClosed', 'unknownProposal']);
+    expect([chain.refusal(v3, vote(id)), chain.refusal(v3, vote(digest('x')))]).toEqual([
+      'votingClosed',
+      'unknownProposal',
+    ]);
     chain.until(13);
     chain.send(v3, transfer(v0, 1));
     expect(chain.refusal(v3, transfer(v0, 1))).toBe('feeTooLow');
     expect(movesOf(chain)).toEqual(['1 active', '11 queued', '14 executed']);
-    expect(chain.events('parameter-changed')).toMatchObject([{ height: 14, parameter: 'minimumFee', before: 1, value: 2 }]);
+    expect(chain.events('parameter-changed')).toMatchObject([
+      { height: 14, parameter: 'minimumFee', before: 1, value: 2 },
+    ]);
   });
 
   test.each<[Choice[], string, number]>([
@@ -54,8 +72,10 @@ describe('a proposal', () => {
     const chain = new TestChain(quick);
     const { changes } = motion();
     const cases: [Action, string][] = [
-      [propose('constructor'), 'unknownParameter'], [propose('unbondingBlocks'), 'fixedParameter'],
-      [propose('timelockBlocks', 0), 'outOfRange'], [propose('quorumBps', 10_001), 'outOfRange'],
+      [propose('constructor'), 'unknownParameter'],
+      [propose('unbondingBlocks'), 'fixedParameter'],
+      [propose('timelockBlocks', 0), 'outOfRange'],
+      [propose('quorumBps', 10_001), 'outOfRange'],
       [propose('minimumFee', 5_000), 'outOfRange'],
       [{ type: 'propose', title: '', changes: [] }, 'noChanges'],
       [{ type: 'propose', title: '', changes: [...changes, ...changes] }, 'duplicateParameter'],
@@ -86,7 +106,10 @@ describe('attacks', () => {
     chain.send('friend', stake(799_000));
     for (let change = 0; change < 5; change += 1) chain.send('whale', stake(1));
     chain.send('whale', vote(id));
-    expect([chain.events('proposal-voted')[0]!.weight, chain.refusal('friend', vote(id))]).toEqual([800_000, 'noVotingStake']);
+    expect([chain.events('proposal-voted')[0]!.weight, chain.refusal('friend', vote(id))]).toEqual([
+      800_000,
+      'noVotingStake',
+    ]);
     expect(chain.entry(stakeKey(digest('whale'))).past).toHaveLength(2);
   });
 
@@ -102,7 +125,10 @@ describe('attacks', () => {
   });
 
   test('spam needs stake and deposits, is bounded, and cannot block the council', () => {
-    const chain = new TestChain({ ...quick, timelockBlocks: 50, feeTreasuryBps: 0 }, { validator: openProposalsMax + 1 });
+    const chain = new TestChain(
+      { ...quick, timelockBlocks: 50, feeTreasuryBps: 0 },
+      { validator: openProposalsMax + 1 },
+    );
     expect(chain.refusal('whale', propose())).toBe('belowThreshold');
     chain.send(v0, propose());
     expect(chain.refusal(v0, propose('jailBlocks'))).toBe('alreadyProposing');
@@ -118,8 +144,10 @@ describe('attacks', () => {
     const chain = new TestChain(quick);
     const [copy, original] = [chain.transaction(v3, propose()), chain.transaction(v0, propose())];
     chain.block([copy, original, chain.transaction(v1, vote(transactionId(original)))]);
-    expect([copy, original].map((one) => chain.entry(proposalKey(transactionId(one)))))
-      .toMatchObject([{ proposer: digest(v3), poll: { for: 0 } }, { proposer: digest(v0), poll: { for: 10_000 } }]);
+    expect([copy, original].map((one) => chain.entry(proposalKey(transactionId(one))))).toMatchObject([
+      { proposer: digest(v3), poll: { for: 0 } },
+      { proposer: digest(v0), poll: { for: 10_000 } },
+    ]);
   });
 
   test('the council cannot bypass the timelock, and a shorter one does not hurry what is queued', () => {
@@ -145,7 +173,10 @@ describe('the council', () => {
   test('cancels a proposal only while it is queued', () => {
     const { chain, id } = voted(['for', 'for']);
     const cancel = (proposal = id): Action => chain.council({ type: 'cancel', proposal });
-    expect([chain.refusal(v0, cancel()), chain.refusal(v0, cancel(digest('x')))]).toEqual(['notQueued', 'unknownProposal']);
+    expect([chain.refusal(v0, cancel()), chain.refusal(v0, cancel(digest('x')))]).toEqual([
+      'notQueued',
+      'unknownProposal',
+    ]);
     chain.until(13);
     chain.send(v0, cancel());
     chain.until(16);
@@ -155,8 +186,9 @@ describe('the council', () => {
 
   test('needs three different members and its current nonce', () => {
     const chain = new TestChain(quick);
-    expect(['ab', 'aba', 'abz', 'ace'].map((signers) => chain.refusal(v0, chain.council(schedule(), signers))))
-      .toEqual(['tooFewApprovals', 'duplicateSigner', 'notCouncillor', undefined]);
+    expect(['ab', 'aba', 'abz', 'ace'].map((signers) => chain.refusal(v0, chain.council(schedule(), signers)))).toEqual(
+      ['tooFewApprovals', 'duplicateSigner', 'notCouncillor', undefined],
+    );
     expect(chain.refusal(v0, chain.council(schedule('unbondingBlocks')))).toBe('fixedParameter');
     const order = chain.council(schedule());
     chain.send(v0, order);
@@ -166,11 +198,21 @@ describe('the council', () => {
   test('changes its members, but never to an unreachable threshold', () => {
     const chain = new TestChain(quick);
     const members = (letters: string, threshold: number): Action =>
-      chain.council({ type: 'set-members', members: letters.split('').map((one) => digest(`council-${one}`)), threshold });
-    expect([members('ab', 3), members('ab', 0), members('aab', 3)].map((action) => chain.refusal(v0, action)))
-      .toEqual(['unreachableThreshold', 'unreachableThreshold', 'duplicateMember']);
+      chain.council({
+        type: 'set-members',
+        members: letters.split('').map((one) => digest(`council-${one}`)),
+        threshold,
+      });
+    expect([members('ab', 3), members('ab', 0), members('aab', 3)].map((action) => chain.refusal(v0, action))).toEqual([
+      'unreachableThreshold',
+      'unreachableThreshold',
+      'duplicateMember',
+    ]);
     const signedEarlier = chain.council(schedule(), 'abc', 1);
     chain.send(v0, members('bcz', 2));
-    expect([chain.refusal(v0, signedEarlier), chain.refusal(v0, chain.council(schedule(), 'bz'))]).toEqual(['notCouncillor', undefined]);
+    expect([chain.refusal(v0, signedEarlier), chain.refusal(v0, chain.council(schedule(), 'bz'))]).toEqual([
+      'notCouncillor',
+      undefined,
+    ]);
   });
 });

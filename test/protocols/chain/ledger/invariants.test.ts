@@ -6,22 +6,51 @@ import type { Observation, Property } from '../../../../src/kernel/properties.ts
 import { accountKey, stakeKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { auditOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import {
-  locksEndOnce, nothingSpentTwice, oneHeightEverywhere, proposalsFollowRules, slashedOnce, timelockHolds, tokensAddUp,
+  locksEndOnce,
+  nothingSpentTwice,
+  oneHeightEverywhere,
+  proposalsFollowRules,
+  slashedOnce,
+  timelockHolds,
+  tokensAddUp,
 } from '../../../../src/protocols/chain/ledger/invariants.ts';
 import { ledgerProtocol } from '../../../../src/protocols/chain/ledger/protocol.ts';
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import { marketEventWords } from '../../../../src/protocols/market/events.ts';
 import { observed } from '../../../support/observations.ts';
 import {
-  cheque, digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4, violationsOf,
+  cheque,
+  digest,
+  doubleVote,
+  register,
+  stake,
+  TestChain,
+  transfer,
+  unstake,
+  v0,
+  v1,
+  v2,
+  v3,
+  v4,
+  violationsOf,
 } from './test-chain.ts';
 
 /** A history in which everything happens. */
 function story(): TestChain {
-  const chain = new TestChain({
-    validators: 4, setSizeMin: 1, epochBlocks: 4, unbondingBlocks: 6, votingBlocks: 3, lateQuorumBlocks: 3, timelockBlocks: 2,
-    downtimeMissesMax: 0, jailBlocks: 1,
-  }, { validator: 5 });
+  const chain = new TestChain(
+    {
+      validators: 4,
+      setSizeMin: 1,
+      epochBlocks: 4,
+      unbondingBlocks: 6,
+      votingBlocks: 3,
+      lateQuorumBlocks: 3,
+      timelockBlocks: 2,
+      downtimeMissesMax: 0,
+      jailBlocks: 1,
+    },
+    { validator: 5 },
+  );
   const motion = { title: '', changes: [{ parameter: 'blockReward', value: 7 }] };
   chain.send(v0, transfer(v1, 5));
   chain.send(v3, unstake(10_000));
@@ -29,9 +58,14 @@ function story(): TestChain {
   const proposal = chain.send(v0, { type: 'propose', ...motion });
   for (const node of [v0, v1]) chain.send(node, { type: 'vote', proposal, choice: 'for' });
   chain.send(v1, { type: 'propose', ...motion });
-  chain.send(v0, chain.council({ type: 'cancel', proposal: chain.send(v0, chain.council({ type: 'schedule', ...motion })) }));
+  chain.send(
+    v0,
+    chain.council({ type: 'cancel', proposal: chain.send(v0, chain.council({ type: 'schedule', ...motion })) }),
+  );
   const model = digest('model');
-  const [job] = [1, 2].map(() => chain.send(v0, { type: 'post-job', model, rounds: 1, reward: 10, deadline: 15 })) as [string];
+  const [job] = [1, 2].map(() => chain.send(v0, { type: 'post-job', model, rounds: 1, reward: 10, deadline: 15 })) as [
+    string,
+  ];
   chain.send(v1, { type: 'contribute', job, round: 1, base: model, update: model, samples: 1 });
   chain.send(v0, { type: 'close-round', job, round: 1, model, accepted: [digest(v1)] });
   chain.send(v4, stake(1_000));
@@ -55,28 +89,48 @@ test('the story fulfils every phrase, and makes every kind of event of a block w
 });
 
 test('validators may stop within a block, skip heights, and repeat them in any order', () => {
-  const parts = fc.array(fc.tuple(fc.nat(chain.height), fc.nat(20), fc.constantFrom(v0, v1)), { maxLength: 60, size: 'max' });
-  fc.assert(fc.property(parts, (chosen) => {
-    const seen = chosen.flatMap(([height, count, node]) =>
-      history.filter(({ data }) => data['height'] === height).slice(0, count).map((one) => ({ ...one, node })));
-    expect(ledgerProtocol.invariants.flatMap((property) => violationsOf(property, seen))).toEqual([]);
-  }), { numRuns: 40 });
+  const parts = fc.array(fc.tuple(fc.nat(chain.height), fc.nat(20), fc.constantFrom(v0, v1)), {
+    maxLength: 60,
+    size: 'max',
+  });
+  fc.assert(
+    fc.property(parts, (chosen) => {
+      const seen = chosen.flatMap(([height, count, node]) =>
+        history
+          .filter(({ data }) => data['height'] === height)
+          .slice(0, count)
+          .map((one) => ({ ...one, node })),
+      );
+      expect(ledgerProtocol.invariants.flatMap((property) => violationsOf(property, seen))).toEqual([]);
+    }),
+    { numRuns: 40 },
+  );
 });
 
 type Plant = () => readonly Observation[];
 
 const find = (kind: string, where: ValueMap): Observation =>
-  history.find((one) => one.kind === kind && Object.entries(where).every(([field, value]) => one.data[field] === value))!;
+  history.find(
+    (one) => one.kind === kind && Object.entries(where).every(([field, value]) => one.data[field] === value),
+  )!;
 const altered = (one: Observation, change: ValueMap): Observation => ({ ...one, data: { ...one.data, ...change } });
-const changed = (kind: string, where: ValueMap, change: ValueMap): Plant => () =>
-  history.map((one) => (one === find(kind, where) ? altered(one, change) : one));
-const again = (kind: string, where: ValueMap = {}, change: ValueMap = { height: 99 }): Plant => () =>
-  [...history, { ...altered(find(kind, where), change), node: v1, sequence: history.length }];
-const without = (kind: string, where: ValueMap): Plant => () => history.filter((one) => one !== find(kind, where));
-const audited = (key: string, change: ValueMap): Plant => () => {
-  const state = withChanges(chain.ledger.state, [[key, { ...(chain.entry(key) as ValueMap), ...change }]]);
-  return [observed(0, v0, 'ledger-audited', { ...auditOf({ ...chain.ledger, state }).data, height: chain.height })];
-};
+const changed =
+  (kind: string, where: ValueMap, change: ValueMap): Plant =>
+  () =>
+    history.map((one) => (one === find(kind, where) ? altered(one, change) : one));
+const again =
+  (kind: string, where: ValueMap = {}, change: ValueMap = { height: 99 }): Plant =>
+  () => [...history, { ...altered(find(kind, where), change), node: v1, sequence: history.length }];
+const without =
+  (kind: string, where: ValueMap): Plant =>
+  () =>
+    history.filter((one) => one !== find(kind, where));
+const audited =
+  (key: string, change: ValueMap): Plant =>
+  () => {
+    const state = withChanges(chain.ledger.state, [[key, { ...(chain.entry(key) as ValueMap), ...change }]]);
+    return [observed(0, v0, 'ledger-audited', { ...auditOf({ ...chain.ledger, state }).data, height: chain.height })];
+  };
 
 const decided = { from: 'active', to: 'queued' };
 const poll = find('proposal-moved', decided).data['poll'] as ValueMap;
@@ -96,15 +150,31 @@ test.each<[string, Property, Plant]>([
   ['held 10000, and gave 10500', locksEndOnce, changed('lock-ended', { purpose: 'unbonding' }, { returned: 10_000 })],
   ['before it was opened', locksEndOnce, changed('lock-ended', {}, { height: 0 })],
   ['have not ended', locksEndOnce, audited(stakeKey(digest(v0)), stuck)],
-  ['twice for double votes', slashedOnce, again('validator-slashed', { offence: 'doubleVote' }, { height: 99, view: 9 })],
+  [
+    'twice for double votes',
+    slashedOnce,
+    again('validator-slashed', { offence: 'doubleVote' }, { height: 99, view: 9 }),
+  ],
   ['twice for one downtime', slashedOnce, again('validator-slashed', { offence: 'downtime' })],
-  ['owed 500 and held 10000, but lost 0', slashedOnce, changed('validator-slashed', { offence: 'doubleVote' }, { amount: 0 })],
+  [
+    'owed 500 and held 10000, but lost 0',
+    slashedOnce,
+    changed('validator-slashed', { offence: 'doubleVote' }, { amount: 0 }),
+  ],
   ['differ on how', oneHeightEverywhere, again('parameter-changed')],
   ['different parameters', oneHeightEverywhere, again('ledger-audited', {}, { parameters: digest('others') })],
   ['from active to executed', proposalsFollowRules, changed('proposal-moved', decided, { to: 'executed' })],
   ['left the state queued twice', proposalsFollowRules, again('proposal-moved', { to: 'executed' })],
-  ['against its votes', proposalsFollowRules, changed('proposal-moved', decided, { poll: { ...poll, against: poll['for']! } })],
-  ['changed during its vote', proposalsFollowRules, changed('proposal-moved', decided, { poll: { ...poll, quorum: 1 } })],
+  [
+    'against its votes',
+    proposalsFollowRules,
+    changed('proposal-moved', decided, { poll: { ...poll, against: poll['for']! } }),
+  ],
+  [
+    'changed during its vote',
+    proposalsFollowRules,
+    changed('proposal-moved', decided, { poll: { ...poll, quorum: 1 } }),
+  ],
   ['its deadline was', proposalsFollowRules, changed('proposal-moved', decided, { height: 5 })],
   ['not in the past', proposalsFollowRules, changed('proposal-moved', { to: 'active' }, { height: 3 })],
   ['queued without the council', proposalsFollowRules, without('council-acted', { order: 'schedule' })],

@@ -1,26 +1,58 @@
 /** Training jobs, and the reputation that their pay earns. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fromBigInt } from '../../../../src/kernel/integers.ts';
-import type { Unsigned } from '../../../../src/kernel/integers.ts';
-import { contributionsKey, jobKey, parametersKey, reputationKey, roundKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
-import { contributionsMax, deadlinesMax, jobBlocksMax, roundEvidence, roundsKept } from '../../../../src/protocols/chain/ledger/jobs.ts';
+import { fromBigInt, type Unsigned } from '../../../../src/kernel/integers.ts';
+import {
+  contributionsKey,
+  jobKey,
+  parametersKey,
+  reputationKey,
+  roundKey,
+  supplyKey,
+} from '../../../../src/protocols/chain/ledger/entries.ts';
+import {
+  contributionsMax,
+  deadlinesMax,
+  jobBlocksMax,
+  roundEvidence,
+  roundsKept,
+} from '../../../../src/protocols/chain/ledger/jobs.ts';
 import { decayed } from '../../../../src/protocols/chain/ledger/reputation.ts';
-import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { transactionId, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { digest, doubleVote, TestChain, v0 } from './test-chain.ts';
 
 const people = { balances: { sponsor: 10_000, ann: 100, ben: 100, stranger: 100 } };
 const model = (round: number): string => digest(`model ${round}`);
-const post = (rounds: number, reward: Unsigned, deadline = 10): Action => ({ type: 'post-job', model: model(0), rounds, reward, deadline });
-const contribute = (job: string, round: number, samples = 1, base = model(round - 1)): Action =>
-  ({ type: 'contribute', job, round, base, update: digest(`update ${samples}`), samples });
-const close = (job: string, round: number, ...names: string[]): Action =>
-  ({ type: 'close-round', job, round, model: model(round), accepted: names.map(digest) });
+const post = (rounds: number, reward: Unsigned, deadline = 10): Action => ({
+  type: 'post-job',
+  model: model(0),
+  rounds,
+  reward,
+  deadline,
+});
+const contribute = (job: string, round: number, samples = 1, base = model(round - 1)): Action => ({
+  type: 'contribute',
+  job,
+  round,
+  base,
+  update: digest(`update ${samples}`),
+  samples,
+});
+const close = (job: string, round: number, ...names: string[]): Action => ({
+  type: 'close-round',
+  job,
+  round,
+  model: model(round),
+  accepted: names.map(digest),
+});
 
 const playRound = (chain: TestChain, job: string, round: number, name = 'ann') =>
-  expect(chain.block([chain.transaction(name, contribute(job, round)), chain.transaction('sponsor', close(job, round, name))]).refused)
-    .toEqual([]);
+  expect(
+    chain.block([
+      chain.transaction(name, contribute(job, round)),
+      chain.transaction('sponsor', close(job, round, name)),
+    ]).refused,
+  ).toEqual([]);
 
 describe('a job', () => {
   test('pays the accepted contributors by samples, and records the model with its evidence', () => {
@@ -35,7 +67,14 @@ describe('a job', () => {
     const { contributors, evidence, base } = chain.entry(roundKey(job, 1));
     expect(contributors.map(({ account }) => account)).toEqual([digest('ann'), digest('ben')].sort());
     expect([base, evidence]).toEqual([model(0), roundEvidence(job, 1, base, contributors)]);
-    expect(roundEvidence(job, 1, base, contributors.map((one) => ({ ...one, samples: 15 })))).not.toBe(evidence);
+    expect(
+      roundEvidence(
+        job,
+        1,
+        base,
+        contributors.map((one) => ({ ...one, samples: 15 })),
+      ),
+    ).not.toBe(evidence);
     expect(chain.refusal('sponsor', close(job, 2, 'stranger'))).toBe('unknownContribution');
     playRound(chain, job, 2);
     chain.until(11);
@@ -57,21 +96,31 @@ describe('a job', () => {
     const job = chain.send('sponsor', post(2, 100));
     chain.send('ann', contribute(job, 1));
     const cases: [string, Action, string][] = [
-      ['sponsor', post(1, 0), 'zeroAmount'], ['sponsor', post(100, 100), 'insufficientFunds'], ['sponsor', post(1, 1, 3), 'deadlinePassed'],
-      ['sponsor', post(1, 1, jobBlocksMax + 4), 'deadlineTooFar'], ['ben', contribute(digest('x'), 1), 'unknownJob'],
-      ['ben', contribute(job, 2), 'wrongRound'], ['ben', contribute(job, 1, 1, model(7)), 'wrongBase'],
-      ['ann', contribute(job, 1, 2), 'alreadyContributed'], ['ann', close(job, 1, 'ann'), 'notSponsor'],
-      ['sponsor', close(job, 2, 'ann'), 'wrongRound'], ['sponsor', close(job, 1), 'noContributors'],
-      ['sponsor', close(job, 1, 'ann', 'ann'), 'duplicateContributor'], ['sponsor', close(job, 1, 'ann', 'ben'), 'unknownContribution'],
+      ['sponsor', post(1, 0), 'zeroAmount'],
+      ['sponsor', post(100, 100), 'insufficientFunds'],
+      ['sponsor', post(1, 1, 3), 'deadlinePassed'],
+      ['sponsor', post(1, 1, jobBlocksMax + 4), 'deadlineTooFar'],
+      ['ben', contribute(digest('x'), 1), 'unknownJob'],
+      ['ben', contribute(job, 2), 'wrongRound'],
+      ['ben', contribute(job, 1, 1, model(7)), 'wrongBase'],
+      ['ann', contribute(job, 1, 2), 'alreadyContributed'],
+      ['ann', close(job, 1, 'ann'), 'notSponsor'],
+      ['sponsor', close(job, 2, 'ann'), 'wrongRound'],
+      ['sponsor', close(job, 1), 'noContributors'],
+      ['sponsor', close(job, 1, 'ann', 'ann'), 'duplicateContributor'],
+      ['sponsor', close(job, 1, 'ann', 'ben'), 'unknownContribution'],
     ];
     expect(cases.map(([name, action]) => chain.refusal(name, action))).toEqual(cases.map((one) => one[2]));
   });
 
   test('bounds the jobs of a deadline and the contributions of an account', () => {
     const chain = new TestChain(people);
-    const posts = Array.from({ length: deadlinesMax + 1 }, (_, ahead) => chain.transaction('sponsor', post(1, 1, 3), ahead));
+    const posts = Array.from({ length: deadlinesMax + 1 }, (_, ahead) =>
+      chain.transaction('sponsor', post(1, 1, 3), ahead),
+    );
     expect(chain.block(posts).refused).toMatchObject([{ reason: 'deadlineCrowded' }]);
-    const offers = posts.slice(0, contributionsMax + 1)
+    const offers = posts
+      .slice(0, contributionsMax + 1)
       .map((one, ahead) => chain.transaction('ann', contribute(transactionId(one), 1), ahead));
     expect(chain.block(offers).refused).toMatchObject([{ reason: 'tooManyContributions' }]);
     chain.send('ann', contribute(chain.send('sponsor', post(1, 1)), 1));
@@ -91,15 +140,21 @@ describe('reputation', () => {
   const day = 10_000;
   const parameters = new TestChain().entry(parametersKey);
 
-  test.each([[10, 980], [499.9, 2], [500, 0]])('of 1,000 is after %d periods %i', (days, score) => {
+  test.each([
+    [10, 980],
+    [499.9, 2],
+    [500, 0],
+  ])('of 1,000 is after %d periods %i', (days, score) => {
     expect(decayed({ score: 1_000, at: 0 }, Math.round(days * day), parameters).score).toBe(score);
   });
 
   test('decays alike in one step or in many', () => {
-    fc.assert(fc.property(fc.nat(1_000), fc.nat(day), fc.array(fc.nat(20 * day)), (score, at, steps) => {
-      const stepped = steps.reduce((entry, step) => decayed(entry, entry.at + step, parameters), { score, at });
-      expect(stepped).toEqual(decayed({ score, at }, stepped.at, parameters));
-    }));
+    fc.assert(
+      fc.property(fc.nat(1_000), fc.nat(day), fc.array(fc.nat(20 * day)), (score, at, steps) => {
+        const stepped = steps.reduce((entry, step) => decayed(entry, entry.at + step, parameters), { score, at });
+        expect(stepped).toEqual(decayed({ score, at }, stepped.at, parameters));
+      }),
+    );
   });
 
   test('decays although its account is paid more often than once a period', () => {
@@ -110,7 +165,10 @@ describe('reputation', () => {
   });
 
   test.each([
-    [10n ** 18n - 1n, 25], [10n ** 18n, 50], [10n ** 19n - 1n, 50], [10n ** 19n, 100],
+    [10n ** 18n - 1n, 25],
+    [10n ** 18n, 50],
+    [10n ** 19n - 1n, 50],
+    [10n ** 19n, 100],
   ])('rises for a pay of %s by %i', (pay, score) => {
     const chain = new TestChain({ balances: { sponsor: `${10n ** 20n}` }, reputationTier: `${10n ** 18n}` });
     playRound(chain, chain.send('sponsor', post(1, fromBigInt(pay)!)), 1, v0);

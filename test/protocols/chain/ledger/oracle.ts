@@ -1,12 +1,13 @@
-/** Keeps the books of a chain in the plainest way: from its blocks, with the whole history, and without the ledger's code. */
+/**
+ * Keeps the books of a chain in the plainest way: from its blocks, with the whole history, and without the ledger's
+ * code.
+ */
 import { toBigInt as big } from '../../../../src/kernel/integers.ts';
 import type { Block, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import type { GenesisPlan } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import type { ParameterChange, Parameters } from '../../../../src/protocols/chain/ledger/parameters.ts';
-import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import { leaderOf } from '../../../../src/protocols/chain/simplex/votes.ts';
-import type { Member, ValidatorSet } from '../../../../src/protocols/chain/simplex/votes.ts';
+import { transactionId, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { leaderOf, type Member, type ValidatorSet } from '../../../../src/protocols/chain/simplex/votes.ts';
 import { digest } from './test-chain.ts';
 
 type Amounts = Record<string, bigint>;
@@ -45,21 +46,43 @@ export class Oracle {
 
   get locked(): bigint {
     return sum([
-      ...Object.values(this.bonded), ...this.unbonding.map(({ amount }) => amount),
-      ...[...this.#jobs.values()].map(({ escrow }) => escrow), ...[...this.#polls.values()].map(({ deposit }) => deposit),
+      ...Object.values(this.bonded),
+      ...this.unbonding.map(({ amount }) => amount),
+      ...[...this.#jobs.values()].map(({ escrow }) => escrow),
+      ...[...this.#polls.values()].map(({ deposit }) => deposit),
     ]);
   }
 
   /** It is told who was jailed, and whether an election had a candidate. */
-  apply({ set }: Ledger, { header, transactions, evidence }: Block, jailed: readonly string[], hasCandidate: boolean): void {
-    const { doubleVoteSlashBps, downtimeSlashBps, feeBurnBps, feeTreasuryBps, blockReward, epochBlocks, unbondingBlocks } = this.parameters;
+  apply(
+    { set }: Ledger,
+    { header, transactions, evidence }: Block,
+    jailed: readonly string[],
+    hasCandidate: boolean,
+  ): void {
+    const {
+      doubleVoteSlashBps,
+      downtimeSlashBps,
+      feeBurnBps,
+      feeTreasuryBps,
+      blockReward,
+      epochBlocks,
+      unbondingBlocks,
+    } = this.parameters;
     const stakes = { ...this.bonded };
     this.#height = header.height;
     this.#sets[set.epoch] = set;
     for (const { key, first } of evidence) {
-      this.#slash(this.#sets[first.ballot.epoch]!.members.find((member) => member.key === key)!, doubleVoteSlashBps);
+      this.#slash(
+        this.#sets[first.ballot.epoch]!.members.find((member) => member.key === key)!,
+        doubleVoteSlashBps,
+      );
     }
-    for (const account of jailed) this.#slash(set.members.find((member) => member.account === account)!, downtimeSlashBps);
+    for (const account of jailed)
+      this.#slash(
+        set.members.find((member) => member.account === account)!,
+        downtimeSlashBps,
+      );
     for (const transaction of transactions) {
       add(this.free, transaction.from, -big(transaction.fee));
       this.#moveTokens(transaction.from, transactionId(transaction), transaction.action);
@@ -74,7 +97,8 @@ export class Oracle {
     add(this.free, set.members[leaderOf(set, header.view)]!.account, fees - burned - kept + big(blockReward));
     const isElection = header.height % epochBlocks === 0 && hasCandidate;
     for (const one of this.unbonding) {
-      if (isElection || !set.members.some(({ account }) => account === one.account)) one.until ??= header.height + unbondingBlocks;
+      if (isElection || !set.members.some(({ account }) => account === one.account))
+        one.until ??= header.height + unbondingBlocks;
     }
     this.#endLocks();
   }
@@ -94,7 +118,11 @@ export class Oracle {
   #moveTokens(from: string, id: string, action: Action): void {
     if (action.type === 'transfer' || action.type === 'stake') {
       add(this.free, from, -big(action.amount));
-      add(action.type === 'stake' ? this.bonded : this.free, action.type === 'stake' ? from : action.to, big(action.amount));
+      add(
+        action.type === 'stake' ? this.bonded : this.free,
+        action.type === 'stake' ? from : action.to,
+        big(action.amount),
+      );
     } else if (action.type === 'unstake') {
       add(this.bonded, from, -big(action.amount));
       this.unbonding.push({ account: from, amount: big(action.amount), until: null });
@@ -128,8 +156,12 @@ export class Oracle {
       add(this.free, from, -big(proposalDeposit));
       this.#motions.set(id, { changes: action.changes, at: null });
       this.#polls.set(id, {
-        proposer: from, deposit: big(proposalDeposit), stakes, quorum: bps(sum(Object.values(stakes)), quorumBps) || 1n,
-        deadline: this.#height + votingBlocks, votes: { for: 0n, against: 0n, abstain: 0n },
+        proposer: from,
+        deposit: big(proposalDeposit),
+        stakes,
+        quorum: bps(sum(Object.values(stakes)), quorumBps) || 1n,
+        deadline: this.#height + votingBlocks,
+        votes: { for: 0n, against: 0n, abstain: 0n },
       });
     } else if (action.type === 'vote') {
       const poll = this.#polls.get(action.proposal)!;
@@ -161,7 +193,8 @@ export class Oracle {
       if (hasPassed) this.#motions.get(id)!.at = height + this.parameters.timelockBlocks;
     }
     for (const { changes, at } of this.#motions.values()) {
-      if (at === height) for (const { parameter, value } of changes) this.parameters = { ...this.parameters, [parameter]: value };
+      if (at === height)
+        for (const { parameter, value } of changes) this.parameters = { ...this.parameters, [parameter]: value };
     }
   }
 }

@@ -1,4 +1,6 @@
-/** In random histories the ledger and an oracle keep the same books, builder and executor agree, and no invariant fails. */
+/**
+ * In random histories the ledger and an oracle keep the same books, builder and executor agree, and no invariant fails.
+ */
 import { expect, test } from 'vitest';
 import { actionTypes, checkHistories } from './histories.ts';
 

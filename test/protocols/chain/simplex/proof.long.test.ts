@@ -1,4 +1,7 @@
-/** The larger checks of examples/simplex.ts. docs/systems/chain/consensus.md has the command that visits three views whole. */
+/**
+ * The larger checks of examples/simplex.ts. docs/systems/chain/consensus.md has the command that visits three views
+ * whole.
+ */
 import { expect, it } from 'vitest';
 import { checkSimplex, simplexModel } from '../../../support/simplex-check.ts';
 

@@ -22,7 +22,9 @@ describe('the check finds', () => {
     const { broken, path } = checkSimplex({ plant: 'nullifies-after-finalizing', states: 'whole' });
     expect(broken).toBe('a finalized view is never nullified');
     expect(path).toHaveLength(6);
-    expect(path).toContainEqual(expect.stringMatching(/handles the timer of the view before, and votes to nullify view 1$/u));
+    expect(path).toContainEqual(
+      expect.stringMatching(/handles the timer of the view before, and votes to nullify view 1$/u),
+    );
   });
 
   it.each([

@@ -4,7 +4,10 @@ import { expect } from 'vitest';
 import { planText } from '../../../../src/protocols/inference/placement/plans.ts';
 import { Network, second, server } from './network.ts';
 
-const machine = fc.record({ holds: fc.integer({ min: 0, max: 6 }), flopsPerSecond: fc.integer({ min: 1e7, max: 1e9 }) });
+const machine = fc.record({
+  holds: fc.integer({ min: 0, max: 6 }),
+  flopsPerSecond: fc.integer({ min: 1e7, max: 1e9 }),
+});
 
 export const histories = fc.record({
   layers: fc.integer({ min: 3, max: 12 }),
@@ -12,7 +15,12 @@ export const histories = fc.record({
   first: fc.array(machine, { minLength: 2, maxLength: 5 }),
   /** Each starts a server, or kills it if it runs. Server 0 has the weights, and stays. */
   changes: fc.array(
-    fc.record({ afterUs: fc.nat(2 * second), index: fc.integer({ min: 1, max: 4 }), how: fc.constantFrom('loudly', 'silently'), machine }),
+    fc.record({
+      afterUs: fc.nat(2 * second),
+      index: fc.integer({ min: 1, max: 4 }),
+      how: fc.constantFrom('loudly', 'silently'),
+      machine,
+    }),
     { maxLength: 5 },
   ),
   delaysUs: fc.array(fc.nat(300_000), { minLength: 7, maxLength: 7 }),
@@ -37,7 +45,8 @@ export function restsAfter({ layers, replicas, first, changes, delaysUs }: Histo
   }
   const states = [...network.servers.values()];
   const served = states.flatMap(({ setup, serving }) => (serving === null ? [] : [{ server: setup.self, ...serving }]));
-  for (const { plan } of states) expect(planText(plan)).toBe(planText(served.toSorted((a, b) => a.server.localeCompare(b.server))));
+  for (const { plan } of states)
+    expect(planText(plan)).toBe(planText(served.toSorted((a, b) => a.server.localeCompare(b.server))));
   const room = states.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
   expect(Math.min(...network.holders()) > 0).toBe(room >= states[0]!.setup.costs.memoryBytes[layers]!);
 }

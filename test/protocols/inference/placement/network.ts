@@ -1,25 +1,33 @@
-/** Real placement modules on ordered links with a virtual clock. Tasks take time by a server's speed, and compute nothing. */
+/**
+ * Real placement modules on ordered links with a virtual clock. Tasks take time by a server's speed, and compute
+ * nothing.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { plainDevice } from '../../../../src/kernel/device.ts';
-import type { DeviceReading } from '../../../../src/kernel/device.ts';
-import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import type { NodeId } from '../../../../src/kernel/ids.ts';
+import { plainDevice, type DeviceReading } from '../../../../src/kernel/device.ts';
+import { makeNodeId, type NodeId } from '../../../../src/kernel/ids.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import type { Manifest } from '../../../../src/ml/transformer/manifest.ts';
 import type { LoadInput } from '../../../../src/ml/transformer/task-inputs.ts';
 import { DevicePolicyWords } from '../../../../src/protocols/device-policy/options.ts';
 import { placementInvariants } from '../../../../src/protocols/inference/placement/invariants.ts';
-import { placementMessages } from '../../../../src/protocols/inference/placement/messages.ts';
-import type { PlacementMessage } from '../../../../src/protocols/inference/placement/messages.ts';
-import { placementSection } from '../../../../src/protocols/inference/placement/options.ts';
-import type { PlacementOptions } from '../../../../src/protocols/inference/placement/options.ts';
-import { servedSpan, startPlacement, stepPlacement } from '../../../../src/protocols/inference/placement/placement.ts';
-import type { PlacementInput } from '../../../../src/protocols/inference/placement/placement.ts';
+import { placementMessages, type PlacementMessage } from '../../../../src/protocols/inference/placement/messages.ts';
+import { placementSection, type PlacementOptions } from '../../../../src/protocols/inference/placement/options.ts';
+import {
+  servedSpan,
+  startPlacement,
+  stepPlacement,
+  type PlacementInput,
+} from '../../../../src/protocols/inference/placement/placement.ts';
 import { includes, layerCostsOf } from '../../../../src/protocols/inference/placement/spans.ts';
 import type { Placement } from '../../../../src/protocols/inference/placement/state.ts';
-import { startWatch, stepWatch } from '../../../../src/protocols/inference/placement/view.ts';
-import type { PlacementCommand, Watch, WatchSetup } from '../../../../src/protocols/inference/placement/view.ts';
+import {
+  startWatch,
+  stepWatch,
+  type PlacementCommand,
+  type Watch,
+  type WatchSetup,
+} from '../../../../src/protocols/inference/placement/view.ts';
 
 export const second = 1_000_000;
 /** What every layer needs. */
@@ -30,10 +38,22 @@ export const digest = (number: number): string => String(number).padStart(64, '0
 
 export function manifestOf(layers: number): Manifest {
   const shape = {
-    family: 'gpt2', blocks: layers - 2, width: 64, heads: 4, keyValueHeads: 4, headWidth: 16, hiddenWidth: 128, vocabulary: 512,
-    contextTokens: 64, normEpsilon: 1e-5, rotaryFrequencies: [], isHeadTied: false,
+    family: 'gpt2',
+    blocks: layers - 2,
+    width: 64,
+    heads: 4,
+    keyValueHeads: 4,
+    headWidth: 16,
+    hiddenWidth: 128,
+    vocabulary: 512,
+    contextTokens: 64,
+    normEpsilon: 1e-5,
+    rotaryFrequencies: [],
+    isHeadTied: false,
   } as const;
-  const pieces = Array.from({ length: layers }, (_, layer) => [0, 1].map((half) => ({ sha256: digest(2 * layer + half), bytes: 512 })));
+  const pieces = Array.from({ length: layers }, (_, layer) =>
+    [0, 1].map((half) => ({ sha256: digest(2 * layer + half), bytes: 512 })),
+  );
   return { digest: digest(999), shape, precision: 'float32', layers: pieces, endTokens: [] };
 }
 
@@ -67,7 +87,12 @@ export class Network {
   constructor(layers: number, known: number, words: ValueMap = {}) {
     const manifest = manifestOf(layers);
     const options = Schema.decodeUnknownSync(placementSection.schema)(words) as PlacementOptions;
-    this.#setup = { manifest, options, costs: layerCostsOf(manifest, 0), servers: Array.from({ length: known }, (_, at) => server(at)) };
+    this.#setup = {
+      manifest,
+      options,
+      costs: layerCostsOf(manifest, 0),
+      servers: Array.from({ length: known }, (_, at) => server(at)),
+    };
     this.watch = startWatch({ ...this.#setup, self: client });
     this.#beat(client, 0);
   }
@@ -79,10 +104,18 @@ export class Network {
   }
 
   start(index: number, machine: Machine): void {
-    const [self, incarnation] = [server(index), this.#incarnations += 1];
+    const [self, incarnation] = [server(index), (this.#incarnations += 1)];
     const devicePolicy = Schema.decodeUnknownSync(DevicePolicyWords)({});
     this.#machines.set(self, machine);
-    const setup = { ...this.#setup, self, incarnation, clients: [client], hasAllWeights: index === 0, cacheTokens: 0, devicePolicy };
+    const setup = {
+      ...this.#setup,
+      self,
+      incarnation,
+      clients: [client],
+      hasAllWeights: index === 0,
+      cacheTokens: 0,
+      devicePolicy,
+    };
     this.servers.set(self, startPlacement(setup));
     this.#observe(self, 'world-restored', {});
     this.#beat(self, incarnation);
@@ -166,7 +199,8 @@ export class Network {
     this.#agenda.splice(this.#agenda.findLastIndex((one) => one.at <= at) + 1, 0, { at, run });
   }
 
-  #isAlive = (node: NodeId, incarnation: number): boolean => node === client || this.servers.get(node)?.setup.incarnation === incarnation;
+  #isAlive = (node: NodeId, incarnation: number): boolean =>
+    node === client || this.servers.get(node)?.setup.incarnation === incarnation;
 
   #beat(node: NodeId, incarnation: number): void {
     if (!this.#isAlive(node, incarnation)) return;
@@ -181,7 +215,8 @@ export class Network {
   }
 
   #send(from: NodeId, to: NodeId, honest: PlacementMessage): void {
-    if (!placementMessages.find(({ kind }) => kind === honest.kind)!.accepts(honest)) throw new Error(`invalid: ${JSON.stringify(honest)}`);
+    if (!placementMessages.find(({ kind }) => kind === honest.kind)!.accepts(honest))
+      throw new Error(`invalid: ${JSON.stringify(honest)}`);
     const message = this.tamper(from, honest);
     if (message === null) return;
     this.sent.push({ from, to, message });
@@ -190,12 +225,20 @@ export class Network {
 
   #compute(node: NodeId, task: string, key: string, { span }: Partial<LoadInput>): void {
     const { flopsPerSecond = 1e9, failsToLoad } = this.#machines.get(node)!;
-    const { setup: { incarnation }, pieces } = this.servers.get(node)!;
-    if (span?.layers.flat().some(({ blob }) => !(blob in pieces))) throw new Error(`${node} loads weights that it lacks`);
+    const {
+      setup: { incarnation },
+      pieces,
+    } = this.servers.get(node)!;
+    if (span?.layers.flat().some(({ blob }) => !(blob in pieces)))
+      throw new Error(`${node} loads weights that it lacks`);
     const reason = failsToLoad?.(span?.layers.length ?? 1);
-    const answer: PlacementInput = reason === undefined
-      ? { type: 'computed', task, key, result: { flops: 1e6 } }
-      : { type: 'computeFailed', task, key, reason };
-    this.#at(this.now + Math.round(1e12 / flopsPerSecond), () => void (this.#isAlive(node, incarnation) && this.give(node, answer)));
+    const answer: PlacementInput =
+      reason === undefined
+        ? { type: 'computed', task, key, result: { flops: 1e6 } }
+        : { type: 'computeFailed', task, key, reason };
+    this.#at(
+      this.now + Math.round(1e12 / flopsPerSecond),
+      () => void (this.#isAlive(node, incarnation) && this.give(node, answer)),
+    );
   }
 }

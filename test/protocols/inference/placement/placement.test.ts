@@ -19,12 +19,19 @@ describe('dividing a model', () => {
   });
 
   it('covers every layer, and then gives each three holders', () => {
-    expect(Network.of(6, [3, 3, 2, 2, 2, 6]).run(5 * second).holders()).toEqual([3, 3, 3, 3, 3, 3]);
+    expect(
+      Network.of(6, [3, 3, 2, 2, 2, 6])
+        .run(5 * second)
+        .holders(),
+    ).toEqual([3, 3, 3, 3, 3, 3]);
   });
 
   it('measures speed and round trips, and a newcomer goes where the model is slowest', () => {
     const network = Network.of(6, [3, { holds: 3, flopsPerSecond: 2e6 }], { replicas: 1 }).run(3 * second);
-    expect(network.watch.view[server(1)]).toMatchObject({ roundTripUs: 20_000, offer: { flopsPerSecond: 2e6, roundTripUs: 20_000 } });
+    expect(network.watch.view[server(1)]).toMatchObject({
+      roundTripUs: 20_000,
+      offer: { flopsPerSecond: 2e6, roundTripUs: 20_000 },
+    });
     const slowSpan = network.spanOf(1);
     network.start(2, { holds: 3 });
     expect(network.run(3 * second).spanOf(2)).toBe(slowSpan);
@@ -34,7 +41,9 @@ describe('dividing a model', () => {
     const network = new Network(3, 2);
     network.delayUs = () => 10_000 + (network.sent.at(-1)!.message.kind === 'WeightsGiven' ? 64_000 : 0);
     for (const index of [0, 1]) network.start(index, { holds: 3 });
-    expect(Object.values(network.run(second).watch.view).map(({ offer }) => offer.bitsPerSecond)).toEqual([64_000, 64_000]);
+    expect(Object.values(network.run(second).watch.view).map(({ offer }) => offer.bitsPerSecond)).toEqual([
+      64_000, 64_000,
+    ]);
   });
 
   it('keeps a pinned server where it is, and fills the rest', () => {
@@ -51,7 +60,9 @@ describe('dividing a model', () => {
   });
 
   it('leaves no layer unserved while servers make room for better spans', () => {
-    const network = Network.of(6, [3, 3], { servers: { [server(3)]: { layers: [0, 3] }, [server(4)]: { layers: [0, 3] } } });
+    const network = Network.of(6, [3, 3], {
+      servers: { [server(3)]: { layers: [0, 3] }, [server(4)]: { layers: [0, 3] } },
+    });
     network.run(3 * second);
     const before = [0, 1].map(network.spanOf);
     for (const index of [3, 4]) network.start(index, { holds: 3 });
@@ -61,9 +72,15 @@ describe('dividing a model', () => {
 });
 
 describe('holes', () => {
-  it.each([['loudly', 0.3], ['silently', 4.3]] as const)('a server that dies %s is replaced within %f s', (how, seconds) => {
+  it.each([
+    ['loudly', 0.3],
+    ['silently', 4.3],
+  ] as const)('a server that dies %s is replaced within %f s', (how, seconds) => {
     const network = Network.of(9, [3, 3, 3, 3]).run(3 * second);
-    network.kill([1, 2, 3].find((index) => fewest(network, server(index)) === 0)!, how);
+    network.kill(
+      [1, 2, 3].find((index) => fewest(network, server(index)) === 0)!,
+      how,
+    );
     expect(network.run(seconds * second).holders()).toEqual([1, 1, 1, 1, 1, 1, 1, 1, 1]);
     expect(network.seen('layers-served').filter(({ at, to }) => Number(at) > 3 * second && to !== 0)).toHaveLength(1);
   });
@@ -81,7 +98,9 @@ describe('holes', () => {
     expect(whyNoRoute(network.watch)).toContain('no layer server answers');
     network.run(4 * second).kill(0);
     network.start(2, { holds: 3 });
-    expect(whyNoRoute(network.run(5 * second).watch)).toContain('has their weights. Start a server of inference.weightsOn');
+    expect(whyNoRoute(network.run(5 * second).watch)).toContain(
+      'has their weights. Start a server of inference.weightsOn',
+    );
     network.start(0, { holds: 3 });
     expect(fewest(network.run(second))).toBe(1);
   });
@@ -96,12 +115,17 @@ describe('holes', () => {
 
 describe('a node that promises memory that it lacks', () => {
   it.each([
-    [{ memory: '1 MiB' }, 'layer-server-01 promises 1 MiB of memory, but its device has 6 KiB. Lower or remove placement.servers.'],
+    [
+      { memory: '1 MiB' },
+      'layer-server-01 promises 1 MiB of memory, but its device has 6 KiB. Lower or remove placement.servers.',
+    ],
     [{ layers: [0, 5] }, 'layer-server-01 is pinned to layers 0 to 4, which need 10 KiB, but it has 6 KiB'],
     [{ layers: [5, 7] }, 'but the model has layers 0 to 5'],
   ])('is told what is wrong with %j', (settings, words) => {
     const network = Network.of(6, [3, 3, 3], { servers: { [server(1)]: settings } }).run(second);
-    expect(network.seen('layers-misconfigured')).toMatchObject([{ server: server(1), words: expect.stringContaining(words) }]);
+    expect(network.seen('layers-misconfigured')).toMatchObject([
+      { server: server(1), words: expect.stringContaining(words) },
+    ]);
     expect(fewest(network)).toBe(1);
   });
 
@@ -117,10 +141,18 @@ describe('a node that promises memory that it lacks', () => {
 
   it('tries again after a failure of the device, and gives up a span when its memory shrinks', () => {
     let failures = 2;
-    const network = Network.of(4, [4, { holds: 4, failsToLoad: () => ((failures -= 1) >= 0 ? 'deviceFailed' : undefined) }]);
+    const network = Network.of(4, [
+      4,
+      { holds: 4, failsToLoad: () => ((failures -= 1) >= 0 ? 'deviceFailed' : undefined) },
+    ]);
     expect(network.run(4 * second).spanOf(1)).toBe('0-4');
     network.read(1, { memoryBytes: layerMemory });
-    expect(network.run(second).holders().reduce((sum, count) => sum + count)).toBe(5);
+    expect(
+      network
+        .run(second)
+        .holders()
+        .reduce((sum, count) => sum + count),
+    ).toBe(5);
   });
 
   it('is covered for once a client reports it', () => {
@@ -130,26 +162,46 @@ describe('a node that promises memory that it lacks', () => {
     network.watch = state;
     network.carryOut(client, commands);
     expect(fewest(network.run(second), culprit)).toBe(1);
-    expect(wordsOf(network, 'layers-doubted')).toMatch(new RegExp(`^${culprit} offers 6 KiB and layers . to ., but ${client}`, 'u'));
+    expect(wordsOf(network, 'layers-doubted')).toMatch(
+      new RegExp(`^${culprit} offers 6 KiB and layers . to ., but ${client}`, 'u'),
+    );
   });
 
   it('is doubted if it denies a span and goes on offering it, but not if it has just left that span', () => {
     const network = Network.of(4, [4, 4, 4]).run(second);
-    for (const index of [1, 2]) network.watch = noteDenial(network.watch, server(index), { from: 0, to: 4 }, network.now);
+    for (const index of [1, 2])
+      network.watch = noteDenial(network.watch, server(index), { from: 0, to: 4 }, network.now);
     network.read(2, { memoryBytes: layerMemory });
-    expect(new Set(network.run(2 * second).seen('layers-doubted').map((one) => one.server))).toEqual(new Set([server(1)]));
+    expect(
+      new Set(
+        network
+          .run(2 * second)
+          .seen('layers-doubted')
+          .map((one) => one.server),
+      ),
+    ).toEqual(new Set([server(1)]));
   });
 
   it('is covered for when it never loads its span', () => {
-    const network = Network.of(6, [3, 3, 3], { replicas: 1, loadWithin: '5s', servers: { [server(2)]: { layers: [3, 6] } } });
+    const network = Network.of(6, [3, 3, 3], {
+      replicas: 1,
+      loadWithin: '5s',
+      servers: { [server(2)]: { layers: [3, 6] } },
+    });
     network.tamper = (from, message) => (from === server(2) && message.kind === 'WeightsWanted' ? null : message);
     expect(fewest(network.run(9 * second))).toBe(1);
-    expect(new Set(network.seen('layers-doubted').map((one) => `${one.server} ${one.reason}`))).toEqual(new Set([`${server(2)} overdue`]));
+    expect(new Set(network.seen('layers-doubted').map((one) => `${one.server} ${one.reason}`))).toEqual(
+      new Set([`${server(2)} overdue`]),
+    );
   });
 
   it('false doubts about all servers cost no layer its holder', () => {
     const network = Network.of(9, [3, 3, 3]).run(second);
-    const doubts = [0, 1, 2].map((index) => ({ server: server(index), incarnation: index + 1, reason: 'lies' as const }));
+    const doubts = [0, 1, 2].map((index) => ({
+      server: server(index),
+      incarnation: index + 1,
+      reason: 'lies' as const,
+    }));
     tell(network, client, { kind: 'LayersAsked', sentAt: 0, doubts });
     network.run(3 * second, () => expect(fewest(network)).toBe(1));
     expect(network.seen('layers-doubted')).toHaveLength(9);
@@ -172,7 +224,14 @@ describe('a server that keeps changing its offer', () => {
   /** Says to the servers 0 to 2 that it holds the first half, and at the next turn the second. */
   function flap(network: Network, turn: number, changes: Partial<Offer> = {}): void {
     const span = { from: 3 * (turn % 2), to: 3 + 3 * (turn % 2) };
-    const offer = { ...network.servers.get(server(1))!.offer!, revision: turn, serving: span, fixed: { span }, plan: [], ...changes };
+    const offer = {
+      ...network.servers.get(server(1))!.offer!,
+      revision: turn,
+      serving: span,
+      fixed: { span },
+      plan: [],
+      ...changes,
+    };
     const message = { kind: 'LayersOffered', askedAt: null, offer } as const;
     for (const index of [0, 1, 2]) network.give(server(index), { type: 'message', from: hostile, message });
   }
@@ -187,15 +246,25 @@ describe('a server that keeps changing its offer', () => {
 
   it.each<[string, (network: Network, turn: number) => void]>([
     ['its span', flap],
-    ['whether it is measured', (network, turn) => flap(network, 2 * turn + ((turn >> 1) % 2), { roundTripUs: turn % 2 })],
-    ['its link', (network, turn) => {
-      for (const index of [0, 1, 2]) network.give(server(index), { type: 'linkDown', peer: hostile });
-      flap(network, turn);
-    }],
+    [
+      'whether it is measured',
+      (network, turn) => flap(network, 2 * turn + ((turn >> 1) % 2), { roundTripUs: turn % 2 }),
+    ],
+    [
+      'its link',
+      (network, turn) => {
+        for (const index of [0, 1, 2]) network.give(server(index), { type: 'linkDown', peer: hostile });
+        flap(network, turn);
+      },
+    ],
   ])('moves the others only for a while by changing %s', (_what, change) => {
     const network = Network.of(6, [3, 3, 3]).run(second);
     expect(movesIn(network, 40, (turn) => change(network, turn))).toBeGreaterThan(8);
-    expect(network.seen('layer-server-flaps')).toMatchObject([{ server: hostile }, { server: hostile }, { server: hostile }]);
+    expect(network.seen('layer-server-flaps')).toMatchObject([
+      { server: hostile },
+      { server: hostile },
+      { server: hostile },
+    ]);
     expect(movesIn(network, 90, (turn) => change(network, turn))).toBe(0);
     expect(fewest(network)).toBe(1);
   });
@@ -236,7 +305,10 @@ describe('fetching', () => {
     network.kill(0);
     network.start(3, { holds: 6 });
     expect(network.run(3 * second).spanOf(3)).toBe('0-6');
-    const holders = network.seen('weights-fetched').filter(({ node }) => node === server(3)).map(({ holder }) => holder);
+    const holders = network
+      .seen('weights-fetched')
+      .filter(({ node }) => node === server(3))
+      .map(({ holder }) => holder);
     expect([holders.length, new Set(holders).size]).toEqual([12, 2]);
   });
 
@@ -247,7 +319,8 @@ describe('fetching', () => {
     ['late', (blob: string): PlacementMessage => ({ kind: 'WeightsGiven', piece: { blob, bytes: 1 } })],
   ])('goes to another holder after a fetch that is %s (%#)', (reason, instead) => {
     const network = Network.of(4, [4, 4]).run(2 * second);
-    network.tamper = (from, message) => (from === server(1) && message.kind === 'WeightsGiven' ? instead(message.piece.blob) : message);
+    network.tamper = (from, message) =>
+      from === server(1) && message.kind === 'WeightsGiven' ? instead(message.piece.blob) : message;
     network.start(2, { holds: 4 });
     expect(network.run(7 * second).spanOf(2)).toBe('0-4');
     expect(network.seen('weights-not-fetched')).toMatchObject([{ holder: server(1), reason }]);

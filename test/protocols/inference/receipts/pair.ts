@@ -7,18 +7,19 @@ import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { openChain } from '../../../../src/protocols/chain/acts.ts';
-import type { Opened } from '../../../../src/protocols/chain/acts.ts';
+import { openChain, type Opened } from '../../../../src/protocols/chain/acts.ts';
 import { genesisPlanOf } from '../../../../src/protocols/chain/ledger/genesis.ts';
-import { checkReceipt, countersignReceipt, drawSalt, signReceipt } from '../../../../src/protocols/inference/receipts/acts.ts';
+import {
+  checkReceipt,
+  countersignReceipt,
+  drawSalt,
+  signReceipt,
+} from '../../../../src/protocols/inference/receipts/acts.ts';
 import * as dues from '../../../../src/protocols/inference/receipts/dues.ts';
 import * as earnings from '../../../../src/protocols/inference/receipts/earnings.ts';
-import { receiptMessages } from '../../../../src/protocols/inference/receipts/messages.ts';
-import type { ReceiptMessage } from '../../../../src/protocols/inference/receipts/messages.ts';
-import { digestOf } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import type { Work } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import { Turn } from '../../../../src/protocols/inference/receipts/turn.ts';
-import type { Terms } from '../../../../src/protocols/inference/receipts/turn.ts';
+import { receiptMessages, type ReceiptMessage } from '../../../../src/protocols/inference/receipts/messages.ts';
+import { digestOf, type Work } from '../../../../src/protocols/inference/receipts/receipt.ts';
+import { Turn, type Terms } from '../../../../src/protocols/inference/receipts/turn.ts';
 import { observed } from '../../../support/observations.ts';
 import { configOf } from '../../chain/ledger/test-chain.ts';
 
@@ -27,13 +28,27 @@ export const second = 1_000_000;
 export const counts = { validator: 1, 'layer-server': 2, 'inference-client': 2 };
 
 const usual = {
-  every: 4, credit: 40, price: 10, retryAfter: second, giveUpAfter: 5 * second, settleAfter: second, forgiveAfter: 3_600 * second,
-  model: digestOf('model'), keys: null,
+  every: 4,
+  credit: 40,
+  price: 10,
+  retryAfter: second,
+  giveUpAfter: 5 * second,
+  settleAfter: second,
+  forgiveAfter: 3_600 * second,
+  model: digestOf('model'),
+  keys: null,
 };
 
 /** One position of three layers. */
-export const workAt = (first: number, session = 'session'): Work =>
-  ({ session, from: 1, to: 4, first, end: first + 1, input: digestOf(['in', first]), output: digestOf(['out', first]) });
+export const workAt = (first: number, session = 'session'): Work => ({
+  session,
+  from: 1,
+  to: 4,
+  first,
+  end: first + 1,
+  input: digestOf(['in', first]),
+  output: digestOf(['out', first]),
+});
 
 type Of<Kind> = Extract<ReceiptMessage, { kind: Kind }>;
 
@@ -61,10 +76,15 @@ export class Pair {
   }
 
   #vaultOf(self: string, ledger: object): Vault {
-    const vault = new Vault({ name: 'pair', acts: [checkReceipt, countersignReceipt, drawSalt, signReceipt, openChain] }, {
-      primitives: primitivesNode, blobs: blobsForActs(new BlobStore(sha256Node)), signatures: scenarioSignatures(primitivesNode, self),
-      random: (bytes) => new Uint8Array(bytes).fill(7),
-    });
+    const vault = new Vault(
+      { name: 'pair', acts: [checkReceipt, countersignReceipt, drawSalt, signReceipt, openChain] },
+      {
+        primitives: primitivesNode,
+        blobs: blobsForActs(new BlobStore(sha256Node)),
+        signatures: scenarioSignatures(primitivesNode, self),
+        random: (bytes) => new Uint8Array(bytes).fill(7),
+      },
+    );
     if (this.#terms.keys === null) return vault;
     const plan = genesisPlanOf(configOf(ledger, counts));
     const event = vault.run({ type: 'vault', ticket: null, calls: [openChain.call({ self, plan, withState: false })] });
@@ -143,9 +163,11 @@ export class Pair {
   }
 
   deliver(message: ReceiptMessage, from = client): void {
-    if (!receiptMessages.find(({ kind }) => kind === message.kind)!.accepts(message)) throw new Error(`a malformed ${message.kind}`);
+    if (!receiptMessages.find(({ kind }) => kind === message.kind)!.accepts(message))
+      throw new Error(`a malformed ${message.kind}`);
     if (message.kind === 'ReceiptWanted') this.onServer((turn) => earnings.offerReceipt(turn, from, message, this.now));
-    if (message.kind === 'ReceiptCountersigned') this.onServer((turn) => earnings.takeCountersigned(turn, from, message));
+    if (message.kind === 'ReceiptCountersigned')
+      this.onServer((turn) => earnings.takeCountersigned(turn, from, message));
     if (message.kind === 'ReceiptSigned') this.onClient((turn) => dues.takeSigned(turn, server, message));
     if (message.kind === 'WorkUnknown') this.onClient((turn) => dues.takeWorkUnknown(turn, server, message));
     if (message.kind === 'ReceiptKept') this.onClient((turn) => dues.takeKept(turn, server, message));

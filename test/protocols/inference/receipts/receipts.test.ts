@@ -1,13 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { accept, convict, costFactorOfServer, discard, see, sharesMax } from '../../../../src/protocols/inference/receipts/dues.ts';
 import {
-  admit, charge, debtorsMax, hasCredit, receiptsHeldMax, stepAgeMax, stepsOwedMax, unpaidPositions,
+  accept,
+  convict,
+  costFactorOfServer,
+  discard,
+  see,
+  sharesMax,
+} from '../../../../src/protocols/inference/receipts/dues.ts';
+import {
+  admit,
+  charge,
+  debtorsMax,
+  hasCredit,
+  receiptsHeldMax,
+  stepAgeMax,
+  stepsOwedMax,
+  unpaidPositions,
 } from '../../../../src/protocols/inference/receipts/earnings.ts';
 import { clientStatus, serverStatus } from '../../../../src/protocols/inference/receipts/operations.ts';
-import { digestOf, nameOf } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import type { Receipt } from '../../../../src/protocols/inference/receipts/receipt.ts';
+import { digestOf, nameOf, type Receipt } from '../../../../src/protocols/inference/receipts/receipt.ts';
 import { forgetServer, points, rate, reputationsMax } from '../../../../src/protocols/inference/receipts/reputation.ts';
 import { client, Pair, request, second, server, workAt } from './pair.ts';
 
@@ -24,11 +37,19 @@ it('a share gets cumulative receipts under one serial number, the last one at it
   }
   pair.end();
   pair.flush();
-  expect(pair.of('receipt-countersigned').map(({ serial, units }) => [serial, units])).toEqual([[1, 12], [1, 27], [1, 33]]);
+  expect(pair.of('receipt-countersigned').map(({ serial, units }) => [serial, units])).toEqual([
+    [1, 12],
+    [1, 27],
+    [1, 33],
+  ]);
   expect(serverStatus(pair.earnings)).toMatchObject({
-    units: 33, clients: [{ client, unpaidPositions: 0 }], receipts: [{ first: 0, end: 11, positions: 11, amount: 330, state: 'kept' }],
+    units: 33,
+    clients: [{ client, unpaidPositions: 0 }],
+    receipts: [{ first: 0, end: 11, positions: 11, amount: 330, state: 'kept' }],
   });
-  expect(clientStatus(pair.dues).servers).toEqual([{ server, score: 30, units: 33, unsignedPositions: 0, standing: 'used' }]);
+  expect(clientStatus(pair.dues).servers).toEqual([
+    { server, score: 30, units: 33, unsignedPositions: 0, standing: 'used' },
+  ]);
   expect([pair.dues.shares, pair.of('request-receipted')]).toEqual([[], [{ request }]]);
   expect(costFactorOfServer(pair.dues, server)).toBeLessThan(costFactorOfServer(pair.dues, 'layer-server-01'));
 });
@@ -39,22 +60,40 @@ it('the largest receipt fits into a record', () => {
   pair.flush();
   const [large, node] = [Number.MAX_SAFE_INTEGER, `${'n'.repeat(41)}-000000`];
   const { receipt, ...stored } = pair.disks[server]!['receipt-1'] as { receipt: Receipt };
-  const numbers = Object.fromEntries(Object.entries(receipt).filter(([, value]) => typeof value === 'number').map(([key]) => [key, large]));
+  const numbers = Object.fromEntries(
+    Object.entries(receipt)
+      .filter(([, value]) => typeof value === 'number')
+      .map(([key]) => [key, large]),
+  );
   const record = { ...stored, settled: large, receipt: { ...receipt, ...numbers, client: node, server: node } };
   expect(encode(record).length).toBeLessThan(limits.inlineValueBytesMax);
 });
 
-describe.each([['the roster', null], ['accounts', {}]])('with the keys of %s', (_, keys) => {
+describe.each([
+  ['the roster', null],
+  ['accounts', {}],
+])('with the keys of %s', (_, keys) => {
   it.each<[string, Partial<Receipt>]>([
-    ['inflatedReceipt', { units: 13 }], ['inflatedReceipt', { positions: 5 }], ['inflatedReceipt', { amount: 121 }],
-    ['otherModel', { model: other }], ['otherClient', { client: 'inference-client-01' }], ['otherServer', { server: 'layer-server-01' }],
-    ['otherShare', { to: 5 }], ['otherWork', { outputs: other }], ['otherWork', { inputs: other }], ['forgedSignature', { serial: 2 }],
+    ['inflatedReceipt', { units: 13 }],
+    ['inflatedReceipt', { positions: 5 }],
+    ['inflatedReceipt', { amount: 121 }],
+    ['otherModel', { model: other }],
+    ['otherClient', { client: 'inference-client-01' }],
+    ['otherServer', { server: 'layer-server-01' }],
+    ['otherShare', { to: 5 }],
+    ['otherWork', { outputs: other }],
+    ['otherWork', { inputs: other }],
+    ['forgedSignature', { serial: 2 }],
   ])('a client refuses as %s a receipt with %o', (reason, changes) => {
     const pair = new Pair({ keys });
     pair.work(4);
     const signed = pair.intercept('ReceiptSigned');
     pair.deliver({ ...signed, receipt: { ...signed.receipt, ...changes } });
-    expect([pair.rejected, pair.wire, pair.dues.reputations[server]?.score]).toEqual([[reason], [], points.falseReceipt]);
+    expect([pair.rejected, pair.wire, pair.dues.reputations[server]?.score]).toEqual([
+      [reason],
+      [],
+      points.falseReceipt,
+    ]);
   });
 
   it('a server refuses countersignatures that are forged, foreign or replayed', () => {
@@ -64,11 +103,20 @@ describe.each([['the roster', null], ['accounts', {}]])('with the keys of %s', (
     const changed = (changes: Partial<Receipt>) => ({ ...good, receipt: { ...good.receipt, ...changes } });
     pair.deliver(good, 'inference-client-01');
     for (const bad of [
-      changed({ model: other }), changed({ server: 'layer-server-01' }), changed({ amount: 1 }),
+      changed({ model: other }),
+      changed({ server: 'layer-server-01' }),
+      changed({ amount: 1 }),
       { ...good, countersignature: good.signature },
-      { ...good, countersignature: flipped(good.countersignature) }, { ...good, signature: flipped(good.signature) },
-    ]) pair.deliver(bad);
-    expect(pair.rejected.splice(0)).toEqual(['otherClient', 'otherModel', 'otherServer', ...Array<string>(4).fill('forgedSignature')]);
+      { ...good, countersignature: flipped(good.countersignature) },
+      { ...good, signature: flipped(good.signature) },
+    ])
+      pair.deliver(bad);
+    expect(pair.rejected.splice(0)).toEqual([
+      'otherClient',
+      'otherModel',
+      'otherServer',
+      ...Array<string>(4).fill('forgedSignature'),
+    ]);
     expect([pair.earnings.held, unpaidPositions(pair.earnings, client)]).toEqual([[], 4]);
     pair.deliver(good);
     pair.work(4);
@@ -108,7 +156,10 @@ it('a client cannot clear its debt with two receipts that extend the same one', 
   pair.flush();
   const before = pair.dues;
   pair.compute(12);
-  const offers = [[4, 8], [8, 16]].map(([low, high]) => {
+  const offers = [
+    [4, 8],
+    [8, 16],
+  ].map(([low, high]) => {
     pair.dues = before;
     pair.onClient((turn) => {
       for (let first = low!; first < high!; first += 1) see(turn, server, request, workAt(first));
@@ -145,7 +196,10 @@ it('a server that has restarted signs for the steps that it knows', () => {
   pair.restartServer();
   pair.flush();
   expect(pair.of('receipt-countersigned')).toMatchObject([{ units: 3 }]);
-  expect(pair.of('work-written-off')).toMatchObject([{ units: 9, reason: 'unknownWork' }, { units: 12, reason: 'unknownWork' }]);
+  expect(pair.of('work-written-off')).toMatchObject([
+    { units: 9, reason: 'unknownWork' },
+    { units: 12, reason: 'unknownWork' },
+  ]);
 });
 
 it('a client that does not countersign gets its credit and no more, until it is forgiven', () => {
@@ -157,8 +211,11 @@ it('a client that does not countersign gets its credit and no more, until it is 
   };
   let served = 0;
   for (; admits(); served += 1) pair.compute(1);
-  expect([served, pair.of('credit-refused'), hasCredit(pair.earnings, 'inference-client-01')])
-    .toEqual([40, [{ client, unpaid: 40 }], true]);
+  expect([served, pair.of('credit-refused'), hasCredit(pair.earnings, 'inference-client-01')]).toEqual([
+    40,
+    [{ client, unpaid: 40 }],
+    true,
+  ]);
   pair.wait(stepAgeMax);
   expect([admits(), pair.earnings.debts[client]]).toEqual([false, { steps: [], lost: 40 }]);
   pair.wait(3_600 * second);
@@ -173,7 +230,9 @@ it('a server that does not sign is barred after the credit, also across a restar
   expect(costFactorOfServer(pair.dues, server)).toBe(Infinity);
   pair.wait(4 * second);
   pair.restartClient();
-  expect(clientStatus(pair.dues).servers).toMatchObject([{ standing: 'barred', unsignedPositions: 40, score: points.writeOff }]);
+  expect(clientStatus(pair.dues).servers).toMatchObject([
+    { standing: 'barred', unsignedPositions: 40, score: points.writeOff },
+  ]);
   pair.wait(3_600 * second);
   expect(costFactorOfServer(pair.dues, server)).toBeCloseTo(1.075);
 });
@@ -212,7 +271,10 @@ it('a convicted server is paid for verified work only, and stays barred until it
   expect([pair.of('work-forfeited'), pair.earnings.totals.units]).toEqual([[{ server, units: 6 }], 6]);
   pair.wait(3_600 * second);
   pair.restartClient();
-  expect([costFactorOfServer(pair.dues, server), clientStatus(pair.dues).servers[0]?.standing]).toEqual([Infinity, 'convicted']);
+  expect([costFactorOfServer(pair.dues, server), clientStatus(pair.dues).servers[0]?.standing]).toEqual([
+    Infinity,
+    'convicted',
+  ]);
   pair.onClient((turn) => forgetServer(turn, server));
   pair.restartClient();
   expect(costFactorOfServer(pair.dues, server)).toBe(1);
@@ -221,7 +283,10 @@ it('a convicted server is paid for verified work only, and stays barred until it
 describe('limits', () => {
   it('a client forgets the server of which it knows least, and not a convicted one', () => {
     const pair = new Pair();
-    const many = Array.from({ length: reputationsMax - 1 }, (_, index) => [`s-${index}`, { version: 1, score: 1_000 - index % 900 }]);
+    const many = Array.from({ length: reputationsMax - 1 }, (_, index) => [
+      `s-${index}`,
+      { version: 1, score: 1_000 - (index % 900) },
+    ]);
     pair.dues = { ...pair.dues, reputations: Object.fromEntries(many) };
     pair.onClient((turn) => convict(turn, server));
     pair.onClient((turn) => rate(turn, 'new-00', 10, {}));
@@ -235,7 +300,10 @@ describe('limits', () => {
     pair.end();
     pair.dues = { ...pair.dues, shares: Array.from({ length: sharesMax }, () => ({ ...pair.dues.shares[0]! })) };
     pair.compute(1, 'another');
-    expect([pair.dues.shares.length, pair.of('work-written-off')]).toMatchObject([sharesMax, [{ reason: 'tooManyShares' }]]);
+    expect([pair.dues.shares.length, pair.of('work-written-off')]).toMatchObject([
+      sharesMax,
+      [{ reason: 'tooManyShares' }],
+    ]);
   });
 
   it('a server keeps so many steps, debtors and receipts, and takes no forgotten receipt again', () => {
@@ -244,19 +312,27 @@ describe('limits', () => {
     const first = pair.intercept('ReceiptCountersigned');
     pair.deliver(first);
     const [held] = pair.earnings.held;
-    const many = Array.from({ length: receiptsHeldMax }, (_, index) => ({ ...held!, receipt: { ...held!.receipt, serial: index + 1 } }));
+    const many = Array.from({ length: receiptsHeldMax }, (_, index) => ({
+      ...held!,
+      receipt: { ...held!.receipt, serial: index + 1 },
+    }));
     pair.earnings = { ...pair.earnings, held: many, serial: receiptsHeldMax };
     pair.work(1);
     pair.flush();
     pair.deliver(first);
-    expect([pair.earnings.held.length, pair.disks[server]!['receipt-1'], pair.rejected])
-      .toEqual([receiptsHeldMax, undefined, ['replayedReceipt']]);
+    expect([pair.earnings.held.length, pair.disks[server]!['receipt-1'], pair.rejected]).toEqual([
+      receiptsHeldMax,
+      undefined,
+      ['replayedReceipt'],
+    ]);
     const work = workAt(0);
     pair.onServer((turn) => {
       for (let step = 0; step <= stepsOwedMax; step += 1) charge(turn, client, work);
     });
     expect([pair.earnings.debts[client]!.steps.length, pair.earnings.debts[client]!.lost]).toEqual([stepsOwedMax, 1]);
-    const debts = Object.fromEntries(Array.from({ length: debtorsMax }, (_, index) => [`c-${index}`, { steps: [], lost: 1 }]));
+    const debts = Object.fromEntries(
+      Array.from({ length: debtorsMax }, (_, index) => [`c-${index}`, { steps: [], lost: 1 }]),
+    );
     expect(['c-1', 'new-00'].map((one) => hasCredit({ ...pair.earnings, debts }, one))).toEqual([true, false]);
   });
 

@@ -1,21 +1,25 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
+import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { reputationKey, supplyKey, tabKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { serialsKept } from '../../../../src/protocols/chain/ledger/receipts.ts';
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { signatureChecksOf } from '../../../../src/protocols/chain/ledger/transactions.ts';
-import type { Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { signatureChecksOf, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { passesCheck } from '../../../../src/protocols/chain/simplex/signatures.ts';
 import { accept, convict } from '../../../../src/protocols/inference/receipts/dues.ts';
 import {
-  hasCredit, nextToSettle, settlementEnded, stepAgeMax, unpaidPositions, writeOffSmall,
+  hasCredit,
+  nextToSettle,
+  settlementEnded,
+  stepAgeMax,
+  unpaidPositions,
+  writeOffSmall,
 } from '../../../../src/protocols/inference/receipts/earnings.ts';
 import { allSettled, paidOnce, receiptInvariants } from '../../../../src/protocols/inference/receipts/invariants.ts';
 import { serverStatus } from '../../../../src/protocols/inference/receipts/operations.ts';
 import { digestOf } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import { passesCheck } from '../../../../src/protocols/chain/simplex/signatures.ts';
 import { cheque as chequeOf, digest, signature, TestChain, violationsOf } from '../../chain/ledger/test-chain.ts';
 import { client, counts, Pair, request, second, server } from './pair.ts';
 
@@ -25,18 +29,38 @@ describe('the ledger', () => {
   it('pays what a receipt adds to those before, and burns a twentieth', () => {
     const chain = new TestChain({}, counts);
     for (const action of [cheque(5, 100), cheque(5, 300), cheque(4, 100)]) chain.send(server, action);
-    expect([chain.balance(client), chain.balance(server), chain.entry(supplyKey).burned]).toEqual([999_600, 1_000_000 + 380 - 3, 20]);
-    const refused = [cheque(5, 300), cheque(5, 100), cheque(6, 0), cheque(6, 999_601), cheque(6, 1, 'stranger'), cheque(6, 1, server)];
-    expect(refused.map((action) => chain.refusal(server, action)))
-      .toEqual(['alreadySettled', 'alreadySettled', 'alreadySettled', 'insufficientFunds', 'insufficientFunds', 'selfPayment']);
+    expect([chain.balance(client), chain.balance(server), chain.entry(supplyKey).burned]).toEqual([
+      999_600,
+      1_000_000 + 380 - 3,
+      20,
+    ]);
+    const refused = [
+      cheque(5, 300),
+      cheque(5, 100),
+      cheque(6, 0),
+      cheque(6, 999_601),
+      cheque(6, 1, 'stranger'),
+      cheque(6, 1, server),
+    ];
+    expect(refused.map((action) => chain.refusal(server, action))).toEqual([
+      'alreadySettled',
+      'alreadySettled',
+      'alreadySettled',
+      'insufficientFunds',
+      'insufficientFunds',
+      'selfPayment',
+    ]);
   });
 
   it('keeps a window of serial numbers for a pair, and refuses what has left it', () => {
     const chain = new TestChain({}, counts);
-    chain.block(Array.from({ length: serialsKept + 2 }, (_, index) => chain.transaction(server, cheque(10 * index, 1), index)));
+    chain.block(
+      Array.from({ length: serialsKept + 2 }, (_, index) => chain.transaction(server, cheque(10 * index, 1), index)),
+    );
     expect(chain.entry(tabKey(digest(client), digest(server))).serials).toHaveLength(serialsKept);
-    expect([cheque(0, 1), cheque(10, 2), cheque(11, 1), cheque(20, 1)].map((action) => chain.refusal(server, action)))
-      .toEqual(['receiptExpired', 'receiptExpired', undefined, 'alreadySettled']);
+    expect(
+      [cheque(0, 1), cheque(10, 2), cheque(11, 1), cheque(20, 1)].map((action) => chain.refusal(server, action)),
+    ).toEqual(['receiptExpired', 'receiptExpired', undefined, 'alreadySettled']);
     expect(chain.entry(supplyKey).burned).toBeGreaterThanOrEqual(1);
   });
 
@@ -55,15 +79,24 @@ describe('the ledger', () => {
     const pair = new Pair({ keys: {} });
     pair.work(4);
     pair.flush();
-    const accountOf = (name: string): string => toHex(primitivesNode.verifyingKey(scenarioKey(primitivesNode, `${name} for its account`)));
+    const accountOf = (name: string): string =>
+      toHex(primitivesNode.verifyingKey(scenarioKey(primitivesNode, `${name} for its account`)));
     const { receipt, countersignature, payer } = pair.earnings.held[0]!;
     const passes = (chain: string, payee: string, amount: number): boolean => {
-      const action = { type: 'settle-receipt', payer: payer!, receipt: { ...receipt, amount }, countersignature } as const;
+      const action = {
+        type: 'settle-receipt',
+        payer: payer!,
+        receipt: { ...receipt, amount },
+        countersignature,
+      } as const;
       const [, check] = signatureChecksOf(chain, { from: accountOf(payee), nonce: 0, fee: 1, action, signature });
       return passesCheck(primitivesNode, 'ed25519', check!);
     };
-    expect([passes(pair.chain, server, 120), passes(pair.chain, server, 121), passes(pair.chain, 'layer-server-01', 120)])
-      .toEqual([true, false, false]);
+    expect([
+      passes(pair.chain, server, 120),
+      passes(pair.chain, server, 121),
+      passes(pair.chain, 'layer-server-01', 120),
+    ]).toEqual([true, false, false]);
     expect(passes(digestOf('another chain'), server, 120)).toBe(false);
   });
 });
@@ -104,13 +137,17 @@ class Paid extends Pair {
   }
 
   broken(): string[] {
-    return [...receiptInvariants, paidOnce].filter((one) => violationsOf(one, this.observations).length > 0).map(({ name }) => name);
+    return [...receiptInvariants, paidOnce]
+      .filter((one) => violationsOf(one, this.observations).length > 0)
+      .map(({ name }) => name);
   }
 
   isAllSettled(): boolean {
     const state = allSettled.start();
-    return this.observations.filter(({ kind }) => allSettled.watches.includes(kind))
-      .map((one) => allSettled.observe(state, one).holds).at(-1)!;
+    return this.observations
+      .filter(({ kind }) => allSettled.watches.includes(kind))
+      .map((one) => allSettled.observe(state, one).holds)
+      .at(-1)!;
   }
 }
 
@@ -123,12 +160,20 @@ it('a client without funds gets its credit and no more, and its receipts are pai
     pair.wait(second);
     pair.settle();
   }
-  expect([served, pair.of('receipt-bounced').length, serverStatus(pair.earnings).receipts[0]?.state]).toEqual([40, 1, 'bounced']);
+  expect([served, pair.of('receipt-bounced').length, serverStatus(pair.earnings).receipts[0]?.state]).toEqual([
+    40,
+    1,
+    'bounced',
+  ]);
   pair.ledger.send('validator-00', { type: 'transfer', to: digest(client), amount: 2_000 });
   pair.wait(3_600 * second);
   expect([serverStatus(pair.earnings).receipts[0]?.state, pair.isAllSettled()]).toEqual(['waiting', false]);
   pair.finish();
-  expect(serverStatus(pair.earnings)).toMatchObject({ paid: 1_200, clients: [{ hasCredit: true }], receipts: [{ state: 'settled' }] });
+  expect(serverStatus(pair.earnings)).toMatchObject({
+    paid: 1_200,
+    clients: [{ hasCredit: true }],
+    receipts: [{ state: 'settled' }],
+  });
   expect(pair.isAllSettled()).toBe(true);
 });
 
@@ -143,7 +188,10 @@ it('a long share is paid in full, although many later ones pass through the wind
   }
   pair.work(4, 'long');
   pair.finish();
-  expect([pair.of('receipt-bounced'), 1_000_000 - Number(pair.ledger.balance(client))]).toEqual([[], (serialsKept + 8) * 120]);
+  expect([pair.of('receipt-bounced'), 1_000_000 - Number(pair.ledger.balance(client))]).toEqual([
+    [],
+    (serialsKept + 8) * 120,
+  ]);
 });
 
 it('a client that holds a countersignature back until the ledger takes it no more still owes the work', () => {
@@ -158,7 +206,10 @@ it('a client that holds a countersignature back until the ledger takes it no mor
   }
   pair.deliver(late);
   pair.finish();
-  expect([pair.of('receipt-bounced'), unpaidPositions(pair.earnings, client)]).toMatchObject([[{ reason: 'receiptExpired' }], 32]);
+  expect([pair.of('receipt-bounced'), unpaidPositions(pair.earnings, client)]).toMatchObject([
+    [{ reason: 'receiptExpired' }],
+    32,
+  ]);
 });
 
 it('receipts that are not worth their fee do not use up the credit for ever', () => {
@@ -193,21 +244,30 @@ const moves: Record<string, (pair: Paid, pick: number) => void> = {
     pair.restartServer();
   },
 };
-const histories = fc.array(fc.tuple(fc.constantFrom('work', ...Object.keys(moves)), fc.nat(20)), { minLength: 10, maxLength: 30 });
+const histories = fc.array(fc.tuple(fc.constantFrom('work', ...Object.keys(moves)), fc.nat(20)), {
+  minLength: 10,
+  maxLength: 30,
+});
 
 it('under losses, repetitions and restarts the client pays what the server holds, once, and no more than it accepted', () => {
-  fc.assert(fc.property(histories, (history) => {
-    const pair = new Paid();
-    for (const [move, pick] of history) moves[move]!(pair, pick);
-    pair.finish();
-    const accepted = pair.of('work-accepted').flatMap(({ units }) => units as number[]).reduce((sum, units) => sum + units, 0);
-    const paid = 1_000_000 - Number(pair.ledger.balance(client));
-    expect([pair.broken(), pair.dues.shares, pair.of('receipt-refused')]).toEqual([[], [], []]);
-    expect([paid, pair.earnings.totals.paid]).toEqual([10 * pair.earnings.totals.units, paid]);
-    expect(paid).toBeLessThanOrEqual(10 * accepted);
-    const isUndisturbed = pair.now < 5 * second && history.every(([move]) => move !== 'restart');
-    expect(isUndisturbed ? [10 * accepted - paid, unpaidPositions(pair.earnings, client)] : [0, 0]).toEqual([0, 0]);
-  }), { numRuns: 25 });
+  fc.assert(
+    fc.property(histories, (history) => {
+      const pair = new Paid();
+      for (const [move, pick] of history) moves[move]!(pair, pick);
+      pair.finish();
+      const accepted = pair
+        .of('work-accepted')
+        .flatMap(({ units }) => units as number[])
+        .reduce((sum, units) => sum + units, 0);
+      const paid = 1_000_000 - Number(pair.ledger.balance(client));
+      expect([pair.broken(), pair.dues.shares, pair.of('receipt-refused')]).toEqual([[], [], []]);
+      expect([paid, pair.earnings.totals.paid]).toEqual([10 * pair.earnings.totals.units, paid]);
+      expect(paid).toBeLessThanOrEqual(10 * accepted);
+      const isUndisturbed = pair.now < 5 * second && history.every(([move]) => move !== 'restart');
+      expect(isUndisturbed ? [10 * accepted - paid, unpaidPositions(pair.earnings, client)] : [0, 0]).toEqual([0, 0]);
+    }),
+    { numRuns: 25 },
+  );
 });
 
 describe('the properties find a planted bug', () => {
@@ -218,22 +278,37 @@ describe('the properties find a planted bug', () => {
 
   it.each<[string, string | undefined, (pair: Paid) => void]>([
     ['a client forgets the last steps of a request', receipted, (pair) => withShares(pair, { accepted: [] })],
-    ['a client countersigns for steps that it has not verified', receipted, (pair) => {
-      pair.compute(2);
-      withShares(pair, { accepted: [...pair.dues.shares[0]!.accepted, ...pair.dues.shares[0]!.seen] });
-    }],
-    ['a conviction leaves the false share', convicted, (pair) => {
-      pair.compute(2);
-      const { seen } = pair.dues.shares[0]!;
-      pair.observe(client, 'inference-convicted', { request, server });
-      pair.onClient((turn) => convict(turn, server));
-      withShares(pair, { seen });
-      pair.onClient((turn) => accept(turn, request, () => true));
-    }],
-    ['the ledger forgets what it has paid', paidOnce.name, (pair) => {
-      const { ledger } = pair.ledger;
-      pair.ledger.ledger = { ...ledger, state: withChanges(ledger.state, new Map([[tabKey(digest(client), digest(server)), null]])) };
-    }],
+    [
+      'a client countersigns for steps that it has not verified',
+      receipted,
+      (pair) => {
+        pair.compute(2);
+        withShares(pair, { accepted: [...pair.dues.shares[0]!.accepted, ...pair.dues.shares[0]!.seen] });
+      },
+    ],
+    [
+      'a conviction leaves the false share',
+      convicted,
+      (pair) => {
+        pair.compute(2);
+        const { seen } = pair.dues.shares[0]!;
+        pair.observe(client, 'inference-convicted', { request, server });
+        pair.onClient((turn) => convict(turn, server));
+        withShares(pair, { seen });
+        pair.onClient((turn) => accept(turn, request, () => true));
+      },
+    ],
+    [
+      'the ledger forgets what it has paid',
+      paidOnce.name,
+      (pair) => {
+        const { ledger } = pair.ledger;
+        pair.ledger.ledger = {
+          ...ledger,
+          state: withChanges(ledger.state, new Map([[tabKey(digest(client), digest(server)), null]])),
+        };
+      },
+    ],
   ])('%s', (_, property, plant) => {
     const brokenWith = (bug: (pair: Paid) => void): string[] => {
       const pair = new Paid();

@@ -4,8 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compute } from '../../../../src/actors/define.ts';
 import { learnerTasks } from '../../../../src/actors/learning/learner-role.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../../src/kernel/contract.ts';
 import { decompress } from '../../../../src/ml/compression/compression.ts';
@@ -14,26 +13,48 @@ import { parametersOfFile } from '../../../../src/ml/models/model-file.ts';
 import { samplesOfSteps } from '../../../../src/ml/training/training.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {
-  compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand,
+  compressCommand,
+  evaluateCommand,
+  firstWeightsCommand,
+  shardCommand,
+  trainCommand,
+  type Compressed,
+  type OptimizerState,
+  type OwnShard,
+  type Trained,
 } from '../../../../src/protocols/learning/learner/commands.ts';
-import type { Compressed, OptimizerState, OwnShard, Trained } from '../../../../src/protocols/learning/learner/commands.ts';
 import { learnerOutcome, roundEvaluated } from '../../../../src/protocols/learning/learner/observations.ts';
-import { isEvaluated, learnerOptionsOf, learnerSection, learnersOf, learnerWords } from '../../../../src/protocols/learning/learner/options.ts';
-import type { LearnerOptions } from '../../../../src/protocols/learning/learner/options.ts';
+import {
+  isEvaluated,
+  learnerOptionsOf,
+  learnerSection,
+  learnersOf,
+  learnerWords,
+  type LearnerOptions,
+} from '../../../../src/protocols/learning/learner/options.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
-const section = learnerSection({ key: 'mine', about: 'For tests.', role: 'pupil', schema: Schema.Struct(learnerWords) });
+const section = learnerSection({
+  key: 'mine',
+  about: 'For tests.',
+  role: 'pupil',
+  schema: Schema.Struct(learnerWords),
+});
 const blobs = new BlobStore(sha256Node);
 const prepare = (words: object, pupils = 3): LearnerOptions =>
   learnerOptionsOf({ mine: decodeSection(section, words, { pupil: pupils }, blobs) }, 'mine');
 
 const taskOf = ({ task }: ComputeCommand) => learnerTasks.find(({ name }) => name === task)!;
 const run = <Result>(command: ComputeCommand): Result =>
-  taskOf(command).run(command.input, { read: (ref) => blobs.get(ref), write: (bytes) => blobs.put(bytes) }) as ValueMap & Result;
+  taskOf(command).run(command.input, {
+    read: (ref) => blobs.get(ref),
+    write: (bytes) => blobs.put(bytes),
+  }) as ValueMap & Result;
 const floatsOf = (ref: BlobRef): Float32Array => floatsOfBytes(blobs.get(ref));
 const sumOf = ({ model }: LearnerOptions, ...terms: { factor: number; vector: BlobRef }[]): BlobRef =>
   run<{ vector: BlobRef }>(compute('learning/sum-vectors', '', { model: { ...model }, terms } as ValueMap)).vector;
-const firstOf = (options: LearnerOptions): BlobRef => run<{ weights: BlobRef }>(firstWeightsCommand(options, '')).weights;
+const firstOf = (options: LearnerOptions): BlobRef =>
+  run<{ weights: BlobRef }>(firstWeightsCommand(options, '')).weights;
 const distanceOf = (a: BlobRef, b: BlobRef): number => {
   const other = floatsOf(b);
   return floatsOf(a).reduce((most, value, index) => Math.max(most, Math.abs(value - other[index]!)), 0);
@@ -49,7 +70,9 @@ function trainedAlone(options: LearnerOptions, rounds: number, carries: boolean)
   let weights = firstOf(options);
   let optimizerState: OptimizerState | null = null;
   for (let round = 1; round <= rounds; round += 1) {
-    const trained: Trained = run(trainCommand(options, '', { worker, weights, shard, round, ...(carries && { optimizerState }) }));
+    const trained: Trained = run(
+      trainCommand(options, '', { worker, weights, shard, round, ...(carries && { optimizerState }) }),
+    );
     weights = sumOf(options, { factor: 1, vector: weights }, { factor: 1, vector: trained.update });
     optimizerState = trained.optimizerState ?? null;
   }
@@ -64,9 +87,13 @@ describe('a section', () => {
   });
 
   it('refuses what cannot work, and gives advice under its own name', () => {
-    expect(() => prepare({ model: 'bowl' }, 0)).toThrow('a training needs at least one pupil, and the scenario has none');
+    expect(() => prepare({ model: 'bowl' }, 0)).toThrow(
+      'a training needs at least one pupil, and the scenario has none',
+    );
     expect(() => prepare({ model: 'bowl', rateSchedule: 'step' })).toThrow('the schedule step is incomplete');
-    expect(() => prepare({ localSteps: 100_000 })).toThrow(/^100000 steps of 32 samples are more than .*take fewer local steps$/u);
+    expect(() => prepare({ localSteps: 100_000 })).toThrow(
+      /^100000 steps of 32 samples are more than .*take fewer local steps$/u,
+    );
     const words = Schema.decodeUnknownSync(section.schema)({ model: 'cnn', rate: 1 }) as ValueMap;
     expect(section.advise!(words, {})).toEqual([expect.stringContaining('at mine.rate 1 ')]);
     expect([section.files!(words), section.modules!(words), section.program!(words)]).toEqual([[], [], undefined]);
@@ -77,20 +104,26 @@ describe('a section', () => {
   });
 
   it('evaluates every so many rounds, and the last', () => {
-    expect([1, 2, 3, 4, 5, 6, 7].filter((round) => isEvaluated({ rounds: 7, evaluateEvery: 3 }, round))).toEqual([3, 6, 7]);
+    expect([1, 2, 3, 4, 5, 6, 7].filter((round) => isEvaluated({ rounds: 7, evaluateEvery: 3 }, round))).toEqual([
+      3, 6, 7,
+    ]);
   });
 });
 
 describe('local steps', () => {
   it('see the same samples however they are divided into rounds, and each sample once in a pass', () => {
     const count = (most: number) => fc.integer({ min: 1, max: most });
-    fc.assert(fc.property(count(40), count(9), count(6), count(6), (samples, batch, steps, rounds) => {
-      const key = { seed: 1, worker };
-      const whole = [...samplesOfSteps(samples, batch, steps * rounds, { ...key, round: 1 })];
-      const parts = Array.from({ length: rounds }, (_, index) => [...samplesOfSteps(samples, batch, steps, { ...key, round: index + 1 })]);
-      expect(parts.flat()).toEqual(whole);
-      expect(new Set(whole.slice(0, samples)).size).toBe(Math.min(samples, whole.length));
-    }));
+    fc.assert(
+      fc.property(count(40), count(9), count(6), count(6), (samples, batch, steps, rounds) => {
+        const key = { seed: 1, worker };
+        const whole = [...samplesOfSteps(samples, batch, steps * rounds, { ...key, round: 1 })];
+        const parts = Array.from({ length: rounds }, (_, index) => [
+          ...samplesOfSteps(samples, batch, steps, { ...key, round: index + 1 }),
+        ]);
+        expect(parts.flat()).toEqual(whole);
+        expect(new Set(whole.slice(0, samples)).size).toBe(Math.min(samples, whole.length));
+      }),
+    );
   });
 
   it.each(['sgd', 'adamw'] as const)('with the state of %s carried over are one unbroken training', (optimizer) => {
@@ -102,7 +135,12 @@ describe('local steps', () => {
 
   it('cost what their samples cost, whether the shard is large or smaller than a batch', () => {
     const work = (change: Partial<LearnerOptions>): number => {
-      const command = trainCommand({ ...digits, ...change }, '', { worker, weights: firstOf(digits), shard: digits.train, round: 1 });
+      const command = trainCommand({ ...digits, ...change }, '', {
+        worker,
+        weights: firstOf(digits),
+        shard: digits.train,
+        round: 1,
+      });
       return taskOf(command).work(command.input);
     };
     expect(work({ localSteps: 50, batch: 64 })).toBe(100 * work({ localSteps: 1 }));
@@ -127,11 +165,15 @@ describe('a sum of vectors', () => {
     const sent = run<Compressed>(compressCommand(options, '', { update, residual: null, worker, round: 1 }));
     expect(sent.update.bytes).toBeLessThan(update.bytes / 4);
     const received = blobs.put(bytesOfFloats(decompress(options.compression, blobs.get(sent.update), 50)));
-    expect(floatsOf(sumOf(options, { factor: 1, vector: received }, { factor: 1, vector: sent.residual! }))).toEqual(floatsOf(update));
+    expect(floatsOf(sumOf(options, { factor: 1, vector: received }, { factor: 1, vector: sent.residual! }))).toEqual(
+      floatsOf(update),
+    );
   });
 
   it('refuses a term of the wrong length, and a result that is not finite', () => {
-    expect(() => sumOf(options, { factor: 1, vector: update }, { factor: 1, vector: firstOf(digits) })).toThrow(/^term 1: 31400 bytes/u);
+    expect(() => sumOf(options, { factor: 1, vector: update }, { factor: 1, vector: firstOf(digits) })).toThrow(
+      /^term 1: 31400 bytes/u,
+    );
     const huge = blobs.put(bytesOfFloats(new Float32Array(50).fill(3e38)));
     expect(() => sumOf(options, { factor: 2, vector: huge })).toThrow('coordinate 0 of a sum is Infinity');
   });

@@ -20,7 +20,13 @@ describe.each(ways)('$key', ({ key, role, others }) => {
   const nodes = { ...others, [role]: [1, 2, 5, 107] };
 
   it('trains with a list of indices', async () => {
-    const words = { model: 'bowl', dimensions: 4, rounds: 3, localSteps: 1, ...(key === 'asynchronous' && { buffer: 4 }) };
+    const words = {
+      model: 'bowl',
+      dimensions: 4,
+      rounds: 3,
+      localSteps: 1,
+      ...(key === 'asynchronous' && { buffer: 4 }),
+    };
     const { verdict, observations } = await runScenario({ ...scenarioOf(nodes), [key]: words });
     expect(verdict).toBe('pass');
     expect(observations.findLast(({ kind }) => kind === 'round-evaluated')?.data['round']).toBe(3);
@@ -30,19 +36,27 @@ describe.each(ways)('$key', ({ key, role, others }) => {
     expect(problemsWith(nodes)).toEqual([]);
     for (const other of [...ways.filter((way) => way.key !== key), { key: 'training', role: 'worker' }]) {
       const both = [key, other.key].sort().join(', ');
-      expect(problemsWith({ ...nodes, [other.role]: 3 })).toEqual([expect.stringContaining(`2 ways of training (${both})`)]);
+      expect(problemsWith({ ...nodes, [other.role]: 3 })).toEqual([
+        expect.stringContaining(`2 ways of training (${both})`),
+      ]);
     }
   });
 
   it('is suggested for keys under a section that is not in use', () => {
-    expect(problemsWith(nodes, 'training.compression=int8')).toEqual([expect.stringContaining(`did you mean "${key}.compression"?`)]);
-    expect(problemsWith(nodes, 'training.rounds=2', 'training.batch=2')).toEqual([expect.stringContaining(`did you mean "${key}"?`)]);
+    expect(problemsWith(nodes, 'training.compression=int8')).toEqual([
+      expect.stringContaining(`did you mean "${key}.compression"?`),
+    ]);
+    expect(problemsWith(nodes, 'training.rounds=2', 'training.batch=2')).toEqual([
+      expect.stringContaining(`did you mean "${key}"?`),
+    ]);
     expect(problemsWith(nodes, 'training.localEpochs=2')).toEqual([expect.stringMatching(/reads this section$/u)]);
   });
 
   it('says that a key of another way needs other roles', () => {
     const [foreign, owner] = key === 'asynchronous' ? ['divideBySpeed', 'swarm'] : ['buffer', 'asynchronous'];
-    expect(problemsWith(nodes, `${key}.${foreign}=1`)).toEqual([expect.stringMatching(new RegExp(`roles that use .*${owner}`, 'u'))]);
+    expect(problemsWith(nodes, `${key}.${foreign}=1`)).toEqual([
+      expect.stringMatching(new RegExp(`roles that use .*${owner}`, 'u')),
+    ]);
   });
 });
 

@@ -34,9 +34,14 @@ describe('bootstraps agree on who is there', () => {
 
   it('not when they have differed for long at the end, and the verdict says who held what', () => {
     const outcome = concluded(41, ...calm, ...holds(0, 22, 40, 'bb'), ...holds(1, 22, 40, 'aa'));
-    expect(outcome).toMatchObject({ applies: true, holds: false, because: 'for 19 s bootstraps have differed on who is present' });
+    expect(outcome).toMatchObject({
+      applies: true,
+      holds: false,
+      because: 'for 19 s bootstraps have differed on who is present',
+    });
     expect(outcome.facts!.map(({ words }) => words)).toEqual([
-      'bootstrap-00 counted 5 nodes as present, digest bb', 'bootstrap-01 counted 5 nodes as present, digest aa',
+      'bootstrap-00 counted 5 nodes as present, digest bb',
+      'bootstrap-01 counted 5 nodes as present, digest aa',
     ]);
   });
 
@@ -67,5 +72,8 @@ it('a bootstrap returned when one started for the second time', () => {
   const state = bootstrapReturned.start();
   expect(bootstrapReturned.observe(state, observed(1, 'bootstrap-00', 'bootstrap-started')).applies).toBe(false);
   expect(bootstrapReturned.observe(state, observed(2, 'bootstrap-01', 'bootstrap-started')).applies).toBe(false);
-  expect(bootstrapReturned.observe(state, observed(3, 'bootstrap-00', 'bootstrap-started'))).toMatchObject({ applies: true, holds: true });
+  expect(bootstrapReturned.observe(state, observed(3, 'bootstrap-00', 'bootstrap-started'))).toMatchObject({
+    applies: true,
+    holds: true,
+  });
 });

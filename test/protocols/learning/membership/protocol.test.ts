@@ -2,12 +2,17 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { knowledgeOnlyGrows, learnedByExchange, peerExpired } from '../../../../src/protocols/learning/membership/invariants.ts';
+import {
+  knowledgeOnlyGrows,
+  learnedByExchange,
+  peerExpired,
+} from '../../../../src/protocols/learning/membership/invariants.ts';
 import { entriesPerExchangeMax, membershipMessages } from '../../../../src/protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../../../src/protocols/learning/membership/protocol.ts';
 import { observed } from '../../../support/observations.ts';
 
-const accepts = (message: { kind: string }) => membershipMessages.find(({ kind }) => kind === message.kind)!.accepts(message);
+const accepts = (message: { kind: string }) =>
+  membershipMessages.find(({ kind }) => kind === message.kind)!.accepts(message);
 
 describe('words of membership', () => {
   const entry = { node: 'worker-00', role: 'worker', life: 0, announcement: 1, departed: false, silentUs: 14_000_000 };
@@ -35,13 +40,22 @@ describe('words of membership', () => {
     const words = { announceEvery: 'off', presenceTimeout: 'off', exchangeEvery: 'off', retryAfter: 'off' };
     const decoded = Schema.decodeUnknownSync(membershipProtocol.section!.schema)(words);
     expect(decoded).toEqual({ announceEvery: null, presenceTimeout: null, exchangeEvery: null, retryAfter: null });
-    expect(Schema.decodeUnknownSync(membershipProtocol.section!.schema)({})).toMatchObject({ announceEvery: 5_000_000 });
+    expect(Schema.decodeUnknownSync(membershipProtocol.section!.schema)({})).toMatchObject({
+      announceEvery: 5_000_000,
+    });
   });
 });
 
 describe('promises of membership', () => {
   const learned = (sequence: number, life: number, announcement: number, from = 'itself') =>
-    observed(sequence, 'bootstrap-00', 'peer-known', { peer: 'worker-00', role: 'worker', life, announcement, departed: false, from });
+    observed(sequence, 'bootstrap-00', 'peer-known', {
+      peer: 'worker-00',
+      role: 'worker',
+      life,
+      announcement,
+      departed: false,
+      from,
+    });
 
   it('knowledge that grows is right, knowledge that shrinks is named', () => {
     const state = knowledgeOnlyGrows.start();

@@ -1,22 +1,46 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { entriesPerExchangeMax, peersPerAnswerMax } from '../../../../src/protocols/learning/membership/messages.ts';
-import type { PeerEntry } from '../../../../src/protocols/learning/membership/messages.ts';
-import {
-  compareVersions, exchangeParts, isNewer, isOverdue, isPresent, overdueAfterUs, peersOfRole,
-} from '../../../../src/protocols/learning/membership/rules.ts';
-import type { KnownPeer } from '../../../../src/protocols/learning/membership/rules.ts';
-import { viewDigest, viewDigestPattern } from '../../../../src/protocols/learning/membership/view-digest.ts';
-import type { MembershipOptions } from '../../../../src/protocols/learning/membership/options.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
+import {
+  entriesPerExchangeMax,
+  peersPerAnswerMax,
+  type PeerEntry,
+} from '../../../../src/protocols/learning/membership/messages.ts';
+import type { MembershipOptions } from '../../../../src/protocols/learning/membership/options.ts';
+import {
+  compareVersions,
+  exchangeParts,
+  isNewer,
+  isOverdue,
+  isPresent,
+  overdueAfterUs,
+  peersOfRole,
+  type KnownPeer,
+} from '../../../../src/protocols/learning/membership/rules.ts';
+import { viewDigest, viewDigestPattern } from '../../../../src/protocols/learning/membership/view-digest.ts';
 
-const entry = (life: number, announcement: number, departed = false, node = 'worker-00'): PeerEntry =>
-  ({ node, role: 'worker', life, announcement, departed });
-const known = (index: number, heardUs: number, departed = false, role = 'worker'): KnownPeer =>
-  ({ node: makeNodeId(role, index), role, life: 0, announcement: 1, departed, heardUs });
-const optionsWith = (announceEvery: number | null, presenceTimeout: number | null): MembershipOptions =>
-  ({ announceEvery, presenceTimeout, exchangeEvery: null, retryAfter: null });
+const entry = (life: number, announcement: number, departed = false, node = 'worker-00'): PeerEntry => ({
+  node,
+  role: 'worker',
+  life,
+  announcement,
+  departed,
+});
+const known = (index: number, heardUs: number, departed = false, role = 'worker'): KnownPeer => ({
+  node: makeNodeId(role, index),
+  role,
+  life: 0,
+  announcement: 1,
+  departed,
+  heardUs,
+});
+const optionsWith = (announceEvery: number | null, presenceTimeout: number | null): MembershipOptions => ({
+  announceEvery,
+  presenceTimeout,
+  exchangeEvery: null,
+  retryAfter: null,
+});
 
 describe('versions of an entry', () => {
   it.each([
@@ -34,7 +58,11 @@ describe('versions of an entry', () => {
   const versions = fc.record({ life: fc.nat(3), announcement: fc.nat(3), departed: fc.boolean() });
   it('joining in any order, however often, ends in the same entry', () => {
     const orders = fc.array(versions, { minLength: 1, maxLength: 8 }).chain((said) =>
-      fc.record({ said: fc.constant(said), mixed: fc.shuffledSubarray([...said, ...said], { minLength: said.length * 2 }) }));
+      fc.record({
+        said: fc.constant(said),
+        mixed: fc.shuffledSubarray([...said, ...said], { minLength: said.length * 2 }),
+      }),
+    );
     const join = (entries: readonly Omit<PeerEntry, 'node' | 'role'>[]) =>
       entries.reduce((held, next) => (compareVersions(next, held) > 0 ? next : held));
     fc.assert(fc.property(orders, ({ said, mixed }) => compareVersions(join(mixed), join(said)) === 0));
@@ -78,32 +106,44 @@ describe('an answer', () => {
   });
 
   it('is short, and attempts in a row are told of everybody', () => {
-    fc.assert(fc.property(fc.nat(70), fc.nat(1_000), (count, first) => {
-      const peers = Array.from({ length: count }, (_, index) => known(index, index % 3 === 0 ? 85 : 100));
-      const windows = Math.max(1, Math.ceil(count / peersPerAnswerMax));
-      const attempts = Array.from({ length: windows }, (_, index) => 1 + first + index);
-      const answers = attempts.map((attempt) => peersOfRole(peers, 'worker', attempt, 100, options));
-      expect(new Set(answers.flat()).size).toBe(count);
-      expect(answers.every((answer) => answer.length <= peersPerAnswerMax)).toBe(true);
-    }));
+    fc.assert(
+      fc.property(fc.nat(70), fc.nat(1_000), (count, first) => {
+        const peers = Array.from({ length: count }, (_, index) => known(index, index % 3 === 0 ? 85 : 100));
+        const windows = Math.max(1, Math.ceil(count / peersPerAnswerMax));
+        const attempts = Array.from({ length: windows }, (_, index) => 1 + first + index);
+        const answers = attempts.map((attempt) => peersOfRole(peers, 'worker', attempt, 100, options));
+        expect(new Set(answers.flat()).size).toBe(count);
+        expect(answers.every((answer) => answer.length <= peersPerAnswerMax)).toBe(true);
+      }),
+    );
   });
 });
 
 describe('exchanges', () => {
   it('pass on everything of use, once, in parts', () => {
-    fc.assert(fc.property(fc.nat(200), (count) => {
-      const parts = exchangeParts(Array.from({ length: count }, (_, index) => known(index, 0)), 7, null);
-      expect(parts.flat().map(({ node }) => node)).toEqual(Array.from({ length: count }, (_, index) => makeNodeId('worker', index)));
-      expect(parts.every(({ length }) => length > 0 && length <= entriesPerExchangeMax)).toBe(true);
-    }));
+    fc.assert(
+      fc.property(fc.nat(200), (count) => {
+        const parts = exchangeParts(
+          Array.from({ length: count }, (_, index) => known(index, 0)),
+          7,
+          null,
+        );
+        expect(parts.flat().map(({ node }) => node)).toEqual(
+          Array.from({ length: count }, (_, index) => makeNodeId('worker', index)),
+        );
+        expect(parts.every(({ length }) => length > 0 && length <= entriesPerExchangeMax)).toBe(true);
+      }),
+    );
   });
 
   it('tell how long ago somebody was heard of, and nothing of who has been silent for too long', () => {
     const peers = [known(0, 95), known(1, 89), known(2, 90, true)];
-    expect(exchangeParts(peers, 100, 10)).toEqual([[
-      { ...entry(0, 1), silentUs: 5 },
-      { ...entry(0, 1, true, 'worker-02'), silentUs: 10 },
-    ]]);
+    expect(exchangeParts(peers, 100, 10)).toEqual([
+      [
+        { ...entry(0, 1), silentUs: 5 },
+        { ...entry(0, 1, true, 'worker-02'), silentUs: 10 },
+      ],
+    ]);
   });
 });
 

@@ -2,9 +2,14 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import {
-  beat, firstPulse, isSuspect, phiOf, resumeAfterPause, watcherPauseUs,
+  beat,
+  firstPulse,
+  isSuspect,
+  phiOf,
+  resumeAfterPause,
+  watcherPauseUs,
+  type Pulse,
 } from '../../../../src/protocols/learning/membership/suspicion.ts';
-import type { Pulse } from '../../../../src/protocols/learning/membership/suspicion.ts';
 
 const second = 1_000_000;
 const options = { suspectAt: 8, deviationMinUs: 50_000 };
@@ -12,7 +17,8 @@ const options = { suspectAt: 8, deviationMinUs: 50_000 };
 /** The pulse after beats at these intervals, from one that expected them every second. */
 const pulseOf = (intervalsUs: readonly number[]): Pulse =>
   intervalsUs.reduce((pulse, intervalUs) => beat(pulse, pulse.heardUs + intervalUs), firstPulse(0, second));
-const repeated = (count: number, intervalUs: (index: number) => number) => Array.from({ length: count }, (_, index) => intervalUs(index));
+const repeated = (count: number, intervalUs: (index: number) => number) =>
+  Array.from({ length: count }, (_, index) => intervalUs(index));
 const regular = pulseOf(repeated(100, () => second));
 const jittery = pulseOf(repeated(100, (index) => (index % 2 === 0 ? 400_000 : 1_600_000)));
 
@@ -29,7 +35,11 @@ describe('phi', () => {
 
   // One-sided 50 %, 10 %, 1 % and 0.1 % of the normal distribution; 8 stands for 5.612 deviations.
   it.each([
-    [0.30103, 0], [1, 1.2815515655446004], [2, 2.3263478740408408], [3, 3.090232306167813], [8, 5.612001244174789],
+    [0.30103, 0],
+    [1, 1.2815515655446004],
+    [2, 2.3263478740408408],
+    [3, 3.090232306167813],
+    [8, 5.612001244174789],
   ])('is %d at %d deviations', (phi, deviations) => expect(atDeviations(deviations)).toBeCloseTo(phi, 6));
 
   it('stays a number far out, and is capped', () => {
@@ -48,13 +58,16 @@ describe('phi', () => {
   const anySilence = fc.integer({ min: 0, max: 1_000 * second });
 
   it('never falls while nothing is heard, and lies in its range', () => {
-    fc.assert(fc.property(anyPulse, anySilence, anySilence, (pulse, a, b) => {
-      const early = phiOf(pulse, pulse.heardUs + Math.min(a, b), options);
-      const late = phiOf(pulse, pulse.heardUs + Math.max(a, b), options);
-      expect(early).toBeGreaterThanOrEqual(0);
-      expect(late).toBeGreaterThanOrEqual(early - 1e-12);
-      expect(late).toBeLessThanOrEqual(1_000);
-    }), { numRuns: 500 });
+    fc.assert(
+      fc.property(anyPulse, anySilence, anySilence, (pulse, a, b) => {
+        const early = phiOf(pulse, pulse.heardUs + Math.min(a, b), options);
+        const late = phiOf(pulse, pulse.heardUs + Math.max(a, b), options);
+        expect(early).toBeGreaterThanOrEqual(0);
+        expect(late).toBeGreaterThanOrEqual(early - 1e-12);
+        expect(late).toBeLessThanOrEqual(1_000);
+      }),
+      { numRuns: 500 },
+    );
   });
 
   it('whoever falls silent is suspected in the end, whatever was heard before', () => {
@@ -93,21 +106,28 @@ describe('a pulse', () => {
   });
 
   it('takes the same few bytes for ever, as a plain value', () => {
-    const long = pulseOf(repeated(5_000, (index) => 900_000 + (index * 7_919) % 200_000));
+    const long = pulseOf(repeated(5_000, (index) => 900_000 + ((index * 7_919) % 200_000)));
     expect(Object.keys(long).sort()).toEqual(['beats', 'heardUs', 'meanUs', 'varianceUs2']);
     expect(encode(long).length).toBeLessThan(80);
   });
 
   it('mean and variance of few beats are those of a plain list that begins with the assumed beats', () => {
-    fc.assert(fc.property(fc.array(fc.integer({ min: 500_000, max: 1_500_000 }), { minLength: 1, maxLength: 12 }), (intervals) => {
-      const assumed = [second, second, second, second].map((mean, index) => mean + (index % 2 === 0 ? 1 : -1) * 500_000);
-      const list = [...assumed, ...intervals];
-      const mean = list.reduce((sum, us) => sum + us, 0) / list.length;
-      const variance = list.reduce((sum, us) => sum + (us - mean) ** 2, 0) / list.length;
-      const pulse = pulseOf(intervals);
-      expect(pulse.meanUs / mean).toBeCloseTo(1, 9);
-      expect(pulse.varianceUs2 / variance).toBeCloseTo(1, 9);
-    }));
+    fc.assert(
+      fc.property(
+        fc.array(fc.integer({ min: 500_000, max: 1_500_000 }), { minLength: 1, maxLength: 12 }),
+        (intervals) => {
+          const assumed = [second, second, second, second].map(
+            (mean, index) => mean + (index % 2 === 0 ? 1 : -1) * 500_000,
+          );
+          const list = [...assumed, ...intervals];
+          const mean = list.reduce((sum, us) => sum + us, 0) / list.length;
+          const variance = list.reduce((sum, us) => sum + (us - mean) ** 2, 0) / list.length;
+          const pulse = pulseOf(intervals);
+          expect(pulse.meanUs / mean).toBeCloseTo(1, 9);
+          expect(pulse.varianceUs2 / variance).toBeCloseTo(1, 9);
+        },
+      ),
+    );
   });
 
   it('refuses a beat from before the latest one', () => {
@@ -139,12 +159,14 @@ describe('a watcher that stood still', () => {
   });
 
   it('never moves a beat beyond now, nor back', () => {
-    fc.assert(fc.property(fc.nat(100 * second), fc.nat(100 * second), (heardUs, pause) => {
-      const pulse = firstPulse(heardUs, second);
-      const resumed = resumeAfterPause(pulse, pause, Math.max(heardUs, 50 * second));
-      expect(resumed.heardUs).toBeGreaterThanOrEqual(heardUs);
-      expect(resumed.heardUs).toBeLessThanOrEqual(Math.max(heardUs, 50 * second));
-    }));
+    fc.assert(
+      fc.property(fc.nat(100 * second), fc.nat(100 * second), (heardUs, pause) => {
+        const pulse = firstPulse(heardUs, second);
+        const resumed = resumeAfterPause(pulse, pause, Math.max(heardUs, 50 * second));
+        expect(resumed.heardUs).toBeGreaterThanOrEqual(heardUs);
+        expect(resumed.heardUs).toBeLessThanOrEqual(Math.max(heardUs, 50 * second));
+      }),
+    );
     expect(resumeAfterPause(regular, 0, nowUs)).toBe(regular);
   });
 });

@@ -4,8 +4,11 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { enrolledWeightOf } from '../../../../src/protocols/learning/private-training/enrolled-weights.ts';
-import { trainingOptionsOf, trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import type { TrainingOptions } from '../../../../src/protocols/learning/training/options.ts';
+import {
+  trainingOptionsOf,
+  trainingSection,
+  type TrainingOptions,
+} from '../../../../src/protocols/learning/training/options.ts';
 import { privacy, publicTable } from '../../../support/private-project.ts';
 import { countsOf } from '../../../support/private-stories.ts';
 import { decodeSection } from '../../../support/simulate.ts';
@@ -14,7 +17,9 @@ const files = new Map([['public.csv', new TextEncoder().encode(publicTable)]]);
 
 function prepared(words: object): TrainingOptions {
   const section = { dataset: 'csv:public.csv', model: 'softmax', consent: { rows: 'enrolled' }, ...words };
-  return trainingOptionsOf({ training: decodeSection(trainingSection, section, countsOf(3), new BlobStore(sha256Node), files) });
+  return trainingOptionsOf({
+    training: decodeSection(trainingSection, section, countsOf(3), new BlobStore(sha256Node), files),
+  });
 }
 
 function declaring(...rows: number[]): object {
@@ -31,11 +36,15 @@ test.for([
   { words: declaring(800_000, 200_000, 1), rows: [800_000, 200_000, 1], weights: [100_000, 25_000, 1] },
 ])('sites of $rows rows weigh $weights with $words', ({ words, rows, weights }) => {
   const { enrolledWeights } = prepared(words);
-  expect(rows.map((count, index) => enrolledWeightOf(enrolledWeights!, makeNodeId('worker', index), count))).toEqual(weights);
+  expect(rows.map((count, index) => enrolledWeightOf(enrolledWeights!, makeNodeId('worker', index), count))).toEqual(
+    weights,
+  );
 });
 
 test('under DP-FedAvg all sites weigh the same', () => {
-  const { enrolledWeights, samplesEach } = prepared({ privacy: { mechanism: 'dp-fedavg', epsilon: 100, noiseMultiplier: 2 } });
+  const { enrolledWeights, samplesEach } = prepared({
+    privacy: { mechanism: 'dp-fedavg', epsilon: 100, noiseMultiplier: 2 },
+  });
   expect([enrolledWeights, samplesEach]).toEqual([undefined, 1]);
 });
 

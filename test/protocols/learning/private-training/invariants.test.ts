@@ -3,7 +3,12 @@ import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Property } from '../../../../src/kernel/properties.ts';
 import {
-  chargedBeforeRelease, neverBothShares, nothingBelowThreshold, oneSumPerUpdate, onlyWithConsent, unmaskedAfterDropouts,
+  chargedBeforeRelease,
+  neverBothShares,
+  nothingBelowThreshold,
+  oneSumPerUpdate,
+  onlyWithConsent,
+  unmaskedAfterDropouts,
 } from '../../../../src/protocols/learning/private-training/invariants.ts';
 import { observed } from '../../../support/observations.ts';
 
@@ -16,10 +21,16 @@ function judged(property: Property, ...story: readonly Told[]): Record<number, s
   return Object.fromEntries(outcomes.filter(([, { holds }]) => !holds).map(([place, { because }]) => [place, because]));
 }
 
-const revealing = (node: string, survivors: readonly string[], round = 1): Told =>
-  [node, 'shares-revealed', { round, of: ['a', 'b', 'c'], survivors, threshold: 2, sharesNeeded: 2 }];
+const revealing = (node: string, survivors: readonly string[], round = 1): Told => [
+  node,
+  'shares-revealed',
+  { round, of: ['a', 'b', 'c'], survivors, threshold: 2, sharesNeeded: 2 },
+];
 const twoLists = [
-  revealing('a', ['a', 'b', 'c']), revealing('a', ['a', 'b'], 2), revealing('c', ['a', 'b', 'c']), revealing('b', ['a', 'b']),
+  revealing('a', ['a', 'b', 'c']),
+  revealing('a', ['a', 'b'], 2),
+  revealing('c', ['a', 'b', 'c']),
+  revealing('b', ['a', 'b']),
 ];
 
 test('two workers together reveal both secrets of a third', () => {
@@ -33,9 +44,9 @@ test('an update is in two lists, or masked twice', () => {
 });
 
 test('a sum of one is revealed', () => {
-  expect(
-    judged(nothingBelowThreshold, revealing('a', ['a', 'b']), revealing('a', ['a'])),
-  ).toEqual({ 1: expect.stringContaining('a sum of 1') });
+  expect(judged(nothingBelowThreshold, revealing('a', ['a', 'b']), revealing('a', ['a']))).toEqual({
+    1: expect.stringContaining('a sum of 1'),
+  });
 });
 
 test('a release has no charge, or exceeds the budget', () => {
@@ -50,7 +61,12 @@ test('a release has no charge, or exceeds the budget', () => {
 
 test.each(['consent-revoked', 'rows-deleted'])('rows are opened after %s', (kind) => {
   const opening = (node: string, persons: number[]): Told => [node, 'rows-opened', { round: 2, persons }];
-  const story: Told[] = [['a', kind, { round: 1, persons: [1] }], opening('a', [0, 2]), opening('b', [1]), opening('a', [0, 1])];
+  const story: Told[] = [
+    ['a', kind, { round: 1, persons: [1] }],
+    opening('a', [0, 2]),
+    opening('b', [1]),
+    opening('a', [0, 1]),
+  ];
   expect(judged(onlyWithConsent, ...story)).toEqual({ 3: 'a used rows of its person 1' });
 });
 

@@ -1,12 +1,18 @@
 /** Checkpoints on disk and from the leader (§7, Figure 13). */
 import { describe, expect, it } from 'vitest';
+import { blobOf, modelNumber, removeKey } from '../../../../examples/round-commit/seat.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
-import { completeCheckpoints, headerKey, headerRecord, newestCheckpoint, rowsRecords } from '../../../../src/protocols/raft/checkpoints.ts';
 import { committeeLog, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
 import { applyEntry, firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../../src/protocols/learning/round-commit/messages.ts';
-import { blobOf, modelNumber, removeKey } from '../../../../examples/round-commit/seat.ts';
+import {
+  completeCheckpoints,
+  headerKey,
+  headerRecord,
+  newestCheckpoint,
+  rowsRecords,
+} from '../../../../src/protocols/raft/checkpoints.ts';
+import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
@@ -17,7 +23,8 @@ const ledgerOf = (world: CommitteeWorld, node: string): CheckpointState => {
   const state = world.state(node);
   return committedAfter(state, state.checkpoint.index).reduce(applyEntry, state.checkpoint);
 };
-const takeCheckpoint = (world: CommitteeWorld, node: string) => world.give(node, (state) => saveCheckpoint(state, ledgerOf(world, node)));
+const takeCheckpoint = (world: CommitteeWorld, node: string) =>
+  world.give(node, (state) => saveCheckpoint(state, ledgerOf(world, node)));
 
 /** A committee that has admitted some workers; `a` leads. */
 function admitted(batches: number): CommitteeWorld {
@@ -32,15 +39,31 @@ function admitted(batches: number): CommitteeWorld {
 
 describe('records of a checkpoint', () => {
   const checkpoint: CheckpointState = {
-    index: 9, term: 2, round: 3, model: blobOf(modelNumber(4)), modelBefore: blobOf(modelNumber(3)), stopReason: null,
-    workers: workerNames(60).map((worker, place) => ({ worker, among: 60, removed: place % 3 === 0 ? 'equivocation' : '' })),
+    index: 9,
+    term: 2,
+    round: 3,
+    model: blobOf(modelNumber(4)),
+    modelBefore: blobOf(modelNumber(3)),
+    stopReason: null,
+    workers: workerNames(60).map((worker, place) => ({
+      worker,
+      among: 60,
+      removed: place % 3 === 0 ? 'equivocation' : '',
+    })),
   };
-  const recordsOf = (one: CheckpointState, version: number) =>
-    ({ ...Object.fromEntries(rowsRecords(one, version, committeeLog)), [headerKey(version)]: headerRecord(one, version, committeeLog) });
+  const recordsOf = (one: CheckpointState, version: number) => ({
+    ...Object.fromEntries(rowsRecords(one, version, committeeLog)),
+    [headerKey(version)]: headerRecord(one, version, committeeLog),
+  });
 
   it('fit a disk each, and are read back', () => {
     const records = recordsOf(checkpoint, 3);
-    expect(Object.keys(records)).toEqual(['checkpoint-odd/000', 'checkpoint-odd/001', 'checkpoint-odd/002', 'checkpoint-odd/header']);
+    expect(Object.keys(records)).toEqual([
+      'checkpoint-odd/000',
+      'checkpoint-odd/001',
+      'checkpoint-odd/002',
+      'checkpoint-odd/header',
+    ]);
     for (const record of Object.values(records)) expect(encode(record).length).toBeLessThanOrEqual(1_024);
     expect(completeCheckpoints(records, committeeLog)).toEqual([{ version: 3, checkpoint }]);
   });
@@ -48,13 +71,18 @@ describe('records of a checkpoint', () => {
   it('fit a disk even with the longest names', () => {
     const worker = `${'w'.repeat(40)}-000001`;
     const workers = Array.from({ length: 50 }, () => ({ worker, among: 100_000, removed: 'r'.repeat(32) }));
-    for (const record of Object.values(recordsOf({ ...checkpoint, workers }, 1))) expect(encode(record).length).toBeLessThanOrEqual(1_024);
+    for (const record of Object.values(recordsOf({ ...checkpoint, workers }, 1)))
+      expect(encode(record).length).toBeLessThanOrEqual(1_024);
   });
 
   it('count only together', () => {
     const records = recordsOf(checkpoint, 3);
-    for (const key of Object.keys(records)) expect(completeCheckpoints(removeKey(records, key), committeeLog), key).toEqual([]);
-    const mixed = { ...records, ...Object.fromEntries(rowsRecords({ ...checkpoint, index: 12 }, 3, committeeLog).slice(0, 1)) };
+    for (const key of Object.keys(records))
+      expect(completeCheckpoints(removeKey(records, key), committeeLog), key).toEqual([]);
+    const mixed = {
+      ...records,
+      ...Object.fromEntries(rowsRecords({ ...checkpoint, index: 12 }, 3, committeeLog).slice(0, 1)),
+    };
     expect(completeCheckpoints(mixed, committeeLog)).toEqual([]);
   });
 
@@ -77,7 +105,12 @@ describe('a checkpoint of its own', () => {
     expect(keys()).toEqual(['checkpoint-odd/header']);
     expect(world.state(a)).toMatchObject({ checkpoint: { index: 0 }, log: { length: 3 } });
     world.save(a);
-    expect(world.state(a)).toMatchObject({ checkpoint: { index: 3 }, log: [], savingCheckpoint: null, checkpointVersion: 1 });
+    expect(world.state(a)).toMatchObject({
+      checkpoint: { index: 3 },
+      log: [],
+      savingCheckpoint: null,
+      checkpointVersion: 1,
+    });
     world.saveAll(a);
     expect(Object.keys(world.seat(a).records).some((key) => key.startsWith('log/'))).toBe(false);
     expect(world.kinds('checkpoint-saved')).toMatchObject([{ node: a, data: { index: 3, round: 0 } }]);
@@ -192,7 +225,12 @@ describe("the leader's checkpoint", () => {
     const bulletin = { version: 0, serving: [] };
     world.hear(b, a, { kind: 'CheckpointSent', term, sequence: 9, checkpoint, bulletin, crashVector: [0, 0, 0] });
     world.saveAll(b);
-    expect(world.state(b)).toMatchObject({ checkpoint: { index: 7 }, checkpointVersion: 1, savingCheckpoint: null, owedSaves: [] });
+    expect(world.state(b)).toMatchObject({
+      checkpoint: { index: 7 },
+      checkpointVersion: 1,
+      savingCheckpoint: null,
+      owedSaves: [],
+    });
     expect(completeCheckpoints(world.seat(b).records, committeeLog)).toEqual([{ version: 1, checkpoint }]);
     expect(Object.keys(world.seat(b).records).some((key) => key.startsWith('log/'))).toBe(false);
   });

@@ -1,15 +1,21 @@
 /** When an entry counts as decided: Figure 2, Leaders 4, §5.4.2 with Figure 8, and what followers count. */
 import { describe, expect, it } from 'vitest';
-import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
-import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld, committeeOf } from '../../../support/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [string, string, string, string, string];
 
 const held = (index: number, term: number, model = 0): HeldEntry => ({
-  index, term, decree: model === 0 ? { kind: 'termBegun' } : roundCommand(model),
-  evidence: null, verified: true, stored: true, model: model === 0 ? null : blobOf(modelNumber(model)), disputed: false,
+  index,
+  term,
+  decree: model === 0 ? { kind: 'termBegun' } : roundCommand(model),
+  evidence: null,
+  verified: true,
+  stored: true,
+  model: model === 0 ? null : blobOf(modelNumber(model)),
+  disputed: false,
 });
 
 describe('a decision', () => {
@@ -54,7 +60,11 @@ describe('a decision', () => {
     world.propose(a, roundCommand(7));
     world.settle();
     const data = { index: 2, term: 1, decree: 'roundClosed', round: 1, model: '7'.padStart(64, '0'), members: 3 };
-    expect(world.kinds('entry-committed').filter(({ data: { index } }) => index === 2)).toMatchObject([{ data }, { data }, { data }]);
+    expect(world.kinds('entry-committed').filter(({ data: { index } }) => index === 2)).toMatchObject([
+      { data },
+      { data },
+      { data },
+    ]);
   });
 });
 
@@ -97,7 +107,11 @@ describe('Figure 8: an entry of an earlier term is not decided by counting', () 
 
   it('though it is on a majority of disks', () => {
     const world = broughtToMajority();
-    expect(world.state(a).log.map(({ index, term, stored }) => [index, term, stored])).toEqual([[1, 1, true], [2, 2, true], [3, 4, false]]);
+    expect(world.state(a).log.map(({ index, term, stored }) => [index, term, stored])).toEqual([
+      [1, 1, true],
+      [2, 2, true],
+      [3, 4, false],
+    ]);
     expect(world.state(c).log.map(({ term }) => term)).toEqual([1, 2]);
     const matches = world.state(a).followers.map(({ matchIndex }) => matchIndex);
     expect(matches.filter((index) => index >= 2).length).toBeGreaterThanOrEqual(2);
@@ -111,7 +125,11 @@ describe('Figure 8: an entry of an earlier term is not decided by counting', () 
     // The first question only tells s5 that there is a term 4.
     for (let question = 0; question < 2; question += 1) world.elect(e);
     expect(world.leaders()).toEqual([e]);
-    for (const node of [b, c, d, e]) expect(world.state(node).log.map(({ term }) => term), node).toEqual([1, 3, 5]);
+    for (const node of [b, c, d, e])
+      expect(
+        world.state(node).log.map(({ term }) => term),
+        node,
+      ).toEqual([1, 3, 5]);
     expect(world.state(b).commitIndex).toBe(3);
   });
 

@@ -1,4 +1,7 @@
-/** All that can come of messages elsewhere comes of echoes, where there is more to explore than echoes.test.ts has time for. */
+/**
+ * All that can come of messages elsewhere comes of echoes, where there is more to explore than echoes.test.ts has time
+ * for.
+ */
 import { expect, it } from 'vitest';
 import { outcomesBeside } from '../../../support/committee-outcomes.ts';
 

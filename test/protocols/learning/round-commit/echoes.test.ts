@@ -30,7 +30,10 @@ describe('among echoes a check finds', () => {
   });
 
   it('a vote that leaves before it is on disk', () => {
-    const { violation } = check({ network: 'echoes', terms: 2, candidacies: 2, crashes: 1 }, { plant: votesBeforeSaving });
+    const { violation } = check(
+      { network: 'echoes', terms: 2, candidacies: 2, crashes: 1 },
+      { plant: votesBeforeSaving },
+    );
     expect(violation?.because).toBe('aggregator-00 voted twice in term 2');
     expect(violation?.path).toHaveLength(3);
   });
@@ -41,16 +44,26 @@ describe('among echoes a check finds', () => {
       const isUnmoved = standing === 'candidate' && state.standing === 'candidate' && commands.length === 0;
       return isUnmoved ? { ...outcome, state: { ...state, grantedBy: all } } : outcome;
     };
-    expect(() => check({ network: 'echoes', terms: 2, candidacies: 2 }, { plant: takesAnything }))
-      .toThrow('aggregator-01 in term 2 makes more of VoteAnswered of term 2 than can be left out');
+    expect(() => check({ network: 'echoes', terms: 2, candidacies: 2 }, { plant: takesAnything })).toThrow(
+      'aggregator-01 in term 2 makes more of VoteAnswered of term 2 than can be left out',
+    );
   });
 });
 
 it('disks that lose what they acknowledged are refused among echoes', () => {
-  expect(() => committeeModel({ network: 'echoes', trustDisks: false })).toThrow('is for disks that are prompt and keep');
+  expect(() => committeeModel({ network: 'echoes', trustDisks: false })).toThrow(
+    'is for disks that are prompt and keep',
+  );
 });
 
 it('members that trade names do whatever they would do, among echoes', () => {
-  const model = committeeModel({ network: 'echoes', terms: 3, candidacies: 15, proposals: 2, crashes: 2, heartbeats: 1 });
+  const model = committeeModel({
+    network: 'echoes',
+    terms: 3,
+    candidacies: 15,
+    proposals: 2,
+    crashes: 2,
+    heartbeats: 1,
+  });
   expect(symmetryMistake(model, { walks: 6, stepsMax: 60, seed: 5 })).toBeNull();
 });

@@ -1,16 +1,20 @@
 /** Rules of Figure 2 for candidates and RequestVote, and of the dissertation, §9.6, for pre-votes. */
 import { describe, expect, it } from 'vitest';
+import { roundCommand } from '../../../../examples/round-commit/seat.ts';
 import { giveUpLead, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { RoundCommitMessage } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
-import { roundCommand } from '../../../../examples/round-commit/seat.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const noCrashes = [0, 0, 0];
 const kindsTo = (world: CommitteeWorld, from: string, to: string) => world.flying(from, to).map(({ kind }) => kind);
-const voteRequest = (term: number, lastTerm = 0, lastIndex = 0): RoundCommitMessage =>
-  ({ kind: 'VoteRequested', term, lastTerm, lastIndex });
+const voteRequest = (term: number, lastTerm = 0, lastIndex = 0): RoundCommitMessage => ({
+  kind: 'VoteRequested',
+  term,
+  lastTerm,
+  lastIndex,
+});
 
 describe('before an election', () => {
   it('a member asks for pre-votes in the next term, and changes and saves nothing', () => {
@@ -21,7 +25,9 @@ describe('before an election', () => {
     expect(world.flying(a, b)).toEqual([{ kind: 'PreVoteRequested', term: 1, attempt: 1, lastIndex: 0, lastTerm: 0 }]);
     world.deliver(a, b);
     expect(world.state(b)).toMatchObject({ term: 0, votedFor: null });
-    expect(world.flying(b, a)).toEqual([{ kind: 'PreVoteAnswered', term: 1, attempt: 1, currentTerm: 0, granted: true }]);
+    expect(world.flying(b, a)).toEqual([
+      { kind: 'PreVoteAnswered', term: 1, attempt: 1, currentTerm: 0, granted: true },
+    ]);
   });
 
   it('an answer to an earlier question does not count', () => {
@@ -41,7 +47,8 @@ describe('before an election', () => {
     const { term } = world.state(a);
     world.timeOut(c);
     for (const other of [a, b]) world.deliver(c, other);
-    for (const other of [a, b]) expect(world.flying(other, c)).toMatchObject([{ kind: 'PreVoteAnswered', granted: false }]);
+    for (const other of [a, b])
+      expect(world.flying(other, c)).toMatchObject([{ kind: 'PreVoteAnswered', granted: false }]);
     world.settle();
     expect(world.state(a)).toMatchObject({ standing: 'leader', term });
     world.nowUs += world.options.electionTimeout;
@@ -127,7 +134,9 @@ describe('candidates', () => {
 });
 
 describe('a member whose disk does not answer', () => {
-  const later = (world: CommitteeWorld) => { world.nowUs += 2 * world.options.electionTimeout + 1; };
+  const later = (world: CommitteeWorld) => {
+    world.nowUs += 2 * world.options.electionTimeout + 1;
+  };
 
   it('stays in the term that it has entered, and asks nobody', () => {
     const world = new CommitteeWorld(3);

@@ -1,10 +1,14 @@
 /** AppendEntries at its receiver: Figure 2, receiver 1 to 5, and the logs of Figure 7. */
 import { describe, expect, it } from 'vitest';
-import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import {
+  dispute,
+  toVerify,
+  verify,
+  type HeldEntry,
+} from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended, Entry } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
-import { dispute, toVerify, verify } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
@@ -12,20 +16,41 @@ const crashVector = [0, 0, 0];
 const plain = (index: number, term: number): Entry => ({ index, term, decree: { kind: 'termBegun' } });
 const round = (index: number, term: number, model: number): Entry => ({ index, term, decree: roundCommand(model) });
 
-const held = ({ index, term, decree }: Entry): HeldEntry =>
-  ({ index, term, decree, evidence: null, verified: true, stored: true, model: null, disputed: false });
+const held = ({ index, term, decree }: Entry): HeldEntry => ({
+  index,
+  term,
+  decree,
+  evidence: null,
+  verified: true,
+  stored: true,
+  model: null,
+  disputed: false,
+});
 
 const appended = (fields: Partial<EntriesAppended>): EntriesAppended => ({
-  kind: 'EntriesAppended', term: 1, sequence: 1, previousIndex: 0, previousTerm: 0, entries: [], evidence: [], commitIndex: 0,
-  bulletin: { version: 0, serving: [] }, crashVector, ...fields,
+  kind: 'EntriesAppended',
+  term: 1,
+  sequence: 1,
+  previousIndex: 0,
+  previousTerm: 0,
+  entries: [],
+  evidence: [],
+  commitIndex: 0,
+  bulletin: { version: 0, serving: [] },
+  crashVector,
+  ...fields,
 });
 
 /** A follower whose log is on its disk. */
 function follower(entries: readonly Entry[], term = 1): CommitteeWorld {
   const world = new CommitteeWorld(3);
   world.judging = false;
-  const records = Object.fromEntries(entries.map(({ index, term: of, decree }) =>
-    [logKey(index), { index, term: of, previousTerm: 0, decree, model: null }]));
+  const records = Object.fromEntries(
+    entries.map(({ index, term: of, decree }) => [
+      logKey(index),
+      { index, term: of, previousTerm: 0, decree, model: null },
+    ]),
+  );
   world.place(b, { term, log: entries.map(held) }, records as never);
   return world;
 }
@@ -72,7 +97,9 @@ describe('a frame with entries', () => {
     world.hear(b, a, appended({ term: 2, previousIndex: 1, previousTerm: 1, entries: [] }));
     expect(answers(world)).toEqual([]);
     world.save(b);
-    expect(answers(world)).toEqual([{ kind: 'EntriesAnswered', term: 2, sequence: 1, accepted: true, index: 1, crashVector }]);
+    expect(answers(world)).toEqual([
+      { kind: 'EntriesAnswered', term: 2, sequence: 1, accepted: true, index: 1, crashVector },
+    ]);
     world.hear(b, a, appended({ term: 2, sequence: 2, previousIndex: 2, previousTerm: 1, entries: [plain(3, 2)] }));
     expect(answers(world).at(-1)).toMatchObject({ sequence: 2, index: 2 });
     world.save(b);
@@ -94,7 +121,12 @@ describe('a frame that only a broken member can have sent', () => {
   it.each([
     ['a second leader of a term', 'secondLeader', c, appended({})],
     ['entries with gaps', 'malformedEntries', a, appended({ sequence: 2, entries: [plain(2, 1)] })],
-    ['another decree where one is decided', 'conflictsWithDecided', a, appended({ sequence: 2, entries: [round(1, 0, 9)] })],
+    [
+      'another decree where one is decided',
+      'conflictsWithDecided',
+      a,
+      appended({ sequence: 2, entries: [round(1, 0, 9)] }),
+    ],
   ])('%s is rejected and changes nothing', (_, reason, from, message) => {
     const world = follower([]);
     world.hear(b, a, appended({ entries: [plain(1, 1)], commitIndex: 1 }));
@@ -115,7 +147,11 @@ describe('a frame that only a broken member can have sent', () => {
 
 describe('an entry that names a model', () => {
   const sums = { kind: 'sums' as const, total: blobOf(modelNumber(5)), samples: 1, parts: [], counted: [] };
-  const frame = appended({ entries: [round(1, 1, 7), plain(2, 1)], evidence: [{ index: 1, evidence: sums }], commitIndex: 2 });
+  const frame = appended({
+    entries: [round(1, 1, 7), plain(2, 1)],
+    evidence: [{ index: 1, evidence: sums }],
+    commitIndex: 2,
+  });
 
   it('is neither saved nor acknowledged nor decided here before it is recomputed; what follows it waits', () => {
     const world = follower([]);
@@ -125,7 +161,10 @@ describe('an entry that names a model', () => {
     expect(world.state(b).commitIndex).toBe(0);
     expect(toVerify(world.state(b))).toMatchObject({ index: 1, evidence: sums });
     world.give(b, (state) => verify(state, 1, 1, blobOf(modelNumber(7))));
-    expect(world.state(b)).toMatchObject({ commitIndex: 2, log: [{ verified: true, model: blobOf(modelNumber(7)) }, { verified: true }] });
+    expect(world.state(b)).toMatchObject({
+      commitIndex: 2,
+      log: [{ verified: true, model: blobOf(modelNumber(7)) }, { verified: true }],
+    });
     world.saveAll(b);
     expect(answers(world).at(-1)).toMatchObject({ accepted: true, index: 2 });
   });
@@ -181,7 +220,11 @@ describe("Figure 7: when the leader comes to power, any of the followers' logs i
     world.elect(a);
     const expected = [...leaderTerms, 8];
     expect(world.leaders()).toEqual([a]);
-    for (const node of [a, b, c]) expect(world.state(node).log.map(({ term }) => term), node).toEqual(expected);
+    for (const node of [a, b, c])
+      expect(
+        world.state(node).log.map(({ term }) => term),
+        node,
+      ).toEqual(expected);
     for (const node of [a, b, c]) expect(world.state(node).commitIndex, node).toBe(11);
   });
 });

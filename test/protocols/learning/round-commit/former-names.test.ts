@@ -1,9 +1,9 @@
 /** A program that imports from former modules of round commit calls their functions as it always did. */
 import { expect, it } from 'vitest';
+import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import * as former from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import type { Outcome, RoundCommitState } from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import { committeeOptions } from '../../../support/committee-world.ts';
 
 /** A committee of one, whose disk answers at once. */
@@ -27,9 +27,12 @@ it('elects, proposes, decides and stores', () => {
 it('reads checkpoints and logs that it has written', () => {
   const checkpoint = { ...firstLedger(), index: 4, term: 2, workers: [{ worker: 'worker-00', among: 1, removed: '' }] };
   const records = {
-    ...Object.fromEntries(former.chunkRecords(checkpoint, 1)), [former.headerKey(1)]: former.headerRecord(checkpoint, 1),
+    ...Object.fromEntries(former.chunkRecords(checkpoint, 1)),
+    [former.headerKey(1)]: former.headerRecord(checkpoint, 1),
     [former.logKey(5)]: { index: 5, term: 2, previousTerm: 2, decree: { kind: 'termBegun' }, model: null },
   };
   expect(former.completeCheckpoints(records)).toEqual([{ version: 1, checkpoint }]);
-  expect(former.storedLog(records, checkpoint)).toMatchObject([{ index: 5, term: 2, decree: { kind: 'termBegun' }, stored: true }]);
+  expect(former.storedLog(records, checkpoint)).toMatchObject([
+    { index: 5, term: 2, decree: { kind: 'termBegun' }, stored: true },
+  ]);
 });

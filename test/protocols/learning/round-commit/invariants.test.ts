@@ -1,11 +1,13 @@
-/** Each promise holds for an honest story and is broken by the one that it forbids; each phrase waits for its moment. */
+/**
+ * Each promise holds for an honest story and is broken by the one that it forbids; each phrase waits for its moment.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Outcome } from '../../../../src/kernel/properties.ts';
-import { raftRecoveryPhrases } from '../../../../src/protocols/raft/recovery.ts';
-import { roundCommitMessages } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { isRoundCommitKind } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { roundCommitMessages } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../../../src/protocols/learning/round-commit/protocol.ts';
+import { raftRecoveryPhrases } from '../../../../src/protocols/raft/recovery.ts';
 import { observed } from '../../../support/observations.ts';
 
 type Said = readonly [node: number, kind: string, data: ValueMap];
@@ -13,7 +15,9 @@ const node = (number: number) => `aggregator-0${number}`;
 
 /** What a property makes of a story, observation by observation. */
 function tell(name: string, story: readonly Said[]): Outcome[] {
-  const property = [...roundCommitProtocol.invariants, ...roundCommitProtocol.phrases].find((one) => one.name === name)!;
+  const property = [...roundCommitProtocol.invariants, ...roundCommitProtocol.phrases].find(
+    (one) => one.name === name,
+  )!;
   const state = property.start();
   return story
     .map(([who, kind, data], place) => observed(place, node(who), kind, data))
@@ -21,32 +25,62 @@ function tell(name: string, story: readonly Said[]): Outcome[] {
     .map((observation) => property.observe(state, observation));
 }
 
-const holds = (outcomes: readonly Outcome[]) => outcomes.every((outcome) => outcome.holds) && outcomes.some(({ applies }) => applies);
+const holds = (outcomes: readonly Outcome[]) =>
+  outcomes.every((outcome) => outcome.holds) && outcomes.some(({ applies }) => applies);
 const fulfilled = (outcomes: readonly Outcome[]) => outcomes.some((outcome) => outcome.applies && outcome.holds);
 
-const vote = (who: number, term: number, candidate: number): Said => [who, 'vote-granted', { term, candidate: node(candidate) }];
-const elected = (who: number, term: number, ...votes: number[]): Said =>
-  [who, 'leader-elected', { term, votes: votes.map(node), members: 3 }];
+const vote = (who: number, term: number, candidate: number): Said => [
+  who,
+  'vote-granted',
+  { term, candidate: node(candidate) },
+];
+const elected = (who: number, term: number, ...votes: number[]): Said => [
+  who,
+  'leader-elected',
+  { term, votes: votes.map(node), members: 3 },
+];
 const stored = (who: number, index: number, term: number): Said => [who, 'entry-stored', { index, term }];
-const committed = (who: number, index: number, term: number, model = 'abc', decree = 'roundClosed'): Said =>
-  [who, 'entry-committed', { index, term, decree, model, members: 3 }];
+const committed = (who: number, index: number, term: number, model = 'abc', decree = 'roundClosed'): Said => [
+  who,
+  'entry-committed',
+  { index, term, decree, model, members: 3 },
+];
 const returned = (who: number, term: number): Said => [who, 'member-returned', { term, lastIndex: 0 }];
-const restored = (who: number, checkpoint: number, ...checkpointsFound: number[]): Said =>
-  [who, 'member-restored', { life: 1, index: 9, checkpoint, round: 1, checkpointsFound, returning: false }];
-const disputed: Said = [1, 'result-disputed', { index: 2, term: 1, round: 4, leader: node(0), reason: 'it is another model' }];
+const restored = (who: number, checkpoint: number, ...checkpointsFound: number[]): Said => [
+  who,
+  'member-restored',
+  { life: 1, index: 9, checkpoint, round: 1, checkpointsFound, returning: false },
+];
+const disputed: Said = [
+  1,
+  'result-disputed',
+  { index: 2, term: 1, round: 4, leader: node(0), reason: 'it is another model' },
+];
 
 describe('promises', () => {
   const cases: readonly (readonly [name: string, honest: readonly Said[], broken: readonly Said[]])[] = [
     ['one leader a term', [elected(0, 1), elected(0, 2), elected(1, 3)], [elected(0, 1), elected(1, 2), elected(2, 1)]],
-    ['one vote a term', [vote(0, 1, 1), vote(0, 1, 1), vote(0, 2, 2), vote(1, 1, 2)], [vote(0, 1, 1), vote(1, 1, 1), vote(0, 1, 2)]],
+    [
+      'one vote a term',
+      [vote(0, 1, 1), vote(0, 1, 1), vote(0, 2, 2), vote(1, 1, 2)],
+      [vote(0, 1, 1), vote(1, 1, 1), vote(0, 1, 2)],
+    ],
     ['one vote a term', [vote(0, 3, 1), returned(0, 2), vote(0, 3, 2)], [vote(0, 2, 1), returned(0, 2), vote(0, 2, 2)]],
     [
       'a leader has the votes of a majority',
       [vote(0, 1, 0), vote(1, 1, 0), elected(0, 1, 0, 1)],
       [vote(0, 1, 0), vote(1, 1, 2), elected(0, 1, 0, 1)],
     ],
-    ['a leader has the votes of a majority', [vote(0, 1, 0), vote(2, 1, 0), elected(0, 1, 0, 2)], [vote(0, 1, 0), elected(0, 1, 0, 0)]],
-    ['one decree at each index', [committed(0, 1, 1), committed(1, 1, 1), committed(0, 2, 1)], [committed(0, 1, 1), committed(1, 1, 2)]],
+    [
+      'a leader has the votes of a majority',
+      [vote(0, 1, 0), vote(2, 1, 0), elected(0, 1, 0, 2)],
+      [vote(0, 1, 0), elected(0, 1, 0, 0)],
+    ],
+    [
+      'one decree at each index',
+      [committed(0, 1, 1), committed(1, 1, 1), committed(0, 2, 1)],
+      [committed(0, 1, 1), committed(1, 1, 2)],
+    ],
     [
       'one decree at each index',
       [committed(0, 1, 1, 'abc'), committed(1, 1, 1, 'abc')],
@@ -72,7 +106,9 @@ describe('promises', () => {
   });
 
   it('every promise has such a case', () => {
-    expect(new Set(cases.map(([name]) => name))).toEqual(new Set(roundCommitProtocol.invariants.map(({ name }) => name)));
+    expect(new Set(cases.map(([name]) => name))).toEqual(
+      new Set(roundCommitProtocol.invariants.map(({ name }) => name)),
+    );
   });
 });
 
@@ -81,8 +117,16 @@ describe('phrases', () => {
   const cases: readonly (readonly [name: string, before: readonly Said[], moment: Said])[] = [
     ['a leader was elected again', [elected(0, 1)], elected(1, 2)],
     ['a leader stepped down', [elected(0, 1)], [0, 'leader-stepped-down', { term: 1, reason: 'noMajority' }]],
-    ['a member restored from its own disk', [[0, 'member-restored', { life: 0, index: 0, returning: false }]], restored(0, 0)],
-    ['a member restored from its own disk', [[0, 'member-restored', { life: 1, index: 4, returning: true }]], restored(0, 0)],
+    [
+      'a member restored from its own disk',
+      [[0, 'member-restored', { life: 0, index: 0, returning: false }]],
+      restored(0, 0),
+    ],
+    [
+      'a member restored from its own disk',
+      [[0, 'member-restored', { life: 1, index: 4, returning: true }]],
+      restored(0, 0),
+    ],
     ['a member restored from its peers', [restored(0, 0)], returned(0, 1)],
     ['a member restored from its peers', [restored(0, 0)], installed],
     ['a member installed a checkpoint', [returned(0, 1)], installed],

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckpointState, LogCommand } from '../../../../src/protocols/learning/round-commit/messages.ts';
-import {
-  applyEntry, changedWorkers, countTakingPart, firstLedger, takesPart, takingPart,
-} from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import {
+  applyEntry,
+  changedWorkers,
+  countTakingPart,
+  firstLedger,
+  takesPart,
+  takingPart,
+} from '../../../../src/protocols/learning/round-commit/ledger.ts';
+import type { CheckpointState, LogCommand } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { workersMax } from '../../../../src/protocols/learning/round-commit/sizes.ts';
 
 /** What decrees add up to, one entry each. */
@@ -12,12 +17,25 @@ const ledgerOf = (...decrees: readonly LogCommand[]) =>
   decrees.reduce((ledger, decree) => {
     const model = 'model' in decree ? blobOf(decree.model) : null;
     const index = ledger.index + 1;
-    return applyEntry(ledger, { index, term: 1, decree, evidence: null, verified: true, stored: true, model, disputed: false });
+    return applyEntry(ledger, {
+      index,
+      term: 1,
+      decree,
+      evidence: null,
+      verified: true,
+      stored: true,
+      model,
+      disputed: false,
+    });
   }, firstLedger());
 
 const begun = (model: number): LogCommand => ({ kind: 'trainingBegun', model: modelNumber(model) });
 const admitted = (among: number, ...workers: string[]): LogCommand => ({ kind: 'workersAdmitted', workers, among });
-const removed = (worker: string, reason: 'left' | 'equivocation' = 'left'): LogCommand => ({ kind: 'workerRemoved', worker, reason });
+const removed = (worker: string, reason: 'left' | 'equivocation' = 'left'): LogCommand => ({
+  kind: 'workerRemoved',
+  worker,
+  reason,
+});
 const stopped = (reason: string): LogCommand => ({ kind: 'trainingStopped', reason });
 
 describe('the ledger', () => {
@@ -33,7 +51,11 @@ describe('the ledger', () => {
   });
 
   it('keeps workers in the order of admission, whoever goes', () => {
-    const ledger = ledgerOf(admitted(2, 'worker-01', 'worker-00'), removed('worker-01'), admitted(3, 'worker-02', 'worker-00'));
+    const ledger = ledgerOf(
+      admitted(2, 'worker-01', 'worker-00'),
+      removed('worker-01'),
+      admitted(3, 'worker-02', 'worker-00'),
+    );
     expect(ledger.workers).toEqual([
       { worker: 'worker-01', among: 2, removed: 'left' },
       { worker: 'worker-00', among: 2, removed: '' },
@@ -52,7 +74,13 @@ describe('the ledger', () => {
   });
 
   it('stays as it is once the training is stopped', () => {
-    const ledger = ledgerOf(begun(1), stopped('a client asked'), roundCommand(2, 1), admitted(1, 'worker-00'), stopped('another'));
+    const ledger = ledgerOf(
+      begun(1),
+      stopped('a client asked'),
+      roundCommand(2, 1),
+      admitted(1, 'worker-00'),
+      stopped('another'),
+    );
     expect(ledger).toMatchObject({ round: 0, stopReason: 'a client asked', workers: [], index: 5 });
   });
 
@@ -64,16 +92,24 @@ describe('the ledger', () => {
 
 it('ledgers that branch from one another answer as their rows do', () => {
   const names = ['worker-00', 'worker-01', 'worker-02'];
-  const decrees = names.flatMap((worker): LogCommand[] => [admitted(3, worker), { kind: 'workerRemoved', worker, reason: 'left' }]);
+  const decrees = names.flatMap((worker): LogCommand[] => [
+    admitted(3, worker),
+    { kind: 'workerRemoved', worker, reason: 'left' },
+  ]);
   const explore = (path: readonly CheckpointState[]): void => {
     const ledger = path.at(-1)!;
     for (const decree of path.length > 4 ? [] : decrees) {
       explore([...path, applyEntry(ledger, { index: path.length, term: 1, decree, model: null } as HeldEntry)]);
     }
     const present = takingPart(ledger);
-    expect([countTakingPart(ledger), names.filter((name) => takesPart(ledger, name))]).toEqual([present.length, present.toSorted()]);
+    expect([countTakingPart(ledger), names.filter((name) => takesPart(ledger, name))]).toEqual([
+      present.length,
+      present.toSorted(),
+    ]);
     for (const earlier of path) {
-      const changed = ledger.workers.filter(({ worker }) => present.includes(worker) !== takingPart(earlier).includes(worker));
+      const changed = ledger.workers.filter(
+        ({ worker }) => present.includes(worker) !== takingPart(earlier).includes(worker),
+      );
       expect(changedWorkers(earlier, ledger)).toEqual(changed);
     }
   };

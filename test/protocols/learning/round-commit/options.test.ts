@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { committeeOptionsOf, committeeSection } from '../../../../src/protocols/learning/round-commit/options.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
 const prepare = (aggregator: number, words: object = {}) =>
   decodeSection(committeeSection, words, { aggregator }, new BlobStore(sha256Node));
-const adviceFor = (aggregator: number, quorum: number | 'majority' = 'majority') => committeeSection.advise!({ quorum }, { aggregator });
+const adviceFor = (aggregator: number, quorum: number | 'majority' = 'majority') =>
+  committeeSection.advise!({ quorum }, { aggregator });
 
 function refusalOf(run: () => unknown): Pick<SectionRefused, 'message' | 'path'> {
   try {
@@ -22,7 +23,13 @@ function refusalOf(run: () => unknown): Pick<SectionRefused, 'message' | 'path'>
 describe('the section committee', () => {
   it('has defaults, and a majority of the aggregators decides', () => {
     const options = committeeOptionsOf({ committee: prepare(5) });
-    expect(options).toEqual({ electionTimeout: 800_000, heartbeatEvery: 200_000, checkpointEvery: 5, quorum: 3, trustDisk: true });
+    expect(options).toEqual({
+      electionTimeout: 800_000,
+      heartbeatEvery: 200_000,
+      checkpointEvery: 5,
+      quorum: 3,
+      trustDisk: true,
+    });
   });
 
   it.each([
@@ -41,14 +48,26 @@ describe('the section committee', () => {
   });
 
   it.each([
-    ['one larger than the committee', 5, { quorum: 6 }, 'a quorum of 6 of 5 aggregators can never be met: 6 > 5', ['quorum']],
     [
-      'one that two disjoint groups reach', 5, { quorum: 2 },
-      'two quorums of 2 of 5 aggregators need not share one (2 + 2 <= 5), and could commit two models of one round', ['quorum'],
+      'one larger than the committee',
+      5,
+      { quorum: 6 },
+      'a quorum of 6 of 5 aggregators can never be met: 6 > 5',
+      ['quorum'],
     ],
     [
-      'one that is exactly half', 4, { quorum: 2 },
-      'two quorums of 2 of 4 aggregators need not share one (2 + 2 <= 4), and could commit two models of one round', ['quorum'],
+      'one that two disjoint groups reach',
+      5,
+      { quorum: 2 },
+      'two quorums of 2 of 5 aggregators need not share one (2 + 2 <= 5), and could commit two models of one round',
+      ['quorum'],
+    ],
+    [
+      'one that is exactly half',
+      4,
+      { quorum: 2 },
+      'two quorums of 2 of 4 aggregators need not share one (2 + 2 <= 4), and could commit two models of one round',
+      ['quorum'],
     ],
     ['a committee that is too large', 32, {}, 'a committee has at most 31 aggregators, and the scenario has 32', []],
   ])('refuses %s with the arithmetic', (_, members, words, message, path) => {
@@ -62,7 +81,9 @@ describe('the section committee', () => {
 
 describe('advice on the size of a committee', () => {
   it('says of one member that it survives nothing', () => {
-    expect(adviceFor(1)).toEqual(['A committee of 1 aggregator survives no failure: while it is down, nothing is decided.']);
+    expect(adviceFor(1)).toEqual([
+      'A committee of 1 aggregator survives no failure: while it is down, nothing is decided.',
+    ]);
   });
 
   it.each([

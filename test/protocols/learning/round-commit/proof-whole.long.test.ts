@@ -6,7 +6,7 @@
 import { expect, it } from 'vitest';
 import { check } from '../../../support/committee-proof.ts';
 
-it('of three members, terms up to 3, each leader\'s proposal, a crash and a cut at any moment', () => {
+it("of three members, terms up to 3, each leader's proposal, a crash and a cut at any moment", () => {
   const all = { terms: 3, candidacies: 15, proposals: 15, crashes: 1, cuts: 1 };
   const found = check(all, { symmetry: true });
   expect(found).toEqual({ outcome: 'pass', unique: 11_033_655, met: 49_234_185, depth: 36 });

@@ -7,7 +7,14 @@ import { describe, expect, it } from 'vitest';
 import { Fingerprints } from '../../../../src/checker/fingerprint.ts';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
 import {
-  check, checkFrom, commitsAlone, committeeModel, countsEarlierTerms, figure8Led, freshCommittee, votesBeforeSaving,
+  check,
+  checkFrom,
+  commitsAlone,
+  committeeModel,
+  countsEarlierTerms,
+  figure8Led,
+  freshCommittee,
+  votesBeforeSaving,
 } from '../../../support/committee-proof.ts';
 
 describe('every interleaving keeps every promise', () => {
@@ -39,7 +46,10 @@ describe('members that trade names', () => {
     for (let state = waiting.pop(); state !== undefined; state = waiting.pop()) {
       canonical.take(state);
       different.add(`${canonical.high} ${canonical.low}`);
-      const fresh = model.actions(state).map((action) => model.next(state, action)!).filter((next) => !seen.has(String(next)));
+      const fresh = model
+        .actions(state)
+        .map((action) => model.next(state, action)!)
+        .filter((next) => !seen.has(String(next)));
       for (const next of fresh) seen.add(String(next));
       waiting.push(...fresh);
     }
@@ -50,8 +60,16 @@ describe('members that trade names', () => {
 
   it.each(['streams', 'datagrams'] as const)('do whatever they would do, on %s, with disks that forget', (network) => {
     const model = committeeModel({
-      network, begins: 'fresh', disks: 'late', trustDisks: false,
-      terms: 3, candidacies: 15, proposals: 2, crashes: 2, cuts: 1, heartbeats: 1,
+      network,
+      begins: 'fresh',
+      disks: 'late',
+      trustDisks: false,
+      terms: 3,
+      candidacies: 15,
+      proposals: 2,
+      crashes: 2,
+      cuts: 1,
+      heartbeats: 1,
     });
     expect(symmetryMistake(model, { walks: 6, stepsMax: 60, seed: 5 })).toBeNull();
   });

@@ -4,25 +4,37 @@
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
+import { modelNumber } from '../../../../examples/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
+import { saveCheckpoint, type RoundCommitState } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import { committedAfter, survives } from '../../../../src/protocols/raft/rules.ts';
-import { saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import type { RoundCommitState } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { modelNumber } from '../../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
 /** One move of the world: what, at whom, and two numbers that say how. */
 type Move = { readonly what: string; readonly who: number; readonly whom: number; readonly amount: number };
 
 const weights: Record<string, number> = {
-  bustle: 12, deliver: 20, save: 12, timeOut: 3, beat: 6, propose: 5, crash: 2, restart: 4, cut: 1, heal: 2, checkpoint: 3, ask: 1,
+  bustle: 12,
+  deliver: 20,
+  save: 12,
+  timeOut: 3,
+  beat: 6,
+  propose: 5,
+  crash: 2,
+  restart: 4,
+  cut: 1,
+  heal: 2,
+  checkpoint: 3,
+  ask: 1,
 };
 
 const moves = (more: Record<string, number> = {}) =>
   fc.array(
     fc.record({
-      what: fc.oneof(...Object.entries({ ...weights, ...more }).map(([what, weight]) => ({ arbitrary: fc.constant(what), weight }))),
+      what: fc.oneof(
+        ...Object.entries({ ...weights, ...more }).map(([what, weight]) => ({ arbitrary: fc.constant(what), weight })),
+      ),
       who: fc.nat(4),
       whom: fc.nat(4),
       amount: fc.nat(20),
@@ -93,9 +105,12 @@ class Story {
     const number = this.#proposals;
     const admits = number % 3 === 0;
     const leader = this.world.leaders()[0] ?? node;
-    this.world.propose(leader, admits
-      ? { kind: 'workersAdmitted', workers: [`worker-${String(number).padStart(2, '0')}`], among: number }
-      : { kind: 'roundClosed', round: number, model: modelNumber(number), attendance: 1, admitted: 1 });
+    this.world.propose(
+      leader,
+      admits
+        ? { kind: 'workersAdmitted', workers: [`worker-${String(number).padStart(2, '0')}`], among: number }
+        : { kind: 'roundClosed', round: number, model: modelNumber(number), attendance: 1, admitted: 1 },
+    );
   }
 
   /** Crashes a member, and lets its disk forget, if then no more than f members are dead or not whole. */

@@ -1,9 +1,9 @@
 /** The leader's side: what it sends when, what answers change, and when it gives up. */
 import { describe, expect, it } from 'vitest';
+import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { offerEvidence, propose, publish } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { entriesPerFrameMax } from '../../../../src/protocols/raft/messages.ts';
-import { offerEvidence, propose, publish } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
@@ -27,7 +27,9 @@ describe('a proposal', () => {
       expect(frames(world, other)).toMatchObject([
         { previousIndex: 1, previousTerm: 1, entries: [{ index: 2, term: 1, decree: roundCommand(3) }] },
       ]);
-      expect(frames(world, other)[0]!.evidence).toEqual([{ index: 2, evidence: { kind: 'model', model: blobOf(modelNumber(3)) } }]);
+      expect(frames(world, other)[0]!.evidence).toEqual([
+        { index: 2, evidence: { kind: 'model', model: blobOf(modelNumber(3)) } },
+      ]);
     }
   });
 
@@ -109,7 +111,14 @@ describe('a follower that lacks entries', () => {
   it('that pretends to hold more or less than can be changes nothing', () => {
     const world = led();
     world.settle();
-    const answer = { kind: 'EntriesAnswered' as const, term: 1, sequence: 99, accepted: false, index: 50, crashVector: [0, 0, 0] };
+    const answer = {
+      kind: 'EntriesAnswered' as const,
+      term: 1,
+      sequence: 99,
+      accepted: false,
+      index: 50,
+      crashVector: [0, 0, 0],
+    };
     world.hear(a, b, answer);
     world.hear(a, b, { ...answer, accepted: true });
     expect(followerOf(world, b)).toMatchObject({ matchIndex: 1, nextIndex: 2 });
@@ -124,7 +133,9 @@ describe('a heartbeat', () => {
   it('carries the commit index and the bulletin', () => {
     const world = led();
     world.give(a, (state) => publish(state, { version: 1, serving: [a, b] }));
-    expect(frames(world, c)).toMatchObject([{ entries: [], commitIndex: 1, bulletin: { version: 1, serving: [a, b] } }]);
+    expect(frames(world, c)).toMatchObject([
+      { entries: [], commitIndex: 1, bulletin: { version: 1, serving: [a, b] } },
+    ]);
     world.settle();
     expect(world.state(c).bulletin).toEqual({ version: 1, serving: [a, b] });
   });

@@ -1,12 +1,11 @@
 /** Members that may have lost what they had promised (VRR §4.3, and Michael et al., DISC 2017). */
 import { describe, expect, it } from 'vitest';
+import { modelNumber, removeKey, roundCommand, type Plant } from '../../../../examples/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
-import type { RaftCommand } from '../../../../src/protocols/raft/member.ts';
+import { turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../../../src/protocols/raft/elections.ts';
-import { turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { modelNumber, removeKey, roundCommand } from '../../../../examples/round-commit/seat.ts';
-import type { Plant } from '../../../../examples/round-commit/seat.ts';
+import type { RaftCommand } from '../../../../src/protocols/raft/member.ts';
 import { CommitteeWorld, committeeOf } from '../../../support/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [NodeId, NodeId, NodeId, NodeId, NodeId];
@@ -65,7 +64,8 @@ describe('a member that may have lost its memory', () => {
     const { life, attempt } = world.state(b);
     world.ask(b);
     expect(world.flying(b, a)).toEqual([
-      { kind: 'StandingRequested', life, attempt }, { kind: 'StandingRequested', life, attempt: attempt + 1 },
+      { kind: 'StandingRequested', life, attempt },
+      { kind: 'StandingRequested', life, attempt: attempt + 1 },
     ]);
     const position = { term: 9, lastIndex: 0, lastTerm: 0 };
     const told = { kind: 'StandingTold' as const, attempt, ...position, returning: false, crashVector: [0, life, 0] };
@@ -127,7 +127,9 @@ describe('whoever is asked', () => {
     world.deliver(b, a);
     expect(world.flying(a, b)).toEqual([]);
     world.saveAll(a);
-    expect(world.flying(a, b)).toMatchObject([{ kind: 'StandingTold', life: 1, term: 0, returning: false, crashVector: [0, 1, 0] }]);
+    expect(world.flying(a, b)).toMatchObject([
+      { kind: 'StandingTold', life: 1, term: 0, returning: false, crashVector: [0, 1, 0] },
+    ]);
     expect(world.seat(a).records).toHaveProperty('vote-odd.crashVector', [0, 1, 0]);
   });
 
@@ -148,7 +150,14 @@ describe('whoever is asked', () => {
     world.restart(b);
     hearFrom(world, b, [a, c]);
     const before = world.state(a);
-    world.hear(a, b, { kind: 'EntriesAnswered', term: 1, sequence: 1, accepted: true, index: 1, crashVector: [0, 0, 0] });
+    world.hear(a, b, {
+      kind: 'EntriesAnswered',
+      term: 1,
+      sequence: 1,
+      accepted: true,
+      index: 1,
+      crashVector: [0, 0, 0],
+    });
     expect(world.state(a)).toEqual(before);
     const asked = { kind: 'StandingRequested' as const, life: 0, attempt: 1 };
     world.hear(a, b, asked);
@@ -191,7 +200,10 @@ const forgetOthers: Plant = ({ state, commands, heard = false }) => {
     if (command.type !== 'send') return command;
     const { crashVector } = command.message as unknown as { crashVector?: readonly number[] };
     if (crashVector === undefined) return command;
-    return { ...command, message: { ...command.message, crashVector: crashVector.map((life, place) => (place === own ? life : 0)) } };
+    return {
+      ...command,
+      message: { ...command.message, crashVector: crashVector.map((life, place) => (place === own ? life : 0)) },
+    };
   };
   return { state, commands: commands.map(strip), heard };
 };

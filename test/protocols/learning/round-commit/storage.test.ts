@@ -1,10 +1,10 @@
 /** A member and its disk: what is restored, in which order saves count, and what is tried again. */
 import { describe, expect, it } from 'vitest';
+import { blobOf, modelNumber, removeKey, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { saveAgain, takeSaved, takeSaveFailed } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { ownsKey } from '../../../../src/protocols/raft/storage.ts';
-import { saveAgain, takeSaved, takeSaveFailed } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { blobOf, modelNumber, removeKey, roundCommand } from '../../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
 const [a, b] = ['aggregator-00', 'aggregator-01'] as const;
@@ -19,7 +19,12 @@ function decided(): CommitteeWorld {
 }
 
 /** Restarts a member whose disk was changed in between. */
-function restartWith(world: CommitteeWorld, node: string, change: (records: Record<string, unknown>) => unknown, damaged: string[] = []) {
+function restartWith(
+  world: CommitteeWorld,
+  node: string,
+  change: (records: Record<string, unknown>) => unknown,
+  damaged: string[] = [],
+) {
   world.crash(node);
   world.place(node, {}, change({ ...world.seat(node).records }) as never);
   world.restart(node, damaged);
@@ -49,7 +54,14 @@ describe('a restart', () => {
     const world = decided();
     world.crash(a);
     world.restart(a);
-    expect(world.state(a)).toMatchObject({ life: 1, standing: 'follower', term: 1, votedFor: a, leader: null, commitIndex: 0 });
+    expect(world.state(a)).toMatchObject({
+      life: 1,
+      standing: 'follower',
+      term: 1,
+      votedFor: a,
+      leader: null,
+      commitIndex: 0,
+    });
     expect(world.state(a).log).toMatchObject([
       { index: 1, decree: { kind: 'termBegun' }, verified: true, stored: true, model: null },
       { index: 2, decree: roundCommand(7), verified: true, stored: true, model: blobOf(modelNumber(7)) },
@@ -88,11 +100,15 @@ describe('a restart', () => {
   });
 
   it('returns where the disk is damaged, empty or not trusted, but for the first life', () => {
-    expect(restartWith(decided(), b, (records) => records, ['vote-even', 'vote-odd'])).toMatchObject({ returning: true });
+    expect(restartWith(decided(), b, (records) => records, ['vote-even', 'vote-odd'])).toMatchObject({
+      returning: true,
+    });
     expect(restartWith(decided(), b, (records) => records, [logKey(1)])).toMatchObject({ returning: true });
     const without = (records: unknown) => removeKey(records as ValueMap, logKey(1));
     expect(restartWith(decided(), b, without, [logKey(1)])).toMatchObject({ returning: true });
-    expect(restartWith(decided(), b, (records) => records, ['of another protocol'])).toMatchObject({ returning: false });
+    expect(restartWith(decided(), b, (records) => records, ['of another protocol'])).toMatchObject({
+      returning: false,
+    });
     expect(restartWith(decided(), b, () => ({}))).toMatchObject({ returning: true });
     const distrusting = new CommitteeWorld(3, { trustDisk: false });
     distrusting.elect(a);
@@ -106,7 +122,6 @@ describe('a restart', () => {
     }
   });
 });
-
 
 describe('saves', () => {
   it('that a later save of the same key replaced do not count', () => {
@@ -123,14 +138,24 @@ describe('saves', () => {
     world.judging = false;
     const bulletin = { version: 0, serving: [] };
     const frame = (sequence: number, term: number, entryTerm: number) => ({
-      kind: 'EntriesAppended' as const, term, sequence, previousIndex: 0, previousTerm: 0, evidence: [], commitIndex: 0,
-      entries: [{ index: 1, term: entryTerm, decree: { kind: 'termBegun' as const } }], bulletin, crashVector: [0, 0, 0],
+      kind: 'EntriesAppended' as const,
+      term,
+      sequence,
+      previousIndex: 0,
+      previousTerm: 0,
+      evidence: [],
+      commitIndex: 0,
+      entries: [{ index: 1, term: entryTerm, decree: { kind: 'termBegun' as const } }],
+      bulletin,
+      crashVector: [0, 0, 0],
     });
     world.hear(b, a, frame(1, 1, 1));
     world.hear(b, 'aggregator-02', frame(1, 2, 2));
     world.hear(b, a, frame(1, 3, 1));
     // Vote, entry of term 1, vote, its removal, entry of term 2, vote, its removal, entry of term 1 again.
-    const keys = world.seat(b).pending.map(({ key, value }) => `${key.slice(0, 4)} ${value === null ? 'removed' : 'saved'}`);
+    const keys = world
+      .seat(b)
+      .pending.map(({ key, value }) => `${key.slice(0, 4)} ${value === null ? 'removed' : 'saved'}`);
     const [vote, entry, gone] = ['vote saved', 'log/ saved', 'log/ removed'];
     expect(keys).toEqual([vote, entry, vote, gone, entry, vote, gone, entry]);
     for (let save = 1; save < keys.length; save += 1) {

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { runTask } from '../../../../src/compute/inline-runner.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { spokenWith, streamNameOf } from '../../../../src/live/node/transport/versions.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
@@ -28,8 +27,22 @@ it.each([
   ['too many rows', encode(Array.from({ length: workersMax + 1 }, () => 0)), 'at most 16384 rows'],
   ['no row', encode([]), 'is empty'],
   ['a short row', encode([['worker-01', digest]]), 'in row 0'],
-  ['a wrong cell', encode([['worker-01', digest, 1], ['worker-02', 'abc', 1]]), 'in row 1'],
-  ['one worker twice', encode([['worker-01', digest, 1], ['worker-01', digest, 1]]), 'twice'],
+  [
+    'a wrong cell',
+    encode([
+      ['worker-01', digest, 1],
+      ['worker-02', 'abc', 1],
+    ]),
+    'in row 1',
+  ],
+  [
+    'one worker twice',
+    encode([
+      ['worker-01', digest, 1],
+      ['worker-01', digest, 1],
+    ]),
+    'twice',
+  ],
 ])('a list with %s is refused', (_, bytes, words) => {
   const answer = runTask(countedLists.read, { lists: [blobs.put(bytes)], only: null }, blobs);
   expect(answer).toEqual({ refused: expect.stringContaining(words) });
@@ -42,13 +55,23 @@ it('lists are bounded together', () => {
 });
 
 it('the longest rows fit the bound on a list', () => {
-  expect(written(row(`${'w'.repeat(41)}-999999`, Number.MAX_SAFE_INTEGER)).bytes * workersMax).toBeLessThanOrEqual(listBytesMax);
+  expect(written(row(`${'w'.repeat(41)}-999999`, Number.MAX_SAFE_INTEGER)).bytes * workersMax).toBeLessThanOrEqual(
+    listBytesMax,
+  );
 });
 
-it.each([[400, 15, 1], [401, 3, 2], [10, 16, 2]])('%d workers and %d aggregators speak version %d', (worker, aggregator, version) => {
+it.each([
+  [400, 15, 1],
+  [401, 3, 2],
+  [10, 16, 2],
+])('%d workers and %d aggregators speak version %d', (worker, aggregator, version) => {
   const config = { counts: { worker, aggregator }, training: { model: { name: 'bowl', dimensions: 4 }, train: null } };
   const spoken = spokenWith(config, [roundCommitProtocol, workSharingProtocol]);
   expect(spoken.map(streamNameOf)).toEqual([`/orrery/round-commit/${version}`, `/orrery/work-sharing/${version}`]);
-  const takingLists = spoken.flatMap(({ messages }) => messages).filter(({ largestBlob }) => largestBlob?.(config) === listBytesMax);
-  expect(takingLists.map(({ kind }) => kind)).toEqual(worker > 400 ? ['EntriesAppended', 'CheckpointSent', 'PartOffered'] : []);
+  const takingLists = spoken
+    .flatMap(({ messages }) => messages)
+    .filter(({ largestBlob }) => largestBlob?.(config) === listBytesMax);
+  expect(takingLists.map(({ kind }) => kind)).toEqual(
+    worker > 400 ? ['EntriesAppended', 'CheckpointSent', 'PartOffered'] : [],
+  );
 });

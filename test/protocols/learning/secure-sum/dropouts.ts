@@ -1,8 +1,7 @@
 /** Sums from which clients drop out. */
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
-import { stages, totalsOf, workers } from './parties.ts';
-import type { Conduct, Parties, Stage } from './parties.ts';
+import { stages, totalsOf, workers, type Conduct, type Parties, type Stage } from './parties.ts';
 
 export const seeds = fc.nat(1_000_000);
 const isBeforeVector = (stage: Stage): boolean => stages.indexOf(stage) <= stages.indexOf('mask');
@@ -15,7 +14,12 @@ export function expectExact(parties: Parties, drops: NonNullable<Conduct['drops'
 }
 
 /** So many clients, each with the stage at which it drops out. */
-export const scattered = (most: number) => fc.tuple(
-  fc.shuffledSubarray(workers(40), { minLength: most, maxLength: most }),
-  fc.array(fc.constantFrom(...stages), { minLength: most, maxLength: most }),
-).map(([clients, at]) => Object.fromEntries(stages.map((stage) => [stage, clients.filter((_, index) => at[index] === stage)])));
+export const scattered = (most: number) =>
+  fc
+    .tuple(
+      fc.shuffledSubarray(workers(40), { minLength: most, maxLength: most }),
+      fc.array(fc.constantFrom(...stages), { minLength: most, maxLength: most }),
+    )
+    .map(([clients, at]) =>
+      Object.fromEntries(stages.map((stage) => [stage, clients.filter((_, index) => at[index] === stage)])),
+    );

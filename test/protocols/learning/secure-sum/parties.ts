@@ -1,27 +1,33 @@
 /** The clients and the server of secure sums, each with a real vault. */
 import * as Schema from 'effect/Schema';
-import { defineAct } from '../../../../src/crypto/acts.ts';
-import type { ActContext } from '../../../../src/crypto/acts.ts';
+import { defineAct, type ActContext } from '../../../../src/crypto/acts.ts';
 import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { scenarioSignatures } from '../../../../src/crypto/scenario-keys.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { blobsForActs, seededBytes } from '../../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { numberedKey, seedKey } from '../../../../src/kernel/draws.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { VaultCall } from '../../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { answerRequest, maskVector } from '../../../../src/protocols/learning/secure-sum/client.ts';
-import type { ClientAnswer } from '../../../../src/protocols/learning/secure-sum/client.ts';
+import { answerRequest, maskVector, type ClientAnswer } from '../../../../src/protocols/learning/secure-sum/client.ts';
 import type { SumStep } from '../../../../src/protocols/learning/secure-sum/messages.ts';
-import { prepareSecureSum, SecureSumWords } from '../../../../src/protocols/learning/secure-sum/options.ts';
-import type { SecureSumOptions } from '../../../../src/protocols/learning/secure-sum/options.ts';
-import { groupsOf } from '../../../../src/protocols/learning/secure-sum/rules.ts';
-import type { Group, Sum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
-import { addMasked, closeStep, openSum, openUnmasking } from '../../../../src/protocols/learning/secure-sum/server.ts';
-import type { Bodies, Serving, StepResult } from '../../../../src/protocols/learning/secure-sum/server.ts';
+import {
+  prepareSecureSum,
+  SecureSumWords,
+  type SecureSumOptions,
+} from '../../../../src/protocols/learning/secure-sum/options.ts';
+import { groupsOf, type Group, type Sum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
+import {
+  addMasked,
+  closeStep,
+  openSum,
+  openUnmasking,
+  type Bodies,
+  type Serving,
+  type StepResult,
+} from '../../../../src/protocols/learning/secure-sum/server.ts';
 import { integersOfWords, wordsOfIntegers } from '../../../../src/protocols/learning/secure-sum/words.ts';
 
 export const protocols = ['secagg', 'secagg+', 'lightsecagg'] as const;
@@ -32,10 +38,12 @@ export type Words = typeof SecureSumWords.Encoded;
 export const optionsOf = (words: Words, clients: number, length?: number): SecureSumOptions =>
   prepareSecureSum(Schema.decodeUnknownSync(SecureSumWords)(words), clients, clients, length);
 
-export const workers = (count: number): string[] => Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
+export const workers = (count: number): string[] =>
+  Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
 
 const mask = defineAct('test/mask', ({ round, vector }: { round: number; vector: readonly number[] }, vault) =>
-  maskVector(vault, round, wordsOfIntegers(Float64Array.from(vector))));
+  maskVector(vault, round, wordsOfIntegers(Float64Array.from(vector))),
+);
 
 export interface Setup {
   readonly length?: number;
@@ -53,8 +61,9 @@ export interface Conduct {
   readonly alterAnswer?: (stage: Stage, client: string, bytes: Uint8Array) => Uint8Array;
 }
 
-export const altering = (at: Stage, liars: readonly string[], alter: (bytes: Uint8Array) => Uint8Array): Conduct =>
-  ({ alterAnswer: (stage, client, bytes) => (stage === at && liars.includes(client) ? alter(bytes) : bytes) });
+export const altering = (at: Stage, liars: readonly string[], alter: (bytes: Uint8Array) => Uint8Array): Conduct => ({
+  alterAnswer: (stage, client, bytes) => (stage === at && liars.includes(client) ? alter(bytes) : bytes),
+});
 
 /** A string is the reason of a refusal. */
 type Answer = ClientAnswer | BlobRef | string;
@@ -71,15 +80,28 @@ export class Parties {
   /** The reason with which writes to disks fail. */
   diskFault: string | undefined;
 
-  constructor(words: Words, count: number, { length = 5, primitives = standInPrimitives, seed = 1, planned = count }: Setup = {}) {
+  constructor(
+    words: Words,
+    count: number,
+    { length = 5, primitives = standInPrimitives, seed = 1, planned = count }: Setup = {},
+  ) {
     this.options = optionsOf(words, planned);
     this.sum = { round: 3, attempt: 2, clients: workers(count), length, about: { model: 'a' } };
     let draws = 0;
     for (const node of [...this.sum.clients, 'aggregator-00']) {
-      this.vaults.set(node, new Vault({ name: 'party', acts: [answerRequest, mask] }, {
-        primitives, blobs: blobsForActs(this.blobs), signatures: scenarioSignatures(primitives, node), write: () => this.diskFault,
-        random: (bytes) => seededBytes(numberedKey(seedKey(seed, 0), (draws += 1)), bytes),
-      }));
+      this.vaults.set(
+        node,
+        new Vault(
+          { name: 'party', acts: [answerRequest, mask] },
+          {
+            primitives,
+            blobs: blobsForActs(this.blobs),
+            signatures: scenarioSignatures(primitives, node),
+            write: () => this.diskFault,
+            random: (bytes) => seededBytes(numberedKey(seedKey(seed, 0), (draws += 1)), bytes),
+          },
+        ),
+      );
     }
   }
 
@@ -95,7 +117,10 @@ export class Parties {
   vectorOf(client: string): number[] {
     const index = this.sum.clients.indexOf(client);
     const large = Math.floor(Number.MAX_SAFE_INTEGER / Math.max(40, this.sum.clients.length)) - 7 * index;
-    return Array.from({ length: this.sum.length }, (_, place) => [large, -large][place] ?? (index + 1) * place * (place % 2 ? -1 : 1e9));
+    return Array.from(
+      { length: this.sum.length },
+      (_, place) => [large, -large][place] ?? (index + 1) * place * (place % 2 ? -1 : 1e9),
+    );
   }
 
   totalOf(clients: readonly string[]): number[] {
@@ -113,8 +138,19 @@ export class Parties {
   }
 
   /** The answer, or the reason of the refusal. */
-  ask(client: string, step: SumStep, body: Uint8Array | BlobRef, { round, attempt }: Pick<Sum, 'round' | 'attempt'> = this.sum) {
-    const request = { kind: 'SumAsked', round, attempt, step, body: body instanceof Uint8Array ? this.blobs.put(body) : body } as const;
+  ask(
+    client: string,
+    step: SumStep,
+    body: Uint8Array | BlobRef,
+    { round, attempt }: Pick<Sum, 'round' | 'attempt'> = this.sum,
+  ) {
+    const request = {
+      kind: 'SumAsked',
+      round,
+      attempt,
+      step,
+      body: body instanceof Uint8Array ? this.blobs.put(body) : body,
+    } as const;
     const input = { options: this.options, self: client, length: this.sum.length, request };
     return this.#run(client, answerRequest.call(input)) as ClientAnswer | string;
   }
@@ -129,12 +165,17 @@ export class Parties {
   }
 
   #collect(stage: Stage, clients: readonly string[], conduct: Conduct, answer: (client: string) => Answer): Bodies {
-    const gone = new Set(stages.slice(0, stages.indexOf(stage) + 1).flatMap((earlier) => conduct.drops?.[earlier] ?? []));
+    const gone = new Set(
+      stages.slice(0, stages.indexOf(stage) + 1).flatMap((earlier) => conduct.drops?.[earlier] ?? []),
+    );
     const bodies: Record<string, BlobRef> = {};
     for (const client of clients.filter((one) => !gone.has(one))) {
       const given = answer(client);
       if (typeof given === 'string') this.refusals.push(given);
-      else bodies[client] = this.blobs.put(conduct.alterAnswer?.(stage, client, this.bytesOf(given)) ?? this.bytesOf(given));
+      else
+        bodies[client] = this.blobs.put(
+          conduct.alterAnswer?.(stage, client, this.bytesOf(given)) ?? this.bytesOf(given),
+        );
     }
     return (this.answers[stage] = bodies);
   }
@@ -149,8 +190,9 @@ export class Parties {
   #gather({ transcript, clients }: Extract<StepResult, { kind: 'prepared' }>, conduct: Conduct): StepResult {
     const vectors = Object.entries(this.#collect('mask', clients, conduct, (client) => this.mask(client)));
     return this.as('aggregator-00', (vault) => {
-      const parts = [vectors.slice(0, 2), vectors.slice(2)]
-        .map((some) => addMasked(this.options, transcript, Object.fromEntries(some), vault.blobs));
+      const parts = [vectors.slice(0, 2), vectors.slice(2)].map((some) =>
+        addMasked(this.options, transcript, Object.fromEntries(some), vault.blobs),
+      );
       return openUnmasking(this.options, transcript, { survivors: vectors.map(([client]) => client), parts }, vault);
     });
   }

@@ -1,14 +1,16 @@
-/** What a scenario may say of the rule by which updates become one: which settings reach it, and what is refused or advised. */
+/**
+ * What a scenario may say of the rule by which updates become one: which settings reach it, and what is refused or
+ * advised.
+ */
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { registerModule } from '../../../../src/kernel/modules.ts';
-import type { ModuleExports } from '../../../../src/kernel/modules.ts';
+import { registerModule, type ModuleExports } from '../../../../src/kernel/modules.ts';
+import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
 const counts = (worker: number) => ({ bootstrap: 3, aggregator: 5, worker, client: 2 });
@@ -18,7 +20,10 @@ const prepare = (words: object, workers = 40) =>
 const adviceFor = (words: object): readonly string[] => {
   const learning = { model: 'bowl', dataset: 'digits', rate: 0.1, momentum: 0.9 };
   const settings = { clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8 };
-  return trainingSection.advise!({ ...learning, ...settings, quorum: 0.7, aggregate: 'mean', byzantine: 0, ...words }, counts(40));
+  return trainingSection.advise!(
+    { ...learning, ...settings, quorum: 0.7, aggregate: 'mean', byzantine: 0, ...words },
+    counts(40),
+  );
 };
 
 function refusalOf(words: object, workers = 40): SectionRefused | undefined {
@@ -41,19 +46,31 @@ describe('the rule of a section', () => {
     ['geometric-median', { byzantine: 10, smoothing: 0.5, smoothingIterations: 4 }],
     ['centered-clipping', { byzantine: 10, clippingRadius: 2, clippingIterations: 5 }],
   ])('%s is told what it needs and no more', (aggregate, told) => {
-    const everything = { byzantine: 10, smoothing: 0.5, smoothingIterations: 4, clippingRadius: 2, clippingIterations: 5 };
+    const everything = {
+      byzantine: 10,
+      smoothing: 0.5,
+      smoothingIterations: 4,
+      clippingRadius: 2,
+      clippingIterations: 5,
+    };
     expect(prepare({ aggregate, ...everything })['aggregate']).toEqual({ name: aggregate, ...told });
   });
 
   it('is the mean unless another is named, and every rule that there is can be', () => {
     expect(prepare({})['aggregate']).toEqual({ name: 'mean' });
-    for (const aggregate of aggregationRuleNames) expect(prepare({ aggregate })['aggregate']).toMatchObject({ name: aggregate });
+    for (const aggregate of aggregationRuleNames)
+      expect(prepare({ aggregate })['aggregate']).toMatchObject({ name: aggregate });
     expect(() => prepare({ aggregate: 'mode' })).toThrow(/aggregate/u);
   });
 
   it.each([
-    [{ byzantine: -1 }], [{ byzantine: 1.5 }], [{ clippingRadius: 0 }], [{ clippingIterations: 0 }], [{ smoothing: 0 }],
-    [{ smoothingIterations: 0 }], [{ smoothing: Number.NaN }],
+    [{ byzantine: -1 }],
+    [{ byzantine: 1.5 }],
+    [{ clippingRadius: 0 }],
+    [{ clippingIterations: 0 }],
+    [{ smoothing: 0 }],
+    [{ smoothingIterations: 0 }],
+    [{ smoothing: Number.NaN }],
   ])('is told nothing like %j', (words) => {
     expect(() => prepare(words)).toThrow(new RegExp(Object.keys(words)[0]!, 'u'));
   });
@@ -65,7 +82,11 @@ describe('a rule that could not even serve the updates of all workers', () => {
     ['multi-krum', 18, 'Multi-Krum with 18 Byzantine workers among 38 updates: it needs 2 · 18 + 3 = 39'],
     ['median', 19, 'the median with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
     ['trimmed-mean', 19, 'the trimmed mean with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
-    ['geometric-median', 19, 'the geometric median with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
+    [
+      'geometric-median',
+      19,
+      'the geometric median with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39',
+    ],
     ['centered-clipping', 19, 'centered clipping with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
   ])('%s with %i liars is refused, with the arithmetic', (aggregate, byzantine, message) => {
     const refusal = refusalOf({ aggregate, byzantine }, 38);
@@ -88,9 +109,17 @@ describe('advice', () => {
     expect(adviceFor({ aggregate: 'krum' })).toEqual([expect.stringMatching(/krum assumes no Byzantine workers/u)]);
   });
 
-  it.each([['krum', 12, 27], ['krum', 13, 29], ['krum', 14, 31], ['median', 13, 27], ['median', 14, 29]])(
-    'says of %s with %i liars that it needs more than the quorum of 28, where it does: %i', (aggregate, byzantine, least) => {
-      const advice = `training.aggregate ${aggregate} with byzantine ${byzantine} closes no round of fewer than ${least} updates, ` +
+  it.each([
+    ['krum', 12, 27],
+    ['krum', 13, 29],
+    ['krum', 14, 31],
+    ['median', 13, 27],
+    ['median', 14, 29],
+  ])(
+    'says of %s with %i liars that it needs more than the quorum of 28, where it does: %i',
+    (aggregate, byzantine, least) => {
+      const advice =
+        `training.aggregate ${aggregate} with byzantine ${byzantine} closes no round of fewer than ${least} updates, ` +
         'although the quorum is 28.';
       expect(adviceFor({ aggregate, byzantine })).toEqual(least > 28 ? [advice] : []);
     },
@@ -98,37 +127,60 @@ describe('advice', () => {
 });
 
 it.each([
-  [{ aggregate: 'bulyan', byzantine: 10 }, 40, 'Bulyan with 10 Byzantine workers among 40 updates: it needs 4 · 10 + 3 = 43'],
-  [{ aggregate: 'median', preAggregate: 'bucketing', byzantine: 10 }, 40, '2 · 10 + 1 = 21 buckets of 2, hence 2 · 20 + 1 = 41'],
-  [{ preAggregate: 'nnm', byzantine: 20 }, 40,
-    'the average after nnm with 20 Byzantine workers among 40 updates: it needs 2 · 20 + 1 = 41'],
+  [
+    { aggregate: 'bulyan', byzantine: 10 },
+    40,
+    'Bulyan with 10 Byzantine workers among 40 updates: it needs 4 · 10 + 3 = 43',
+  ],
+  [
+    { aggregate: 'median', preAggregate: 'bucketing', byzantine: 10 },
+    40,
+    '2 · 10 + 1 = 21 buckets of 2, hence 2 · 20 + 1 = 41',
+  ],
+  [
+    { preAggregate: 'nnm', byzantine: 20 },
+    40,
+    'the average after nnm with 20 Byzantine workers among 40 updates: it needs 2 · 20 + 1 = 41',
+  ],
   [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
   [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
   [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],
   [{ aggregate: 'bulyan', dimensions: 1_000_000 }, 1_000, '1.5e+12 operations a round'],
   [{ aggregate: 'monna', trustedWorker: 'worker-40' }, 40, 'worker-00 to worker-39'],
-  [{ aggregate: 'monna', trustedWorker: 'worker-01', preAggregate: 'bucketing' }, 40, 'bucketing mixes the update of worker-01'],
+  [
+    { aggregate: 'monna', trustedWorker: 'worker-01', preAggregate: 'bucketing' },
+    40,
+    'bucketing mixes the update of worker-01',
+  ],
 ])('%j of %i workers is refused', (words, workers, message) => {
   expect(refusalOf(words, workers)?.message).toContain(message);
 });
 
 it('FLTrust gets a root data set, and as many steps as a worker', () => {
-  expect(prepare({ aggregate: 'fltrust', model: 'softmax' })['aggregate']).toMatchObject({ root: { samples: 100, localEpochs: 4 } });
+  expect(prepare({ aggregate: 'fltrust', model: 'softmax' })['aggregate']).toMatchObject({
+    root: { samples: 100, localEpochs: 4 },
+  });
 });
 
 describe('a rule from a file', () => {
   const words = { model: 'bowl', dimensions: 2, aggregate: './mine.ts', byzantine: 3 };
   const section = Schema.decodeUnknownSync(trainingSection.schema)(words) as ValueMap;
-  const load = (exports: ModuleExports) => trainingSection.prepare!(section, {
-    files: new Map(), counts: counts(10), gunzip: (bytes) => bytes, write: (bytes) => new BlobStore(sha256Node).put(bytes),
-    module: (path) => registerModule(path, 'a', exports),
-  });
+  const load = (exports: ModuleExports) =>
+    trainingSection.prepare!(section, {
+      files: new Map(),
+      counts: counts(10),
+      gunzip: (bytes) => bytes,
+      write: (bytes) => new BlobStore(sha256Node).put(bytes),
+      module: (path) => registerModule(path, 'a', exports),
+    });
   let calls = 0;
 
   it('is named by its digest, with the updates that it needs', () => {
     expect(trainingSection.modules!(section)).toEqual(['./mine.ts']);
-    expect(load({ default: () => [0, 0], leastUpdates: (f: number) => 3 * f })['aggregate'])
-      .toMatchObject({ module: './mine.ts#a', least: 9 });
+    expect(load({ default: () => [0, 0], leastUpdates: (f: number) => 3 * f })['aggregate']).toMatchObject({
+      module: './mine.ts#a',
+      least: 9,
+    });
   });
 
   it.each([

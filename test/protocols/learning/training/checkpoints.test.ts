@@ -1,7 +1,6 @@
 /** Checkpoints of a training: what they hold, and what continuing from one refuses. */
 import { expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { concatBytes } from '../../../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
@@ -25,10 +24,24 @@ function see(node: string, kind: string, data: ValueMap, honest = true): boolean
   return isDue;
 }
 const close = (round: number, honest = true): boolean =>
-  see('aggregator-00', 'round-closed', { round, weights: vector(round).blob, carried: { state: vector(10 + round) } }, honest);
-const keep = (node: string, round: number): boolean => see(node, 'worker-state-kept', { round, kept: { own: vector(20 + round) } });
+  see(
+    'aggregator-00',
+    'round-closed',
+    { round, weights: vector(round).blob, carried: { state: vector(10 + round) } },
+    honest,
+  );
+const keep = (node: string, round: number): boolean =>
+  see(node, 'worker-state-kept', { round, kept: { own: vector(20 + round) } });
 
-const due = [keep('worker-00', 1), close(1), keep('worker-01', 2), close(2), close(2), keep('worker-01', 3), close(4, false)];
+const due = [
+  keep('worker-00', 1),
+  close(1),
+  keep('worker-01', 2),
+  close(2),
+  close(2),
+  keep('worker-01', 3),
+  close(4, false),
+];
 const { pieces, modelFile } = watch.latest()!;
 const checkpoint = concatBytes(...pieces);
 
@@ -40,10 +53,18 @@ function resume(files: Readonly<Record<string, Uint8Array>>, words: ValueMap = {
 it('holds the last round that an honest member closed, and no later state of a worker', () => {
   expect(due).toEqual([false, false, false, true, false, false, false]);
   const training = resume({ checkpoint });
-  expect(concatBytes(...trainingCheckpoints.watch(training, (name) => store.named(name)).latest()!.pieces)).toEqual(checkpoint);
-  expect(training).toMatchObject({ start: vector(2), resumed: { round: 2, modelBefore: vector(1), carried: { state: vector(12) } } });
-  expect(['worker-00', 'worker-01', 'worker-02'].map((worker) => resumedStateOf({ training }, worker)))
-    .toEqual([{ own: vector(21) }, { own: vector(22) }, undefined]);
+  expect(concatBytes(...trainingCheckpoints.watch(training, (name) => store.named(name)).latest()!.pieces)).toEqual(
+    checkpoint,
+  );
+  expect(training).toMatchObject({
+    start: vector(2),
+    resumed: { round: 2, modelBefore: vector(1), carried: { state: vector(12) } },
+  });
+  expect(['worker-00', 'worker-01', 'worker-02'].map((worker) => resumedStateOf({ training }, worker))).toEqual([
+    { own: vector(21) },
+    { own: vector(22) },
+    undefined,
+  ]);
   expect(withoutResumedWorkers(training)).not.toHaveProperty('resumedWorkers');
 });
 

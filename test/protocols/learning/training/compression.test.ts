@@ -1,7 +1,6 @@
 /** The key `compression` of federated rounds, and the residuals in checkpoints. */
 import { expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { concatBytes } from '../../../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
@@ -9,7 +8,11 @@ import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { largestModel } from '../../../../src/protocols/learning/training/blob-sizes.ts';
 import { trainingCheckpoints } from '../../../../src/protocols/learning/training/checkpoints.ts';
-import { compressionField, prepareCompression, wrongLengthWords } from '../../../../src/protocols/learning/training/compression.ts';
+import {
+  compressionField,
+  prepareCompression,
+  wrongLengthWords,
+} from '../../../../src/protocols/learning/training/compression.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
@@ -27,7 +30,9 @@ it('knows the length of an update, and lets messages carry one that is longer th
   const training = prepare({ compression: 'int8', strategy: 'scaffold', dimensions: 1 });
   expect(compressionField(training)).toEqual({ compression: { name: 'int8', errorFeedback: false } });
   expect(largestModel({ training })).toBe(10);
-  expect(wrongLengthWords(training, 8)).toMatch(/^an update has 8 bytes, but one in int8 has 10; give every node the same/u);
+  expect(wrongLengthWords(training, 8)).toMatch(
+    /^an update has 8 bytes, but one in int8 has 10; give every node the same/u,
+  );
 });
 
 it.each<[RegExp, object]>([
@@ -40,7 +45,9 @@ it.each<[RegExp, object]>([
 
 it('refuses an update that no blob holds', () => {
   const model = { name: 'bowl', dimensions: 67_108_864 } as const;
-  expect(() => prepareCompression({ compression: { name: 'top-k', keep: 1 } }, { model })).toThrow(/top-k of 100% has \d+ bytes/u);
+  expect(() => prepareCompression({ compression: { name: 'top-k', keep: 1 } }, { model })).toThrow(
+    /top-k of 100% has \d+ bytes/u,
+  );
 });
 
 it('a checkpoint has the residual that each worker goes on with, also where its update missed the round', () => {
@@ -63,7 +70,10 @@ it('a checkpoint has the residual that each worker goes on with, also where its 
   send(2, 2, false);
   const files = new Map([['checkpoint', concatBytes(...watch.latest()!.pieces)]]);
   expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({
-    'worker-00': { residual: vector(20) }, 'worker-01': { residual: vector(11) }, 'worker-02': { residual: vector(12) }, 'worker-03': {},
+    'worker-00': { residual: vector(20) },
+    'worker-01': { residual: vector(11) },
+    'worker-02': { residual: vector(12) },
+    'worker-03': {},
   });
   expect(prepare({ strategy: 'fedadam', resume: '.' }, files)).not.toHaveProperty('resumedWorkers');
   const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 4 };
@@ -74,12 +84,16 @@ it('a residual that is on no disk is left out, and the checkpoint has all else',
   const [weights, residual, lost] = [1, 2, 3].map((value) => store.put(bytesOfFloats(Float32Array.of(value, value))));
   const named = (name: string) => (name === lost!.blob ? undefined : store.named(name));
   const watch = trainingCheckpoints.watch(prepare({ compression: 'sign' }), named);
-  const see = (node: string, kind: string, data: ValueMap) => watch.observe({ node, kind, data, honest: true } as Observation);
+  const see = (node: string, kind: string, data: ValueMap) =>
+    watch.observe({ node, kind, data, honest: true } as Observation);
   for (const [worker, kept] of Object.entries({ 'worker-00': residual!, 'worker-01': lost! })) {
     see(worker, 'worker-state-kept', { round: 1, kept: { residual: kept } });
     see('aggregator-00', 'update-counted', { round: 1, worker });
   }
   see('aggregator-00', 'round-closed', { round: 1, weights: weights!.blob });
   const files = new Map([['checkpoint', concatBytes(...watch.latest()!.pieces)]]);
-  expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({ 'worker-00': { residual }, 'worker-01': {} });
+  expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({
+    'worker-00': { residual },
+    'worker-01': {},
+  });
 });

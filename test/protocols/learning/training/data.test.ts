@@ -1,11 +1,13 @@
 import { expect, it } from 'vitest';
-import { requireFittingWords, tableAdvice } from '../../../../src/protocols/data-words.ts';
-import { dataFiles, prepareData } from '../../../../src/protocols/learning/training/data.ts';
-import type { ReadingWords } from '../../../../src/protocols/data-words.ts';
+import { requireFittingWords, tableAdvice, type ReadingWords } from '../../../../src/protocols/data-words.ts';
 import type { PrepareInput } from '../../../../src/protocols/define.ts';
+import { dataFiles, prepareData } from '../../../../src/protocols/learning/training/data.ts';
 
 it.each<[ReadingWords, string[]]>([
-  [{ dataset: 'numpy:x.npy', label: 'y.npy', testData: 'u.npy', testLabel: 'v.npy' }, ['x.npy', 'u.npy', 'y.npy', 'v.npy']],
+  [
+    { dataset: 'numpy:x.npy', label: 'y.npy', testData: 'u.npy', testLabel: 'v.npy' },
+    ['x.npy', 'u.npy', 'y.npy', 'v.npy'],
+  ],
   [{ dataset: 'csv:sites', partition: 'files', testData: 'test.csv' }, ['sites.orrery-csv', 'test.csv']],
   [{ dataset: 'images:pets/', imageSize: 28 }, ['pets.orrery-images-28x28']],
 ])('%j asks for the files under which runs store them', (words, files) => {
@@ -22,8 +24,12 @@ it.each<[ReadingWords, string]>([
 });
 
 it('words without effect are pointed out', () => {
-  expect(tableAdvice({ dataset: 'csv:a', imageSize: 8 })).toEqual([expect.stringContaining('training.imageSize applies to images')]);
-  expect(tableAdvice({ dataset: 'csv:a', partition: 'iid', partitionBy: 'site' })).toEqual([expect.stringContaining('does not divide')]);
+  expect(tableAdvice({ dataset: 'csv:a', imageSize: 8 })).toEqual([
+    expect.stringContaining('training.imageSize applies to images'),
+  ]);
+  expect(tableAdvice({ dataset: 'csv:a', partition: 'iid', partitionBy: 'site' })).toEqual([
+    expect.stringContaining('does not divide'),
+  ]);
   expect(tableAdvice({ dataset: 'csv:a', partition: 'column', partitionBy: 'site' })).toEqual([]);
 });
 

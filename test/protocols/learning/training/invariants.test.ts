@@ -2,8 +2,14 @@ import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Outcome, Property } from '../../../../src/kernel/properties.ts';
 import {
-  closedWithoutFullAttendance, committedRoundsOnlyGrow, oneModelPerRound, trainingFinished, trainingStopped, workerResumed,
-  workerReturned, workerSuspected,
+  closedWithoutFullAttendance,
+  committedRoundsOnlyGrow,
+  oneModelPerRound,
+  trainingFinished,
+  trainingStopped,
+  workerResumed,
+  workerReturned,
+  workerSuspected,
 } from '../../../../src/protocols/learning/training/invariants.ts';
 import { observed } from '../../../support/observations.ts';
 
@@ -13,12 +19,16 @@ type Said = readonly [node: string, kind: string, data: ValueMap];
 function lastOutcome(property: Property<never>, said: readonly Said[]): Outcome {
   const state = property.start();
   let outcome: Outcome | undefined;
-  for (const [index, [node, kind, data]] of said.entries()) outcome = property.observe(state, observed(index, node, kind, data));
+  for (const [index, [node, kind, data]] of said.entries())
+    outcome = property.observe(state, observed(index, node, kind, data));
   return outcome!;
 }
 
-const closed = (round: number, weights: string, node = 'aggregator-00', attendance = 40): Said =>
-  [node, 'round-closed', { round, weights, attendance, admitted: 40 }];
+const closed = (round: number, weights: string, node = 'aggregator-00', attendance = 40): Said => [
+  node,
+  'round-closed',
+  { round, weights, attendance, admitted: 40 },
+];
 
 const restored = (round: number, node = 'aggregator-00'): Said => [node, 'member-restored', { round }];
 
@@ -32,10 +42,16 @@ describe('one model per round', () => {
   });
 
   it('names both facts', () => {
-    const { because, facts } = lastOutcome(oneModelPerRound as never, [closed(1, 'a'), closed(1, 'b', 'aggregator-01')]);
+    const { because, facts } = lastOutcome(oneModelPerRound as never, [
+      closed(1, 'a'),
+      closed(1, 'b', 'aggregator-01'),
+    ]);
     expect(because).toBe('round 1 has two models');
     expect(facts!.map(({ node }) => node)).toEqual(['aggregator-00', 'aggregator-01']);
-    expect(facts!.map(({ words }) => words)).toEqual(['aggregator-00 closed round 1 with a', 'aggregator-01 closed round 1 with b']);
+    expect(facts!.map(({ words }) => words)).toEqual([
+      'aggregator-00 closed round 1 with a',
+      'aggregator-01 closed round 1 with b',
+    ]);
   });
 });
 
@@ -60,9 +76,16 @@ describe('phrases', () => {
 
   it('training finished says how far it came', () => {
     const started: Said = ['aggregator-00', 'training-started', { rounds: 3 }];
-    expect(lastOutcome(trainingFinished as never, [started])).toMatchObject({ holds: false, because: 'the training started' });
-    expect(lastOutcome(trainingFinished as never, [started, closed(2, 'a')]).because).toBe('the training came to round 2');
-    expect(lastOutcome(trainingFinished as never, [['aggregator-00', 'training-finished', { rounds: 3 }]]).holds).toBe(true);
+    expect(lastOutcome(trainingFinished as never, [started])).toMatchObject({
+      holds: false,
+      because: 'the training started',
+    });
+    expect(lastOutcome(trainingFinished as never, [started, closed(2, 'a')]).because).toBe(
+      'the training came to round 2',
+    );
+    expect(lastOutcome(trainingFinished as never, [['aggregator-00', 'training-finished', { rounds: 3 }]]).holds).toBe(
+      true,
+    );
   });
 
   it.each([

@@ -4,31 +4,48 @@ import { registerModule } from '../../../../src/kernel/modules.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../../src/ml/models/model-file.ts';
+import { tensorsOf, type DataModel } from '../../../../src/ml/models/models.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
-import { tensorsOf } from '../../../../src/ml/models/models.ts';
-import type { DataModel } from '../../../../src/ml/models/models.ts';
 import { evaluateLocally, trainLocally } from '../../../../src/ml/training/local-training.ts';
 import type { PrepareInput } from '../../../../src/protocols/define.ts';
-import { defineTrainable, modelFor, modelModules } from '../../../../src/protocols/learning/training/model.ts';
-import type { ModelWord } from '../../../../src/protocols/learning/training/model.ts';
+import {
+  defineTrainable,
+  modelFor,
+  modelModules,
+  type ModelWord,
+} from '../../../../src/protocols/learning/training/model.ts';
 import { caseOf, vectors } from '../../../ml/models/random-layers.ts';
 
 const images = caseOf([], { channels: 2, height: 6, width: 6 }).data;
 let counter = 0;
 
 function prepared(model: typeof ModelWord.Type, exported: object = {}, data = images): DataModel {
-  const input = { counts: {}, module: (path: string) => registerModule(path, String((counter += 1)), { default: exported }) };
+  const input = {
+    counts: {},
+    module: (path: string) => registerModule(path, String((counter += 1)), { default: exported }),
+  };
   return modelFor({ model, hidden: 1, seed: 1, batch: 32 }, data, input as PrepareInput);
 }
 
 const refusal = (words: string, ...path: readonly string[]): Error =>
-  expect.objectContaining({ name: 'SectionRefused', message: expect.stringContaining(words), path: ['model', ...path] }) as Error;
+  expect.objectContaining({
+    name: 'SectionRefused',
+    message: expect.stringContaining(words),
+    path: ['model', ...path],
+  }) as Error;
 
 test('tensors have the names and shapes of nn.Sequential, and those of a normalisation are marked', () => {
-  const tensors = tensorsOf(prepared({ layers: ['conv 4 3x2 bias=false', 'batchnorm', 'relu', 'maxpool 2', 'flatten', 'dense 3'] }));
+  const tensors = tensorsOf(
+    prepared({ layers: ['conv 4 3x2 bias=false', 'batchnorm', 'relu', 'maxpool 2', 'flatten', 'dense 3'] }),
+  );
   expect(Object.fromEntries(tensors.map(({ name, shape }) => [name, shape]))).toEqual({
-    '0.weight': [4, 2, 3, 2], '1.weight': [4], '1.bias': [4], '1.running_mean': [4], '1.running_var': [4],
-    '5.weight': [3, 16], '5.bias': [3],
+    '0.weight': [4, 2, 3, 2],
+    '1.weight': [4],
+    '1.bias': [4],
+    '1.running_mean': [4],
+    '1.running_var': [4],
+    '5.weight': [3, 16],
+    '5.bias': [3],
   });
   expect(tensors.filter(({ normalisation }) => normalisation)).toHaveLength(4);
 });
@@ -62,20 +79,29 @@ test.each([
 test('a loss for other data, too many parameters and too large a batch are refused', () => {
   expect(() => prepared({ layers: ['dense 3'], loss: 'mse' })).toThrow(refusal('training.predict: numbers', 'loss'));
   expect(() => prepared({ layers: ['dense 1000000', 'dense 3'] })).toThrow(refusal('76,000,003 parameters', 'layers'));
-  expect(() => prepared({ layers: ['conv 3 1 padding=2000', 'avgpool all'] })).toThrow(refusal('lower training.batch', 'layers'));
+  expect(() => prepared({ layers: ['conv 3 1 padding=2000', 'avgpool all'] })).toThrow(
+    refusal('lower training.batch', 'layers'),
+  );
 });
 
 test('weights with other names are refused with both lists, and a renamed .pt with the way to convert it', () => {
   const [one, other] = [prepared({ layers: ['flatten', 'dense 3'] }), prepared({ layers: ['dense 3'] })];
-  expect(() => parametersOfFile(other, modelFileOf(one, bytesOfFloats(firstWeights(one, 1)))))
-    .toThrow('its tensors are "1.bias", "1.weight", but those of the model are "0.bias", "0.weight"; a name begins with the index');
-  expect(() => parametersOfFile(one, Uint8Array.of(0x50, 0x4b, 3, 4, 0, 0, 8, 8, 0, 0))).toThrow(/torch\.save.*save_file/u);
+  expect(() => parametersOfFile(other, modelFileOf(one, bytesOfFloats(firstWeights(one, 1))))).toThrow(
+    'its tensors are "1.bias", "1.weight", but those of the model are "0.bias", "0.weight"; a name begins with the index',
+  );
+  expect(() => parametersOfFile(one, Uint8Array.of(0x50, 0x4b, 3, 4, 0, 0, 8, 8, 0, 0))).toThrow(
+    /torch\.save.*save_file/u,
+  );
 });
 
 test('weights of a wrapped module are refused with the prefix to remove', () => {
-  const file = writeSafetensors(['0.weight', '0.bias'].map((name) => ({ name: `module.${name}`, shape: [1], values: Float32Array.of(0) })));
+  const file = writeSafetensors(
+    ['0.weight', '0.bias'].map((name) => ({ name: `module.${name}`, shape: [1], values: Float32Array.of(0) })),
+  );
   expect(() => parametersOfFile(prepared({ layers: ['dense 3'] }), file)).toThrow('remove "module." from each name');
-  expect(() => parametersOfFile(prepared({ layers: ['flatten', 'dense 3'] }), file)).toThrow('a name begins with the index');
+  expect(() => parametersOfFile(prepared({ layers: ['flatten', 'dense 3'] }), file)).toThrow(
+    'a name begins with the index',
+  );
 });
 
 test('a file that predicts numbers is trained, keeps its statistics, and is measured by R²', () => {
@@ -88,13 +114,29 @@ test('a file that predicts numbers is trained, keeps its statistics, and is meas
       return { predictions, loss: predictions.reduce((sum, value, at) => sum + (value - y[at]!) ** 2 / size, 0) };
     },
     gradients(weights, batch) {
-      const slope = batch.x.reduce((sum, value, at) => sum + (2 * value * (weights.slope[0]! * value - batch.y[at]!)) / batch.size, 0);
-      return { ...this.evaluate(weights, batch), gradients: { slope: [slope] }, statistics: { steps: [weights.steps[0]! + 1] } };
+      const slope = batch.x.reduce(
+        (sum, value, at) => sum + (2 * value * (weights.slope[0]! * value - batch.y[at]!)) / batch.size,
+        0,
+      );
+      return {
+        ...this.evaluate(weights, batch),
+        gradients: { slope: [slope] },
+        statistics: { steps: [weights.steps[0]! + 1] },
+      };
     },
   });
   expect(['./mine.ts', 'mlp'].map((model) => modelModules({ model }))).toEqual([['./mine.ts'], []]);
   const model = prepared('./mine.ts', line, data);
-  const options = { seed: 1, worker: 'worker-1', round: 1, epochs: 10, batch: 10, rate: 0.1, momentum: 0, weightDecay: 0.001 };
+  const options = {
+    seed: 1,
+    worker: 'worker-1',
+    round: 1,
+    epochs: 10,
+    batch: 10,
+    rate: 0.1,
+    momentum: 0,
+    weightDecay: 0.001,
+  };
   const { weights } = trainLocally(model, firstWeights(model, 1), data, options);
   expect([...weights]).toEqual([expect.closeTo(3, 1), 30]);
   expect(evaluateLocally(model, weights, data).accuracy).toBeGreaterThan(0.999);
@@ -109,7 +151,8 @@ function withBias(change: (bias: Float32Array) => unknown): object {
   };
 }
 
-const spoiling: typeof svm.evaluate = (weights, batch) => svm.evaluate({ ...weights, bias: weights.bias.fill(1) }, batch);
+const spoiling: typeof svm.evaluate = (weights, batch) =>
+  svm.evaluate({ ...weights, bias: weights.bias.fill(1) }, batch);
 
 test.each([
   ['the gradient of "bias" is wrong: at index', withBias((bias) => bias.map((value) => 1.1 * value))],

@@ -4,14 +4,17 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused, withoutModules } from '../../../../src/protocols/define.ts';
 import { declaredCount, trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
 const everybody = { bootstrap: 3, aggregator: 5, worker: 40, client: 2 };
-const prepare = (words: object, counts: Readonly<Record<string, number>> = everybody, blobs = new BlobStore(sha256Node)) =>
-  decodeSection(trainingSection, words, counts, blobs);
+const prepare = (
+  words: object,
+  counts: Readonly<Record<string, number>> = everybody,
+  blobs = new BlobStore(sha256Node),
+) => decodeSection(trainingSection, words, counts, blobs);
 
 function refusalOf(run: () => unknown): SectionRefused {
   try {
@@ -26,8 +29,20 @@ function refusalOf(run: () => unknown): SectionRefused {
 describe('the section training', () => {
   it('has the defaults of the plan', () => {
     expect(prepare({ model: 'bowl' })).toMatchObject({
-      rounds: 20, quorum: 0.7, roundTimeout: 4_000_000, localEpochs: 2, batch: 32, rate: 0.1, momentum: 0.9, seed: 1,
-      suspectAt: 8, deviationMin: 250_000, aggregate: { name: 'mean' }, model: { name: 'bowl', dimensions: 1_000 }, train: null, test: null,
+      rounds: 20,
+      quorum: 0.7,
+      roundTimeout: 4_000_000,
+      localEpochs: 2,
+      batch: 32,
+      rate: 0.1,
+      momentum: 0.9,
+      seed: 1,
+      suspectAt: 8,
+      deviationMin: 250_000,
+      aggregate: { name: 'mean' },
+      model: { name: 'bowl', dimensions: 1_000 },
+      train: null,
+      test: null,
     });
   });
 
@@ -50,8 +65,14 @@ describe('the section training', () => {
   it('names a partition with its own number only', () => {
     expect(prepare({ model: 'bowl' })['partition']).toEqual({ name: 'iid' });
     expect(prepare({ model: 'bowl', partition: 'sorted' })['partition']).toEqual({ name: 'sorted' });
-    expect(prepare({ model: 'bowl', partition: 'dirichlet', alpha: 0.1 })['partition']).toEqual({ name: 'dirichlet', alpha: 0.1 });
-    expect(prepare({ model: 'bowl', partition: 'similarity' })['partition']).toEqual({ name: 'similarity', gamma: 0.5 });
+    expect(prepare({ model: 'bowl', partition: 'dirichlet', alpha: 0.1 })['partition']).toEqual({
+      name: 'dirichlet',
+      alpha: 0.1,
+    });
+    expect(prepare({ model: 'bowl', partition: 'similarity' })['partition']).toEqual({
+      name: 'similarity',
+      gamma: 0.5,
+    });
   });
 
   it.each([
@@ -77,7 +98,13 @@ describe('the section training', () => {
     const values = Float32Array.of(0.5, -1, 2);
     const file = writeSafetensors([{ name: 'position', shape: [3], values }]);
     const from = (bytes: Uint8Array, change: object = {}) =>
-      decodeSection(trainingSection, { ...words, ...change }, everybody, blobs, new Map([['models/start.safetensors', bytes]]));
+      decodeSection(
+        trainingSection,
+        { ...words, ...change },
+        everybody,
+        blobs,
+        new Map([['models/start.safetensors', bytes]]),
+      );
     expect(blobs.get(from(file)['start'] as never)).toEqual(bytesOfFloats(values));
     expect(prepare({ model: 'bowl' })['start']).toBeNull();
     const wide = refusalOf(() => from(file, { dimensions: 4 }));
@@ -87,11 +114,18 @@ describe('the section training', () => {
   });
 
   it('makes a cnn of images, and of nothing else', () => {
-    expect(prepare({ model: 'cnn' })['model']).toEqual({ name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 });
+    expect(prepare({ model: 'cnn' })['model']).toEqual({
+      name: 'cnn',
+      channels: 1,
+      height: 28,
+      width: 28,
+      classes: 10,
+    });
     const table = new TextEncoder().encode('x,y,label\n1,2,a\n2,3,b\n3,1,a\n4,4,b\n5,0,a\n');
     const files = new Map([['own/table.csv', table]]);
     const words = (model: string) => ({ model, dataset: 'csv:own/table.csv', hidden: 4 });
-    const onTable = (model: string) => decodeSection(trainingSection, words(model), everybody, new BlobStore(sha256Node), files);
+    const onTable = (model: string) =>
+      decodeSection(trainingSection, words(model), everybody, new BlobStore(sha256Node), files);
     expect(onTable('mlp')['model']).toEqual({ name: 'mlp', inputs: 2, hidden: 4, classes: 2 });
     const refusal = refusalOf(() => onTable('cnn'));
     expect([refusal.path, refusal.message]).toEqual([['model'], expect.stringContaining('no height and width')]);
@@ -109,20 +143,40 @@ describe('the section training', () => {
   it('warns of a step at which a cnn does not learn steadily', () => {
     const decode = Schema.decodeUnknownSync(trainingSection.schema);
     const advice = (words: object) => trainingSection.advise!(decode(words) as ValueMap, everybody);
-    expect(advice({ model: 'cnn', rate: 0.1 })).toContainEqual(expect.stringContaining('training.rate 0.1 with momentum 0.9'));
+    expect(advice({ model: 'cnn', rate: 0.1 })).toContainEqual(
+      expect.stringContaining('training.rate 0.1 with momentum 0.9'),
+    );
     expect(advice({ model: 'cnn' })).toEqual([]);
     expect(advice({ model: 'mlp' })).toEqual([]);
     expect(advice({ label: 'species', dataset: 'csv:my pets/größe (2).csv' })).toEqual([]);
   });
 
   it.each([
-    ['a dataset whose files are missing', { dataset: 'mnist' }, everybody, ['dataset'], /missing from the data folder/u],
+    [
+      'a dataset whose files are missing',
+      { dataset: 'mnist' },
+      everybody,
+      ['dataset'],
+      /missing from the data folder/u,
+    ],
     ['a quorum of nobody', { model: 'bowl', quorum: '0%' }, everybody, ['quorum'], /quorum of 0 of 40 workers/u],
     ['no aggregator', { model: 'bowl' }, { ...everybody, aggregator: 0 }, [], /at least one aggregator/u],
     ['no worker', { model: 'bowl' }, { bootstrap: 1, aggregator: 1, client: 1 }, [], /at least one worker/u],
     ['no client', { model: 'bowl' }, { ...everybody, client: 0 }, [], /at least one client/u],
-    ['more workers than a list holds', { model: 'bowl' }, { ...everybody, worker: 16_385 }, [], /at most 16384 workers.* has 16385/u],
-    ['suspicion without heartbeats', { model: 'bowl', heartbeatEvery: 'off' }, everybody, ['heartbeatEvery'], /suspectAt: off/u],
+    [
+      'more workers than a list holds',
+      { model: 'bowl' },
+      { ...everybody, worker: 16_385 },
+      [],
+      /at most 16384 workers.* has 16385/u,
+    ],
+    [
+      'suspicion without heartbeats',
+      { model: 'bowl', heartbeatEvery: 'off' },
+      everybody,
+      ['heartbeatEvery'],
+      /suspectAt: off/u,
+    ],
   ])('refuses %s in words', (_, words, counts, path, message) => {
     const refusal = refusalOf(() => prepare(words, counts));
     expect(refusal.message).toMatch(message);
@@ -131,9 +185,18 @@ describe('the section training', () => {
 
   it('refuses a quorum above 100 %, which the units do not let through', () => {
     expect(() => prepare({ model: 'bowl', quorum: '101%' })).toThrow(/101%/u);
-    expect(() => trainingSection.prepare!({ ...prepare({ model: 'bowl' }), model: 'bowl', quorum: 1.5 }, {
-      files: new Map(), counts: everybody, gunzip: (bytes) => bytes, write: () => ({ blob: '', bytes: 0 }), module: withoutModules,
-    })).toThrow(/60 of 40 workers can never be met/u);
+    expect(() =>
+      trainingSection.prepare!(
+        { ...prepare({ model: 'bowl' }), model: 'bowl', quorum: 1.5 },
+        {
+          files: new Map(),
+          counts: everybody,
+          gunzip: (bytes) => bytes,
+          write: () => ({ blob: '', bytes: 0 }),
+          module: withoutModules,
+        },
+      ),
+    ).toThrow(/60 of 40 workers can never be met/u);
   });
 
   it('switches every timer off', () => {

@@ -1,35 +1,54 @@
 /** Selection, early stopping and what rounds carry: their words, tasks, ledger and promises. */
 import { describe, expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
-import { decode, encode } from '../../../../src/kernel/codec.ts';
-import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
-import { satisfied, unmet } from '../../../../src/kernel/properties.ts';
-import type { Property } from '../../../../src/kernel/properties.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
+import { decode, encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
+import { satisfied, unmet, type Property } from '../../../../src/kernel/properties.ts';
 import type { TaskContext } from '../../../../src/kernel/tasks.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { committeeLog } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { fitReport } from '../../../../src/protocols/device-policy/rules.ts';
+import { committeeLog, type HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry, firstLedger, quorumBaseOf } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState, LogCommand } from '../../../../src/protocols/learning/round-commit/messages.ts';
-import { fitReport } from '../../../../src/protocols/device-policy/rules.ts';
-import { noteTrialsTask, selectTask } from '../../../../src/protocols/learning/round-commit/selection-tasks.ts';
-import type { Drawn } from '../../../../src/protocols/learning/round-commit/selection-tasks.ts';
-import { earlyEndWords, progressAfter } from '../../../../src/protocols/learning/training/early-stopping.ts';
-import type { Best, EarlyStopping } from '../../../../src/protocols/learning/training/early-stopping.ts';
+import {
+  noteTrialsTask,
+  selectTask,
+  type Drawn,
+} from '../../../../src/protocols/learning/round-commit/selection-tasks.ts';
+import {
+  earlyEndWords,
+  progressAfter,
+  type Best,
+  type EarlyStopping,
+} from '../../../../src/protocols/learning/training/early-stopping.ts';
 import { finishedEarly, oneModelPerRound } from '../../../../src/protocols/learning/training/invariants.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { workersPerRound } from '../../../../src/protocols/learning/training/participation.ts';
-import { completeRoundsCountAll, countedUpdatesWereSent, replacementsSelected } from '../../../../src/protocols/learning/work-sharing/invariants.ts';
+import {
+  completeRoundsCountAll,
+  countedUpdatesWereSent,
+  replacementsSelected,
+} from '../../../../src/protocols/learning/work-sharing/invariants.ts';
 import { observed } from '../../../support/observations.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
-const context = { read: (blob: BlobRef) => blobs.get(blob), write: (bytes: Uint8Array) => blobs.put(bytes) } as TaskContext;
+const context = {
+  read: (blob: BlobRef) => blobs.get(blob),
+  write: (bytes: Uint8Array) => blobs.put(bytes),
+} as TaskContext;
 const admitted = ['worker-00', 'worker-01', 'worker-02', 'worker-03'];
-const files = new Map([['a.csv', Buffer.from('worker,from,to\n0,0,2\n1,0,2\n2,1,2')], ['bad.csv', Buffer.from('a,b')]]);
+const files = new Map([
+  ['a.csv', Buffer.from('worker,from,to\n0,0,2\n1,0,2\n2,1,2')],
+  ['bad.csv', Buffer.from('a,b')],
+]);
 const prepared = (words: object): ValueMap =>
-  decodeSection(trainingSection, { model: 'bowl', ...words }, { bootstrap: 1, aggregator: 1, worker: 8, client: 1 }, blobs, files);
+  decodeSection(
+    trainingSection,
+    { model: 'bowl', ...words },
+    { bootstrap: 1, aggregator: 1, worker: 8, client: 1 },
+    blobs,
+    files,
+  );
 
 it.each<[object, string]>([
   [{ selection: {} }, 'how many train'],
@@ -50,7 +69,10 @@ it('a fraction is rounded up, and lies between the least number and all workers'
 describe.each(['random', 'oort'])('a draw by %s', (by) => {
   const options = prepared({ selection: { by, workers: 3, availability: 'a.csv' } })['selection']!;
   const draw = (more: ValueMap = {}) =>
-    selectTask.run({ options, seed: 1, round: 1, atUs: 0, admitted, earlier: null, wanted: 3, history: null, ...more }, context) as Drawn;
+    selectTask.run(
+      { options, seed: 1, round: 1, atUs: 0, admitted, earlier: null, wanted: 3, history: null, ...more },
+      context,
+    ) as Drawn;
 
   it('takes available workers, and adds to earlier draws', () => {
     expect(draw()).toMatchObject({ count: 2, added: 2, away: 1 });
@@ -62,9 +84,16 @@ describe.each(['random', 'oort'])('a draw by %s', (by) => {
   it('spares workers by their devices, and takes those that decline only for places that are left', () => {
     const sparing = prepared({ selection: { by, workers: 1, devices: {} } })['selection']!;
     const [fit, dear, low] = ['worker-00', 'worker-01', 'worker-02'];
-    const devices = [{ node: dear, device: { ...fitReport, isMetered: true } }, { node: low, device: { ...fitReport, duty: 'declining' } }];
+    const devices = [
+      { node: dear, device: { ...fitReport, isMetered: true } },
+      { node: low, device: { ...fitReport, duty: 'declining' } },
+    ];
     const drawn = (round: number, wanted: number) =>
-      (decode(context.read(draw({ options: sparing, admitted: [fit, dear, low], devices, round, wanted }).list)) as string[][]).flat();
+      (
+        decode(
+          context.read(draw({ options: sparing, admitted: [fit, dear, low], devices, round, wanted }).list),
+        ) as string[][]
+      ).flat();
     const singles = Array.from({ length: 500 }, (_, round) => drawn(round + 1, 1)[0]);
     // The metered worker costs four times as much, so its chance is a fifth.
     expect(Math.abs(singles.filter((worker) => worker === dear).length - 100)).toBeLessThan(30);
@@ -74,7 +103,12 @@ describe.each(['random', 'oort'])('a draw by %s', (by) => {
   it('is noted with the workers that did not deliver', () => {
     const input = { history: null, round: 1, selected: draw().list, trials: [['worker-01', 1, 7, 20]], waitedUs: 90 };
     const { history } = noteTrialsTask.run(input, context) as { history: BlobRef };
-    expect(decode(context.read(history))).toMatchObject({ trials: [['worker-00', 1, 0, 90], ['worker-01', 1, 7, 20]] });
+    expect(decode(context.read(history))).toMatchObject({
+      trials: [
+        ['worker-00', 1, 0, 90],
+        ['worker-01', 1, 7, 20],
+      ],
+    });
     expect(noteTrialsTask.run({ ...input, history }, context)).not.toEqual({ history });
     expect(() => noteTrialsTask.run({ ...input, history: input.selected }, context)).toThrow('no table');
   });
@@ -102,21 +136,29 @@ describe('the ledger', () => {
   const after = (ledger: CheckpointState, ...decrees: LogCommand[]): CheckpointState =>
     decrees.reduce((one, decree) => applyEntry(one, { index: 1, term: 1, decree, model: blob } as HeldEntry), ledger);
   const selected = after(
-    firstLedger(), { kind: 'trainingBegun', model: { digest: blob.blob, bytes: blob.bytes }, resumed },
-    { kind: 'workersAdmitted', workers: admitted, among: 4 }, { kind: 'workersSelected', selection },
+    firstLedger(),
+    { kind: 'trainingBegun', model: { digest: blob.blob, bytes: blob.bytes }, resumed },
+    { kind: 'workersAdmitted', workers: admitted, among: 4 },
+    { kind: 'workersSelected', selection },
   );
 
   it('continues an earlier training, and takes each draw once', () => {
-    expect(after(selected, { kind: 'workersSelected', selection: { ...selection, size: 3 } })).toMatchObject({ ...resumed, selection });
+    expect(after(selected, { kind: 'workersSelected', selection: { ...selection, size: 3 } })).toMatchObject({
+      ...resumed,
+      selection,
+    });
     expect(quorumBaseOf(selected)).toBe(2);
   });
 
-  it.each([selected, after(selected, { kind: 'trainingStopped', reason: 'x'.repeat(512) })])('fits a checkpoint, whole (%#)', (ledger) => {
-    const full = { ...ledger, list: blob, earlyEnd: 'patience' } as const;
-    const parts = committeeLog.split(full) as { header: ValueMap; rows: readonly Value[] };
-    expect(encode(parts.header).length).toBeLessThan(950);
-    expect(committeeLog.joined({ index: 1, term: 1 }, parts)).toEqual(full);
-  });
+  it.each([selected, after(selected, { kind: 'trainingStopped', reason: 'x'.repeat(512) })])(
+    'fits a checkpoint, whole (%#)',
+    (ledger) => {
+      const full = { ...ledger, list: blob, earlyEnd: 'patience' } as const;
+      const parts = committeeLog.split(full) as { header: ValueMap; rows: readonly Value[] };
+      expect(encode(parts.header).length).toBeLessThan(950);
+      expect(committeeLog.joined({ index: 1, term: 1 }, parts)).toEqual(full);
+    },
+  );
 });
 
 describe('promises', () => {
@@ -124,27 +166,48 @@ describe('promises', () => {
   function lastOf<State extends Value>(property: Property<State>, ...said: readonly Said[]): unknown {
     const state = property.start();
     const watched = said.filter(([kind]) => property.watches.includes(kind));
-    return watched.map(([kind, data, node = 'aggregator-00'], at) => property.observe(state, observed(at, node, kind, data))).at(-1);
+    return watched
+      .map(([kind, data, node = 'aggregator-00'], at) => property.observe(state, observed(at, node, kind, data)))
+      .at(-1);
   }
   const counting = (count: number): Said[] => [
-    ...admitted.flatMap((worker): Said[] => [['worker-admitted', { worker }], ['update-sent', { round: 1, update: 'u' }, worker]]),
+    ...admitted.flatMap((worker): Said[] => [
+      ['worker-admitted', { worker }],
+      ['update-sent', { round: 1, update: 'u' }, worker],
+    ]),
     ['workers-selected', { round: 1, draw: 1, workers: admitted.slice(0, 2) }],
-    ['round-proposed', { round: 1, draw: 1, complete: true, updates: admitted.slice(0, count).map((worker) => ({ worker, update: 'u' })) }],
+    [
+      'round-proposed',
+      {
+        round: 1,
+        draw: 1,
+        complete: true,
+        updates: admitted.slice(0, count).map((worker) => ({ worker, update: 'u' })),
+      },
+    ],
   ];
 
   it('a complete round counts the selected workers, and no others', () => {
     expect(lastOf(countedUpdatesWereSent, ...counting(2))).toEqual(satisfied);
     expect(lastOf(completeRoundsCountAll, ...counting(2))).toEqual(satisfied);
-    expect(JSON.stringify(lastOf(countedUpdatesWereSent, ...counting(3)))).toContain('worker-02, which was not selected');
+    expect(JSON.stringify(lastOf(countedUpdatesWereSent, ...counting(3)))).toContain(
+      'worker-02, which was not selected',
+    );
     expect(JSON.stringify(lastOf(completeRoundsCountAll, ...counting(1)))).toContain('worker-01 is not in it');
   });
 
   it('a round has one state', () => {
-    const closed = (blob: string): Said => ['round-closed', { round: 1, weights: 'w', carried: { state: { blob, bytes: 4 } } }];
+    const closed = (blob: string): Said => [
+      'round-closed',
+      { round: 1, weights: 'w', carried: { state: { blob, bytes: 4 } } },
+    ];
     expect(JSON.stringify(lastOf(oneModelPerRound, closed('a'), closed('b')))).toContain('round 1 has two models');
   });
 
   it('a first draw is no replacement, and a last round no early end', () => {
-    expect([lastOf(replacementsSelected, ...counting(2)), lastOf(finishedEarly, ['training-finished', {}])]).toEqual([unmet, unmet]);
+    expect([lastOf(replacementsSelected, ...counting(2)), lastOf(finishedEarly, ['training-finished', {}])]).toEqual([
+      unmet,
+      unmet,
+    ]);
   });
 });

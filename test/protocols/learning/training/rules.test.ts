@@ -1,7 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import { quorumOf, rendezvous, rendezvousAvoiding, weightOf } from '../../../../src/protocols/learning/training/rules.ts';
+import {
+  quorumOf,
+  rendezvous,
+  rendezvousAvoiding,
+  weightOf,
+} from '../../../../src/protocols/learning/training/rules.ts';
 
 describe('quorums', () => {
   it.each([
@@ -17,11 +22,13 @@ describe('quorums', () => {
   });
 
   it('whole percentages give the smallest number that is enough', () => {
-    fc.assert(fc.property(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 10_000 }), (percent, count) => {
-      const quorum = quorumOf(percent / 100, count);
-      expect(quorum * 100).toBeGreaterThanOrEqual(percent * count);
-      expect((quorum - 1) * 100).toBeLessThan(percent * count);
-    }));
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 10_000 }), (percent, count) => {
+        const quorum = quorumOf(percent / 100, count);
+        expect(quorum * 100).toBeGreaterThanOrEqual(percent * count);
+        expect((quorum - 1) * 100).toBeLessThan(percent * count);
+      }),
+    );
   });
 });
 
@@ -43,16 +50,23 @@ describe('rendezvous', () => {
   });
 
   it('whoever goes away moves only those that had turned to it', () => {
-    fc.assert(fc.property(fc.nat(999), fc.nat(4), (index, removed) => {
-      const worker = makeNodeId('worker', index);
-      const before = rendezvous(worker, candidates);
-      const after = rendezvous(worker, candidates.toReversed().filter((candidate) => candidate !== candidates[removed]));
-      expect(after === before).toBe(before !== candidates[removed]);
-    }));
+    fc.assert(
+      fc.property(fc.nat(999), fc.nat(4), (index, removed) => {
+        const worker = makeNodeId('worker', index);
+        const before = rendezvous(worker, candidates);
+        const after = rendezvous(
+          worker,
+          candidates.toReversed().filter((candidate) => candidate !== candidates[removed]),
+        );
+        expect(after === before).toBe(before !== candidates[removed]);
+      }),
+    );
   });
 
   it('spreads nodes over all candidates', () => {
-    const chosen = new Set(Array.from({ length: 60 }, (_, index) => rendezvous(makeNodeId('worker', index), candidates)));
+    const chosen = new Set(
+      Array.from({ length: 60 }, (_, index) => rendezvous(makeNodeId('worker', index), candidates)),
+    );
     expect(chosen.size).toBe(5);
   });
 });
@@ -61,20 +75,28 @@ describe('rendezvous with some that did not answer', () => {
   const candidates = Array.from({ length: 5 }, (_, index) => makeNodeId('aggregator', index));
 
   it('is the usual one where nobody is avoided', () => {
-    expect(rendezvousAvoiding('client-00', candidates, [])).toEqual({ chosen: rendezvous('client-00', candidates), avoided: [] });
+    expect(rendezvousAvoiding('client-00', candidates, [])).toEqual({
+      chosen: rendezvous('client-00', candidates),
+      avoided: [],
+    });
     expect(rendezvousAvoiding('client-00', [], ['aggregator-00']).chosen).toBeUndefined();
   });
 
   it('comes to everybody before it comes to anybody again', () => {
-    fc.assert(fc.property(fc.nat(999), (index) => {
-      const asked: string[] = [];
-      for (let tries = 0; tries < 5; tries += 1) {
-        const { chosen, avoided } = rendezvousAvoiding(makeNodeId('worker', index), candidates, asked);
-        expect(avoided).toEqual(asked);
-        asked.push(chosen!);
-      }
-      expect(new Set(asked).size).toBe(5);
-      expect(rendezvousAvoiding(makeNodeId('worker', index), candidates, asked)).toEqual({ chosen: asked[0], avoided: [] });
-    }));
+    fc.assert(
+      fc.property(fc.nat(999), (index) => {
+        const asked: string[] = [];
+        for (let tries = 0; tries < 5; tries += 1) {
+          const { chosen, avoided } = rendezvousAvoiding(makeNodeId('worker', index), candidates, asked);
+          expect(avoided).toEqual(asked);
+          asked.push(chosen!);
+        }
+        expect(new Set(asked).size).toBe(5);
+        expect(rendezvousAvoiding(makeNodeId('worker', index), candidates, asked)).toEqual({
+          chosen: asked[0],
+          avoided: [],
+        });
+      }),
+    );
   });
 });

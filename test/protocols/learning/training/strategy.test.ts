@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { largestModel, largestState } from '../../../../src/protocols/learning/training/blob-sizes.ts';
-import { mergeFields, strategyAdvice, strategyModules, updateFields } from '../../../../src/protocols/learning/training/strategy.ts';
+import {
+  mergeFields,
+  strategyAdvice,
+  strategyModules,
+  updateFields,
+} from '../../../../src/protocols/learning/training/strategy.ts';
 import { onTable, Rounds } from '../../../ml/strategies/rounds.ts';
 
 test('without its words, tasks are told of no strategy', () => {
@@ -11,7 +16,10 @@ test('without its words, tasks are told of no strategy', () => {
 
 test('a strategy gets its defaults, the samples of all workers, the rate of the round and room for its blobs', () => {
   const { options } = new Rounds({ ...onTable, strategy: 'scaffold', serverRateSchedule: 'linear' });
-  expect(mergeFields(options, 11, null)).toMatchObject({ serverRate: 0.5, strategy: { samples: 48, options: { repair: 0 } } });
+  expect(mergeFields(options, 11, null)).toMatchObject({
+    serverRate: 0.5,
+    strategy: { samples: 48, options: { repair: 0 } },
+  });
   const config = { training: options } as unknown as ValueMap;
   expect([largestModel(config), largestState(config)]).toEqual([2 * 27 * 4, 27 * 4]);
 });

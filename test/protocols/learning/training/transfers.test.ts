@@ -1,7 +1,13 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { isUnderWay, lostWithLink, paceAfter, patienceUs, sentNow } from '../../../../src/protocols/learning/training/transfers.ts';
-import type { Pace } from '../../../../src/protocols/learning/training/transfers.ts';
+import {
+  isUnderWay,
+  lostWithLink,
+  paceAfter,
+  patienceUs,
+  sentNow,
+  type Pace,
+} from '../../../../src/protocols/learning/training/transfers.ts';
 
 const bytes = fc.integer({ min: 1, max: 100_000_000 });
 const tookUs = fc.integer({ min: 1_000, max: 600_000_000 });
@@ -9,19 +15,23 @@ const second = 1_000_000;
 
 describe('the time-out of a transfer', () => {
   it('outlasts transfers that all take the same time', () => {
-    fc.assert(fc.property(bytes, tookUs, fc.integer({ min: 1, max: 30 }), (length, each, count) => {
-      let pace: Pace | null = null;
-      for (let transfer = 0; transfer < count; transfer += 1) pace = paceAfter(pace, sentNow(null, length, 0), each);
-      expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each - 1);
-      expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeLessThanOrEqual(3 * each + 1);
-    }));
+    fc.assert(
+      fc.property(bytes, tookUs, fc.integer({ min: 1, max: 30 }), (length, each, count) => {
+        let pace: Pace | null = null;
+        for (let transfer = 0; transfer < count; transfer += 1) pace = paceAfter(pace, sentNow(null, length, 0), each);
+        expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each - 1);
+        expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeLessThanOrEqual(3 * each + 1);
+      }),
+    );
   });
 
   it('grows with the length', () => {
-    fc.assert(fc.property(bytes, tookUs, fc.integer({ min: 1, max: 50 }), (length, each, factor) => {
-      const pace = paceAfter(null, sentNow(null, length, 0), each);
-      expect(patienceUs({ bytes: length * factor, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each * factor);
-    }));
+    fc.assert(
+      fc.property(bytes, tookUs, fc.integer({ min: 1, max: 50 }), (length, each, factor) => {
+        const pace = paceAfter(null, sentNow(null, length, 0), each);
+        expect(patienceUs({ bytes: length * factor, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each * factor);
+      }),
+    );
   });
 
   it('doubles with each repetition, which follow each other less and less often', () => {

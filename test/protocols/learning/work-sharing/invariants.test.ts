@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Outcome, Property } from '../../../../src/kernel/properties.ts';
 import {
-  aggregatorReturned, aggregatorSuspected, completeRoundsCountAll, countedUpdatesWereSent, equivocationProved, roundOverdue,
+  aggregatorReturned,
+  aggregatorSuspected,
+  completeRoundsCountAll,
+  countedUpdatesWereSent,
+  equivocationProved,
+  roundOverdue,
   workersTakenOver,
 } from '../../../../src/protocols/learning/work-sharing/invariants.ts';
 import { workSharingProtocol } from '../../../../src/protocols/learning/work-sharing/protocol.ts';
@@ -27,36 +32,76 @@ const about = (kind: string, worker = 'worker-00', node = 'aggregator-00'): Said
 const admitted = (worker = 'worker-00', node = 'aggregator-00'): Said => about('worker-admitted', worker, node);
 const sent = (round: number, update = 'a', worker = 'worker-00'): Said => [worker, 'update-sent', { round, update }];
 const counting = (worker = 'worker-00', update = 'a') => ({ worker, update });
-const proposed = (round: number, updates: readonly ValueMap[], complete = true, node = 'aggregator-01'): Said =>
-  [node, 'round-proposed', { round, complete, updates }];
+const proposed = (round: number, updates: readonly ValueMap[], complete = true, node = 'aggregator-01'): Said => [
+  node,
+  'round-proposed',
+  { round, complete, updates },
+];
 
 describe('every counted update was sent for that round by an admitted worker, once', () => {
   const property = countedUpdatesWereSent as never;
 
   it.each<[string, readonly Said[]]>([
     ['once', [admitted(), sent(1), proposed(1, [counting()])]],
-    ['by two workers', [admitted(), admitted('worker-01'), sent(1), sent(1, 'b', 'worker-01'),
-      proposed(1, [counting(), counting('worker-01', 'b')])]],
-    ['in two rounds', [admitted(), sent(1), proposed(1, [counting()]), sent(2, 'b'), proposed(2, [counting('worker-00', 'b')])]],
-    ['in two proposals of one round, by two leaders',
-      [admitted(), sent(1), proposed(1, [counting()]), proposed(1, [counting()], false, 'aggregator-02')]],
+    [
+      'by two workers',
+      [
+        admitted(),
+        admitted('worker-01'),
+        sent(1),
+        sent(1, 'b', 'worker-01'),
+        proposed(1, [counting(), counting('worker-01', 'b')]),
+      ],
+    ],
+    [
+      'in two rounds',
+      [admitted(), sent(1), proposed(1, [counting()]), sent(2, 'b'), proposed(2, [counting('worker-00', 'b')])],
+    ],
+    [
+      'in two proposals of one round, by two leaders',
+      [admitted(), sent(1), proposed(1, [counting()]), proposed(1, [counting()], false, 'aggregator-02')],
+    ],
     ['sent again by its next life', [admitted(), sent(1), sent(1), proposed(1, [counting()])]],
-    ['sent three rounds ago, to a leader that comes late', [admitted(), sent(1), sent(2), sent(3), sent(4), proposed(1, [counting()])]],
+    [
+      'sent three rounds ago, to a leader that comes late',
+      [admitted(), sent(1), sent(2), sent(3), sent(4), proposed(1, [counting()])],
+    ],
     ['nobody at all', [proposed(1, [])]],
   ])('holds: %s', (_, said) => {
     expect(lastOutcome(property, said)).toEqual({ applies: true, holds: true });
   });
 
   it.each<[string, readonly Said[], string]>([
-    ['twice', [admitted(), sent(1), proposed(1, [counting(), counting()])], 'aggregator-01 counted two updates of worker-00 in round 1'],
-    ['without admission', [sent(1), proposed(1, [counting()])], 'aggregator-01 counted an update of worker-00, which was not admitted'],
-    ['never sent', [admitted(), proposed(1, [counting()])], 'aggregator-01 counted an update that worker-00 never sent for round 1'],
-    ['sent for another round', [admitted(), sent(1), proposed(2, [counting()])],
-      'aggregator-01 counted an update that worker-00 never sent for round 2'],
-    ['another one than was sent', [admitted(), sent(1, 'b'), proposed(1, [counting()])],
-      'aggregator-01 counted an update that worker-00 never sent for round 1'],
-    ['sent by somebody else', [admitted(), admitted('worker-01'), sent(1, 'a', 'worker-01'), proposed(1, [counting()])],
-      'aggregator-01 counted an update that worker-00 never sent for round 1'],
+    [
+      'twice',
+      [admitted(), sent(1), proposed(1, [counting(), counting()])],
+      'aggregator-01 counted two updates of worker-00 in round 1',
+    ],
+    [
+      'without admission',
+      [sent(1), proposed(1, [counting()])],
+      'aggregator-01 counted an update of worker-00, which was not admitted',
+    ],
+    [
+      'never sent',
+      [admitted(), proposed(1, [counting()])],
+      'aggregator-01 counted an update that worker-00 never sent for round 1',
+    ],
+    [
+      'sent for another round',
+      [admitted(), sent(1), proposed(2, [counting()])],
+      'aggregator-01 counted an update that worker-00 never sent for round 2',
+    ],
+    [
+      'another one than was sent',
+      [admitted(), sent(1, 'b'), proposed(1, [counting()])],
+      'aggregator-01 counted an update that worker-00 never sent for round 1',
+    ],
+    [
+      'sent by somebody else',
+      [admitted(), admitted('worker-01'), sent(1, 'a', 'worker-01'), proposed(1, [counting()])],
+      'aggregator-01 counted an update that worker-00 never sent for round 1',
+    ],
   ])('is broken: %s', (_, said, because) => {
     const outcome = lastOutcome(property, said);
     expect(outcome).toMatchObject({ applies: true, holds: false, because });
@@ -85,11 +130,15 @@ describe('a round that closes before its time counts every worker that is not su
     ['there was no data left for the other', [...both, about('share-empty'), withoutFirst]],
     ['the other told two stories', [...both, about('equivocation-proved'), withoutFirst]],
     ["the other's update was refused in this round", [...both, opened(3), about('update-refused'), withoutFirst]],
-    ['a second member learns late that a suspected worker was admitted',
-      [...both, about('worker-suspected'), admitted('worker-00', 'aggregator-02'), withoutFirst]],
+    [
+      'a second member learns late that a suspected worker was admitted',
+      [...both, about('worker-suspected'), admitted('worker-00', 'aggregator-02'), withoutFirst],
+    ],
     ['nobody takes part yet', [proposed(3, [])]],
-    ['the other was admitted once the round before was decided, where it was not opened aloud yet',
-      [admitted('worker-01'), opened(2), closed(2), admitted(), opened(3), proposed(3, [counting('worker-01', 'b')])]],
+    [
+      'the other was admitted once the round before was decided, where it was not opened aloud yet',
+      [admitted('worker-01'), opened(2), closed(2), admitted(), opened(3), proposed(3, [counting('worker-01', 'b')])],
+    ],
   ])('holds: %s', (_, said) => {
     expect(lastOutcome(property, said)).toEqual({ applies: true, holds: true });
   });
@@ -98,20 +147,31 @@ describe('a round that closes before its time counts every worker that is not su
     ['one is forgotten', [...both, withoutFirst]],
     ['one that returned is forgotten', [...both, about('worker-suspected'), about('worker-returned'), withoutFirst]],
     ['one whose update was refused before is forgotten', [...both, opened(2), about('update-refused'), withoutFirst]],
-    ['one that was admitted before the round before was decided is forgotten',
-      [admitted('worker-01'), opened(2), admitted(), closed(2), opened(3), withoutFirst]],
-    ['one that was admitted before the round before was decided is forgotten, and a member that lags tells of its admission late',
-      [admitted('worker-01'), opened(2), admitted(), closed(2), admitted('worker-00', 'aggregator-02'), withoutFirst]],
-    ['one is forgotten after a round that had it', [...both, proposed(2, [counting(), counting('worker-01')]), withoutFirst]],
+    [
+      'one that was admitted before the round before was decided is forgotten',
+      [admitted('worker-01'), opened(2), admitted(), closed(2), opened(3), withoutFirst],
+    ],
+    [
+      'one that was admitted before the round before was decided is forgotten, and a member that lags tells of its admission late',
+      [admitted('worker-01'), opened(2), admitted(), closed(2), admitted('worker-00', 'aggregator-02'), withoutFirst],
+    ],
+    [
+      'one is forgotten after a round that had it',
+      [...both, proposed(2, [counting(), counting('worker-01')]), withoutFirst],
+    ],
   ])('is broken: %s', (_, said) => {
     const outcome = lastOutcome(property, said);
     expect(outcome).toMatchObject({ applies: true, holds: false });
     expect(outcome.because).toBe('aggregator-01 closed round 3 as complete, and worker-00 is not in it');
     const sequence = said.length - 1;
-    expect(outcome.facts).toEqual([{
-      sequence, at: sequence * 1_000, node: 'aggregator-01',
-      words: 'aggregator-01 proposed round 3 from 1 updates, none of them of worker-00',
-    }]);
+    expect(outcome.facts).toEqual([
+      {
+        sequence,
+        at: sequence * 1_000,
+        node: 'aggregator-01',
+        words: 'aggregator-01 proposed round 3 from 1 updates, none of them of worker-00',
+      },
+    ]);
   });
 
   it('says nothing of a round whose time was over', () => {

@@ -13,18 +13,34 @@ const accepts = (message: Message) => definitionOf(message).accepts(message);
 
 const counted = { worker: 'worker-00', digest: 'a'.repeat(64), samples: 200 };
 const offered = {
-  kind: 'PartOffered', term: 2, version: 3, round: 5, attempt: 1, life: 0, complete: true,
-  samples: 200, sum: blobNamed('c'), fingerprint: 7, counted: [counted],
+  kind: 'PartOffered',
+  term: 2,
+  version: 3,
+  round: 5,
+  attempt: 1,
+  life: 0,
+  complete: true,
+  samples: 200,
+  sum: blobNamed('c'),
+  fingerprint: 7,
+  counted: [counted],
 } as const;
 const requested = { kind: 'PartRequested', term: 2, version: 3, round: 5, attempt: 1 } as const;
 const asked = { kind: 'UpdatesRequested', round: 5, attempt: 9, digests: ['a'.repeat(64)] } as const;
 const given = { kind: 'UpdatesSent', round: 5, attempt: 9, updates: [blobNamed('a')] } as const;
 const claim = signedFrame({
-  from: 'worker-00', incarnation: 0, to: 'aggregator-01',
+  from: 'worker-00',
+  incarnation: 0,
+  to: 'aggregator-01',
   message: { kind: 'UpdateClaimed', round: 5, digest: 'a'.repeat(64), samples: 200 },
 });
 const reported = { kind: 'ClaimReported', worker: 'worker-00', round: 5, claim } as const;
-const removal = { kind: 'RemovalRequested', worker: 'worker-00', reason: 'equivocation', proof: [claim, claim] } as const;
+const removal = {
+  kind: 'RemovalRequested',
+  worker: 'worker-00',
+  reason: 'equivocation',
+  proof: [claim, claim],
+} as const;
 
 describe('words of work sharing', () => {
   it.each<[string, Message]>([
@@ -48,10 +64,16 @@ describe('words of work sharing', () => {
     ['a part with a word too many', { ...offered, surprise: 1 }],
     ['a part that counts nobody in particular', { ...offered, counted: [{ ...counted, worker: 'nobody' }] }],
     ['a part with a digest that is none', { ...offered, counted: [{ ...counted, digest: 'a' }] }],
-    ['a part of more workers than a frame names', { ...offered, counted: Array.from({ length: workersPerFrameMax + 1 }, () => counted) }],
+    [
+      'a part of more workers than a frame names',
+      { ...offered, counted: Array.from({ length: workersPerFrameMax + 1 }, () => counted) },
+    ],
     ['a question without a term', { kind: 'PartRequested', version: 3, round: 5, attempt: 1 }],
     ['a question for what is no digest', { ...asked, digests: ['a'] }],
-    ['a question for more updates than an answer brings', { ...asked, digests: Array.from({ length: 65 }, () => 'a'.repeat(64)) }],
+    [
+      'a question for more updates than an answer brings',
+      { ...asked, digests: Array.from({ length: 65 }, () => 'a'.repeat(64)) },
+    ],
     ['more updates than an answer brings', { ...given, updates: Array.from({ length: 65 }, () => blobNamed('a')) }],
     ['a report without a signature', { ...reported, claim: { ...claim, signature: '' } }],
     ['a removal for no known reason', { ...removal, reason: 'boredom' }],
@@ -70,7 +92,11 @@ describe('words of work sharing', () => {
   });
 
   it('a part fits into a frame with all workers of a committee', () => {
-    const counts = Array.from({ length: workersPerFrameMax }, () => ({ ...counted, worker: 'worker-100', samples: 60_000 }));
+    const counts = Array.from({ length: workersPerFrameMax }, () => ({
+      ...counted,
+      worker: 'worker-100',
+      samples: 60_000,
+    }));
     const largest = { ...offered, counted: counts };
     expect(accepts(largest)).toBe(true);
     expect(encode(largest).length).toBeLessThan(limits.frameBytesMax);

@@ -5,23 +5,57 @@ import type { Message } from '../../../../src/kernel/contract.ts';
 import { inIdOrder, makeNodeId } from '../../../../src/kernel/ids.ts';
 import { firstPulse } from '../../../../src/protocols/learning/membership/suspicion.ts';
 import {
-  areEquivocal, failedAmong, faultOfUpdate, hasQuorum, isAcknowledged, isAwaited, isTaken, membersFor, partsNow, statementOf, whyNoQuorum,
+  areEquivocal,
+  failedAmong,
+  faultOfUpdate,
+  hasQuorum,
+  isAcknowledged,
+  isAwaited,
+  isTaken,
+  membersFor,
+  partsNow,
+  statementOf,
+  whyNoQuorum,
   workersOf,
+  type ServedWorker,
+  type TakenUpdate,
 } from '../../../../src/protocols/learning/work-sharing/rules.ts';
-import type { ServedWorker, TakenUpdate } from '../../../../src/protocols/learning/work-sharing/rules.ts';
 import { signedFrame } from '../../../support/signatures.ts';
 import { blobNamed } from '../../../support/stepped-actor.ts';
 
-const submission = (digit: string, samples = 200, round = 5): Message =>
-  ({ kind: 'UpdateSubmitted', round, update: blobNamed(digit), samples });
-const claim = (digit: string, samples = 200, round = 5): Message =>
-  ({ kind: 'UpdateClaimed', round, digest: digit.repeat(64), samples });
+const submission = (digit: string, samples = 200, round = 5): Message => ({
+  kind: 'UpdateSubmitted',
+  round,
+  update: blobNamed(digit),
+  samples,
+});
+const claim = (digit: string, samples = 200, round = 5): Message => ({
+  kind: 'UpdateClaimed',
+  round,
+  digest: digit.repeat(64),
+  samples,
+});
 const frame = (message: Message, from = 'worker-00', to = 'aggregator-00', incarnation = 0) =>
   signedFrame({ from, incarnation, to, message });
 
 const silent: ServedWorker = {
-  node: 'worker-00', among: 3, cut: 'known', shard: null, samples: 200, asked: null, holds: true, pulse: firstPulse(0, 1_000_000),
-  suspected: false, given: null, opened: null, knownRound: 0, pace: null, update: null, failure: null, previous: null, leaving: null,
+  node: 'worker-00',
+  among: 3,
+  cut: 'known',
+  shard: null,
+  samples: 200,
+  asked: null,
+  holds: true,
+  pulse: firstPulse(0, 1_000_000),
+  suspected: false,
+  given: null,
+  opened: null,
+  knownRound: 0,
+  pace: null,
+  update: null,
+  failure: null,
+  previous: null,
+  leaving: null,
 };
 /** It claimed 300 samples and was given the 200 that it has. */
 const greedy: TakenUpdate = { update: blobNamed('a'), samples: 200, frame: frame(submission('a', 300)) };
@@ -34,21 +68,28 @@ const workers = Array.from({ length: 60 }, (_, index) => makeNodeId('worker', in
 
 describe('who serves whom', () => {
   it('every member stands in the order once, whatever order they come in', () => {
-    fc.assert(fc.property(fc.nat(9_999), fc.shuffledSubarray(members), (index, serving) => {
-      const worker = makeNodeId('worker', index);
-      const order = membersFor(worker, serving);
-      expect(inIdOrder(order)).toEqual(inIdOrder(serving));
-      expect(membersFor(worker, inIdOrder(serving))).toEqual(order);
-    }));
+    fc.assert(
+      fc.property(fc.nat(9_999), fc.shuffledSubarray(members), (index, serving) => {
+        const worker = makeNodeId('worker', index);
+        const order = membersFor(worker, serving);
+        expect(inIdOrder(order)).toEqual(inIdOrder(serving));
+        expect(membersFor(worker, inIdOrder(serving))).toEqual(order);
+      }),
+    );
   });
 
   it('a member that falls out moves its own workers only, to their witness', () => {
-    fc.assert(fc.property(fc.nat(9_999), fc.nat(4), (index, gone) => {
-      const worker = makeNodeId('worker', index);
-      const before = membersFor(worker, members);
-      const after = membersFor(worker, members.filter((member) => member !== members[gone]));
-      expect(after).toEqual(before.filter((member) => member !== members[gone]));
-    }));
+    fc.assert(
+      fc.property(fc.nat(9_999), fc.nat(4), (index, gone) => {
+        const worker = makeNodeId('worker', index);
+        const before = membersFor(worker, members);
+        const after = membersFor(
+          worker,
+          members.filter((member) => member !== members[gone]),
+        );
+        expect(after).toEqual(before.filter((member) => member !== members[gone]));
+      }),
+    );
   });
 
   it('every worker is served by exactly one member, and no member by far the most', () => {
@@ -92,7 +133,14 @@ describe('updates', () => {
     ['too late', { ...update, round: 4 }, silent, 'lateUpdate', false, true],
     ['too early', { ...update, round: 6 }, silent, 'futureUpdate', false, false],
     ['twice', update, answered, 'duplicateUpdate', false, true],
-    ['twice, of too many samples both times', { ...update, samples: 300 }, { ...silent, update: greedy }, 'duplicateUpdate', false, true],
+    [
+      'twice, of too many samples both times',
+      { ...update, samples: 300 },
+      { ...silent, update: greedy },
+      'duplicateUpdate',
+      false,
+      true,
+    ],
     ['after one that was refused', other, { ...silent, update: 'refused' }, 'duplicateUpdate', false, true],
     ['with other bytes than the first', other, answered, 'conflictingUpdate', false, false],
     ['of other samples than the first', { ...update, samples: 199 }, answered, 'conflictingUpdate', false, false],
@@ -190,14 +238,23 @@ describe('workers that cannot deliver', () => {
 
   it('stop a training only when the others are no quorum, and when more say so than may lie', () => {
     const counts = fc.record({
-      admitted: fc.integer({ min: 1, max: 400 }), unable: fc.integer({ min: 1, max: 400 }), byzantine: fc.integer({ min: 0, max: 100 }),
+      admitted: fc.integer({ min: 1, max: 400 }),
+      unable: fc.integer({ min: 1, max: 400 }),
+      byzantine: fc.integer({ min: 0, max: 100 }),
       share: fc.double({ min: 0.01, max: 1, noNaN: true }),
     });
-    fc.assert(fc.property(counts, ({ admitted, unable, byzantine, share }) => {
-      const reason = whyNoQuorum([{ workers: unable, reason: diverged(1) }], { admitted, share, byzantine, canServe });
-      const able = Math.max(0, admitted - unable);
-      expect(reason === undefined).toBe(hasQuorum(able, admitted, share) || Math.min(unable, admitted) <= byzantine);
-    }));
+    fc.assert(
+      fc.property(counts, ({ admitted, unable, byzantine, share }) => {
+        const reason = whyNoQuorum([{ workers: unable, reason: diverged(1) }], {
+          admitted,
+          share,
+          byzantine,
+          canServe,
+        });
+        const able = Math.max(0, admitted - unable);
+        expect(reason === undefined).toBe(hasQuorum(able, admitted, share) || Math.min(unable, admitted) <= byzantine);
+      }),
+    );
   });
 
   it('are no reason to stop while the rule of merging serves the others', () => {
@@ -212,8 +269,14 @@ describe('workers that cannot deliver', () => {
     const failing = ['the disk burns', diverged(1), diverged(2)].map((failure) => ({ failure }));
     expect(failedAmong([...failing, { failure: null }])).toEqual({ workers: 3, reason: diverged(1) });
     expect(failedAmong([{ failure: null }])).toBeUndefined();
-    const parts = [{ workers: 2, reason: 'the disk burns' }, { workers: 1, reason: diverged(3) }, { workers: 2, reason: diverged(4) }];
-    expect(whyNoQuorum(parts, { admitted: 6, share: 0.7, byzantine: 0, canServe })).toBe(`5 of 6 workers cannot train: ${diverged(3)}`);
+    const parts = [
+      { workers: 2, reason: 'the disk burns' },
+      { workers: 1, reason: diverged(3) },
+      { workers: 2, reason: diverged(4) },
+    ];
+    expect(whyNoQuorum(parts, { admitted: 6, share: 0.7, byzantine: 0, canServe })).toBe(
+      `5 of 6 workers cannot train: ${diverged(3)}`,
+    );
   });
 
   it('are told of in words that can be sent, however long a worker goes on', () => {

@@ -24,8 +24,12 @@ test.each<[string, Record<string, unknown>]>([
 });
 
 test.each([true, false])('steadyBlocks: %s decides the warning about deadlines', async (isSteady) => {
-  const { scenario: { sections } } = await scenarioOf(smallMarket, { set: { 'simplex.steadyBlocks': isSteady } });
-  expect(requestersSection.advise!(sections['requesters']!, smallMarket.nodes, sections)).toHaveLength(isSteady ? 0 : 1);
+  const {
+    scenario: { sections },
+  } = await scenarioOf(smallMarket, { set: { 'simplex.steadyBlocks': isSteady } });
+  expect(requestersSection.advise!(sections['requesters']!, smallMarket.nodes, sections)).toHaveLength(
+    isSteady ? 0 : 1,
+  );
 });
 
 test.each<[Record<string, unknown>, object, string[]]>([
@@ -39,19 +43,30 @@ test.each<[Record<string, unknown>, object, string[]]>([
   [{}, { requester: 0, sponsor: 1 }, ['write `requester`']],
   [{}, { sponsor: 1, worker: 1 }, []],
 ])('with %j and the nodes %j, the advice is %j', async (set, nodes, advice) => {
-  const [{ scenario: { sections } }, counts] = [await scenarioOf(smallMarket, { set }), { ...smallMarket.nodes, ...nodes }];
-  expect([ledgerSection, requestersSection].flatMap(({ key, advise }) => advise!(sections[key]!, counts, sections)))
-    .toEqual(advice.map((words) => expect.stringContaining(words)));
+  const [
+    {
+      scenario: { sections },
+    },
+    counts,
+  ] = [await scenarioOf(smallMarket, { set }), { ...smallMarket.nodes, ...nodes }];
+  expect(
+    [ledgerSection, requestersSection].flatMap(({ key, advise }) => advise!(sections[key]!, counts, sections)),
+  ).toEqual(advice.map((words) => expect.stringContaining(words)));
 });
 
 /** It also takes the acts of the vault through a dispute. */
 test('the phrases of the exchange hold in a job with a dispute', async () => {
   const phrases = [
-    { sometimes: 'an auditor checked openings' }, { sometimes: 'a ticket was four times as hard as the first' },
-    { eventually: 'a requester has the model of a settled job' }, { eventually: 'every job of the requesters is settled' },
+    { sometimes: 'an auditor checked openings' },
+    { sometimes: 'a ticket was four times as hard as the first' },
+    { eventually: 'a requester has the model of a settled job' },
+    { eventually: 'every job of the requesters is settled' },
   ];
   const set = {
-    'nodes.provider': 3, 'ledger.market.ticketTries': 1, 'ledger.market.admissionHalfLife': 8, 'market.strategies.sponsors.griefing': 1,
+    'nodes.provider': 3,
+    'ledger.market.ticketTries': 1,
+    'ledger.market.admissionHalfLife': 8,
+    'market.strategies.sponsors.griefing': 1,
   };
   const { fields, seed } = await story({ expect: phrases }, { set });
   expect(fields('dispute-resolved', 'by'), seed).toEqual(['referee']);

@@ -1,17 +1,21 @@
 /** More and larger programs than agreement.test.ts has time for. */
 import { expect, test } from 'vitest';
 import { assembled } from '../../../../src/protocols/market/vm/assembler.ts';
-import { scalar } from '../../../../src/protocols/market/vm/tensors.ts';
-import type { Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
+import { scalar, type Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
 import { trainingSource } from '../../../../src/protocols/market/work-proof/contracts.ts';
-import { expectAgreement, forPrograms } from './programs.ts';
-import type { Programs } from './programs.ts';
+import { expectAgreement, forPrograms, type Programs } from './programs.ts';
 
 function matrix(programs: Programs, rows: number, columns: number, reach: number): Tensor {
-  return { shape: [rows, columns], values: Int32Array.from({ length: rows * columns }, () => programs.below(2 * reach + 1) - reach) };
+  return {
+    shape: [rows, columns],
+    values: Int32Array.from({ length: rows * columns }, () => programs.below(2 * reach + 1) - reach),
+  };
 }
 
-test.each([[40_000, 10], [5_000, 27]])('both agree on %i programs with sides up to %i', (runs, sideMax) => {
+test.each([
+  [40_000, 10],
+  [5_000, 27],
+])('both agree on %i programs with sides up to %i', (runs, sideMax) => {
   forPrograms(runs, (programs) => void expectAgreement(programs.case()), sideMax);
 });
 
@@ -29,17 +33,41 @@ test('both agree on products of all forms over several tiles, up to the largest 
 test('both agree on a step of an MLP', () => {
   const code = assembled(trainingSource({ layers: 2, classes: 10, batch: 32, rate: 0.1 }));
   forPrograms(5, (programs) => {
-    const state = ([[64, 24], [1, 24], [24, 10], [1, 10]] as const).map(([rows, columns]) => matrix(programs, rows, columns, 2_000));
+    const state = (
+      [
+        [64, 24],
+        [1, 24],
+        [24, 10],
+        [1, 10],
+      ] as const
+    ).map(([rows, columns]) => matrix(programs, rows, columns, 2_000));
     const labels = { shape: [32, 1], values: Uint8Array.from({ length: 32 }, () => programs.below(10)) };
-    expect(expectAgreement({ code, inputs: [...state, matrix(programs, 32, 64, 127), labels, scalar(0)], gas: 1e7 }).kind).toBe('halted');
+    expect(
+      expectAgreement({ code, inputs: [...state, matrix(programs, 32, 64, 127), labels, scalar(0)], gas: 1e7 }).kind,
+    ).toBe('halted');
   });
 });
 
 test('both agree while the heap is compacted under shared, reshaped and dropped tensors', () => {
-  const moves = ['dup', 'swap', 'over\nadd', 'neg', 'cast i32', 'transpose\ntranspose', 'store a\nload b', 'store b\nload a', 'over\nxor',
-    'push 9000\nreshape 1\npush 90\npush 100\nreshape 2', 'pop\nload a', 'push 1\nshr', 'push 3\nstore c'];
+  const moves = [
+    'dup',
+    'swap',
+    'over\nadd',
+    'neg',
+    'cast i32',
+    'transpose\ntranspose',
+    'store a\nload b',
+    'store b\nload a',
+    'over\nxor',
+    'push 9000\nreshape 1\npush 90\npush 100\nreshape 2',
+    'pop\nload a',
+    'push 1\nshr',
+    'push 3\nstore c',
+  ];
   forPrograms(10, (programs) => {
-    const source = ['dup\nstore a\nover\nstore b', ...Array.from({ length: 100 }, () => programs.pick(moves))].join('\n');
+    const source = ['dup\nstore a\nover\nstore b', ...Array.from({ length: 100 }, () => programs.pick(moves))].join(
+      '\n',
+    );
     const inputs = [matrix(programs, 90, 100, 50), matrix(programs, 90, 100, 50)];
     expect(expectAgreement({ code: assembled(source), inputs, gas: 1e8 }).kind).toBe('halted');
   });

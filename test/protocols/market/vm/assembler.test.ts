@@ -8,7 +8,9 @@ import { forPrograms } from './programs.ts';
 
 function problemsOf(source: string): string[] {
   const assembly = assemble(source);
-  return 'problems' in assembly ? assembly.problems.map(({ line, column, message }) => `${line}:${column}: ${message}`) : [];
+  return 'problems' in assembly
+    ? assembly.problems.map(({ line, column, message }) => `${line}:${column}: ${message}`)
+    : [];
 }
 
 test('all bytecode that is accepted, damaged or not, disassembles to a source of the same bytes', () => {
@@ -26,12 +28,15 @@ test('all bytecode that is accepted, damaged or not, disassembles to a source of
 });
 
 test('comments, labels, line ends and ways to write an integer do not change the code', () => {
-  const written = '\uFEFF; about\r\n\r\ntop:  again:push\t0xFF ; a: b\rtable -1_000 +2 -0\n  jumpif again\njump end\nend:';
+  const written =
+    '\uFEFF; about\r\n\r\ntop:  again:push\t0xFF ; a: b\rtable -1_000 +2 -0\n  jumpif again\njump end\nend:';
   expect(assembled(written)).toEqual(assembled('a: push 255\ntable -1000 2 0\njumpif a\njump b\nb:'));
 });
 
 test('named locals take the numbers that are free', () => {
-  expect(assembled('load y\nstore x\nstore 0\nstore y\nload x')).toEqual(assembled('load 2\nstore 1\nstore 0\nstore 2\nload 1'));
+  expect(assembled('load y\nstore x\nstore 0\nstore y\nload x')).toEqual(
+    assembled('load 2\nstore 1\nstore 0\nstore 2\nload 1'),
+  );
 });
 
 test.each([
@@ -64,16 +69,28 @@ test.each([
 test('sources, code, locals and problems have limits', () => {
   expect(problemsOf(' '.repeat(2 ** 20 + 1))).toEqual([expect.stringContaining('more than 1048576 characters')]);
   expect(assembled(`table${' 1'.repeat(8190)}\nhalt`)).toHaveLength(32_768);
-  expect(problemsOf(`table${' 1'.repeat(8190)}\nhalt\nhalt`)).toEqual([expect.stringContaining('3:1: the code exceeds 32768 bytes')]);
-  expect(problemsOf(Array.from({ length: 257 }, (_, index) => `store v${index}`).join('\n'))).toEqual([expect.stringMatching(/^257:7/u)]);
+  expect(problemsOf(`table${' 1'.repeat(8190)}\nhalt\nhalt`)).toEqual([
+    expect.stringContaining('3:1: the code exceeds 32768 bytes'),
+  ]);
+  expect(problemsOf(Array.from({ length: 257 }, (_, index) => `store v${index}`).join('\n'))).toEqual([
+    expect.stringMatching(/^257:7/u),
+  ]);
   expect(problemsOf('what\n'.repeat(100))).toHaveLength(20);
 });
 
 test('any text gives code that the machine reads, or problems that a terminal can show', () => {
-  const word = fc.oneof(fc.constantFrom('push', 'jump', 'load', 'table', 'a', 'a:', '1', '\n', 'halt'), fc.string({ unit: 'binary' }));
-  fc.assert(fc.property(fc.array(word), (words) => {
-    const assembly = assemble(words.join(' '));
-    const said = 'code' in assembly ? decodeProgram(assembly.code) : assembly.problems.filter(({ message }) => !/\p{Cc}/u.test(message));
-    expect(said).toHaveLength('code' in assembly ? assembly.places.length : assembly.problems.length);
-  }));
+  const word = fc.oneof(
+    fc.constantFrom('push', 'jump', 'load', 'table', 'a', 'a:', '1', '\n', 'halt'),
+    fc.string({ unit: 'binary' }),
+  );
+  fc.assert(
+    fc.property(fc.array(word), (words) => {
+      const assembly = assemble(words.join(' '));
+      const said =
+        'code' in assembly
+          ? decodeProgram(assembly.code)
+          : assembly.problems.filter(({ message }) => !/\p{Cc}/u.test(message));
+      expect(said).toHaveLength('code' in assembly ? assembly.places.length : assembly.problems.length);
+    }),
+  );
 });

@@ -2,18 +2,30 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../../../src/kernel/bytes.ts';
 import { assembled } from '../../../../src/protocols/market/vm/assembler.ts';
-import { decodeCheckpoint, encodeCheckpoint } from '../../../../src/protocols/market/vm/checkpoint-file.ts';
-import type { Checkpoint } from '../../../../src/protocols/market/vm/checkpoint-file.ts';
-import { execute, resume } from '../../../../src/protocols/market/vm/machine.ts';
-import type { Hooks, Outcome, Product } from '../../../../src/protocols/market/vm/machine.ts';
-import { scalar } from '../../../../src/protocols/market/vm/tensors.ts';
-import type { Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
+import {
+  decodeCheckpoint,
+  encodeCheckpoint,
+  type Checkpoint,
+} from '../../../../src/protocols/market/vm/checkpoint-file.ts';
+import {
+  execute,
+  resume,
+  type Hooks,
+  type Outcome,
+  type Product,
+} from '../../../../src/protocols/market/vm/machine.ts';
+import { scalar, type Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
 import { forPrograms } from './programs.ts';
 
 const codeOf = (source: string): Uint8Array => assembled(source.replaceAll(', ', '\n'));
-const run = (source: string, inputs: Tensor[] = [], gas = 1e9, hooks?: Hooks): Outcome => execute(codeOf(source), inputs, gas, hooks);
-const endOf = (outcome: Outcome) => (outcome.kind === 'trapped' ? outcome.trap : outcome.outputs.map(({ values }) => [...values]));
-const matrix = (rows: number, ...values: number[]): Tensor => ({ shape: [rows, values.length / rows], values: Int32Array.from(values) });
+const run = (source: string, inputs: Tensor[] = [], gas = 1e9, hooks?: Hooks): Outcome =>
+  execute(codeOf(source), inputs, gas, hooks);
+const endOf = (outcome: Outcome) =>
+  outcome.kind === 'trapped' ? outcome.trap : outcome.outputs.map(({ values }) => [...values]);
+const matrix = (rows: number, ...values: number[]): Tensor => ({
+  shape: [rows, values.length / rows],
+  values: Int32Array.from(values),
+});
 
 describe('what a careless machine lets pass', () => {
   test.each([
@@ -30,7 +42,10 @@ describe('what a careless machine lets pass', () => {
   });
 
   test('an empty program is refused', () => {
-    expect([0, 4].map((length) => endOf(execute(codeOf('halt').subarray(0, length), [], 1e9)))).toEqual(['malformedCode', 'emptyProgram']);
+    expect([0, 4].map((length) => endOf(execute(codeOf('halt').subarray(0, length), [], 1e9)))).toEqual([
+      'malformedCode',
+      'emptyProgram',
+    ]);
   });
 
   test('gas is charged before the effect', () => {
@@ -55,16 +70,30 @@ test('no bytes, inputs or limits make a run throw', () => {
   const values = fc.oneof(fc.int8Array(), fc.int32Array(), fc.float64Array(), fc.uint32Array(), fc.anything());
   const shape = fc.oneof(fc.array(fc.oneof(fc.nat(4), fc.anything())), fc.anything());
   const input = fc.oneof(fc.anything(), fc.record({ shape, values }));
-  const code = fc.oneof(fc.uint8Array(), fc.array(fc.nat(0x68)).map((bytes) => Uint8Array.of(0x4f, 0x56, 0x4d, 1, ...bytes)));
+  const code = fc.oneof(
+    fc.uint8Array(),
+    fc.array(fc.nat(0x68)).map((bytes) => Uint8Array.of(0x4f, 0x56, 0x4d, 1, ...bytes)),
+  );
   const limit = fc.oneof(fc.constant(1e5), fc.double({ max: 1e5 }));
-  fc.assert(fc.property(fc.oneof(code, fc.constant(codeOf('neg'))), fc.array(input, { maxLength: 3 }), limit, (bytes, inputs, gas) => {
-    expect(execute(bytes, inputs as Tensor[], gas).gas).toBeLessThanOrEqual(gas > 0 ? gas : 0);
-  }), { numRuns: 300 });
+  fc.assert(
+    fc.property(
+      fc.oneof(code, fc.constant(codeOf('neg'))),
+      fc.array(input, { maxLength: 3 }),
+      limit,
+      (bytes, inputs, gas) => {
+        expect(execute(bytes, inputs as Tensor[], gas).gas).toBeLessThanOrEqual(gas > 0 ? gas : 0);
+      },
+    ),
+    { numRuns: 300 },
+  );
 });
 
 test('version 1 keeps its bytes and its gas', () => {
-  const source = 'start: table 1 -2, push 2, push 1, reshape 2, dup, matmul nt, store 7, load 7, sum all, jumpunless start, halt';
-  expect(toHex(codeOf(source))).toBe('4f564d0111020001000000feffffff10020000001001000000640213600117071607500005000001');
+  const source =
+    'start: table 1 -2, push 2, push 1, reshape 2, dup, matmul nt, store 7, load 7, sum all, jumpunless start, halt';
+  expect(toHex(codeOf(source))).toBe(
+    '4f564d0111020001000000feffffff10020000001001000000640213600117071607500005000001',
+  );
   expect(run(source).gas).toBe(32 * 40 + 11 * 48 + 2 + (72 + 16) + 6);
 });
 
@@ -79,9 +108,13 @@ test('the largest tensors fit the memory while it is compacted', () => {
   const square = 'push 1024, push 1024, fill 2';
   const churn = Array.from({ length: 8 }, () => 'neg, swap, transpose').join(', ');
   const ends = 'sum all, swap, sum all, load 0, sum all';
-  expect(endOf(run(`push 1, ${square}, store 0, push 2, ${square}, push 3, ${square}, ${churn}, ${ends}`)))
-    .toEqual([[3 << 20], [2 << 20], [1 << 20]]);
-  const thin = 'push 2, push 15, push 65536, fill 2, push 3, push 9, push 65536, fill 2, matmul nt, dup, peak, swap, neg, largest all';
+  expect(endOf(run(`push 1, ${square}, store 0, push 2, ${square}, push 3, ${square}, ${churn}, ${ends}`))).toEqual([
+    [3 << 20],
+    [2 << 20],
+    [1 << 20],
+  ]);
+  const thin =
+    'push 2, push 15, push 65536, fill 2, push 3, push 9, push 65536, fill 2, matmul nt, dup, peak, swap, neg, largest all';
   expect(endOf(run(thin))).toEqual([[393_216], [-393_216]]);
 });
 
@@ -104,7 +137,14 @@ describe('the hook for products', () => {
       },
     });
     expect(seen).toEqual({
-      rows: 3, inner: 2, columns: 1, left: [1, 2, 3, 4, 5, -6], right: [7, 8], leftTransposed: true, rightTransposed: false, bound: 96,
+      rows: 3,
+      inner: 2,
+      columns: 1,
+      left: [1, 2, 3, 4, 5, -6],
+      right: [7, 8],
+      leftTransposed: true,
+      rightTransposed: false,
+      bound: 96,
     });
     expect([endOf(outcome), outcome.gas]).toEqual([[[-5, -6, -7]], run('matmul tn, neg', inputs).gas]);
   });
@@ -115,16 +155,22 @@ describe('the hook for products', () => {
       const code = assembled(`dup\nmatmul ${programs.pick(['nt', 'tn'])}\n${programs.source()}`);
       const [given, gas] = [[programs.tensor()], 32 * code.length + 30_000];
       const recorded: Int32Array[] = [];
-      const outcome = execute(code, given, gas, { product: (_, multiply) => recorded[recorded.push(multiply().slice()) - 1]! });
+      const outcome = execute(code, given, gas, {
+        product: (_, multiply) => recorded[recorded.push(multiply().slice()) - 1]!,
+      });
       products += recorded.length;
-      expect(execute(code, given, gas, { product: () => recorded.shift()!, step() {}, checkpoint() {} })).toEqual(outcome);
+      expect(execute(code, given, gas, { product: () => recorded.shift()!, step() {}, checkpoint() {} })).toEqual(
+        outcome,
+      );
       expect(execute(code, given, gas)).toEqual(outcome);
     });
     expect(products).toBeGreaterThan(0);
   });
 
   test('must not start a run or return too few values, and the machine survives that', () => {
-    expect(() => run('matmul tn', inputs, 1e9, { product: () => new Int32Array(2) })).toThrow('one value for each entry');
+    expect(() => run('matmul tn', inputs, 1e9, { product: () => new Int32Array(2) })).toThrow(
+      'one value for each entry',
+    );
     expect(() => run('halt', [], 1e9, { step: () => void run('halt') })).toThrow('starts no other run');
     expect(endOf(run('matmul tn', inputs))).toEqual([[39, 54, -27]]);
   });
@@ -133,7 +179,10 @@ describe('the hook for products', () => {
 describe('a checkpoint', () => {
   function checkpointsOf(code: Uint8Array, inputs: readonly Tensor[], gas: number): [Outcome, Uint8Array[]] {
     const files: Uint8Array[] = [];
-    return [execute(code, inputs, gas, { checkpoint: (checkpoint) => void files.push(encodeCheckpoint(checkpoint)) }), files];
+    return [
+      execute(code, inputs, gas, { checkpoint: (checkpoint) => void files.push(encodeCheckpoint(checkpoint)) }),
+      files,
+    ];
   }
 
   test('continues to the same outcome and the same later checkpoints', () => {
@@ -148,12 +197,20 @@ describe('a checkpoint', () => {
     });
   });
 
-  const file = checkpointsOf(codeOf('store 1, store 4, checkpoint, load 4, add'), [scalar(1), scalar(2), scalar(3)], 1e9)[1][0]!;
+  const file = checkpointsOf(
+    codeOf('store 1, store 4, checkpoint, load 4, add'),
+    [scalar(1), scalar(2), scalar(3)],
+    1e9,
+  )[1][0]!;
   const sound = decodeCheckpoint(file)!;
 
   test('keeps gas beyond 32 bits, and has used it', () => {
     const late = decodeCheckpoint(encodeCheckpoint({ ...sound, gas: 2 ** 52 + 5 }))!;
-    expect([late.gas, endOf(resume(late, 2 ** 52)), endOf(resume(late, Infinity))]).toEqual([2 ** 52 + 5, 'outOfGas', [[3]]]);
+    expect([late.gas, endOf(resume(late, 2 ** 52)), endOf(resume(late, Infinity))]).toEqual([
+      2 ** 52 + 5,
+      'outOfGas',
+      [[3]],
+    ]);
   });
 
   const large = { shape: [1024, 1024], values: new Int8Array(1 << 20) };

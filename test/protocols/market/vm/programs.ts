@@ -1,4 +1,7 @@
-/** Random programs, and their comparison with the slow interpreter. Most pieces bring operands that fit, so that runs get far. */
+/**
+ * Random programs, and their comparison with the slow interpreter. Most pieces bring operands that fit, so that runs
+ * get far.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
@@ -6,13 +9,10 @@ import { seedKey } from '../../../../src/kernel/draws.ts';
 import { streamOf } from '../../../../src/ml/streams.ts';
 import { assembled } from '../../../../src/protocols/market/vm/assembler.ts';
 import { wordsOf } from '../../../../src/protocols/market/vm/bytecode.ts';
-import { instructionKinds } from '../../../../src/protocols/market/vm/instructions.ts';
-import type { InstructionKind } from '../../../../src/protocols/market/vm/instructions.ts';
+import { instructionKinds, type InstructionKind } from '../../../../src/protocols/market/vm/instructions.ts';
 import { execute } from '../../../../src/protocols/market/vm/machine.ts';
-import { elementTypes, typeOf } from '../../../../src/protocols/market/vm/tensors.ts';
-import type { Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
-import { interpret } from './reference.ts';
-import type { Ending, Plain } from './reference.ts';
+import { elementTypes, typeOf, type Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
+import { interpret, type Ending, type Plain } from './reference.ts';
 
 export interface Case {
   readonly code: Uint8Array;
@@ -20,8 +20,11 @@ export interface Case {
   readonly gas: number;
 }
 
-const plain = ({ shape, values }: Tensor): Plain =>
-  ({ type: elementTypes[typeOf(values)]!.name, shape, values: Array.from(values, BigInt) });
+const plain = ({ shape, values }: Tensor): Plain => ({
+  type: elementTypes[typeOf(values)]!.name,
+  shape,
+  values: Array.from(values, BigInt),
+});
 
 export function expectAgreement({ code, inputs, gas }: Case, completed?: Set<string>): Ending {
   const outcome = execute(code, inputs, gas);
@@ -32,7 +35,27 @@ export function expectAgreement({ code, inputs, gas }: Case, completed?: Set<str
   return slow;
 }
 
-const edges = [0, 1, -1, 2, 31, 32, 127, 128, -128, -129, 255, 256, 32_767, 32_768, -32_768, 46_341, 2 ** 24 + 1, 2 ** 31 - 1, -(2 ** 31)];
+const edges = [
+  0,
+  1,
+  -1,
+  2,
+  31,
+  32,
+  127,
+  128,
+  -128,
+  -129,
+  255,
+  256,
+  32_767,
+  32_768,
+  -32_768,
+  46_341,
+  2 ** 24 + 1,
+  2 ** 31 - 1,
+  -(2 ** 31),
+];
 
 export class Programs {
   readonly #stream: () => number;
@@ -55,8 +78,12 @@ export class Programs {
   #integers(): () => number {
     const reach = 2 ** this.below(32);
     return this.pick([
-      () => this.below(7) - 3, () => 1 + this.below(31), () => this.below(255) - 127, () => this.below(2 * reach) - reach,
-      () => this.pick(edges), () => this.pick([-1, 1]) * (2 ** this.below(31) - this.below(2)) + 0,
+      () => this.below(7) - 3,
+      () => 1 + this.below(31),
+      () => this.below(255) - 127,
+      () => this.below(2 * reach) - reach,
+      () => this.pick(edges),
+      () => this.pick([-1, 1]) * (2 ** this.below(31) - this.below(2)) + 0,
     ]);
   }
 
@@ -78,35 +105,55 @@ export class Programs {
     const shape = this.#shape(['transpose', 'sum', 'largest', 'argmax', 'dim'].includes(name) ? 2 : undefined);
     const pushed = (...integers: number[]): string[] => integers.map((integer) => `push ${integer}`);
     if (opcode >= 0x20 && opcode < 0x40) {
-      const narrowed = (): number[] => shape.slice(this.pick([0, 0, 0, 1, 2])).map((side) => this.pick([side, side, 1]));
+      const narrowed = (): number[] =>
+        shape.slice(this.pick([0, 0, 0, 1, 2])).map((side) => this.pick([side, side, 1]));
       const shifts = ['shl', 'shr', 'rescale'].includes(name) && this.below(8) > 0 ? this.pick([4, 32]) : undefined;
-      return [...this.#literal(narrowed()), ...this.#literal(narrowed(), shifts === undefined ? undefined : () => this.below(shifts))];
+      return [
+        ...this.#literal(narrowed()),
+        ...this.#literal(narrowed(), shifts === undefined ? undefined : () => this.below(shifts)),
+      ];
     }
     if (name === 'matmul') {
       const [rows, inner, columns] = [this.#side(), this.#side(), this.#side()];
-      const [a, b] = [word[0] === 't' ? [inner, rows] : [rows, inner], word[1] === 't' ? [columns, inner] : [inner, columns]];
-      const factors = (): (() => number) => this.pick([this.#integers(), () => this.below(65_535) - 32_767, () => this.below(255) - 127]);
+      const [a, b] = [
+        word[0] === 't' ? [inner, rows] : [rows, inner],
+        word[1] === 't' ? [columns, inner] : [inner, columns],
+      ];
+      const factors = (): (() => number) =>
+        this.pick([this.#integers(), () => this.below(65_535) - 32_767, () => this.below(255) - 127]);
       return [...this.#literal(a, factors()), ...this.#literal(b, factors())];
     }
     const size = shape.reduce((a, b) => a * b, 1);
-    if (name === 'gather') return [...this.#literal(shape), ...this.#literal(this.#shape(), () => this.below(size + 0.1))];
-    if (name === 'slice') return [...this.#literal(shape), ...pushed(this.pick([0, 0, 1, -1]), this.below((shape[0] ?? 1) + 1))];
-    if (name === 'reshape') return [...this.#literal(shape), ...pushed(...[[], [size], [shape[1] ?? 1, shape[0] ?? 1]][Number(word)]!)];
+    if (name === 'gather')
+      return [...this.#literal(shape), ...this.#literal(this.#shape(), () => this.below(size + 0.1))];
+    if (name === 'slice')
+      return [...this.#literal(shape), ...pushed(this.pick([0, 0, 1, -1]), this.below((shape[0] ?? 1) + 1))];
+    if (name === 'reshape')
+      return [...this.#literal(shape), ...pushed(...[[], [size], [shape[1] ?? 1, shape[0] ?? 1]][Number(word)]!)];
     if (name === 'fill') return pushed(this.#integers()(), ...this.#shape(Number(word)));
     if (name === 'iota' || name.startsWith('jump')) return pushed(this.below(name === 'iota' ? 20 : 2));
     return [...(name === 'swap' || name === 'over' ? this.#literal([]) : []), ...this.#literal(shape)];
   }
 
   #piece(kind: InstructionKind, labels: number): string[] {
-    const words = { integer: [String(this.#integers()())], integers: ['3 -4'], local: ['0', '255'], target: [`l${this.below(labels)}`] };
-    const word = kind.operand === 'none' ? '' : this.pick(wordsOf(kind.operand) ?? words[kind.operand as keyof typeof words]);
+    const words = {
+      integer: [String(this.#integers()())],
+      integers: ['3 -4'],
+      local: ['0', '255'],
+      target: [`l${this.below(labels)}`],
+    };
+    const word =
+      kind.operand === 'none' ? '' : this.pick(wordsOf(kind.operand) ?? words[kind.operand as keyof typeof words]);
     const stored = kind.name === 'load' && this.below(2) === 0 ? [`store ${word}`] : [];
     return [...(this.below(7) === 0 ? [] : [...this.#operands(kind, word), ...stored]), `${kind.name} ${word}`];
   }
 
   source(): string {
     const length = 1 + this.below(5);
-    const pieces = Array.from({ length }, (_, index) => [`l${index}:`, ...this.#piece(this.pick(instructionKinds), length + 1)]);
+    const pieces = Array.from({ length }, (_, index) => [
+      `l${index}:`,
+      ...this.#piece(this.pick(instructionKinds), length + 1),
+    ]);
     return [...pieces.flat(), `l${length}:`].join('\n');
   }
 
@@ -121,7 +168,11 @@ export class Programs {
   damaged(bytes: Uint8Array): Uint8Array {
     const list = [...bytes];
     const at = this.below(this.pick([Math.min(12, list.length), list.length]));
-    list.splice(at, this.pick([0, 1, 1, list.length]), ...this.pick([[], [this.below(4)], [this.below(0x70)], [this.below(256)]]));
+    list.splice(
+      at,
+      this.pick([0, 1, 1, list.length]),
+      ...this.pick([[], [this.below(4)], [this.below(0x70)], [this.below(256)]]),
+    );
     return Uint8Array.from(list);
   }
 
@@ -137,7 +188,10 @@ export class Programs {
   nearLimit(index: number): Case {
     const [start, inputs] = [
       [`push 1\npush ${1025 + this.below(9)}\npush 1024\nfill 2`, []],
-      [`push 1\npush ${200 + this.below(100)}\npush 256\nfill 2\nagain: dup\n${this.pick(['', 'dup\nstore 9'])}\njump again`, []],
+      [
+        `push 1\npush ${200 + this.below(100)}\npush 256\nfill 2\nagain: dup\n${this.pick(['', 'dup\nstore 9'])}\njump again`,
+        [],
+      ],
       [`again: ${this.pick(['push 1', 'table 1 2', 'dup'])}\njump again`, [this.tensor()]],
       ['halt', Array.from({ length: 257 }, () => this.tensor())],
       ['halt', [{ shape: this.pick([[0], [1, 1, 2], [3], [0.5, 4], [-1, -2]]), values: new Int8Array(2) }]],
@@ -149,5 +203,8 @@ export class Programs {
 /** Calls `check` with generators of random seeds; a failure prints its seed. */
 export function forPrograms(runs: number, check: (programs: Programs) => void, sideMax?: number): void {
   const seeds = fc.noShrink(fc.noBias(fc.nat()));
-  fc.assert(fc.property(seeds, (seed) => check(new Programs(seed, sideMax))), { numRuns: runs });
+  fc.assert(
+    fc.property(seeds, (seed) => check(new Programs(seed, sideMax))),
+    { numRuns: runs },
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * A slow interpreter that follows docs/systems/market/vm.md, on BigInt and plain lists. It imports nothing of the machine, and reads opcodes, operands
- * and rates from that page's table.
+ * A slow interpreter that follows docs/systems/market/vm.md, on BigInt and plain lists. It imports nothing of the
+ * machine, and reads opcodes, operands and rates from that page's table.
  */
 import { readFileSync } from 'node:fs';
 
@@ -12,21 +12,32 @@ export interface Plain {
   readonly values: readonly bigint[];
 }
 
-export type Ending = { gas: number; steps: number }
-  & ({ kind: 'halted'; outputs: Plain[] } | { kind: 'trapped'; trap: string; at: number });
+export type Ending = { gas: number; steps: number } & (
+  | { kind: 'halted'; outputs: Plain[] }
+  | { kind: 'trapped'; trap: string; at: number }
+);
 
 export const documented = Array.from(
   manual.matchAll(/^\| `([a-z]+) ?([A-Z]*)` \| ([\da-f]{2}) \|([^|]*)\| (\d+) \|/gmu),
   ([, name, operand, opcode, stack, rate]) => ({
-    name: name!, operand: operand!, opcode: Number.parseInt(opcode!, 16), rate: Number(rate),
-    takes: stack!.split('→')[0]!.split(' ').filter((word) => word !== '' && word !== 'dimensions').length,
+    name: name!,
+    operand: operand!,
+    opcode: Number.parseInt(opcode!, 16),
+    rate: Number(rate),
+    takes: stack!
+      .split('→')[0]!
+      .split(' ')
+      .filter((word) => word !== '' && word !== 'dimensions').length,
   }),
 );
 
 type Read = (typeof documented)[number] & { readonly argument: number; readonly list: readonly bigint[] };
 
 const ranges = new Map([
-  ['u8', [0n, 255n]], ['i8', [-128n, 127n]], ['i16', [-(2n ** 15n), 2n ** 15n - 1n]], ['i32', [-(2n ** 31n), 2n ** 31n - 1n]],
+  ['u8', [0n, 255n]],
+  ['i8', [-128n, 127n]],
+  ['i16', [-(2n ** 15n), 2n ** 15n - 1n]],
+  ['i32', [-(2n ** 31n), 2n ** 31n - 1n]],
 ] as [string, [bigint, bigint]][]);
 const types = [...ranges.keys()];
 const choiceCounts: Record<string, number> = { LOCAL: 256, BITS: 32, TYPE: 4, AXIS: 3, FORM: 4, RANK: 3, INDEX: 2 };
@@ -41,7 +52,9 @@ function read(code: Uint8Array): Read[] {
   const rest = [...code].toReversed();
   const take = (count: number): bigint => {
     demand(rest.length >= count, 'malformedCode');
-    return Array.from({ length: count }, (_, index) => BigInt(rest.pop()!) * 256n ** BigInt(index)).reduce((a, b) => a + b);
+    return Array.from({ length: count }, (_, index) => BigInt(rest.pop()!) * 256n ** BigInt(index)).reduce(
+      (a, b) => a + b,
+    );
   };
   demand(String.fromCodePoint(Number(take(1)), Number(take(1)), Number(take(1))) === 'OVM', 'malformedCode');
   demand(take(1) === 1n, 'unknownVersion');
@@ -52,12 +65,18 @@ function read(code: Uint8Array): Read[] {
     demand(row !== undefined, 'malformedCode');
     const width = { '': 0, INTEGER: 0, LABEL: 2, INTEGERS: 2 }[row.operand] ?? 1;
     const argument = width === 0 ? 0 : Number(take(width));
-    demand(argument < (choiceCounts[row.operand] ?? Infinity) && (row.operand !== 'INTEGERS' || argument > 0), 'malformedCode');
+    demand(
+      argument < (choiceCounts[row.operand] ?? Infinity) && (row.operand !== 'INTEGERS' || argument > 0),
+      'malformedCode',
+    );
     const length = { INTEGER: 1, INTEGERS: argument }[row.operand] ?? 0;
     program.push({ ...row, argument, list: Array.from({ length }, () => BigInt.asIntN(32, take(4))) });
   }
   demand(program.length > 0, 'emptyProgram');
-  demand(program.every(({ operand, argument }) => operand !== 'LABEL' || argument <= program.length), 'malformedCode');
+  demand(
+    program.every(({ operand, argument }) => operand !== 'LABEL' || argument <= program.length),
+    'malformedCode',
+  );
   return program;
 }
 
@@ -76,17 +95,34 @@ const grid = (rows: number, columns: number, at: (row: number, column: number) =
   upTo(rows).flatMap((row) => upTo(columns).map((column) => at(row, column)));
 
 const pairwise: Record<string, (a: bigint, b: bigint, argument: number) => bigint> = {
-  add: (a, b) => a + b, sub: (a, b) => a - b, mul: (a, b) => a * b, div: floor, mod: (a, b) => a - b * floor(a, b),
-  min: smaller, max: larger, shl: (a, b) => a * 2n ** b, shr: (a, b) => floor(a, 2n ** b), and: (a, b) => a & b, xor: (a, b) => a ^ b,
-  eq: (a, b) => BigInt(a === b), lt: (a, b) => BigInt(a < b), gt: (a, b) => BigInt(a > b), mask: (a, b) => (b > 0n ? a : 0n),
+  add: (a, b) => a + b,
+  sub: (a, b) => a - b,
+  mul: (a, b) => a * b,
+  div: floor,
+  mod: (a, b) => a - b * floor(a, b),
+  min: smaller,
+  max: larger,
+  shl: (a, b) => a * 2n ** b,
+  shr: (a, b) => floor(a, 2n ** b),
+  and: (a, b) => a & b,
+  xor: (a, b) => a ^ b,
+  eq: (a, b) => BigInt(a === b),
+  lt: (a, b) => BigInt(a < b),
+  gt: (a, b) => BigInt(a > b),
+  mask: (a, b) => (b > 0n ? a : 0n),
   mulfix: (a, b, bits) => nearest(a * b, BigInt(bits)),
   rescale: (a, b, type) => larger(ranges.get(types[type]!)![0], smaller(ranges.get(types[type]!)![1], nearest(a, b))),
 };
 const single: Record<string, (a: bigint) => bigint> = {
-  neg: (a) => -a, abs: magnitude, relu: (a) => larger(a, 0n), bits: (a) => (a === 0n ? 0n : BigInt(magnitude(a).toString(2).length)),
+  neg: (a) => -a,
+  abs: magnitude,
+  relu: (a) => larger(a, 0n),
+  bits: (a) => (a === 0n ? 0n : BigInt(magnitude(a).toString(2).length)),
 };
 const reducing: Record<string, (values: readonly bigint[]) => bigint> = {
-  sum: total, largest: (values) => values.reduce(larger), argmax: (values) => BigInt(values.indexOf(values.reduce(larger))),
+  sum: total,
+  largest: (values) => values.reduce(larger),
+  argmax: (values) => BigInt(values.indexOf(values.reduce(larger))),
 };
 
 /** What is known of a result before it is paid for. */
@@ -99,12 +135,18 @@ interface Plan {
 }
 
 function scalars(operands: readonly Plain[]): number[] {
-  demand(operands.every(({ shape }) => shape.length === 0), 'badRank');
+  demand(
+    operands.every(({ shape }) => shape.length === 0),
+    'badRank',
+  );
   return operands.map(({ values }) => Number(values[0]));
 }
 
 function dimensions(lengths: number[]): number[] {
-  demand(lengths.every((length) => length >= 1 && length <= 65_536), 'badDimension');
+  demand(
+    lengths.every((length) => length >= 1 && length <= 65_536),
+    'badDimension',
+  );
   return lengths;
 }
 
@@ -122,8 +164,13 @@ function planPairwise({ name, argument }: Read, a: Plain, b: Plain): Plan {
     elements: rows * columns + (repeats ? 16 * rows : 0),
     values() {
       demand(!['div', 'mod'].includes(name) || !b.values.includes(0n), 'divisionByZero');
-      demand(!['shl', 'shr', 'rescale'].includes(name) || b.values.every((shift) => shift >= 0n && shift <= 31n), 'badShift');
-      return grid(rows, columns, (row, column) => pairwise[name]!(spread(a, row, column), spread(b, row, column), argument));
+      demand(
+        !['shl', 'shr', 'rescale'].includes(name) || b.values.every((shift) => shift >= 0n && shift <= 31n),
+        'badShift',
+      );
+      return grid(rows, columns, (row, column) =>
+        pairwise[name]!(spread(a, row, column), spread(b, row, column), argument),
+      );
     },
   };
 }
@@ -139,21 +186,31 @@ function planReduction({ name, argument }: Read, a: Plain): Plan {
   return { shape, elements: a.values.length + 2 * count(shape), values: () => lines().map(reducing[name]!) };
 }
 
-const turned = (a: Plain): Plain =>
-  ({ ...a, shape: a.shape.toReversed(), values: grid(a.shape[1]!, a.shape[0]!, (row, column) => entry(a, column, row)) });
+const turned = (a: Plain): Plain => ({
+  ...a,
+  shape: a.shape.toReversed(),
+  values: grid(a.shape[1]!, a.shape[0]!, (row, column) => entry(a, column, row)),
+});
 
 function planProduct({ argument }: Read, operands: readonly Plain[]): Plan {
-  demand(operands.every(({ shape }) => shape.length === 2), 'badRank');
+  demand(
+    operands.every(({ shape }) => shape.length === 2),
+    'badRank',
+  );
   const form = ['nn', 'nt', 'tn', 'tt'][argument]!;
   const [a, b] = operands.map((one, index) => (form[index] === 't' ? turned(one) : one)) as [Plain, Plain];
   const [[rows, inner], [other, columns]] = [sides(a), sides(b)];
   demand(inner === other, 'shapeMismatch');
   const [m, k, n] = [rows, inner, columns].map((side) => side + ((8 - (side % 8)) % 8)) as [number, number, number];
   return {
-    shape: [rows, columns], elements: m * k + k * n + m * n, extraGas: (m * k * n) / 32,
+    shape: [rows, columns],
+    elements: m * k + k * n + m * n,
+    extraGas: (m * k * n) / 32,
     values() {
       demand(larger(peak(a), peak(b)) <= 32_767n && BigInt(inner) * peak(a) * peak(b) < 2n ** 31n, 'overflow');
-      return grid(rows, columns, (row, column) => total(upTo(inner).map((index) => entry(a, row, index) * entry(b, index, column))));
+      return grid(rows, columns, (row, column) =>
+        total(upTo(inner).map((index) => entry(a, row, index) * entry(b, index, column))),
+      );
     },
   };
 }
@@ -221,7 +278,10 @@ class Reference {
   }
 
   demandRoom(elements: number): void {
-    demand([...this.stack, ...this.locals.values()].reduce((sum, { values }) => sum + values.length, elements) <= 2 ** 22, 'outOfMemory');
+    demand(
+      [...this.stack, ...this.locals.values()].reduce((sum, { values }) => sum + values.length, elements) <= 2 ** 22,
+      'outOfMemory',
+    );
   }
 
   add(tensor: Plain): void {
@@ -236,7 +296,10 @@ class Reference {
     if (!['cast', 'reshape'].includes(instruction.name)) this.demandRoom(count(shape));
     const result = { type, shape, values: values() };
     const [low, high] = ranges.get(type)!;
-    demand(result.values.every((value) => value >= low && value <= high), 'overflow');
+    demand(
+      result.values.every((value) => value >= low && value <= high),
+      'overflow',
+    );
     this.stack.length -= operands.length;
     this.add(result);
   }
@@ -270,11 +333,19 @@ class Reference {
   }
 }
 
-const isWithinLimits = ({ shape, values }: Plain): boolean => shape.length <= 2 && count(shape) === values.length
-  && values.length <= 2 ** 20 && shape.every((length) => Number.isInteger(length) && length >= 1 && length <= 65_536);
+const isWithinLimits = ({ shape, values }: Plain): boolean =>
+  shape.length <= 2 &&
+  count(shape) === values.length &&
+  values.length <= 2 ** 20 &&
+  shape.every((length) => Number.isInteger(length) && length >= 1 && length <= 65_536);
 
 /** `completed` collects the names of the instructions that ran without a trap. */
-export function interpret(code: Uint8Array, inputs: readonly Plain[], gasLimit: number, completed = new Set<string>()): Ending {
+export function interpret(
+  code: Uint8Array,
+  inputs: readonly Plain[],
+  gasLimit: number,
+  completed = new Set<string>(),
+): Ending {
   const machine = new Reference(gasLimit);
   try {
     demand(code.length <= 32_768, 'codeTooLarge');

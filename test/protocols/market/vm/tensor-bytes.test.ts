@@ -5,15 +5,23 @@ import { scalar } from '../../../../src/protocols/market/vm/tensors.ts';
 import { forPrograms } from './programs.ts';
 
 test('version 1 keeps its bytes', () => {
-  const tensors = [scalar(-2), { shape: [2, 1], values: Int16Array.of(258, -1) }, { shape: [1], values: Uint8Array.of(200) }];
-  expect(toHex(encodeTensors(tensors))).toBe(['4f565401', '0300', '0300feffffff', '0202010000000201ffff', '00010000c8'].join(''));
+  const tensors = [
+    scalar(-2),
+    { shape: [2, 1], values: Int16Array.of(258, -1) },
+    { shape: [1], values: Uint8Array.of(200) },
+  ];
+  expect(toHex(encodeTensors(tensors))).toBe(
+    ['4f565401', '0300', '0300feffffff', '0202010000000201ffff', '00010000c8'].join(''),
+  );
 });
 
 test('tensors come back with their types, at any offset of a buffer', () => {
   forPrograms(200, (programs) => {
     const tensors = Array.from({ length: programs.below(5) }, () => programs.tensor());
     const offset = programs.below(4);
-    expect(decodeTensors(concatBytes(new Uint8Array(offset), encodeTensors(tensors)).subarray(offset))).toStrictEqual(tensors);
+    expect(decodeTensors(concatBytes(new Uint8Array(offset), encodeTensors(tensors)).subarray(offset))).toStrictEqual(
+      tensors,
+    );
   });
 });
 

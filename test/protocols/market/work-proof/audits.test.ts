@@ -3,8 +3,13 @@ import { expect, test } from 'vitest';
 import { concatBytes } from '../../../../src/kernel/bytes.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { checkSegment, openingBytesMax, openSegment, stateIn } from '../../../../src/protocols/market/work-proof/audits.ts';
-import type { Finding } from '../../../../src/protocols/market/work-proof/audits.ts';
+import {
+  checkSegment,
+  openingBytesMax,
+  openSegment,
+  stateIn,
+  type Finding,
+} from '../../../../src/protocols/market/work-proof/audits.ts';
 import { challengeOf } from '../../../../src/protocols/market/work-proof/freivalds.ts';
 import { witnessBytesMax } from '../../../../src/protocols/market/work-proof/referee.ts';
 import { segmentOf, stateDigest } from '../../../../src/protocols/market/work-proof/terms.ts';
@@ -17,9 +22,13 @@ const [before, after] = [stateDigest(state), stateDigest(stateAfter(work, state,
 const opening = openSegment(work, state, segment);
 const seed = Uint8Array.of(9);
 const productsAt = 4 + state.length;
-const check = (given: Uint8Array, claimed = after): Finding => checkSegment(work, given, segment, before, claimed, seed, sha256Node);
+const check = (given: Uint8Array, claimed = after): Finding =>
+  checkSegment(work, given, segment, before, claimed, seed, sha256Node);
 
-test.each([['mlp', smallMlp], ['surrogate', surrogate]])('every segment of an honest %s lease is sound', (_kind, job) => {
+test.each([
+  ['mlp', smallMlp],
+  ['surrogate', surrogate],
+])('every segment of an honest %s lease is sound', (_kind, job) => {
   const span = { first: 7, steps: 11 };
   const checkpoints = checkpointsOf(job.work, job.state, span, 4);
   expect(checkpoints.at(-1)).toEqual(stateAfter(job.work, job.state, span));
@@ -62,17 +71,28 @@ test('a result that follows from one false product is wrong, although the openin
 });
 
 test('false, missing or surplus products never make a true result wrong, nor a false one sound', () => {
-  fc.assert(fc.property(fc.nat(opening.length - productsAt), fc.uint8Array({ maxLength: 600 }), fc.boolean(), (kept, junk, goesOn) => {
-    const rest = goesOn ? opening.subarray(productsAt + kept + junk.length) : new Uint8Array(0);
-    const given = concatBytes(opening.subarray(0, productsAt + kept), junk, rest);
-    expect([check(given), check(given, before)]).toEqual(['sound', 'wrong']);
-  }), { numRuns: 50 });
+  fc.assert(
+    fc.property(
+      fc.nat(opening.length - productsAt),
+      fc.uint8Array({ maxLength: 600 }),
+      fc.boolean(),
+      (kept, junk, goesOn) => {
+        const rest = goesOn ? opening.subarray(productsAt + kept + junk.length) : new Uint8Array(0);
+        const given = concatBytes(opening.subarray(0, productsAt + kept), junk, rest);
+        expect([check(given), check(given, before)]).toEqual(['sound', 'wrong']);
+      },
+    ),
+    { numRuns: 50 },
+  );
 });
 
 test('an opening without the committed state is unreadable', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(productsAt - 1), (junk, at) => {
-    for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)]) expect(check(given)).toBe('unreadable');
-  }));
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(productsAt - 1), (junk, at) => {
+      for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)])
+        expect(check(given)).toBe('unreadable');
+    }),
+  );
   expect(stateIn(new Uint8Array(openingBytesMax + 1))).toBeUndefined();
 });
 
@@ -106,8 +126,13 @@ test('a false product that passes by luck does not make an auditor dispute a tru
   entries.setInt32(4, entries.getInt32(4, true) - first!, true);
   const forged = concatBytes(result.subarray(0, -16), opened.subarray(-16));
   const findingsBy = (sha256: typeof blind): Finding[] =>
-    [result, forged].map((end) => checkSegment(job.work, opened, span, stateDigest(job.state), stateDigest(end), seed, sha256));
-  expect([findingsBy(blind), findingsBy(sha256Node)]).toEqual([['sound', 'sound'], ['sound', 'wrong']]);
+    [result, forged].map((end) =>
+      checkSegment(job.work, opened, span, stateDigest(job.state), stateDigest(end), seed, sha256),
+    );
+  expect([findingsBy(blind), findingsBy(sha256Node)]).toEqual([
+    ['sound', 'sound'],
+    ['sound', 'wrong'],
+  ]);
 });
 
 test('an opening of large products stays within its limit, and is sound', () => {

@@ -1,6 +1,9 @@
 /** The form in which ASERT's published vectors give their targets. */
 
-/** The target of Bitcoin's compact form: one byte of length and 23 bits of mantissa. Undefined if it is negative or too large. */
+/**
+ * The target of Bitcoin's compact form: one byte of length and 23 bits of mantissa. Undefined if it is negative or too
+ * large.
+ */
 export function targetOfBits(bits: number): bigint | undefined {
   const target = BigInt(bits & 0x7f_ffff) << BigInt(8 * ((bits >>> 24) - 3));
   const isNegative = (bits & 0x80_0000) !== 0 && target !== 0n;

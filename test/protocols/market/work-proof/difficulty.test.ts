@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  asertTarget, meetsTarget, solveTicket, ticketDigest, workOfTarget,
+  asertTarget,
+  meetsTarget,
+  solveTicket,
+  ticketDigest,
+  workOfTarget,
 } from '../../../../src/protocols/market/work-proof/difficulty.ts';
 import { bitsOfTarget, targetOfBits } from './compact-targets.ts';
 
@@ -25,12 +29,14 @@ describe('targets', () => {
   });
 
   test('the compact form keeps at least 16 leading bits, and is stable', () => {
-    fc.assert(fc.property(fc.bigInt(0n, (1n << 256n) - 1n), fc.nat(255), (wide, shift) => {
-      const target = wide >> BigInt(shift);
-      const rounded = targetOfBits(bitsOfTarget(target))!;
-      expect(rounded <= target && target - rounded <= target >> 15n).toBe(true);
-      expect(bitsOfTarget(rounded)).toBe(bitsOfTarget(target));
-    }));
+    fc.assert(
+      fc.property(fc.bigInt(0n, (1n << 256n) - 1n), fc.nat(255), (wide, shift) => {
+        const target = wide >> BigInt(shift);
+        const rounded = targetOfBits(bitsOfTarget(target))!;
+        expect(rounded <= target && target - rounded <= target >> 15n).toBe(true);
+        expect(bitsOfTarget(rounded)).toBe(bitsOfTarget(target));
+      }),
+    );
   });
 
   test('negative and oversized compact forms are no targets', () => {
@@ -40,21 +46,43 @@ describe('targets', () => {
 });
 
 describe('ASERT', () => {
-  const bitcoinCash = { anchor: targetOfBits(0x1a2b_3c4d)!, spacing: 600, halfLife: 172_800, max: targetOfBits(0x1d00_ffff)! };
+  const bitcoinCash = {
+    anchor: targetOfBits(0x1a2b_3c4d)!,
+    spacing: 600,
+    halfLife: 172_800,
+    max: targetOfBits(0x1d00_ffff)!,
+  };
 
   test.each([
-    [600, 0, '1a2b3c4d'], [1200, 0, '1a2b56fc'], [0, 0, '1a2b21de'], [-600, 0, '1a2b075a'], [173_400, 0, '1a56789a'],
-    [-172_200, 0, '1a159e26'], [87_000, 144, '1a2b3c4d'], [173_400, 144, '1a3d239b'], [600, 144, '1a1e91cd'], [0, 144, '1a1e7f0e'],
-    [6_912_000, 0, '1d00ffff'], [120_000_000, 1_000_000, '01010000'],
+    [600, 0, '1a2b3c4d'],
+    [1200, 0, '1a2b56fc'],
+    [0, 0, '1a2b21de'],
+    [-600, 0, '1a2b075a'],
+    [173_400, 0, '1a56789a'],
+    [-172_200, 0, '1a159e26'],
+    [87_000, 144, '1a2b3c4d'],
+    [173_400, 144, '1a3d239b'],
+    [600, 144, '1a1e91cd'],
+    [0, 144, '1a1e7f0e'],
+    [6_912_000, 0, '1d00ffff'],
+    [120_000_000, 1_000_000, '01010000'],
   ])('%d seconds and %d blocks give %s', (elapsed, count, bits) => {
-    expect(bitsOfTarget(asertTarget({ ...bitcoinCash, elapsed, count })).toString(16).padStart(8, '0')).toBe(bits);
+    expect(
+      bitsOfTarget(asertTarget({ ...bitcoinCash, elapsed, count }))
+        .toString(16)
+        .padStart(8, '0'),
+    ).toBe(bits);
   });
 
   test('any delay gives a target within the bounds, which more solutions never raise', () => {
-    fc.assert(fc.property(fc.maxSafeInteger(), fc.nat(), fc.integer({ min: 1, max: 1_000_000 }), (elapsed, count, halfLife) => {
-      const [target, next] = [count, count + 1].map((solved) => asertTarget({ ...bitcoinCash, elapsed, count: solved, halfLife }));
-      expect(next! >= 1n && next! <= target! && target! <= bitcoinCash.max).toBe(true);
-    }));
+    fc.assert(
+      fc.property(fc.maxSafeInteger(), fc.nat(), fc.integer({ min: 1, max: 1_000_000 }), (elapsed, count, halfLife) => {
+        const [target, next] = [count, count + 1].map((solved) =>
+          asertTarget({ ...bitcoinCash, elapsed, count: solved, halfLife }),
+        );
+        expect(next! >= 1n && next! <= target! && target! <= bitcoinCash.max).toBe(true);
+      }),
+    );
   });
 });
 
@@ -77,6 +105,8 @@ describe('tickets', () => {
 
   test('a digest belongs to one challenge, and is the same on every machine', () => {
     expect(ticketDigest(digest('d', '1'), 0)).not.toBe(ticketDigest(challenge, 0));
-    expect(ticketDigest(challenge, 0)).toMatchInlineSnapshot(`"f9a1221e804840709b7bbfaa95189ff60cdb3fec7e890916078fab1fa86f8576"`);
+    expect(ticketDigest(challenge, 0)).toMatchInlineSnapshot(
+      `"f9a1221e804840709b7bbfaa95189ff60cdb3fec7e890916078fab1fa86f8576"`,
+    );
   });
 });

@@ -8,8 +8,15 @@ import { primitivesSodium } from '../../../../src/platform/sodium.ts';
 import { readCommands } from '../../../../src/protocols/mixnet/sphinx/commands.ts';
 import { commandBytes, geometryOf } from '../../../../src/protocols/mixnet/sphinx/geometry.ts';
 import { decryptBlock, encryptBlock } from '../../../../src/protocols/mixnet/sphinx/lioness.ts';
-import { makeReplyBlock, openReply, unwrap, wrap, wrapReply } from '../../../../src/protocols/mixnet/sphinx/packet.ts';
-import type { Hop, Unwrapped } from '../../../../src/protocols/mixnet/sphinx/packet.ts';
+import {
+  makeReplyBlock,
+  openReply,
+  unwrap,
+  wrap,
+  wrapReply,
+  type Hop,
+  type Unwrapped,
+} from '../../../../src/protocols/mixnet/sphinx/packet.ts';
 
 const seeds = fc.uint8Array({ minLength: 32, maxLength: 32 });
 const flipped = (bytes: Uint8Array, bit: number) => bytes.with(bit >> 3, bytes[bit >> 3]! ^ (1 << (bit & 7)));
@@ -24,14 +31,23 @@ const kinds = (['nike', 'kem'] as const).flatMap((format) => [
   { format, name: 'stand-in', sender: standInPrimitives, mixes: standInPrimitives },
 ]);
 
-function network(kind: (typeof kinds)[number], seed: Uint8Array, length = 3, { hops = length, payloadBytes = 64, isReply = false } = {}) {
+function network(
+  kind: (typeof kinds)[number],
+  seed: Uint8Array,
+  length = 3,
+  { hops = length, payloadBytes = 64, isReply = false } = {},
+) {
   const { format, sender, mixes } = kind;
   const random = randomOf(seed);
   const geometry = geometryOf({ format, hops, payloadBytes });
   const secrets = Array.from({ length }, () => random(32));
   const end = { recipient: random(32), ...(isReply ? { replyId: random(16) } : {}) };
-  const path: Hop[] = secrets.map((secret, index) =>
-    ({ id: random(32), publicKey: sender.publicKey(secret), delay: 2 ** 32 - 1 - index, ...(index === length - 1 ? end : {}) }));
+  const path: Hop[] = secrets.map((secret, index) => ({
+    id: random(32),
+    publicKey: sender.publicKey(secret),
+    delay: 2 ** 32 - 1 - index,
+    ...(index === length - 1 ? end : {}),
+  }));
   function travel(first: Uint8Array) {
     const steps: Unwrapped[] = [];
     for (const secret of secrets) {
@@ -49,95 +65,136 @@ const few = { numRuns: 20 };
 describe.each(kinds)('$format with $name primitives', (kind) => {
   const { sender, mixes } = kind;
   it('tells each mix its own hop, in packets of one size', () => {
-    fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
-      const { random, geometry, path, end, payload, travel } = network(kind, seed, length, { hops: length + spare, payloadBytes });
-      const packet = wrap(sender, geometry, path, payload, random);
-      const steps = travel(packet);
-      const packets = [packet, ...steps.flatMap((step) => (step.kind === 'forward' ? [step.packet] : []))];
-      expect(steps.map(({ delay }) => delay)).toEqual(path.map(({ delay }) => delay));
-      expect(steps.slice(0, -1)).toMatchObject(path.slice(1).map(({ id }) => ({ kind: 'forward', next: id })));
-      expect(steps.at(-1)).toMatchObject({ kind: 'deliver', payload, ...end });
-      expect(packets.map((one) => one.length)).toEqual(path.map(() => geometry.packetBytes));
-      // No eight bytes in a row connect two links.
-      const windows = packets.flatMap((one) => Array.from({ length: one.length - 7 }, (_, at) => toHex(one.subarray(at, at + 8))));
-      expect(new Set(windows).size).toBe(windows.length);
-    }), few);
+    fc.assert(
+      fc.property(...shapes, (seed, length, spare, payloadBytes) => {
+        const { random, geometry, path, end, payload, travel } = network(kind, seed, length, {
+          hops: length + spare,
+          payloadBytes,
+        });
+        const packet = wrap(sender, geometry, path, payload, random);
+        const steps = travel(packet);
+        const packets = [packet, ...steps.flatMap((step) => (step.kind === 'forward' ? [step.packet] : []))];
+        expect(steps.map(({ delay }) => delay)).toEqual(path.map(({ delay }) => delay));
+        expect(steps.slice(0, -1)).toMatchObject(path.slice(1).map(({ id }) => ({ kind: 'forward', next: id })));
+        expect(steps.at(-1)).toMatchObject({ kind: 'deliver', payload, ...end });
+        expect(packets.map((one) => one.length)).toEqual(path.map(() => geometry.packetBytes));
+        // No eight bytes in a row connect two links.
+        const windows = packets.flatMap((one) =>
+          Array.from({ length: one.length - 7 }, (_, at) => toHex(one.subarray(at, at + 8))),
+        );
+        expect(new Set(windows).size).toBe(windows.length);
+      }),
+      few,
+    );
   });
 
   it('carries a reply that only the maker of the block opens', () => {
-    fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
-      const { random, geometry, path, end, payload, travel } =
-        network(kind, seed, length, { hops: length + spare, payloadBytes, isReply: true });
-      const { block, keys } = makeReplyBlock(sender, geometry, path, random);
-      const { first, packet } = wrapReply(sender, geometry, block, payload);
-      const last = travel(packet).at(-1)!;
-      expect([first, block.length, packet.length]).toEqual([path[0]!.id, geometry.replyBlockBytes, geometry.packetBytes]);
-      expect(last).toMatchObject({ kind: 'reply', ...end });
-      const sealed = last.kind === 'reply' ? last.payload : payload;
-      expect(openReply(sender, geometry, keys, sealed)).toEqual(payload);
-      expect(() => openReply(sender, geometry, makeReplyBlock(sender, geometry, path, random).keys, sealed)).toThrow('badPayload');
-      expect(() => openReply(sender, geometry, keys, flipped(sealed, 8 * sealed.length - 1))).toThrow('badPayload');
-      // A second use of the block is a replay to every mix.
-      const again = wrapReply(sender, geometry, block, random(payloadBytes)).packet;
-      expect(travel(again).map(({ tag }) => tag)).toEqual(travel(packet).map(({ tag }) => tag));
-    }), few);
+    fc.assert(
+      fc.property(...shapes, (seed, length, spare, payloadBytes) => {
+        const { random, geometry, path, end, payload, travel } = network(kind, seed, length, {
+          hops: length + spare,
+          payloadBytes,
+          isReply: true,
+        });
+        const { block, keys } = makeReplyBlock(sender, geometry, path, random);
+        const { first, packet } = wrapReply(sender, geometry, block, payload);
+        const last = travel(packet).at(-1)!;
+        expect([first, block.length, packet.length]).toEqual([
+          path[0]!.id,
+          geometry.replyBlockBytes,
+          geometry.packetBytes,
+        ]);
+        expect(last).toMatchObject({ kind: 'reply', ...end });
+        const sealed = last.kind === 'reply' ? last.payload : payload;
+        expect(openReply(sender, geometry, keys, sealed)).toEqual(payload);
+        expect(() => openReply(sender, geometry, makeReplyBlock(sender, geometry, path, random).keys, sealed)).toThrow(
+          'badPayload',
+        );
+        expect(() => openReply(sender, geometry, keys, flipped(sealed, 8 * sealed.length - 1))).toThrow('badPayload');
+        // A second use of the block is a replay to every mix.
+        const again = wrapReply(sender, geometry, block, random(payloadBytes)).packet;
+        expect(travel(again).map(({ tag }) => tag)).toEqual(travel(packet).map(({ tag }) => tag));
+      }),
+      few,
+    );
   });
 
   it('refuses a tagged header at once, and a tagged payload at the end', () => {
-    fc.assert(fc.property(seeds, fc.nat(), (seed, place) => {
-      const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
-      const packet = wrap(sender, geometry, path, payload, random);
-      const bit = place % (8 * packet.length);
-      const first = () => unwrap(mixes, geometry, secrets[0]!, flipped(packet, bit));
-      const isInHeader = bit < 8 * geometry.headerBytes;
-      expect(isInHeader ? first : () => travel(flipped(packet, bit))).toThrow(isInHeader ? /badVersion|badMac/u : 'badPayload');
-      // A replay with another payload is still a replay.
-      expect(unwrap(mixes, geometry, secrets[0]!, flipped(packet, 8 * packet.length - 1)).tag).toEqual(travel(packet)[0]!.tag);
-    }));
+    fc.assert(
+      fc.property(seeds, fc.nat(), (seed, place) => {
+        const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
+        const packet = wrap(sender, geometry, path, payload, random);
+        const bit = place % (8 * packet.length);
+        const first = () => unwrap(mixes, geometry, secrets[0]!, flipped(packet, bit));
+        const isInHeader = bit < 8 * geometry.headerBytes;
+        expect(isInHeader ? first : () => travel(flipped(packet, bit))).toThrow(
+          isInHeader ? /badVersion|badMac/u : 'badPayload',
+        );
+        // A replay with another payload is still a replay.
+        expect(unwrap(mixes, geometry, secrets[0]!, flipped(packet, 8 * packet.length - 1)).tag).toEqual(
+          travel(packet)[0]!.tag,
+        );
+      }),
+    );
   });
 
   it('gives other packets other tags, and refuses other keys and lengths', () => {
-    fc.assert(fc.property(seeds, (seed) => {
-      const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
-      const [packet, other] = [wrap(sender, geometry, path, payload, random), wrap(sender, geometry, path, payload, random)];
-      const before = packet.slice();
-      expect(new Set([...travel(packet), ...travel(other)].map(({ tag }) => toHex(tag))).size).toBe(6);
-      expect(packet).toEqual(before);
-      const attempt = (bytes: Uint8Array, secret = secrets[0]!) => () => unwrap(mixes, geometry, secret, bytes);
-      expect(attempt(packet, secrets[1])).toThrow('badMac');
-      expect(attempt(packet.slice().fill(0, 2, 34))).toThrow('badKey');
-      // X25519 ignores this bit, so only the MAC keeps it from marking a packet.
-      expect(attempt(flipped(packet, 8 * 34 - 1))).toThrow('badMac');
-      for (const wrong of [new Uint8Array(0), packet.subarray(1), concatBytes(packet, Uint8Array.of(0))]) {
-        expect(attempt(wrong)).toThrow('badLength');
-        expect(() => wrapReply(sender, geometry, wrong, payload)).toThrow('badLength');
-        expect(() => openReply(sender, geometry, random(128), wrong)).toThrow('badLength');
-      }
-    }), { numRuns: 3 });
+    fc.assert(
+      fc.property(seeds, (seed) => {
+        const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
+        const [packet, other] = [
+          wrap(sender, geometry, path, payload, random),
+          wrap(sender, geometry, path, payload, random),
+        ];
+        const before = packet.slice();
+        expect(new Set([...travel(packet), ...travel(other)].map(({ tag }) => toHex(tag))).size).toBe(6);
+        expect(packet).toEqual(before);
+        const attempt =
+          (bytes: Uint8Array, secret = secrets[0]!) =>
+          () =>
+            unwrap(mixes, geometry, secret, bytes);
+        expect(attempt(packet, secrets[1])).toThrow('badMac');
+        expect(attempt(packet.slice().fill(0, 2, 34))).toThrow('badKey');
+        // X25519 ignores this bit, so only the MAC keeps it from marking a packet.
+        expect(attempt(flipped(packet, 8 * 34 - 1))).toThrow('badMac');
+        for (const wrong of [new Uint8Array(0), packet.subarray(1), concatBytes(packet, Uint8Array.of(0))]) {
+          expect(attempt(wrong)).toThrow('badLength');
+          expect(() => wrapReply(sender, geometry, wrong, payload)).toThrow('badLength');
+          expect(() => openReply(sender, geometry, random(128), wrong)).toThrow('badLength');
+        }
+      }),
+      { numRuns: 3 },
+    );
   });
 });
 
 const [next, recipient, replyId] = [`01${'aa'.repeat(64)}`, `02${'bb'.repeat(32)}`, `03${'cc'.repeat(16)}`];
-it.each(Object.entries({
-  'an unknown command': '7f',
-  'a repeated command': '80000000018000000002',
-  'a command that overruns its hop': recipient + next,
-  'bytes after the last command': `${recipient}0001`,
-  'a reply that goes on': next + replyId,
-}))('refuses %s', (_, commands) => {
+it.each(
+  Object.entries({
+    'an unknown command': '7f',
+    'a repeated command': '80000000018000000002',
+    'a command that overruns its hop': recipient + next,
+    'bytes after the last command': `${recipient}0001`,
+    'a reply that goes on': next + replyId,
+  }),
+)('refuses %s', (_, commands) => {
   expect(() => readCommands(fromHex(commands.padEnd(4 * commandBytes, '0')))).toThrow(new ActRefused('badCommands'));
 });
 
 it('LIONESS spreads a changed bit over its whole block, both ways', () => {
-  fc.assert(fc.property(seeds, fc.nat(8 * 512 - 1), (seed, bit) => {
-    const random = randomOf(seed);
-    const [key, block] = [random(64), random(512)];
-    for (const apply of [encryptBlock, decryptBlock]) {
-      const [one, other] = [block.slice(), flipped(block, bit)];
-      for (const each of [one, other]) apply(primitivesNode, key, each);
-      for (let at = 0; at < 512; at += 8) expect(toHex(one.subarray(at, at + 8))).not.toBe(toHex(other.subarray(at, at + 8)));
-    }
-  }), { numRuns: 30 });
+  fc.assert(
+    fc.property(seeds, fc.nat(8 * 512 - 1), (seed, bit) => {
+      const random = randomOf(seed);
+      const [key, block] = [random(64), random(512)];
+      for (const apply of [encryptBlock, decryptBlock]) {
+        const [one, other] = [block.slice(), flipped(block, bit)];
+        for (const each of [one, other]) apply(primitivesNode, key, each);
+        for (let at = 0; at < 512; at += 8)
+          expect(toHex(one.subarray(at, at + 8))).not.toBe(toHex(other.subarray(at, at + 8)));
+      }
+    }),
+    { numRuns: 30 },
+  );
 });
 
 it('says what is wrong with a geometry or a hop', () => {
@@ -146,5 +203,7 @@ it('says what is wrong with a geometry or a hop', () => {
   expect(() => geometryOf({ ...words, hops: 17 })).toThrow('1 to 16 hops');
   expect(() => geometryOf({ ...words, payloadBytes: 31 })).toThrow('32 to 61440 bytes');
   const bytes = new Uint8Array(32);
-  expect(() => wrap(standInPrimitives, geometryOf(words), [{ publicKey: bytes } as Hop], bytes, randomOf(bytes))).toThrow('has an id');
+  expect(() =>
+    wrap(standInPrimitives, geometryOf(words), [{ publicKey: bytes } as Hop], bytes, randomOf(bytes)),
+  ).toThrow('has an id');
 });

@@ -48,8 +48,11 @@ describe.skipIf(vectors.length === 0).each(implementations)('%s (needs files of 
       const packet = fromHex(Packets[0]!);
       const keys = Nodes.map(({ PrivateKey }) => openHeader(primitives, geometry, fromHex(PrivateKey), packet).keys);
       const padding = packet.subarray(34 + geometry.hopBytes, 34 + (6 - Path.length) * geometry.hopBytes);
-      const path = Path.map(({ ID, PublicKey, Commands }) =>
-        ({ id: fromHex(ID), publicKey: fromHex(PublicKey), ...readCommands(fromHex(padded(Commands))) }));
+      const path = Path.map(({ ID, PublicKey, Commands }) => ({
+        id: fromHex(ID),
+        publicKey: fromHex(PublicKey),
+        ...readCommands(fromHex(padded(Commands))),
+      }));
       expect(toHex(writeHeader(primitives, geometry, path, keys, padding))).toBe(headerOf(Packets[0]!));
     }
   });

@@ -6,10 +6,9 @@ import { describe, expect, test } from 'vitest';
 import { ActRefused } from '../../../../src/crypto/acts.ts';
 import type { BlobRef } from '../../../../src/kernel/blobs.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
-import { exportedKey } from '../../../../src/protocols/peers/handshake/acts.ts';
 import { openBox, openStim, sealStim } from '../../../../src/protocols/peers/bundles/stim.ts';
-import { readTar, writeTar } from '../../../../src/protocols/peers/bundles/tar.ts';
-import type { BundleFile } from '../../../../src/protocols/peers/bundles/tar.ts';
+import { readTar, writeTar, type BundleFile } from '../../../../src/protocols/peers/bundles/tar.ts';
+import { exportedKey } from '../../../../src/protocols/peers/handshake/acts.ts';
 import { randomBytes } from '../../../support/random.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { readVectors } from '../../../support/vectors.ts';
@@ -17,7 +16,12 @@ import { session, WorkNetwork } from '../../../support/work-network.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const file = (path: string, text = 'content'): BundleFile => ({ path, bytes: utf8(text) });
-const files = [file('a.txt'), file(`${'d'.repeat(90)}/${'e'.repeat(60)}`, 'x'.repeat(512)), file('empty', ''), file('größe/b')];
+const files = [
+  file('a.txt'),
+  file(`${'d'.repeat(90)}/${'e'.repeat(60)}`, 'x'.repeat(512)),
+  file('empty', ''),
+  file('größe/b'),
+];
 const sealer = { primitives, random: (bytes: number) => randomBytes(bytes) };
 
 function packed(options: readonly string[], prepare: (folder: string) => void = () => {}): Uint8Array {
@@ -34,7 +38,15 @@ function packed(options: readonly string[], prepare: (folder: string) => void = 
 function patched(offset: number, text: string, content?: string): Uint8Array {
   const archive = writeTar([file('a', content)]).fill(0x20, 148, 156);
   archive.set(utf8(text), offset);
-  archive.set(utf8(archive.subarray(0, 512).reduce((a, b) => a + b).toString(8)), 148);
+  archive.set(
+    utf8(
+      archive
+        .subarray(0, 512)
+        .reduce((a, b) => a + b)
+        .toString(8),
+    ),
+    148,
+  );
   return archive;
 }
 
@@ -77,25 +89,31 @@ describe('tar', () => {
 
   test('refuses an archive that is cut off', () => {
     const archive = writeTar(files);
-    for (let end = 0; end < archive.length; end += 64) expect(() => readTar(archive.subarray(0, end))).toThrow(ActRefused);
+    for (let end = 0; end < archive.length; end += 64)
+      expect(() => readTar(archive.subarray(0, end))).toThrow(ActRefused);
   });
 });
 
 describe('STIM', () => {
-  const vectors = readVectors('stmf.json') as { private_key: string; encrypted_b64: string; expected_fields: object }[] | undefined;
+  const vectors = readVectors('stmf.json') as
+    | { private_key: string; encrypted_b64: string; expected_fields: object }[]
+    | undefined;
 
-  test.skipIf(vectors === undefined)('opens the boxes of the published STMF vectors (needs files of ORRERY_DATA)', () => {
-    expect(vectors).toHaveLength(5);
-    for (const vector of vectors!) {
-      const bytes = Buffer.from(vector.encrypted_b64, 'base64');
-      const end = 9 + bytes.readUInt32BE(5);
-      const ephemeral = Buffer.from(JSON.parse(bytes.toString('utf8', 9, end)).ephemeral_pk, 'base64');
-      const key = primitives.hash('SHA256', primitives.agree(Buffer.from(vector.private_key, 'base64'), ephemeral)!);
-      const form = JSON.parse(new TextDecoder().decode(openBox(primitives, key, bytes.subarray(end))));
-      const fields = (form.fields as { name: string; value: string }[]).map(({ name, value }) => [name, value]);
-      expect(Object.fromEntries(fields)).toMatchObject(vector.expected_fields);
-    }
-  });
+  test.skipIf(vectors === undefined)(
+    'opens the boxes of the published STMF vectors (needs files of ORRERY_DATA)',
+    () => {
+      expect(vectors).toHaveLength(5);
+      for (const vector of vectors!) {
+        const bytes = Buffer.from(vector.encrypted_b64, 'base64');
+        const end = 9 + bytes.readUInt32BE(5);
+        const ephemeral = Buffer.from(JSON.parse(bytes.toString('utf8', 9, end)).ephemeral_pk, 'base64');
+        const key = primitives.hash('SHA256', primitives.agree(Buffer.from(vector.private_key, 'base64'), ephemeral)!);
+        const form = JSON.parse(new TextDecoder().decode(openBox(primitives, key, bytes.subarray(end))));
+        const fields = (form.fields as { name: string; value: string }[]).map(({ name, value }) => [name, value]);
+        expect(Object.fromEntries(fields)).toMatchObject(vector.expected_fields);
+      }
+    },
+  );
 
   test('opens only with its key, whole and unchanged', () => {
     const [key, content] = [randomBytes(32), { config: utf8('{}'), archive: utf8('x'.repeat(70)) }];
@@ -116,7 +134,9 @@ describe('between peers', () => {
 
   test('a bundle is kept across a restart, and its root depends on paths and contents only', () => {
     const network = new WorkNetwork('ann', ['bob']);
-    const roots = [[file('a')], [file('b')], [file('a', 'other')], files.toReversed(), files].map((one) => send(network, one)['root']);
+    const roots = [[file('a')], [file('b')], [file('a', 'other')], files.toReversed(), files].map(
+      (one) => send(network, one)['root'],
+    );
     expect(new Set(roots).size).toBe(4);
     network.start('bob');
     const { root, tar } = network.ask('bob', 'bundle.get', { peer: 'ann', name: 'notes' });
@@ -126,13 +146,20 @@ describe('between peers', () => {
   });
 
   test.each([
-    ['contains ".."', 'notes', '../a'], ['Merkle root', 'notes', 'other'], ['valid manifest', '../notes', 'a'],
+    ['contains ".."', 'notes', '../a'],
+    ['Merkle root', 'notes', 'other'],
+    ['valid manifest', '../notes', 'a'],
   ])('the receiver does not rely on the checks of the sender: %s', (words, name, path) => {
     const network = new WorkNetwork('ann', ['bob']);
     const key = network.vault.transact((vault) => exportedKey(vault, session.link, session.id, 'bundles'));
     network.alter = (message) => {
-      const content = { config: utf8(JSON.stringify({ format: 1, name, root: message['root'] })), archive: writeTar([file(path)]) };
-      return message.kind === 'Deploy' ? { ...message, bundle: network.blobs.write(sealStim(sealer, key, content)) } : message;
+      const content = {
+        config: utf8(JSON.stringify({ format: 1, name, root: message['root'] })),
+        archive: writeTar([file(path)]),
+      };
+      return message.kind === 'Deploy'
+        ? { ...message, bundle: network.blobs.write(sealStim(sealer, key, content)) }
+        : message;
     };
     expect(() => send(network, [file('a')])).toThrow(words);
     expect([network.rejected, network.ask('bob', 'work.status')['bundles']]).toEqual([['invalidBundle'], []]);

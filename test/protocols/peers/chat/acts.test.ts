@@ -1,28 +1,35 @@
 /** Chats between vaults: modes, delivery, limits, bad input, closing and theft. */
 import { array, assert, constantFrom, nat, property, tuple } from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { encode } from '../../../../src/kernel/codec.ts';
-import type { Value } from '../../../../src/kernel/codec.ts';
+import { encode, type Value } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { expire, readChats, retry, startChat } from '../../../../src/protocols/peers/chat/acts.ts';
-import { earlyMax, textBytesMax, windowSize } from '../../../../src/protocols/peers/chat/messages.ts';
-import type { ChatMessage, ChatText } from '../../../../src/protocols/peers/chat/messages.ts';
+import {
+  earlyMax,
+  textBytesMax,
+  windowSize,
+  type ChatMessage,
+  type ChatText,
+} from '../../../../src/protocols/peers/chat/messages.ts';
 import { sealText } from '../../../../src/protocols/peers/chat/modes.ts';
-import { ChatStore, format, formatHandle } from '../../../../src/protocols/peers/chat/store.ts';
-import type { OpenChannel } from '../../../../src/protocols/peers/chat/store.ts';
+import { ChatStore, format, formatHandle, type OpenChannel } from '../../../../src/protocols/peers/chat/store.ts';
 import { readWithStolen } from '../../../../src/protocols/peers/chat/theft.ts';
 import { chatModes } from '../../../../src/protocols/peers/sessions/contacts.ts';
-import { Room } from './room.ts';
-import type { Letter } from './room.ts';
+import { Room, type Letter } from './room.ts';
 
 const holds = (value: Value, text: string): boolean => Buffer.from(encode(value)).includes(text);
 const statesAt = (room: Room, who: number) => room.look(who)?.members.map(({ state }) => state);
 const without = (who: number) => (letter: Letter) => (letter.to === who ? undefined : letter);
 const zeros = (length: number): Uint8Array => new Uint8Array(length);
 
-function editing<Kind extends ChatMessage['kind']>(kind: Kind, change: (message: Extract<ChatMessage, { kind: Kind }>) => object) {
+function editing<Kind extends ChatMessage['kind']>(
+  kind: Kind,
+  change: (message: Extract<ChatMessage, { kind: Kind }>) => object,
+) {
   return (letter: Letter): Letter =>
-    (letter.message.kind === kind ? { ...letter, message: { ...letter.message, ...change(letter.message as never) } } : letter);
+    letter.message.kind === kind
+      ? { ...letter, message: { ...letter.message, ...change(letter.message as never) } }
+      : letter;
 }
 
 describe.each(chatModes)('mode %s', (mode) => {
@@ -32,7 +39,10 @@ describe.each(chatModes)('mode %s', (mode) => {
     room.send(0, 'an early whisper');
     for (const text of [long, '']) room.flow().send(1, text);
     room.flow();
-    expect([0, 1].map((who) => room.look(who)!.summary)).toMatchObject([{ mode, unsent: 0 }, { mode, unsent: 0 }]);
+    expect([0, 1].map((who) => room.look(who)!.summary)).toMatchObject([
+      { mode, unsent: 0 },
+      { mode, unsent: 0 },
+    ]);
     expect([room.read(0), room.read(1), room.read(0)]).toEqual([[long, ''], ['an early whisper'], []]);
     expect(holds(room.answers, 'whisper')).toBe(false);
     expect(holds(room.heard, 'whisper')).toBe(mode === 'none');
@@ -41,7 +51,8 @@ describe.each(chatModes)('mode %s', (mode) => {
     room.flow();
     for (const who of [0, 1]) {
       expect(room.traces(who)).toEqual([]);
-      for (const text of ['whisper', room.chat, room.keys[1 - who]!]) expect(holds(room.vaults[who]!.entries(), text)).toBe(false);
+      for (const text of ['whisper', room.chat, room.keys[1 - who]!])
+        expect(holds(room.vaults[who]!.entries(), text)).toBe(false);
     }
     expect(room.refusals).toEqual([]);
   });
@@ -57,7 +68,19 @@ describe.each(chatModes)('mode %s', (mode) => {
   });
 });
 
-const stepKinds = ['send', 'deliver', 'deliver', 'deliver', 'deliver', 'drop', 'replay', 'restart', 'timers', 'full', 'read'] as const;
+const stepKinds = [
+  'send',
+  'deliver',
+  'deliver',
+  'deliver',
+  'deliver',
+  'drop',
+  'replay',
+  'restart',
+  'timers',
+  'full',
+  'read',
+] as const;
 const storms = array(tuple(constantFrom(...stepKinds), nat(2), nat(1_000)), { minLength: 80, maxLength: 160 });
 
 function endure(room: Room, steps: readonly (readonly [(typeof stepKinds)[number], number, number])[]) {
@@ -79,16 +102,21 @@ function endure(room: Room, steps: readonly (readonly [(typeof stepKinds)[number
 
 describe('delivery', () => {
   test('through loss, reordering, replays, restarts and full disks, all is read once and in order, each under its own key', () => {
-    assert(property(storms, constantFrom('ratchet', 'none'), (steps, mode) => {
-      const room = new Room(3, mode).start();
-      const { sent, read } = endure(room, steps);
-      for (const [who, texts] of read.entries()) {
-        texts.push(...room.read(who, texts.length));
-        expect(sent.map((_, author) => texts.filter((text) => text.startsWith(`${author}`)))).toEqual(sent.with(who, []));
-        expect(room.waits[who]!.size).toBe(0);
-      }
-      expect(new Set(room.seals.map(([key]) => key)).size).toBe(room.seals.length);
-    }), { numRuns: 15, endOnFailure: true });
+    assert(
+      property(storms, constantFrom('ratchet', 'none'), (steps, mode) => {
+        const room = new Room(3, mode).start();
+        const { sent, read } = endure(room, steps);
+        for (const [who, texts] of read.entries()) {
+          texts.push(...room.read(who, texts.length));
+          expect(sent.map((_, author) => texts.filter((text) => text.startsWith(`${author}`)))).toEqual(
+            sent.with(who, []),
+          );
+          expect(room.waits[who]!.size).toBe(0);
+        }
+        expect(new Set(room.seals.map(([key]) => key)).size).toBe(room.seals.length);
+      }),
+      { numRuns: 15, endOnFailure: true },
+    );
   });
 
   test('a backlog goes out a window at a time, and is read in order when it arrives backwards', () => {
@@ -124,7 +152,9 @@ test('chats of a later format are refused and left as they are', () => {
   const room = new Room(2).start().flow();
   const vault = room.vaults[0]!;
   expect(vault.get(formatHandle)).toBe(format);
-  const later = vault.entries('disk').map((entry) => (entry.handle === formatHandle ? { ...entry, value: format + 1 } : entry));
+  const later = vault
+    .entries('disk')
+    .map((entry) => (entry.handle === formatHandle ? { ...entry, value: format + 1 } : entry));
   vault.load(later);
   room.restart(0);
   room.send(1, 'hello');
@@ -149,14 +179,21 @@ describe('limits', () => {
       for (let count = 0; count < windowSize; count += 1) ({ keys } = sealText(vault, keys, 1, zeros(1)));
       return sealText(vault, keys, 1, zeros(1));
     });
-    room.deliver({ from: 0, to: 1, message: { kind: 'ChatText', chat: room.chat, number: 1, acknowledged: 0, envelope } });
+    room.deliver({
+      from: 0,
+      to: 1,
+      message: { kind: 'ChatText', chat: room.chat, number: 1, acknowledged: 0, envelope },
+    });
     expect(room.refusals).toEqual(['beyondWindow']);
   });
 
   test('invitations that never open leave the owner room for a chat', () => {
     const room = new Room(5, 'ratchet', { chatsMax: 4 });
     for (const from of [1, 2, 3, 4]) {
-      room.act(from, startChat.call({ mode: 'ratchet', members: [from, 0].map((who) => ({ key: room.keys[who]!, address: null })) }));
+      room.act(
+        from,
+        startChat.call({ mode: 'ratchet', members: [from, 0].map((who) => ({ key: room.keys[who]!, address: null })) }),
+      );
       room.deliver({ ...room.queue.pop()!, to: 0 });
     }
     expect([room.start().look(0)?.summary?.founded, room.refusals]).toEqual([true, ['tooManyChats']]);
@@ -181,29 +218,37 @@ describe('limits', () => {
 describe('bad input', () => {
   test('no message of a member, at any moment, breaks the chat of the others', () => {
     const steps = array(tuple(nat(3), nat(1), nat(1_000), nat(3)), { minLength: 20, maxLength: 40 });
-    assert(property(steps, constantFrom('ratchet', 'symmetric', 'none'), (moves, mode) => {
-      const room = new Room(3, mode).start();
-      room.send(0, 'from the founder');
-      const { chat } = room;
-      const notices = (member: number): ChatMessage[] => [
-        { kind: 'ChatAskMember', chat, member }, { kind: 'ChatMemberGone', chat, member, reason: 'lost' },
-        { kind: 'ChatGone', chat, reason: 'notJoined' }, { kind: 'ChatClose', chat },
-      ];
-      for (const [delivered, to, pick, number] of moves) {
-        for (const letter of room.queue.splice(0, delivered)) room.deliver(letter);
-        const letters = [...room.heard, ...notices(number).map((message) => ({ message }))];
-        const { message, ...rest } = letters[pick % letters.length]!;
-        room.deliver({ ...rest, from: 2, to, message: 'number' in message ? { ...message, number } : message });
-      }
-      room.settle().send(1, 'from a member');
-      const countFrom = (who: number, author: number): number => room.look(who)!.messages.filter(({ from }) => from === author).length;
-      expect([room.flow().read(0).at(-1), countFrom(0, 1), countFrom(1, 0)]).toEqual(['from a member', 1, 1]);
-    }), { numRuns: 15, endOnFailure: true });
+    assert(
+      property(steps, constantFrom('ratchet', 'symmetric', 'none'), (moves, mode) => {
+        const room = new Room(3, mode).start();
+        room.send(0, 'from the founder');
+        const { chat } = room;
+        const notices = (member: number): ChatMessage[] => [
+          { kind: 'ChatAskMember', chat, member },
+          { kind: 'ChatMemberGone', chat, member, reason: 'lost' },
+          { kind: 'ChatGone', chat, reason: 'notJoined' },
+          { kind: 'ChatClose', chat },
+        ];
+        for (const [delivered, to, pick, number] of moves) {
+          for (const letter of room.queue.splice(0, delivered)) room.deliver(letter);
+          const letters = [...room.heard, ...notices(number).map((message) => ({ message }))];
+          const { message, ...rest } = letters[pick % letters.length]!;
+          room.deliver({ ...rest, from: 2, to, message: 'number' in message ? { ...message, number } : message });
+        }
+        room.settle().send(1, 'from a member');
+        const countFrom = (who: number, author: number): number =>
+          room.look(who)!.messages.filter(({ from }) => from === author).length;
+        expect([room.flow().read(0).at(-1), countFrom(0, 1), countFrom(1, 0)]).toEqual(['from a member', 1, 1]);
+      }),
+      { numRuns: 15, endOnFailure: true },
+    );
   });
 
   test("a member that is invited first cannot take the chat's id for one of its own", () => {
     const room = new Room(3).start();
-    room.deliver(editing('ChatInvite', ({ members }) => ({ members: members.slice(1) }))({ ...room.queue[1]!, from: 1 }));
+    room.deliver(
+      editing('ChatInvite', ({ members }) => ({ members: members.slice(1) }))({ ...room.queue[1]!, from: 1 }),
+    );
     expect([statesAt(room.settle(), 2), room.refusals]).toEqual([['joined', 'joined'], ['badMembers']]);
   });
 
@@ -212,11 +257,16 @@ describe('bad input', () => {
     weak.modes[2] = 'ratchet';
     strong.modes[0] = 'ratchet';
     weak.start().settle();
-    expect([0, 1, 2].map((who) => statesAt(weak, who))).toEqual([['joined', 'refused'], ['joined', 'refused'], undefined]);
+    expect([0, 1, 2].map((who) => statesAt(weak, who))).toEqual([
+      ['joined', 'refused'],
+      ['joined', 'refused'],
+      undefined,
+    ]);
     expect(strong.start().flow().look(1)!.summary!.mode).toBe('ratchet');
   });
 
-  const prekeysWith = (change: object) => editing('ChatPrekeys', ({ prekeys }) => ({ prekeys: { ...prekeys, ...change } }));
+  const prekeysWith = (change: object) =>
+    editing('ChatPrekeys', ({ prekeys }) => ({ prekeys: { ...prekeys, ...change } }));
   const [strangeKey, stranger] = [primitivesNode.publicKey(zeros(32)), { key: 'f'.repeat(64), address: null }];
 
   test.each([
@@ -244,21 +294,29 @@ describe('bad input', () => {
     expect([room.refusals, room.look(1)]).toEqual([['badOpening'], undefined]);
   });
 
-  test.each(['ratchet', 'symmetric', 'rsa'] as const)('%s refuses forged, reflected and plain texts, and goes on', (mode) => {
-    const room = new Room(3, mode).start(2).flow();
-    room.send(0, 'true');
-    const letter = room.queue[0]!;
-    const message = letter.message as ChatText;
-    const plain = { kind: 'ChatPlainText', nonce: zeros(12) };
-    for (const change of [{ number: 2 }, { envelope: { nonce: zeros(12), sealed: [zeros(20)] } }, { number: 99 }, plain]) {
-      room.deliver({ ...letter, message: { ...message, ...change } as ChatMessage, content: zeros(4) });
-    }
-    room.deliver({ from: 1, to: 0, message });
-    room.deliver({ from: 1, to: 0, message: { kind: 'ChatMemberGone', chat: room.chat, member: 1, reason: 'left' } });
-    room.deliver({ from: 2, to: 1, message: { kind: 'ChatClose', chat: room.chat } });
-    expect(room.refusals).toEqual(['badText', 'badText', 'beyondWindow', 'wrongMode', 'badText', 'badMembers']);
-    expect(room.flow().read(1)).toEqual(['true']);
-  });
+  test.each(['ratchet', 'symmetric', 'rsa'] as const)(
+    '%s refuses forged, reflected and plain texts, and goes on',
+    (mode) => {
+      const room = new Room(3, mode).start(2).flow();
+      room.send(0, 'true');
+      const letter = room.queue[0]!;
+      const message = letter.message as ChatText;
+      const plain = { kind: 'ChatPlainText', nonce: zeros(12) };
+      for (const change of [
+        { number: 2 },
+        { envelope: { nonce: zeros(12), sealed: [zeros(20)] } },
+        { number: 99 },
+        plain,
+      ]) {
+        room.deliver({ ...letter, message: { ...message, ...change } as ChatMessage, content: zeros(4) });
+      }
+      room.deliver({ from: 1, to: 0, message });
+      room.deliver({ from: 1, to: 0, message: { kind: 'ChatMemberGone', chat: room.chat, member: 1, reason: 'left' } });
+      room.deliver({ from: 2, to: 1, message: { kind: 'ChatClose', chat: room.chat } });
+      expect(room.refusals).toEqual(['badText', 'badText', 'beyondWindow', 'wrongMode', 'badText', 'badMembers']);
+      expect(room.flow().read(1)).toEqual(['true']);
+    },
+  );
 });
 
 describe('closing', () => {
@@ -280,7 +338,11 @@ describe('closing', () => {
     room.send(0, 'bye');
     room.close(0);
     room.flow().restart(1);
-    expect([room.send(1, 'wait'), holds(room.vaults[1]!.entries(), 'rootKey'), room.read(1)]).toEqual([false, false, ['bye']]);
+    expect([room.send(1, 'wait'), holds(room.vaults[1]!.entries(), 'rootKey'), room.read(1)]).toEqual([
+      false,
+      false,
+      ['bye'],
+    ]);
     room.act(1, (end === 'read' ? readChats : expire).call({ chat: room.chat }));
     expect(room.traces(1)).toEqual([]);
   });
@@ -288,7 +350,10 @@ describe('closing', () => {
   test('a silent member is given up, and so is a farewell', () => {
     const room = new Room(3).start().flow();
     room.act(0, retry.call({ chat: room.chat, due: [], silent: [2] }));
-    expect([statesAt(room.flow(), 0), statesAt(room, 1)]).toEqual([['joined', 'lost'], ['joined', 'left']]);
+    expect([statesAt(room.flow(), 0), statesAt(room, 1)]).toEqual([
+      ['joined', 'lost'],
+      ['joined', 'left'],
+    ]);
     room.close(0);
     expect(room.traces(0)).toEqual([`chat-farewells/${room.chat}`]);
     room.act(0, retry.call({ chat: room.chat, due: [], silent: [1] }));
@@ -296,14 +361,17 @@ describe('closing', () => {
   });
 
   test('whenever the founder closes, no storm or replay keeps or revives the chat', () => {
-    assert(property(storms, nat(16), (steps, delivered) => {
-      const room = new Room(3).start();
-      for (let count = 0; count < delivered && room.queue.length > 0; count += 1) room.deliver(room.queue.shift()!);
-      room.close(0);
-      endure(room, steps);
-      for (const who of [0, 1, 2, 0, 1, 2]) room.read(who);
-      expect([0, 1, 2].flatMap((who) => [...room.traces(who), ...room.waits[who]!])).toEqual([]);
-    }), { numRuns: 15, endOnFailure: true });
+    assert(
+      property(storms, nat(16), (steps, delivered) => {
+        const room = new Room(3).start();
+        for (let count = 0; count < delivered && room.queue.length > 0; count += 1) room.deliver(room.queue.shift()!);
+        room.close(0);
+        endure(room, steps);
+        for (const who of [0, 1, 2, 0, 1, 2]) room.read(who);
+        expect([0, 1, 2].flatMap((who) => [...room.traces(who), ...room.waits[who]!])).toEqual([]);
+      }),
+      { numRuns: 15, endOnFailure: true },
+    );
   });
 });
 
@@ -314,8 +382,17 @@ test.each([
   const room = new Room(2, mode).start();
   const say = (...texts: string[]) => texts.map((text) => room.flow().send(Number(text[0]), text));
   say('0 says 0', '1 says 1', '0 says 1');
-  const stolen = new Map(room.flow().vaults[0]!.entries().map(({ handle, value }) => [handle, value]));
+  const stolen = new Map(
+    room
+      .flow()
+      .vaults[0]!.entries()
+      .map(({ handle, value }) => [handle, value]),
+  );
   say('0 says 2', '1 says 2', '0 says 3', '1 says 3');
   const heard = room.heard.map(({ from, to, message }) => ({ from: `${from}`, to: `${to}`, message }));
-  expect(readWithStolen(primitivesNode, '0', stolen, heard).map(({ text }) => new TextDecoder().decode(text)).sort()).toEqual(expected);
+  expect(
+    readWithStolen(primitivesNode, '0', stolen, heard)
+      .map(({ text }) => new TextDecoder().decode(text))
+      .sort(),
+  ).toEqual(expected);
 });

@@ -5,9 +5,16 @@ import { expect, test } from 'vitest';
 import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import {
-  initiatorRatchet, ratchetDecrypt, ratchetEncrypt, responderRatchet, skipMax, skippedKeysMax, stepChain,
+  initiatorRatchet,
+  ratchetDecrypt,
+  ratchetEncrypt,
+  responderRatchet,
+  skipMax,
+  skippedKeysMax,
+  stepChain,
+  type Ratchet,
+  type RatchetMessage,
 } from '../../../../src/protocols/peers/chat/ratchet.ts';
-import type { Ratchet, RatchetMessage } from '../../../../src/protocols/peers/chat/ratchet.ts';
 import { respond } from '../../../../src/protocols/peers/chat/x3dh.ts';
 import { randomBytes } from '../../../support/random.ts';
 
@@ -32,10 +39,14 @@ function endOf(state: Ratchet) {
   };
 }
 
-const pair = () => [endOf(initiatorRatchet(shared, primitives.publicKey(prekey))), endOf(responderRatchet(shared, prekey))] as const;
+const pair = () =>
+  [endOf(initiatorRatchet(shared, primitives.publicKey(prekey))), endOf(responderRatchet(shared, prekey))] as const;
 
 test("a step of a chain gives Signal's known answers", () => {
-  const { chainKey, messageKey } = stepChain(primitives, fromHex('8ab72d6f4cc5ac0d387eaf463378ddb28edd07385b1cb01250c715982e7ad48f'));
+  const { chainKey, messageKey } = stepChain(
+    primitives,
+    fromHex('8ab72d6f4cc5ac0d387eaf463378ddb28edd07385b1cb01250c715982e7ad48f'),
+  );
   expect(toHex(chainKey)).toMatch(/^28e8f8fe.{52}d15d$/u);
   expect(toHex(messageKey)).toMatch(/^bf51e9d7.{52}5217$/u);
 });
@@ -44,8 +55,25 @@ test('X3DH derives its secret from the four agreements, in the order of the spec
   const [identityA, ephemeral, identityB, signed, oneTime] = [random(), random(), random(), random(), random()];
   const dh = (a: Uint8Array, b: Uint8Array) => primitives.agree(a, primitives.publicKey(b))!;
   const parts = [dh(identityA, signed), dh(ephemeral, identityB), dh(ephemeral, signed), dh(ephemeral, oneTime)];
-  expect(respond(primitives, identityB, { signed, oneTime }, primitives.publicKey(identityA), primitives.publicKey(ephemeral)))
-    .toEqual(hkdf(concatBytes(zeros.map(() => 0xff), ...parts), zeros, 'orrery/chat/x3dh/1', 32));
+  expect(
+    respond(
+      primitives,
+      identityB,
+      { signed, oneTime },
+      primitives.publicKey(identityA),
+      primitives.publicKey(ephemeral),
+    ),
+  ).toEqual(
+    hkdf(
+      concatBytes(
+        zeros.map(() => 0xff),
+        ...parts,
+      ),
+      zeros,
+      'orrery/chat/x3dh/1',
+      32,
+    ),
+  );
 });
 
 test('node:crypto decrypts the first message as AES-256-GCM', () => {
@@ -58,27 +86,45 @@ test('node:crypto decrypts the first message as AES-256-GCM', () => {
 });
 
 test('with loss, reordering and duplicates, each message that arrives opens exactly once', () => {
-  assert(property(array(tuple(constantFrom('write', 'read'), boolean(), nat()), { minLength: 30, maxLength: 60 }), (steps) => {
-    const [alice, bob] = pair();
-    bob.read(alice.write());
-    const sent: { message: RatchetMessage; reader: typeof bob; text: string | undefined }[] = [];
-    for (const [step, isAlice, pick] of steps) {
-      const chosen = sent[pick % sent.length];
-      if (step === 'write' || chosen === undefined) {
-        sent.push({ message: (isAlice ? alice : bob).write(`${pick}`), reader: isAlice ? bob : alice, text: `${pick}` });
-        continue;
-      }
-      expect(chosen.reader.read(chosen.message)).toBe(chosen.text);
-      chosen.text = undefined;
-    }
-  }), { numRuns: 30 });
+  assert(
+    property(
+      array(tuple(constantFrom('write', 'read'), boolean(), nat()), { minLength: 30, maxLength: 60 }),
+      (steps) => {
+        const [alice, bob] = pair();
+        bob.read(alice.write());
+        const sent: { message: RatchetMessage; reader: typeof bob; text: string | undefined }[] = [];
+        for (const [step, isAlice, pick] of steps) {
+          const chosen = sent[pick % sent.length];
+          if (step === 'write' || chosen === undefined) {
+            sent.push({
+              message: (isAlice ? alice : bob).write(`${pick}`),
+              reader: isAlice ? bob : alice,
+              text: `${pick}`,
+            });
+            continue;
+          }
+          expect(chosen.reader.read(chosen.message)).toBe(chosen.text);
+          chosen.text = undefined;
+        }
+      },
+    ),
+    { numRuns: 30 },
+  );
 });
 
 test('a change to any field, and a reflection, are refused without harm', () => {
   const [alice, bob] = pair();
   const message = alice.write();
-  const changes = [{ key: zeros }, { key: random() }, { key: random(31) }, { index: 1 }, { previous: 1 }, { nonce: random(12) }];
-  for (const change of [...changes, { sealed: random(20) }]) expect(bob.read({ ...message, ...change })).toBeUndefined();
+  const changes = [
+    { key: zeros },
+    { key: random() },
+    { key: random(31) },
+    { index: 1 },
+    { previous: 1 },
+    { nonce: random(12) },
+  ];
+  for (const change of [...changes, { sealed: random(20) }])
+    expect(bob.read({ ...message, ...change })).toBeUndefined();
   expect(alice.read(message)).toBeUndefined();
   expect(bob.read(message)).toBe('text');
 });

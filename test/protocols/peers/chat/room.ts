@@ -1,15 +1,23 @@
 /** Vaults that run the acts of chat with real cryptography, joined by a queue that a test can edit. */
-import { Vault } from '../../../../src/crypto/vault.ts';
-import type { VaultPorts } from '../../../../src/crypto/vault.ts';
+import { Vault, type VaultPorts } from '../../../../src/crypto/vault.ts';
 import { assert } from '../../../../src/kernel/assert.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import type { PrivateRef, VaultCall } from '../../../../src/kernel/vault.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
-import { chatActs, closeChat, loadChats, readChats, retry, sendText, startChat, takeMessage } from '../../../../src/protocols/peers/chat/acts.ts';
-import type { Reading, Report } from '../../../../src/protocols/peers/chat/acts.ts';
-import { chatMessages } from '../../../../src/protocols/peers/chat/messages.ts';
-import type { ChatMessage } from '../../../../src/protocols/peers/chat/messages.ts';
+import {
+  chatActs,
+  closeChat,
+  loadChats,
+  readChats,
+  retry,
+  sendText,
+  startChat,
+  takeMessage,
+  type Reading,
+  type Report,
+} from '../../../../src/protocols/peers/chat/acts.ts';
+import { chatMessages, type ChatMessage } from '../../../../src/protocols/peers/chat/messages.ts';
 import type { Mode } from '../../../../src/protocols/peers/chat/modes.ts';
 import type { ChatLimits } from '../../../../src/protocols/peers/chat/options.ts';
 import type { Settings } from '../../../../src/protocols/peers/chat/store.ts';
@@ -72,8 +80,12 @@ export class Room {
   }
 
   #post(from: number, to: number, message: ChatMessage): void {
-    assert(chatMessages.some(({ accepts }) => accepts(message)), `${message.kind} does not fit its schema`);
-    const content = message.kind === 'ChatPlainText' ? { content: this.vaults[from]!.get(message.text.private) as Uint8Array } : {};
+    assert(
+      chatMessages.some(({ accepts }) => accepts(message)),
+      `${message.kind} does not fit its schema`,
+    );
+    const content =
+      message.kind === 'ChatPlainText' ? { content: this.vaults[from]!.get(message.text.private) as Uint8Array } : {};
     for (const list of [this.queue, this.heard]) list.push({ from, to, message, ...content });
   }
 
@@ -111,8 +123,11 @@ export class Room {
 
   /** Whether the message was accepted. */
   send(who: number, words: string): boolean {
-    return this.#withPrivate(who, new TextEncoder().encode(words), (text) => this.act(who, sendText.call({ chat: this.chat, text })))
-      .length > 0;
+    return (
+      this.#withPrivate(who, new TextEncoder().encode(words), (text) =>
+        this.act(who, sendText.call({ chat: this.chat, text })),
+      ).length > 0
+    );
   }
 
   look(who: number): Reading | undefined {
@@ -121,7 +136,9 @@ export class Room {
 
   read(who: number, after?: number): string[] {
     const readings = this.act(who, readChats.call(after === undefined ? {} : { chat: this.chat, after })) as Reading[];
-    const texts = readings.flatMap(({ messages }) => messages).map(({ text }) => this.vaults[who]!.get(text.private) as Uint8Array);
+    const texts = readings
+      .flatMap(({ messages }) => messages)
+      .map(({ text }) => this.vaults[who]!.get(text.private) as Uint8Array);
     return texts.map((text) => new TextDecoder().decode(text));
   }
 
@@ -156,7 +173,8 @@ export class Room {
 
   /** The entries of a vault that are not the node's own keys or settings. */
   traces(who: number): string[] {
-    return this.vaults[who]!.entries().map(({ handle }) => handle)
+    return this.vaults[who]!.entries()
+      .map(({ handle }) => handle)
       .filter((name) => !/^(?:identity|chat-settings|chat-format|prekeys|signed)/u.test(name));
   }
 }

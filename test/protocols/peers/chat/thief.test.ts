@@ -19,8 +19,11 @@ function watched(mode: Mode, size = 2) {
   const act = room.act.bind(room);
   room.act = (who, call, sender) => {
     const reports = act(who, call, sender);
-    for (const [chat, effect] of reports.flatMap((report) => report.effects.map((each) => [report.chat, each] as const))) {
-      if (effect[0] === 'send') attempts.push(...chatThief.heard(state, primitivesNode, `${who}`, `${effect[1]}`, effect[2]));
+    for (const [chat, effect] of reports.flatMap((report) =>
+      report.effects.map((each) => [report.chat, each] as const),
+    )) {
+      if (effect[0] === 'send')
+        attempts.push(...chatThief.heard(state, primitivesNode, `${who}`, `${effect[1]}`, effect[2]));
       if (effect[0] !== 'observe') continue;
       const { from, by } = effect[2] as Record<string, number>;
       chatThief.observed(state, `${who}`, effect[1], { ...effect[2], chat, from: `${from}`, by: `${by}` });
@@ -41,7 +44,13 @@ function watched(mode: Mode, size = 2) {
     const entries = Object.fromEntries(room.vaults[0]!.entries().map(({ handle, value }) => [handle, value]));
     attempts.push(...chatThief.steal(state, primitivesNode, { victim: '0', entries, values }));
   }
-  return { room, write, say, steal, told: () => attempts.map(({ period, read }) => (read ? period.toUpperCase() : period)).join(' ') };
+  return {
+    room,
+    write,
+    say,
+    steal,
+    told: () => attempts.map(({ period, read }) => (read ? period.toUpperCase() : period)).join(' '),
+  };
 }
 
 test.each([
@@ -76,17 +85,20 @@ test('an old chain key or text is found wherever it is kept', () => {
 });
 
 test('the ratchet keeps both promises in a group, in any order of writing and delivery', () => {
-  assert(property(array(tuple(boolean(), nat()), { minLength: 30, maxLength: 50 }), nat(20), (steps, theftAt) => {
-    const { room, write, say, steal, told } = watched('ratchet', 3);
-    say(0, 1);
-    for (const [index, [writes, pick]] of steps.entries()) {
-      if (index === theftAt) steal();
-      if (writes) write(pick % 3);
-      else for (const letter of room.queue.splice(pick % (room.queue.length + 1), 4)) room.deliver(letter);
-    }
-    room.settle();
-    say(0, 1, 0, 1);
-    expect(told()).toMatch(/^earlier.*healed$/u);
-    expect(told()).not.toMatch(/EARLIER|HEALED/u);
-  }), { numRuns: 5 });
+  assert(
+    property(array(tuple(boolean(), nat()), { minLength: 30, maxLength: 50 }), nat(20), (steps, theftAt) => {
+      const { room, write, say, steal, told } = watched('ratchet', 3);
+      say(0, 1);
+      for (const [index, [writes, pick]] of steps.entries()) {
+        if (index === theftAt) steal();
+        if (writes) write(pick % 3);
+        else for (const letter of room.queue.splice(pick % (room.queue.length + 1), 4)) room.deliver(letter);
+      }
+      room.settle();
+      say(0, 1, 0, 1);
+      expect(told()).toMatch(/^earlier.*healed$/u);
+      expect(told()).not.toMatch(/EARLIER|HEALED/u);
+    }),
+    { numRuns: 5 },
+  );
 });

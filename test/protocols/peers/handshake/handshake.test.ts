@@ -4,13 +4,17 @@ import { describe, expect, test } from 'vitest';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
 import type { TaskContext } from '../../../../src/kernel/tasks.ts';
-import { sessionHandle } from '../../../../src/kernel/vault.ts';
-import type { VaultCall } from '../../../../src/kernel/vault.ts';
+import { sessionHandle, type VaultCall } from '../../../../src/kernel/vault.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import * as acts from '../../../../src/protocols/peers/handshake/acts.ts';
 import { rememberedNoncesMax } from '../../../../src/protocols/peers/handshake/compatible.ts';
 import * as identity from '../../../../src/protocols/peers/handshake/identity.ts';
-import type { HandshakeFields, HandshakeName, HandshakeStep, Settings } from '../../../../src/protocols/peers/handshake/steps.ts';
+import type {
+  HandshakeFields,
+  HandshakeName,
+  HandshakeStep,
+  Settings,
+} from '../../../../src/protocols/peers/handshake/steps.ts';
 import { lowOrderKeys } from '../../../support/low-order-keys.ts';
 
 const place = { link: 'other', session: '1' };
@@ -29,13 +33,16 @@ function peer(name: string, handshake: HandshakeName = 'XX') {
   }
   const step = (call: VaultCall) => run(call) as HandshakeStep;
   return {
-    vault, run,
+    vault,
+    run,
     key: run(identity.loadIdentity.call({})) as Uint8Array,
     initiate: (settings: Settings) => step(acts.initiate.call({ ...place, handshake, ...settings })),
-    respond: (fields: HandshakeFields, settings: Settings = {}) => step(acts.respond.call({ ...place, handshake, fields, ...settings })),
+    respond: (fields: HandshakeFields, settings: Settings = {}) =>
+      step(acts.respond.call({ ...place, handshake, fields, ...settings })),
     proceed: (fields: HandshakeFields) => step(acts.proceed.call({ ...place, fields })),
     forget: () => run(acts.forgetSession.call(place)),
-    exported: (label: string) => vault.transact((context) => acts.exportedKey(context, place.link, place.session, label)),
+    exported: (label: string) =>
+      vault.transact((context) => acts.exportedKey(context, place.link, place.session, label)),
   };
 }
 type Peer = ReturnType<typeof peer>;
@@ -46,7 +53,8 @@ const fieldsOf = (step: HandshakeStep | undefined) => step!.written!.fields;
 function connect(alice: Peer, bob: Peer, settings: Settings = {}): HandshakeStep[] {
   const steps = [alice.initiate({ peerKey: bob.key, ...settings })];
   steps.push(bob.respond(fieldsOf(steps[0])));
-  while (steps.at(-1)!.written !== null) steps.push((steps.length % 2 === 0 ? alice : bob).proceed(fieldsOf(steps.at(-1))));
+  while (steps.at(-1)!.written !== null)
+    steps.push((steps.length % 2 === 0 ? alice : bob).proceed(fieldsOf(steps.at(-1))));
   return steps;
 }
 
@@ -54,12 +62,18 @@ describe.each(['compatible', 'XX', 'XK', 'IK', 'X'] as const)('%s', (handshake) 
   test("gives both ends the other's key, one binding and a session, and leaves nothing else", () => {
     const [alice, bob] = pair(handshake);
     const steps = connect(alice, bob);
-    expect(steps.slice(1).map(({ read }) => read!.binding)).toEqual(steps.slice(0, -1).map(({ written }) => written!.binding));
+    expect(steps.slice(1).map(({ read }) => read!.binding)).toEqual(
+      steps.slice(0, -1).map(({ written }) => written!.binding),
+    );
     expect(steps.at(-1)!.finished!.binding).toEqual(steps.at(-2)!.finished!.binding);
-    expect([0, 1].map((side) => steps.findLast((_, index) => index % 2 === side)!.peerKey)).toEqual([bob.key, alice.key]);
+    expect([0, 1].map((side) => steps.findLast((_, index) => index % 2 === side)!.peerKey)).toEqual([
+      bob.key,
+      alice.key,
+    ]);
     expect(alice.exported('a')).toEqual(bob.exported('a'));
     expect(alice.exported('a')).not.toEqual(bob.exported('b'));
-    for (const { vault } of [alice, bob]) expect(vault.entries().map((entry) => entry.handle)).toEqual(['identity', handle]);
+    for (const { vault } of [alice, bob])
+      expect(vault.entries().map((entry) => entry.handle)).toEqual(['identity', handle]);
     alice.forget();
     expect(() => alice.exported('a')).toThrow('noSession');
   });
@@ -78,7 +92,9 @@ describe.each(['compatible', 'XX', 'XK', 'IK', 'X'] as const)('%s', (handshake) 
     const [alice, bob] = pair(handshake);
     const fields = fieldsOf(alice.initiate({ peerKey: bob.key }));
     for (const bad of [...lowOrderKeys, text, new Uint8Array(33).fill(9)]) {
-      expect(() => bob.respond({ ...fields, [handshake === 'compatible' ? 'key' : 'ephemeral']: bad })).toThrow('badKey');
+      expect(() => bob.respond({ ...fields, [handshake === 'compatible' ? 'key' : 'ephemeral']: bad })).toThrow(
+        'badKey',
+      );
     }
     expect(() => bob.respond({})).toThrow('malformed');
     expect(() => bob.proceed(fields)).toThrow('noHandshake');
@@ -93,20 +109,33 @@ describe.each(['compatible', 'XX', 'XK', 'IK', 'X'] as const)('%s', (handshake) 
   });
 });
 
-test.each(['compatible', 'XX', 'XK', 'IK'] as const)('%s refuses the answer of an earlier handshake, and goes on', (handshake) => {
-  const [alice, bob] = pair(handshake);
-  const earlier = connect(alice, bob);
-  expect(alice.vault.open(handle, bob.vault.seal(handle, text))).toEqual(text);
-  for (const end of [alice, bob]) end.forget();
-  const first = fieldsOf(alice.initiate({ peerKey: bob.key }));
-  expect(() => alice.proceed(fieldsOf(earlier[1]))).toThrow('notAuthentic');
-  expect(() => alice.proceed(first)).toThrow(/^(?:malformed|reflected)$/u);
-  expect(alice.proceed(fieldsOf(bob.respond(first))).finished).not.toBeNull();
-});
+test.each(['compatible', 'XX', 'XK', 'IK'] as const)(
+  '%s refuses the answer of an earlier handshake, and goes on',
+  (handshake) => {
+    const [alice, bob] = pair(handshake);
+    const earlier = connect(alice, bob);
+    expect(alice.vault.open(handle, bob.vault.seal(handle, text))).toEqual(text);
+    for (const end of [alice, bob]) end.forget();
+    const first = fieldsOf(alice.initiate({ peerKey: bob.key }));
+    expect(() => alice.proceed(fieldsOf(earlier[1]))).toThrow('notAuthentic');
+    expect(() => alice.proceed(first)).toThrow(/^(?:malformed|reflected)$/u);
+    expect(alice.proceed(fieldsOf(bob.respond(first))).finished).not.toBeNull();
+  },
+);
 
 describe('Noise', () => {
-  test.each([['XX', '00 21 25'], ['XK', '02 21 25'], ['IK', '12 24'], ['X', '12']] as const)('grades %s as %s', (handshake, grades) => {
-    expect(connect(...pair(handshake)).slice(1).map(({ read }) => `${read!.source}${read!.destination}`).join(' ')).toBe(grades);
+  test.each([
+    ['XX', '00 21 25'],
+    ['XK', '02 21 25'],
+    ['IK', '12 24'],
+    ['X', '12'],
+  ] as const)('grades %s as %s', (handshake, grades) => {
+    expect(
+      connect(...pair(handshake))
+        .slice(1)
+        .map(({ read }) => `${read!.source}${read!.destination}`)
+        .join(' '),
+    ).toBe(grades);
   });
 
   test('refuses another key than the pinned one, another prologue and another suite', () => {
@@ -130,8 +159,14 @@ describe('the deployed handshake', () => {
   test('answers a challenge with its HMAC under the digest of the shared secret', () => {
     const [alice, bob] = pair('compatible');
     const [first, second] = connect(alice, bob);
-    const shared = hash('sha256', primitives.agree(alice.vault.transact(identity.identityOf).secret, bob.key)!, 'buffer');
-    expect(toHex(fieldsOf(second).response!)).toBe(createHmac('sha256', shared).update(fieldsOf(first).challenge!).digest('hex'));
+    const shared = hash(
+      'sha256',
+      primitives.agree(alice.vault.transact(identity.identityOf).secret, bob.key)!,
+      'buffer',
+    );
+    expect(toHex(fieldsOf(second).response!)).toBe(
+      createHmac('sha256', shared).update(fieldsOf(first).challenge!).digest('hex'),
+    );
   });
 
   test('keeps its weaknesses: any responder, no proof from the initiator, one key for all sessions', () => {
@@ -173,7 +208,9 @@ describe('an identity', () => {
     const [alice, bob] = pair('XX');
     alice.vault.load([]);
     expect(() => alice.initiate({})).toThrow('noIdentity');
-    expect([alice.run(identity.loadIdentity.call({ scenarioNode: 'a' }))]).toEqual(bob.run(identity.scenarioKeys.call({ nodes: ['a'] })));
+    expect([alice.run(identity.loadIdentity.call({ scenarioNode: 'a' }))]).toEqual(
+      bob.run(identity.scenarioKeys.call({ nodes: ['a'] })),
+    );
     expect(() => alice.run(identity.loadIdentity.call({}))).toThrow('scenarioIdentity');
   });
 });

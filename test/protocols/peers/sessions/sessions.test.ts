@@ -7,7 +7,13 @@ import { addressOf } from '../../../../src/protocols/peers/sessions/contacts.ts'
 import { sessionInvariants, sessionPhrases } from '../../../../src/protocols/peers/sessions/invariants.ts';
 import { fieldsOf } from '../../../../src/protocols/peers/sessions/messages.ts';
 import { sessionOptionsOf, sessionsSection } from '../../../../src/protocols/peers/sessions/options.ts';
-import { expiryOf, firstOfLargestGroup, isLoopback, takeToken, withExpiry } from '../../../../src/protocols/peers/sessions/rules.ts';
+import {
+  expiryOf,
+  firstOfLargestGroup,
+  isLoopback,
+  takeToken,
+  withExpiry,
+} from '../../../../src/protocols/peers/sessions/rules.ts';
 import { observed } from '../../../support/observations.ts';
 import { decodeSection } from '../../../support/simulate.ts';
 
@@ -22,7 +28,17 @@ test('a bucket gives its burst, loses no fraction of a token, and saves up no mo
 });
 
 test('a table drops what has expired, and when full what expires first', () => {
-  const table = withExpiry([{ name: 'a', until: 5 }, { name: 'b', until: 90 }, { name: 'c', until: 20 }], 'd', 15, 10, 2);
+  const table = withExpiry(
+    [
+      { name: 'a', until: 5 },
+      { name: 'b', until: 90 },
+      { name: 'c', until: 20 },
+    ],
+    'd',
+    15,
+    10,
+    2,
+  );
   expect(['a', 'b', 'c', 'd'].map((name) => expiryOf(table, name))).toEqual([0, 90, 0, 15]);
 });
 
@@ -41,7 +57,12 @@ const optionsOf = (words: object) =>
 
 describe('options', () => {
   test('are safe by default', () => {
-    expect(optionsOf({})).toMatchObject({ handshake: 'hardened', pinned: true, strangers: 'ask', limits: { connections: 100 } });
+    expect(optionsOf({})).toMatchObject({
+      handshake: 'hardened',
+      pinned: true,
+      strangers: 'ask',
+      limits: { connections: 100 },
+    });
   });
 
   test.each([
@@ -59,7 +80,10 @@ const started = (node: string): Seen => [node, 'peer-started', { key: `key of ${
 const load = (connections: number): Seen => ['a', 'peer-load', { connections, caps: { connections: 2 } }];
 const ban = (what: string, name: string): Seen => ['a', 'ban-imposed', { what, name, reason: 'test' }];
 const probe = (number: number): Seen => ['a', 'probe-received', { peer: 'b', session: 's', number }];
-const answers: Seen[] = [['a', 'probe-answered', { peer: 'b' }], ['b', 'probe-answered', { peer: 'a' }]];
+const answers: Seen[] = [
+  ['a', 'probe-answered', { peer: 'b' }],
+  ['b', 'probe-answered', { peer: 'a' }],
+];
 const survivors: Seen[] = [started('a'), started('b'), started('c'), ['c', 'world-killed']];
 const ended: Seen = ['', 'world-run-ended'];
 
@@ -79,5 +103,8 @@ test.each<[string, boolean, Seen[]]>([
 ])('"… %s" holds: %s', (words, holds, seen) => {
   const property = [...sessionInvariants, ...sessionPhrases].find(({ name }) => name.endsWith(words))!;
   const state = property.start();
-  expect(seen.map((one, index) => property.observe(state, observed(index, ...one))).at(-1)).toMatchObject({ applies: true, holds });
+  expect(seen.map((one, index) => property.observe(state, observed(index, ...one))).at(-1)).toMatchObject({
+    applies: true,
+    holds,
+  });
 });

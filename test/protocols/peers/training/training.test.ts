@@ -2,13 +2,16 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { CurvePoint } from '../../../../src/actors/peers/work/state.ts';
 import type { BlobRef } from '../../../../src/kernel/blobs.ts';
-import { decode, encode } from '../../../../src/kernel/codec.ts';
-import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { startBackend } from '../../../../src/ml/backend.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import {
-  bundlesAreAuthentic, onlyAuthorized, pausesHold, requestsEndOnce, roundsOnlyGrow,
+  bundlesAreAuthentic,
+  onlyAuthorized,
+  pausesHold,
+  requestsEndOnce,
+  roundsOnlyGrow,
 } from '../../../../src/protocols/peers/training/invariants.ts';
 import { signPacket, verifyPacket } from '../../../../src/protocols/peers/ueps/acts.ts';
 import { observed } from '../../../support/observations.ts';
@@ -16,7 +19,10 @@ import { session, WorkNetwork } from '../../../support/work-network.ts';
 
 beforeAll(() => startBackend());
 
-const rows = Array.from({ length: 100 }, (_, row) => `${row % 2 === 0 ? 'cat' : 'dog'},${10 * (row % 2) + (row % 7)},${row % 5}`);
+const rows = Array.from(
+  { length: 100 },
+  (_, row) => `${row % 2 === 0 ? 'cat' : 'dog'},${10 * (row % 2) + (row % 7)},${row % 5}`,
+);
 const table = new TextEncoder().encode(['pet,weight,age', ...rows].join('\n'));
 
 function started(workers: readonly string[], rounds: number): WorkNetwork {
@@ -31,19 +37,29 @@ function statusAfter(network: WorkNetwork, seconds: number): ValueMap & { curve:
   return network.ask('ann', 'training.status') as never;
 }
 
-const modelOf = (network: WorkNetwork) => readSafetensors(network.blobs.read(network.ask('ann', 'model.get')['safetensors'] as BlobRef));
-const weightsOf = (network: WorkNetwork): number[] => modelOf(network).tensors.flatMap(({ values }) => Array.from(values));
+const modelOf = (network: WorkNetwork) =>
+  readSafetensors(network.blobs.read(network.ask('ann', 'model.get')['safetensors'] as BlobRef));
+const weightsOf = (network: WorkNetwork): number[] =>
+  modelOf(network).tensors.flatMap(({ values }) => Array.from(values));
 
 test('two nodes learn the built-in digits from a shard of two bundles', () => {
   const network = new WorkNetwork('ann', ['bob']);
-  expect(network.ask('ann', 'dataset.distribute', { samples: 1_400 }))
-    .toMatchObject({ samples: 1_400, features: 784, classes: 10, shards: [{ peer: 'bob', samples: 700, delivered: true }] });
+  expect(network.ask('ann', 'dataset.distribute', { samples: 1_400 })).toMatchObject({
+    samples: 1_400,
+    features: 784,
+    classes: 10,
+    shards: [{ peer: 'bob', samples: 700, delivered: true }],
+  });
   network.ask('ann', 'training.start');
   const { curve, phase } = statusAfter(network, 5);
   expect([phase, curve.length]).toEqual(['finished', 11]);
   expect(curve[0]!.accuracy).toBeLessThan(0.2);
   expect(curve[10]!.accuracy).toBeGreaterThan(0.8);
-  expect(network.ask('bob', 'work.status')).toMatchObject({ rounds: 10, samples: 7_000, bundles: [{}, { name: 'shard-1' }] });
+  expect(network.ask('bob', 'work.status')).toMatchObject({
+    rounds: 10,
+    samples: 7_000,
+    bundles: [{}, { name: 'shard-1' }],
+  });
   expect(network.ask('bob', 'model.get')).toMatchObject({ round: 9, parameters: 7_850 });
   expect(() => network.ask('ann', 'training.start', { hidden: 512 })).toThrow('lower `hidden`');
 });
@@ -51,14 +67,20 @@ test('two nodes learn the built-in digits from a shard of two bundles', () => {
 test('the model of a table names its classes and features', () => {
   const network = started(['bob'], 5);
   expect(statusAfter(network, 1).curve.at(-1)).toMatchObject({ round: 5, accuracy: 1, updates: 2 });
-  expect(JSON.parse(modelOf(network).metadata['data']!))
-    .toMatchObject({ classes: ['cat', 'dog'], features: [{ column: 'weight' }, { column: 'age' }] });
+  expect(JSON.parse(modelOf(network).metadata['data']!)).toMatchObject({
+    classes: ['cat', 'dog'],
+    features: [{ column: 'weight' }, { column: 'age' }],
+  });
 });
 
 test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s makes a class of its own', (label) => {
   const network = new WorkNetwork('ann', ['bob']);
-  const csv = network.blobs.write(new TextEncoder().encode(['pet,weight,age', ...rows, `${label},1,2`, `${label},2,3`].join('\n')));
-  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet' })['notes']).toContainEqual(expect.stringContaining(`"${label}"`));
+  const csv = network.blobs.write(
+    new TextEncoder().encode(['pet,weight,age', ...rows, `${label},1,2`, `${label},2,3`].join('\n')),
+  );
+  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet' })['notes']).toContainEqual(
+    expect.stringContaining(`"${label}"`),
+  );
 });
 
 test('the nearest willing peers become workers', () => {
@@ -66,9 +88,12 @@ test('the nearest willing peers become workers', () => {
   Object.assign(network.latencyMs, { slow: 300, next: 20 });
   network.ask('ann', 'peers.locate', { peer: 'far', km: 9_000 });
   network.ask('idle', 'work.stop');
-  expect(() => network.ask('ann', 'dataset.distribute', { peers: ['friend', 'idle'] })).toThrow(/work\.authorize.*its work is stopped/u);
-  expect(network.ask('ann', 'dataset.distribute', { workers: 2, samples: 40 }))
-    .toMatchObject({ shards: [{ peer: 'near' }, { peer: 'next' }] });
+  expect(() => network.ask('ann', 'dataset.distribute', { peers: ['friend', 'idle'] })).toThrow(
+    /work\.authorize.*its work is stopped/u,
+  );
+  expect(network.ask('ann', 'dataset.distribute', { workers: 2, samples: 40 })).toMatchObject({
+    shards: [{ peer: 'near' }, { peer: 'next' }],
+  });
 });
 
 test('restarts, a lost shard, a pause, a full disk and a stop change neither the model nor the curve', () => {
@@ -78,7 +103,9 @@ test('restarts, a lost shard, a pause, a full disk and a stop change neither the
     (network) => network.start('ann'),
     (network) => network.start('bob'),
     (network) => {
-      network.disks['bob'] = Object.fromEntries(Object.entries(network.disks['bob']!).filter(([key]) => !key.startsWith('bundle')));
+      network.disks['bob'] = Object.fromEntries(
+        Object.entries(network.disks['bob']!).filter(([key]) => !key.startsWith('bundle')),
+      );
       network.start('bob');
     },
     (network) => {
@@ -132,7 +159,8 @@ test('records of a later format are refused and left as they are', () => {
   disk['training'] = { format: 2 };
   const before = { ...disk };
   network.start('ann');
-  for (const name of ['training.status', 'dataset.distribute']) expect(() => network.ask('ann', name)).toThrow('upgrade Orrery');
+  for (const name of ['training.status', 'dataset.distribute'])
+    expect(() => network.ask('ann', name)).toThrow('upgrade Orrery');
   network.run(20);
   expect([disk, network.rejected]).toEqual([before, ['laterFormat']]);
 });
@@ -149,11 +177,17 @@ test('a coordinator that has lost a shard stops and says so', () => {
   const network = started(['bob'], 5);
   delete network.disks['ann']!['shard/1'];
   network.start('ann');
-  expect(statusAfter(network, 1)).toMatchObject({ phase: 'stopped', problem: expect.stringContaining('dataset.distribute again') });
+  expect(statusAfter(network, 1)).toMatchObject({
+    phase: 'stopped',
+    problem: expect.stringContaining('dataset.distribute again'),
+  });
 });
 
 test.each([
-  ['nonFiniteUpdate', 6, Number.NaN], ['nonFiniteUpdate', 6, Infinity], ['overflowingUpdate', 6, 1e30], ['wrongSizeUpdate', 7, 0],
+  ['nonFiniteUpdate', 6, Number.NaN],
+  ['nonFiniteUpdate', 6, Infinity],
+  ['overflowingUpdate', 6, 1e30],
+  ['wrongSizeUpdate', 7, 0],
 ])('%s is left out of the mean', (fault, length, value) => {
   const network = started(['bob', 'eve'], 5);
   const update = network.blobs.write(bytesOfFloats(new Float32Array(length).fill(value)));
@@ -163,16 +197,29 @@ test.each([
 });
 
 test.each<[string, ValueMap, number?]>([
-  ['invalidPayload', { rate: Number.NaN }], ['invalidPayload', { epochs: 1e9 }], ['invalidPayload', { module: 'model.ts' }],
-  ['oversizeOrder', { inputs: 4_096, hidden: 512 }], ['oversizeOrder', { hidden: 512, epochs: 20, shardBytes: 8e6 }],
-  ['wrongWeights', { classes: 3 }], ['wrongWeights', { weights: '0'.repeat(64) }],
-  ['unknownIntent', {}, 0x21], ['invalidPayload', {}, 0x30],
+  ['invalidPayload', { rate: Number.NaN }],
+  ['invalidPayload', { epochs: 1e9 }],
+  ['invalidPayload', { module: 'model.ts' }],
+  ['oversizeOrder', { inputs: 4_096, hidden: 512 }],
+  ['oversizeOrder', { hidden: 512, epochs: 20, shardBytes: 8e6 }],
+  ['wrongWeights', { classes: 3 }],
+  ['wrongWeights', { weights: '0'.repeat(64) }],
+  ['unknownIntent', {}, 0x21],
+  ['invalidPayload', {}, 0x30],
 ])('a worker refuses an order with %s: %j', (reason, changes, intent = 0x20) => {
   const network = started(['bob'], 1);
-  network.alter = (message) => (message.kind === 'Packet' ? network.vault.transact((vault) => {
-    const order = decode(verifyPacket.run({ session, packet: message['packet'] as Uint8Array }, vault).payload) as ValueMap;
-    return { ...message, packet: signPacket.run({ session, intent, payload: encode({ ...order, ...changes }) }, vault).packet };
-  }) : message);
+  network.alter = (message) =>
+    message.kind === 'Packet'
+      ? network.vault.transact((vault) => {
+          const order = decode(
+            verifyPacket.run({ session, packet: message['packet'] as Uint8Array }, vault).payload,
+          ) as ValueMap;
+          return {
+            ...message,
+            packet: signPacket.run({ session, intent, payload: encode({ ...order, ...changes }) }, vault).packet,
+          };
+        })
+      : message;
   expect([statusAfter(network, 1)['round'], network.rejected]).toEqual([0, [reason]]);
 });
 
@@ -189,11 +236,15 @@ test('a gradient of the owner joins a round, or makes one', () => {
 
 test('mistakes of the owner are declined with their remedy', () => {
   const network = started(['bob'], 1);
-  const asking = (operation: string, input: ValueMap = {}, name = 'ann') => () => network.ask(name, operation, input);
+  const asking =
+    (operation: string, input: ValueMap = {}, name = 'ann') =>
+    () =>
+      network.ask(name, operation, input);
   const csv = network.blobs.write(table);
   expect(asking('training.start')).toThrow('training.stop');
   expect(asking('dataset.distribute')).toThrow('training.stop');
-  for (const name of ['training.start', 'model.get', 'gradient.submit']) expect(asking(name, {}, 'bob')).toThrow('dataset.distribute');
+  for (const name of ['training.start', 'model.get', 'gradient.submit'])
+    expect(asking(name, {}, 'bob')).toThrow('dataset.distribute');
   network.run(1);
   expect(asking('gradient.submit')).toThrow('give either');
   expect(asking('gradient.submit', { gradient: [Number.NaN] })).toThrow('invalid input');
@@ -202,28 +253,44 @@ test('mistakes of the owner are declined with their remedy', () => {
   expect(asking('gradient.submit', { safetensors: csv })).toThrow('header');
   expect(asking('dataset.distribute', { csv, label: 'pett' })).toThrow('pett');
   expect(asking('dataset.distribute', { csv: { ...csv, bytes: 9e6 } })).toThrow('the limit is 8388608');
-  expect(asking('dataset.distribute', { csv: network.blobs.write(Uint8Array.of(0x1f, 0x8b)) })).toThrow('unpack it first');
+  expect(asking('dataset.distribute', { csv: network.blobs.write(Uint8Array.of(0x1f, 0x8b)) })).toThrow(
+    'unpack it first',
+  );
   expect(asking('dataset.distribute', { csv })).toThrow('with `label`');
   expect(asking('dataset.distribute', { ignore: ['age'] })).toThrow('`ignore` applies only with `csv`');
   expect(asking('dataset.distribute', { csv, label: 'pet', ignore: ['age'] })()).toMatchObject({ features: 1 });
   asking('training.start', { rate: 1_000, fresh: true })();
-  expect(statusAfter(network, 1)).toMatchObject({ phase: 'stopped', problem: expect.stringContaining('lower the learning rate') });
+  expect(statusAfter(network, 1)).toMatchObject({
+    phase: 'stopped',
+    problem: expect.stringContaining('lower the learning rate'),
+  });
 });
 
 const invariants = { bundlesAreAuthentic, onlyAuthorized, pausesHold, requestsEndOnce, roundsOnlyGrow };
 
 test.each<[keyof typeof invariants, ...[string, ValueMap][]]>([
   ['onlyAuthorized', ['work-authorized', { peers: ['b'] }], ['request-served', { peer: 'c' }]],
-  ['requestsEndOnce', ['request-made', { id: '1', peer: 'b' }], ['request-ended', { id: '1' }], ['request-ended', { id: '1' }]],
+  [
+    'requestsEndOnce',
+    ['request-made', { id: '1', peer: 'b' }],
+    ['request-ended', { id: '1' }],
+    ['request-ended', { id: '1' }],
+  ],
   ['requestsEndOnce', ['request-made', { id: '1', peer: 'b' }], ['request-ended', { id: '1', peer: 'c', code: 0 }]],
   ['bundlesAreAuthentic', ['bundle-sealed', { peer: 'a', root: '1' }], ['bundle-accepted', { peer: 'a', root: '2' }]],
   ['pausesHold', ['work-paused', { until: 9 }], ['work-begun', { mono: 8 }]],
   ['pausesHold', ['work-switched', { state: 'stopped' }], ['work-begun', { mono: 8 }]],
-  ['roundsOnlyGrow', ['peer-round-closed', { training: 't', round: 1 }], ['world-restored', { lost: [] }],
-    ['peer-round-closed', { training: 't', round: 1 }]],
+  [
+    'roundsOnlyGrow',
+    ['peer-round-closed', { training: 't', round: 1 }],
+    ['world-restored', { lost: [] }],
+    ['peer-round-closed', { training: 't', round: 1 }],
+  ],
 ])('%s is violated by the last observation only', (name, ...seen) => {
   const state = invariants[name].start() as never;
-  const outcomes = seen.map(([kind, data], index) => invariants[name].observe(state, observed(index, 'a', kind, data)).holds);
+  const outcomes = seen.map(
+    ([kind, data], index) => invariants[name].observe(state, observed(index, 'a', kind, data)).holds,
+  );
   expect(outcomes.indexOf(false)).toBe(seen.length - 1);
 });
 
@@ -254,7 +321,10 @@ test('a coordinator takes one sound gradient a round from each current worker, w
   const update = network.blobs.write(bytesOfFloats(new Float32Array(6).fill(Number.NaN)));
   network.alter = (message) => (message.kind === 'SubmitUpdate' ? { ...message, update } : message);
   expect(submit()).toThrow('the update is refused');
-  for (const [peer, reason] of [['bob', 'has been replaced'], ['cy', 'is not a worker of its training']] as const) {
+  for (const [peer, reason] of [
+    ['bob', 'has been replaced'],
+    ['cy', 'is not a worker of its training'],
+  ] as const) {
     network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet', peers: [peer] });
     expect(submit()).toThrow(reason);
   }

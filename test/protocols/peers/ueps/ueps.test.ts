@@ -3,8 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import { dispatch } from '../../../../src/protocols/peers/ueps/dispatcher.ts';
-import { packetDefaults, payloadBytesMax, readPacket, writePacket } from '../../../../src/protocols/peers/ueps/packet.ts';
-import type { Generation, Packet } from '../../../../src/protocols/peers/ueps/packet.ts';
+import {
+  packetDefaults,
+  payloadBytesMax,
+  readPacket,
+  writePacket,
+  type Generation,
+  type Packet,
+} from '../../../../src/protocols/peers/ueps/packet.ts';
 
 const key = Uint8Array.from({ length: 32 }, (_, index) => index);
 const hello = { ...packetDefaults, intent: 0x20, payload: new TextEncoder().encode('hello') };
@@ -15,12 +21,23 @@ const knownAnswers = {
 };
 
 type Field = number[] | 'mac';
-const header = [[1, 9], [2, 5], [3, 5], [4, 0x20], [5, 0, 0]];
+const header = [
+  [1, 9],
+  [2, 5],
+  [3, 5],
+  [4, 0x20],
+  [5, 0, 0],
+];
 
 /** A packet of any fields with a right HMAC, in the place of 'mac'. */
 function packetOf(generation: Generation, fields: Field[]) {
-  const field = ([tag, ...value]: number[]) => Uint8Array.of(tag!, ...(generation === 2 ? [0] : []), value.length, ...value);
-  const mac = primitives.mac('SHA256', key, concatBytes(...fields.filter((one) => one !== 'mac').map(field), hello.payload));
+  const field = ([tag, ...value]: number[]) =>
+    Uint8Array.of(tag!, ...(generation === 2 ? [0] : []), value.length, ...value);
+  const mac = primitives.mac(
+    'SHA256',
+    key,
+    concatBytes(...fields.filter((one) => one !== 'mac').map(field), hello.payload),
+  );
   const payload = generation === 1 ? Uint8Array.of(0xff, ...hello.payload) : field([0xff, ...hello.payload]);
   return concatBytes(...fields.map((one) => field(one === 'mac' ? [6, ...mac] : one)), payload);
 }
@@ -36,11 +53,19 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
   });
 
   const byte = fc.nat(255);
-  const packets = fc.record({ currentLayer: byte, targetLayer: byte, intent: byte, threatScore: fc.nat(65_535), payload: fc.uint8Array() });
+  const packets = fc.record({
+    currentLayer: byte,
+    targetLayer: byte,
+    intent: byte,
+    threatScore: fc.nat(65_535),
+    payload: fc.uint8Array(),
+  });
   test('reads what it wrote', () => {
-    fc.assert(fc.property(packets, (packet) => {
-      expect(read(write({ version: 9, ...packet }))).toEqual({ version: 9, ...packet });
-    }));
+    fc.assert(
+      fc.property(packets, (packet) => {
+        expect(read(write({ version: 9, ...packet }))).toEqual({ version: 9, ...packet });
+      }),
+    );
   });
 
   test('carries the largest payload and no more', () => {
@@ -51,14 +76,19 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
     expect(() => write({ ...hello, payload: new Uint8Array(payload.length + 1) })).toThrow('too large');
   });
 
-  test.each([{ intent: 256 }, { threatScore: 65_536 }, { targetLayer: -1 }, { currentLayer: 0.5 }])('does not write %j', (change) => {
-    expect(() => write({ ...hello, ...change })).toThrow('does not fit');
-  });
+  test.each([{ intent: 256 }, { threatScore: 65_536 }, { targetLayer: -1 }, { currentLayer: 0.5 }])(
+    'does not write %j',
+    (change) => {
+      expect(() => write({ ...hello, ...change })).toThrow('does not fit');
+    },
+  );
 
   test('refuses every truncation', () => {
     const bytes = write(hello);
     for (let length = 0; length < bytes.length; length += 1) {
-      expect(read(bytes.subarray(0, length))).toBe(generation === 1 && length >= bytes.length - 5 ? 'badMac' : 'truncated');
+      expect(read(bytes.subarray(0, length))).toBe(
+        generation === 1 && length >= bytes.length - 5 ? 'badMac' : 'truncated',
+      );
     }
   });
 
@@ -87,21 +117,30 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
   });
 
   test('refuses noise without throwing', () => {
-    fc.assert(fc.property(fc.uint8Array({ max: 7, size: 'medium' }), (bytes) => {
-      expect(read(concatBytes(bytes, Uint8Array.of(0xff)))).toBeTypeOf('string');
-    }));
+    fc.assert(
+      fc.property(fc.uint8Array({ max: 7, size: 'medium' }), (bytes) => {
+        expect(read(concatBytes(bytes, Uint8Array.of(0xff)))).toBeTypeOf('string');
+      }),
+    );
   });
 });
 
 describe('the dispatcher', () => {
   const handlers = Object.fromEntries(['handshake', 'compute', 'rehab', 'custom'].map((name) => [name, () => name]));
 
-  test.each([[0x01, 'handshake'], [0x20, 'compute'], [0x30, 'rehab'], [0xff, 'custom']])('routes intent %i to %s', (intent, name) => {
-    for (const threatScore of [0, 50_000]) expect(dispatch({ intent, threatScore }, handlers)).toEqual({ intent: name, result: name });
+  test.each([
+    [0x01, 'handshake'],
+    [0x20, 'compute'],
+    [0x30, 'rehab'],
+    [0xff, 'custom'],
+  ])('routes intent %i to %s', (intent, name) => {
+    for (const threatScore of [0, 50_000])
+      expect(dispatch({ intent, threatScore }, handlers)).toEqual({ intent: name, result: name });
   });
 
   test.each([50_001, 65_535])('drops a threat score of %i before it looks at the intent', (threatScore) => {
-    for (const intent of [0x20, 0x21]) expect(dispatch({ intent, threatScore }, handlers)).toEqual({ dropped: 'threatScoreExceeded' });
+    for (const intent of [0x20, 0x21])
+      expect(dispatch({ intent, threatScore }, handlers)).toEqual({ dropped: 'threatScoreExceeded' });
   });
 
   test('drops an intent that is unknown or has no handler', () => {

@@ -28,17 +28,26 @@ describe('swarm-peer', () => {
     ['ring', 'silent-sender', { lostLength: 0, silent: [expect.any(String)], invalid: [] }],
     ['butterfly', 'wrong-part-length', { lost: [expect.any(Number)], invalid: [{ reason: 'wrongPartLength' }] }],
   ])('goes on in a %s with a %s', async (topology, adversary, expected) => {
-    const { findings, ends } = await run('silent-reducer', ...cheap, `swarm.topology=${topology}`, `wrap.swarm-peer.as=${adversary}`);
+    const { findings, ends } = await run(
+      'silent-reducer',
+      ...cheap,
+      `swarm.topology=${topology}`,
+      `wrap.swarm-peer.as=${adversary}`,
+    );
     expect(ends.slice(0, 5)).toMatchObject(Array.from({ length: 5 }, () => expected));
     expect(findings).not.toContain('the swarm finished');
   });
 
   it('loses the parts of honest reducers if the slack is below the latency', async () => {
-    expect((await run('silent-reducer', ...cheap, 'swarm.slack=1ms')).findings).toContain('no part of an honest reducer is lost');
+    expect((await run('silent-reducer', ...cheap, 'swarm.slack=1ms')).findings).toContain(
+      'no part of an honest reducer is lost',
+    );
   });
 
   it('fetches no blob that is larger than a part can be', () => {
-    const limits = allReduceMessages.flatMap(({ largestBlob }) => largestBlob?.({ swarm: { allReduce: { length: 100 } } }) ?? []);
+    const limits = allReduceMessages.flatMap(
+      ({ largestBlob }) => largestBlob?.({ swarm: { allReduce: { length: 100 } } }) ?? [],
+    );
     expect(limits).toEqual([816, 816, 816, 8_192]);
   });
 });

@@ -1,14 +1,28 @@
 /** Small runs of gossip with the quadratic model. */
 import { expect } from 'vitest';
-import { runScenario } from '../../../../src/testing/run-scenario.ts';
-import type { ScenarioRun } from '../../../../src/testing/run-scenario.ts';
+import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scenario.ts';
 
 export async function gossip(section: object, more: object = {}, seed = 1): Promise<ScenarioRun> {
-  const run = await runScenario({
-    name: 'gossip', draws: 2, nodes: { 'gossip-learner': 5 }, network: { profile: 'wan' }, expect: [{ sometimes: 'round-evaluated' }],
-    'gossip-averaging': { model: 'bowl', dimensions: 40, rounds: 20, localSteps: 2, evaluateEvery: 1_000, wait: '500ms', ...section },
-    ...more,
-  }, { seed });
+  const run = await runScenario(
+    {
+      name: 'gossip',
+      draws: 2,
+      nodes: { 'gossip-learner': 5 },
+      network: { profile: 'wan' },
+      expect: [{ sometimes: 'round-evaluated' }],
+      'gossip-averaging': {
+        model: 'bowl',
+        dimensions: 40,
+        rounds: 20,
+        localSteps: 2,
+        evaluateEvery: 1_000,
+        wait: '500ms',
+        ...section,
+      },
+      ...more,
+    },
+    { seed },
+  );
   expect(run.findings).toEqual([]);
   return run;
 }

@@ -24,6 +24,7 @@ it('the module itself waits in a cycle once it stops comparing the places of pee
 });
 
 it('with equal times both peers refuse', () => {
-  expect(checkedWith(matchmaking, { ...calm, peers: 2, rules: 'equal-times' }).failed)
-    .toEqual(['without faults, every peer gets a group for every step before any timer fires']);
+  expect(checkedWith(matchmaking, { ...calm, peers: 2, rules: 'equal-times' }).failed).toEqual([
+    'without faults, every peer gets a group for every step before any timer fires',
+  ]);
 });

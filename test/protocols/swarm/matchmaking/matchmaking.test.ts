@@ -23,7 +23,10 @@ it('a step without faults takes two messages for each follower and no time, and 
   for (const outcome of network.outcomes) expect(outcome).toEqual({ type: 'formed', group });
 });
 
-it.each([[0, 3], [2, 5]])('dead peer %i costs %i s once', (dead, seconds) => {
+it.each([
+  [0, 3],
+  [2, 5],
+])('dead peer %i costs %i s once', (dead, seconds) => {
   const network = new Network(4);
   const living = network.all.filter((index) => index !== dead);
   network.run(1);
@@ -42,7 +45,8 @@ it('a leader that is not ready forms the group of the others', () => {
 it('named candidates skip a dead leader without any wait', () => {
   const network = new Network(3);
   network.isLost = ({ to }) => to === 0;
-  for (const index of [2, 1]) network.give(index, { type: 'seek', step: 1, profile: profileOf(index), candidates: [1, 2].map(nameOf) });
+  for (const index of [2, 1])
+    network.give(index, { type: 'seek', step: 1, profile: profileOf(index), candidates: [1, 2].map(nameOf) });
   network.settle();
   expect([network.now, network.groupOf(2)]).toEqual([0, [1, 2]]);
 });
@@ -65,20 +69,23 @@ it('a follower that names ever higher steps does not put off the group of the ot
 });
 
 it('the request of one Byzantine follower, for any step and at any time, does not cut the wait short or stall later steps', () => {
-  fc.assert(fc.property(fc.constantFrom(0, 1, 2, 3, Number.MAX_SAFE_INTEGER), fc.nat(5 * second - 1), (step, earlyUs) => {
-    const network = new Network(4, { rule: median });
-    network.run(1);
-    network.give(0, { type: 'message', from: nameOf(3), message: falseRequest(step) });
-    network.now += earlyUs;
-    network.seek(2, [0]);
-    network.now += 5 * second - 1;
-    network.give(0, { type: 'wake' });
-    network.run(2, [1, 2]);
-    expect(network.groupOf(0)).toEqual([0, 1, 2]);
-    network.run(3);
-    network.run(4);
-    expect(network.groupOf(0)).toEqual(network.all);
-  }), { numRuns: 40 });
+  fc.assert(
+    fc.property(fc.constantFrom(0, 1, 2, 3, Number.MAX_SAFE_INTEGER), fc.nat(5 * second - 1), (step, earlyUs) => {
+      const network = new Network(4, { rule: median });
+      network.run(1);
+      network.give(0, { type: 'message', from: nameOf(3), message: falseRequest(step) });
+      network.now += earlyUs;
+      network.seek(2, [0]);
+      network.now += 5 * second - 1;
+      network.give(0, { type: 'wake' });
+      network.run(2, [1, 2]);
+      expect(network.groupOf(0)).toEqual([0, 1, 2]);
+      network.run(3);
+      network.run(4);
+      expect(network.groupOf(0)).toEqual(network.all);
+    }),
+    { numRuns: 40 },
+  );
 });
 
 it('a peer is told that it is behind only if more peers are ahead than may be Byzantine', () => {
@@ -125,7 +132,9 @@ it('peers with another digest are told to take the state of the larger set', () 
   network.give(0, { type: 'seek', step: 1, profile: profileOf(0, 'other') });
   network.run(1, [1, 2]);
   expect(network.groupOf(1)).toEqual([1, 2]);
-  expect(network.groupOf(0)).toBe('no group for step 1: this peer is behind: take the state for step 2 from peer-01, peer-02');
+  expect(network.groupOf(0)).toBe(
+    'no group for step 1: this peer is behind: take the state for step 2 from peer-01, peer-02',
+  );
 });
 
 it('too few peers are told the calculation and who is missing', () => {
@@ -133,7 +142,7 @@ it('too few peers are told the calculation and who is missing', () => {
   network.run(7, [0, 1, 2]);
   expect(network.groupOf(1)).toBe(
     'no group for step 7: only 3 peers ready (peer-00, peer-01, peer-02), but Krum with 1 Byzantine peer among 3 updates: ' +
-    'it needs 2 · 1 + 3 = 5; nothing came from peer-03, peer-04, peer-05, peer-06 and 2 more',
+      'it needs 2 · 1 + 3 = 5; nothing came from peer-03, peer-04, peer-05, peer-06 and 2 more',
   );
   const small = new Network(3, { minGroup: 3, maxGroup: 3 });
   small.seek(1, [0]);
@@ -157,38 +166,43 @@ it('sizes that can never work are refused with the calculation', () => {
 
 it('groups keep their bounds, share no peer, and leave peers out only if all are full', () => {
   const size = fc.integer({ min: 1, max: 12 });
-  fc.assert(fc.property(size, fc.nat(6), fc.nat(40), fc.maxSafeNat(), (minGroup, more, extra, step) => {
-    const [maxGroup, ready] = [minGroup + more, Array.from({ length: minGroup + extra }, (_, index) => index)];
-    const groups = divided({ minGroup, maxGroup }, ready, step);
-    const seated = groups.flat();
-    expect(groups.length > 0 && groups.every(({ length }) => length >= minGroup && length <= maxGroup)).toBe(true);
-    expect(new Set(seated).size).toBe(seated.length);
-    expect([ready.length, groups.length * maxGroup]).toContain(seated.length);
-  }));
+  fc.assert(
+    fc.property(size, fc.nat(6), fc.nat(40), fc.maxSafeNat(), (minGroup, more, extra, step) => {
+      const [maxGroup, ready] = [minGroup + more, Array.from({ length: minGroup + extra }, (_, index) => index)];
+      const groups = divided({ minGroup, maxGroup }, ready, step);
+      const seated = groups.flat();
+      expect(groups.length > 0 && groups.every(({ length }) => length >= minGroup && length <= maxGroup)).toBe(true);
+      expect(new Set(seated).size).toBe(seated.length);
+      expect([ready.length, groups.length * maxGroup]).toContain(seated.length);
+    }),
+  );
 });
 
 it('after any losses, restarts and partitions, all peers are in one group again', () => {
   const peers = fc.subarray([0, 1, 2, 3, 4]);
   const trouble = fc.record({ side: peers, ready: peers, restarted: peers, lost: fc.uniqueArray(fc.nat(30)) });
-  fc.assert(fc.property(fc.array(trouble, { maxLength: 4 }), (troubles) => {
-    const network = new Network(5);
-    let step = 0;
-    for (const { side, ready, restarted, lost } of troubles) {
-      let count = 0;
-      network.isLost = ({ from, to }) => side.includes(from) !== side.includes(to) || lost.includes((count += 1));
-      network.seek((step += 1), ready);
-      network.deliver();
-      for (const index of restarted) network.restart(index);
-      network.settle();
-      for (const index of ready) expect(restarted.includes(index) || network.outcomes[index] !== null).toBe(true);
-    }
-    network.isLost = () => false;
-    for (let healed = 0; healed < 4; healed += 1) {
-      network.now += 5 * second;
-      network.run((step += 1));
-    }
-    for (const index of network.all) expect(network.groupOf(index)).toEqual(network.all);
-  }), { numRuns: 150 });
+  fc.assert(
+    fc.property(fc.array(trouble, { maxLength: 4 }), (troubles) => {
+      const network = new Network(5);
+      let step = 0;
+      for (const { side, ready, restarted, lost } of troubles) {
+        let count = 0;
+        network.isLost = ({ from, to }) => side.includes(from) !== side.includes(to) || lost.includes((count += 1));
+        network.seek((step += 1), ready);
+        network.deliver();
+        for (const index of restarted) network.restart(index);
+        network.settle();
+        for (const index of ready) expect(restarted.includes(index) || network.outcomes[index] !== null).toBe(true);
+      }
+      network.isLost = () => false;
+      for (let healed = 0; healed < 4; healed += 1) {
+        network.now += 5 * second;
+        network.run((step += 1));
+      }
+      for (const index of network.all) expect(network.groupOf(index)).toEqual(network.all);
+    }),
+    { numRuns: 150 },
+  );
 });
 
 it('answers that break the rules are counted, and the search goes on', () => {
@@ -202,7 +216,11 @@ it('answers that break the rules are counted, and the search goes on', () => {
   }
   network.give(1, { type: 'message', from, message: { kind: 'GroupRedirected', ticket, leader: nameOf(2) } });
   network.give(1, { type: 'message', from: 'other-00', message: { kind: 'GroupOffered' } });
-  expect(network.rejected).toEqual([...Array<string>(4).fill('groupInvalid'), 'groupRedirectionInvalid', 'groupPeerUnknown']);
+  expect(network.rejected).toEqual([
+    ...Array<string>(4).fill('groupInvalid'),
+    'groupRedirectionInvalid',
+    'groupPeerUnknown',
+  ]);
   network.run(1, [0, 2]);
   expect(network.groupOf(1)).toEqual([0, 1, 2]);
 });

@@ -1,15 +1,27 @@
 /** Peers with only matchmaking, on ordered links with a clock. Every message has to pass its schema. */
 import { assert } from '../../../../src/kernel/assert.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import { startMatchmaking, stepMatchmaking, wakeAt } from '../../../../src/protocols/swarm/matchmaking/matchmaking.ts';
-import type { MatchmakingInput } from '../../../../src/protocols/swarm/matchmaking/matchmaking.ts';
-import { matchmakingMessages } from '../../../../src/protocols/swarm/matchmaking/messages.ts';
-import type { MatchmakingMessage } from '../../../../src/protocols/swarm/matchmaking/messages.ts';
-import type { Matchmaking, MatchmakingOutcome, MatchmakingSetup } from '../../../../src/protocols/swarm/matchmaking/state.ts';
+import {
+  startMatchmaking,
+  stepMatchmaking,
+  wakeAt,
+  type MatchmakingInput,
+} from '../../../../src/protocols/swarm/matchmaking/matchmaking.ts';
+import { matchmakingMessages, type MatchmakingMessage } from '../../../../src/protocols/swarm/matchmaking/messages.ts';
+import type {
+  Matchmaking,
+  MatchmakingOutcome,
+  MatchmakingSetup,
+} from '../../../../src/protocols/swarm/matchmaking/state.ts';
 
 export const second = 1_000_000;
 export const nameOf = (index: number): string => makeNodeId('peer', index);
-export const profileOf = (index: number, digest = 'same') => ({ bitsPerSecond: 1_000 * index, speed: index, samples: 10 + index, digest });
+export const profileOf = (index: number, digest = 'same') => ({
+  bitsPerSecond: 1_000 * index,
+  speed: index,
+  samples: 10 + index,
+  digest,
+});
 
 type Frame = { readonly from: number; readonly to: number; readonly message: MatchmakingMessage };
 
@@ -27,8 +39,16 @@ export class Network {
   constructor(count: number, options: Partial<MatchmakingSetup> = {}) {
     this.all = Array.from({ length: count }, (_, index) => index);
     const peers = this.all.map(nameOf);
-    this.#setups = peers.map((self) =>
-      ({ self, incarnation: 0, peers, minGroup: 2, maxGroup: 64, groupWait: 5 * second, requestTimeout: second, ...options }));
+    this.#setups = peers.map((self) => ({
+      self,
+      incarnation: 0,
+      peers,
+      minGroup: 2,
+      maxGroup: 64,
+      groupWait: 5 * second,
+      requestTimeout: second,
+      ...options,
+    }));
     this.#states = this.#setups.map(startMatchmaking);
   }
 
@@ -39,9 +59,16 @@ export class Network {
     for (const command of commands) {
       if (command.type === 'reject') this.rejected.push(command.reason);
       if (command.type !== 'send') continue;
-      assert(matchmakingMessages.some(({ accepts }) => accepts(command.message)), 'a message fails its schema');
+      assert(
+        matchmakingMessages.some(({ accepts }) => accepts(command.message)),
+        'a message fails its schema',
+      );
       this.sent.push(command.message.kind);
-      this.#frames.push({ from: index, to: Number(command.to.slice(5)), message: command.message as MatchmakingMessage });
+      this.#frames.push({
+        from: index,
+        to: Number(command.to.slice(5)),
+        message: command.message as MatchmakingMessage,
+      });
     }
   }
 
@@ -52,7 +79,8 @@ export class Network {
 
   deliver(): void {
     for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) {
-      if (!this.isLost(frame)) this.give(frame.to, { type: 'message', from: nameOf(frame.from), message: frame.message });
+      if (!this.isLost(frame))
+        this.give(frame.to, { type: 'message', from: nameOf(frame.from), message: frame.message });
     }
   }
 

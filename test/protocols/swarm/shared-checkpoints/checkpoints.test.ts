@@ -1,24 +1,30 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { blobBytesIn } from '../../../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
-import { decode, encode } from '../../../../src/kernel/codec.ts';
-import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { blobBytesIn, type BlobRef } from '../../../../src/kernel/blobs.ts';
+import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { deviceFailed } from '../../../../src/kernel/tasks.ts';
-import { checkpointMessages, holdersMax, keptMax, manifestBytesMax } from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
-import type { CheckpointMessage, CheckpointShareGiven } from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
+import {
+  checkpointMessages,
+  holdersMax,
+  keptMax,
+  manifestBytesMax,
+  type CheckpointMessage,
+  type CheckpointShareGiven,
+} from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
 import { sharedCheckpointsProtocol } from '../../../../src/protocols/swarm/shared-checkpoints/protocol.ts';
 import { neededOf, quorumOf, thirdOf } from '../../../../src/protocols/swarm/shared-checkpoints/rules.ts';
-import { cutTask, joinTask } from '../../../../src/protocols/swarm/shared-checkpoints/tasks.ts';
-import type { Cut } from '../../../../src/protocols/swarm/shared-checkpoints/tasks.ts';
+import { cutTask, joinTask, type Cut } from '../../../../src/protocols/swarm/shared-checkpoints/tasks.ts';
 import { messagesOf } from '../../../../src/testing/message-arbitrary.ts';
-import { idOf, Peers } from './peers.ts';
-import type { Command } from './peers.ts';
+import { idOf, Peers, type Command } from './peers.ts';
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 const taken = (peers: Peers, step: number) => ({ type: 'taken', step, state: peers.stateAt(step) });
-const isA = (command: Command, kind: CheckpointMessage['kind']): boolean => command.type === 'send' && command.message.kind === kind;
-const silencing = (silent: readonly number[]): Peers['alter'] => (peer, command) => (silent.includes(peer) ? null : command);
+const isA = (command: Command, kind: CheckpointMessage['kind']): boolean =>
+  command.type === 'send' && command.message.kind === kind;
+const silencing =
+  (silent: readonly number[]): Peers['alter'] =>
+  (peer, command) =>
+    silent.includes(peer) ? null : command;
 
 describe('the thresholds', () => {
   it('leave enough shares, and more vouchers than a third, without any third of any number of holders', () => {
@@ -80,7 +86,11 @@ describe('a holder', () => {
   it('gives one peer only a few shares between two ticks, and still serves the others', () => {
     const peers = new Peers(4).keep(1, upTo(3));
     const message = { kind: 'CheckpointShareWanted', id: peers.states[0]!.held[0]!.id } as const;
-    const ask = (from: number, times: number) => peers.give(upTo(times).map(() => 0), { type: 'message', from: idOf(from), message });
+    const ask = (from: number, times: number) =>
+      peers.give(
+        upTo(times).map(() => 0),
+        { type: 'message', from: idOf(from), message },
+      );
     expect([ask(1, 20).sent('CheckpointShareGiven'), peers.refusals.length]).toEqual([4, 16]);
     expect(ask(3, 1).sent('CheckpointShareGiven')).toBe(5);
     peers.settle();
@@ -114,8 +124,9 @@ describe('a holder', () => {
     peers.alter = (_, command) => (held.push(command), null);
     peers.keep(1, [0]).keep(2, [0]).keep(3, [0]).alter = silencing([]);
     peers.carry(0, held[0]!);
-    expect(peers.give([0], { type: 'tick' }).log.flatMap(({ command }) => (command.type === 'compute' ? [command.key] : [])))
-      .toEqual(['step 1', 'step 3']);
+    expect(
+      peers.give([0], { type: 'tick' }).log.flatMap(({ command }) => (command.type === 'compute' ? [command.key] : [])),
+    ).toEqual(['step 1', 'step 3']);
   });
 
   it('announces nothing if its disk is full or its state too large', () => {
@@ -123,7 +134,9 @@ describe('a holder', () => {
     peers.alter = (_, command) => (command.type === 'save' ? null : command);
     const { id } = peers.keep(1, upTo(2), [0]).states[0]!.held[0]!;
     peers.give([0], { type: 'saveFailed', key: `shared-checkpoint/${id}`, ticket: id, reason: 'diskFull' });
-    peers.give([0], { type: 'keep', step: 2, state: 'x'.repeat(manifestBytesMax), holders: [idOf(0), idOf(1)] }).settle();
+    peers
+      .give([0], { type: 'keep', step: 2, state: 'x'.repeat(manifestBytesMax), holders: [idOf(0), idOf(1)] })
+      .settle();
     expect([peers.sent('CheckpointShareSaved'), peers.states[0]!.held]).toEqual([0, []]);
     expect(peers.refusals).toEqual([
       'shareNotSaved: the share of step 1 was not saved: diskFull',
@@ -133,7 +146,8 @@ describe('a holder', () => {
 
   it('confirms a share whose save ended during a crash, and observes it for the invariants', () => {
     const peers = new Peers(2);
-    peers.alter = (peer, command) => (peer === 1 && command.type !== 'save' && command.type !== 'compute' ? null : command);
+    peers.alter = (peer, command) =>
+      peer === 1 && command.type !== 'save' && command.type !== 'compute' ? null : command;
     peers.keep(1, upTo(2)).alter = silencing([]);
     expect(peers.restart(1).settle().states[0]!.held).toMatchObject([{ isComplete: true }]);
     expect(peers.log).toContainEqual({ peer: 1, command: expect.objectContaining({ kind: 'checkpoint-share-saved' }) });
@@ -145,7 +159,10 @@ describe('a holder', () => {
     peers.keep(2, upTo(2)).disks[0] = { ...before, ...peers.disks[0], 'shared-checkpoint/later': { version: 2 } };
     expect(peers.restart(0, ['shared-checkpoint/torn']).stepsOf(0)).toEqual([2]);
     expect(peers.disks[0]).toHaveProperty(['shared-checkpoint/later']);
-    expect(peers.refusals).toEqual([expect.stringContaining('later is not of version 1'), expect.stringContaining('torn is damaged')]);
+    expect(peers.refusals).toEqual([
+      expect.stringContaining('later is not of version 1'),
+      expect.stringContaining('torn is damaged'),
+    ]);
   });
 });
 
@@ -173,17 +190,25 @@ describe('a peer that fetches', () => {
   const flipped = (peers: Peers, ref: BlobRef): BlobRef =>
     peers.blobs.put(peers.blobs.get(ref).map((byte, at) => (at === 5 ? ~byte : byte)));
   const falsehoods: [string, (peers: Peers, given: CheckpointShareGiven) => CheckpointMessage][] = [
-    ['forgedShare: checkpoint of step 1: the share of swarm-peer-00 is not the one in the manifest',
-      (peers, given) => ({ ...given, share: flipped(peers, given.share) })],
-    ['wrongShareLength: checkpoint of step 1: the share of swarm-peer-00 has 9 bytes instead of 192',
-      (peers, given) => ({ ...given, share: peers.blobs.put(peers.blobs.get(given.share).slice(0, 9)) })],
-    ['forgedManifest: checkpoint of step 1: swarm-peer-00 gave another manifest than the one that the holders vouch for',
-      (peers, given) => ({ ...given, manifest: flipped(peers, given.manifest) })],
+    [
+      'forgedShare: checkpoint of step 1: the share of swarm-peer-00 is not the one in the manifest',
+      (peers, given) => ({ ...given, share: flipped(peers, given.share) }),
+    ],
+    [
+      'wrongShareLength: checkpoint of step 1: the share of swarm-peer-00 has 9 bytes instead of 192',
+      (peers, given) => ({ ...given, share: peers.blobs.put(peers.blobs.get(given.share).slice(0, 9)) }),
+    ],
+    [
+      'forgedManifest: checkpoint of step 1: swarm-peer-00 gave another manifest than the one that the holders vouch for',
+      (peers, given) => ({ ...given, manifest: flipped(peers, given.manifest) }),
+    ],
   ];
   it.each(falsehoods)('says %s, and asks another holder', (words, falsify) => {
     const peers = new Peers(5).keep(1, upTo(4));
-    peers.alter = (peer, command) => (peer === 0 && command.type === 'send' && isA(command, 'CheckpointShareGiven')
-      ? { ...command, message: falsify(peers, command.message as CheckpointShareGiven) } : command);
+    peers.alter = (peer, command) =>
+      peer === 0 && command.type === 'send' && isA(command, 'CheckpointShareGiven')
+        ? { ...command, message: falsify(peers, command.message as CheckpointShareGiven) }
+        : command;
     expect([peers.fetch(4), peers.refusals, peers.sent('CheckpointShareGiven')]).toEqual([taken(peers, 1), [words], 3]);
   });
 
@@ -203,7 +228,10 @@ describe('a peer that fetches', () => {
 
   it('refuses the claim of a third that all others deny, but waits if some are away', () => {
     const peers = new Peers(6).keep(50, [0, 1]);
-    expect([peers.fetch(5), peers.refusals]).toEqual([{ type: 'none' }, [expect.stringContaining('unvouchedCheckpoint: two thirds of')]]);
+    expect([peers.fetch(5), peers.refusals]).toEqual([
+      { type: 'none' },
+      [expect.stringContaining('unvouchedCheckpoint: two thirds of')],
+    ]);
     peers.alter = silencing([1, 2]);
     expect(peers.fetch(5)).toMatchObject({ type: 'lost', step: 50 });
   });
@@ -223,39 +251,61 @@ describe('a peer that fetches', () => {
   });
 
   it('takes a complete checkpoint although any third withhold their shares, however far the newer ones have come', () => {
-    const cases = fc.integer({ min: 3, max: 10 }).chain((count) => fc.record({
-      count: fc.constant(count), third: fc.shuffledSubarray(upTo(count), { minLength: thirdOf(count), maxLength: thirdOf(count) }),
-      savers: fc.array(fc.shuffledSubarray(upTo(count), { minLength: neededOf(count), maxLength: neededOf(count) }), { maxLength: 6 }),
-      saysGone: fc.boolean(),
-    }));
-    fc.assert(fc.property(cases, ({ count, third, savers, saysGone }) => {
-      const peers = new Peers(count + 1, { keep: 8, attempts: 2, vouchers: neededOf(count) }).keep(1, upTo(count));
-      savers.forEach((active, index) => peers.keep(2 + index, upTo(count), active));
-      peers.alter = (peer, command) => {
-        if (!third.includes(peer) || command.type !== 'send' || !isA(command, 'CheckpointShareGiven')) return command;
-        return saysGone ? { ...command, message: { kind: 'CheckpointShareGone', id: (command.message as CheckpointShareGiven).id } } : null;
-      };
-      expect(peers.fetch(count)).toEqual(taken(peers, 2 + savers.findLastIndex((active) => active.every((one) => !third.includes(one)))));
-    }), { numRuns: 30 });
+    const cases = fc.integer({ min: 3, max: 10 }).chain((count) =>
+      fc.record({
+        count: fc.constant(count),
+        third: fc.shuffledSubarray(upTo(count), { minLength: thirdOf(count), maxLength: thirdOf(count) }),
+        savers: fc.array(fc.shuffledSubarray(upTo(count), { minLength: neededOf(count), maxLength: neededOf(count) }), {
+          maxLength: 6,
+        }),
+        saysGone: fc.boolean(),
+      }),
+    );
+    fc.assert(
+      fc.property(cases, ({ count, third, savers, saysGone }) => {
+        const peers = new Peers(count + 1, { keep: 8, attempts: 2, vouchers: neededOf(count) }).keep(1, upTo(count));
+        savers.forEach((active, index) => peers.keep(2 + index, upTo(count), active));
+        peers.alter = (peer, command) => {
+          if (!third.includes(peer) || command.type !== 'send' || !isA(command, 'CheckpointShareGiven')) return command;
+          return saysGone
+            ? { ...command, message: { kind: 'CheckpointShareGone', id: (command.message as CheckpointShareGiven).id } }
+            : null;
+        };
+        expect(peers.fetch(count)).toEqual(
+          taken(peers, 2 + savers.findLastIndex((active) => active.every((one) => !third.includes(one)))),
+        );
+      }),
+      { numRuns: 30 },
+    );
   });
 
   it.each<[string, number, (peers: Peers) => unknown]>([
     ['too few peers know the checkpoint of step 50', 5, (peers) => peers.keep(50, [0, 1])],
     ['the checkpoint of step 50 is incomplete', 5, (peers) => peers.keep(50, upTo(6), [0])],
     ['its own records of a checkpoint are unreadable', 5, (peers) => peers.restart(5, ['shared-checkpoint/torn'])],
-    ['its own records of a checkpoint are unreadable', 5, (peers) => {
-      peers.disks[5] = { 'shared-checkpoint/later': { version: 2 } };
-      peers.restart(5);
-    }],
-    ['goes back to step 2: it could not recover the complete checkpoint of step 50', 0, (peers) => {
-      peers.keep(50, [0, 1, 2]).disks[1] = {};
-      peers.disks[2] = {};
-      peers.restart(1).restart(2).keep(2, [3, 4, 5]);
-    }],
+    [
+      'its own records of a checkpoint are unreadable',
+      5,
+      (peers) => {
+        peers.disks[5] = { 'shared-checkpoint/later': { version: 2 } };
+        peers.restart(5);
+      },
+    ],
+    [
+      'goes back to step 2: it could not recover the complete checkpoint of step 50',
+      0,
+      (peers) => {
+        peers.keep(50, [0, 1, 2]).disks[1] = {};
+        peers.disks[2] = {};
+        peers.restart(1).restart(2).keep(2, [3, 4, 5]);
+      },
+    ],
   ])('says that it gives up a training: %s', (words, peer, prepare) => {
     const peers = new Peers(6);
-    const givenUp = () => peers.log.flatMap(({ command }) =>
-      (command.type === 'record' && command.kind === 'checkpoint-given-up' ? [command.data['words']] : []));
+    const givenUp = () =>
+      peers.log.flatMap(({ command }) =>
+        command.type === 'record' && command.kind === 'checkpoint-given-up' ? [command.data['words']] : [],
+      );
     expect([peers.fetch(peer), givenUp()]).toEqual([{ type: 'none' }, []]);
     prepare(peers);
     peers.fetch(peer);
@@ -263,7 +313,10 @@ describe('a peer that fetches', () => {
   });
 
   it('joins again if its device failed, and takes an older checkpoint if the shares give no state', () => {
-    for (const [reason, step] of [[deviceFailed, 2], ['its shares hold no state', 1]] as const) {
+    for (const [reason, step] of [
+      [deviceFailed, 2],
+      ['its shares hold no state', 1],
+    ] as const) {
       const peers = new Peers(5).keep(1, upTo(4)).keep(2, upTo(4), [0, 1]);
       peers.alter = (_, command) => (command.type === 'compute' ? null : command);
       peers.give([4], { type: 'fetch', stepMin: 0 }).alter = silencing([]);
@@ -273,24 +326,34 @@ describe('a peer that fetches', () => {
   });
 
   it('takes the true state in bounded memory, while one peer sends arbitrary messages', () => {
-    const hostile = fc.array(fc.tuple(fc.nat(4), messagesOf(sharedCheckpointsProtocol(() => 200)), fc.boolean()), { maxLength: 30 });
-    fc.assert(fc.property(hostile, (messages) => {
-      const peers = new Peers(6).keep(1, upTo(4));
-      const { id, manifest } = peers.states[0]!.held[0]!;
-      peers.alter = silencing([0, 1, 2, 3, 5]);
-      peers.give([4], { type: 'fetch', stepMin: 0 });
-      for (const [to, drawn, knowsId] of messages) {
-        const message = { ...drawn, ...(knowsId ? { id, manifest, request: 1 } : {}) } as CheckpointMessage;
-        peers.give([to], { type: 'message', from: idOf(5), message });
-      }
-      for (const { early, lent } of peers.states) expect(Object.values(early).flat().length + lent.length).toBeLessThanOrEqual(keptMax);
-      peers.alter = silencing([5]);
-      expect(peers.settle().fetched.get(4)).toEqual(taken(peers, 1));
-    }), { numRuns: 30 });
+    const hostile = fc.array(fc.tuple(fc.nat(4), messagesOf(sharedCheckpointsProtocol(() => 200)), fc.boolean()), {
+      maxLength: 30,
+    });
+    fc.assert(
+      fc.property(hostile, (messages) => {
+        const peers = new Peers(6).keep(1, upTo(4));
+        const { id, manifest } = peers.states[0]!.held[0]!;
+        peers.alter = silencing([0, 1, 2, 3, 5]);
+        peers.give([4], { type: 'fetch', stepMin: 0 });
+        for (const [to, drawn, knowsId] of messages) {
+          const message = { ...drawn, ...(knowsId ? { id, manifest, request: 1 } : {}) } as CheckpointMessage;
+          peers.give([to], { type: 'message', from: idOf(5), message });
+        }
+        for (const { early, lent } of peers.states)
+          expect(Object.values(early).flat().length + lent.length).toBeLessThanOrEqual(keptMax);
+        peers.alter = silencing([5]);
+        expect(peers.settle().fetched.get(4)).toEqual(taken(peers, 1));
+      }),
+      { numRuns: 30 },
+    );
   });
 
   it('refuses a node that is not a peer', () => {
-    const peers = new Peers(2).give([0], { type: 'message', from: 'worker-00', message: { kind: 'CheckpointsWanted', request: 1 } });
+    const peers = new Peers(2).give([0], {
+      type: 'message',
+      from: 'worker-00',
+      message: { kind: 'CheckpointsWanted', request: 1 },
+    });
     expect(peers.refusals).toEqual(['notAPeer: worker-00 sent a CheckpointsWanted, and is not a peer']);
   });
 });
@@ -299,8 +362,14 @@ describe('the tasks', () => {
   const peers = new Peers(1);
   const holders = upTo(4).map(idOf);
   const { manifest, shares } = cutTask.run({ step: 1, state: peers.stateAt(1), holders }, peers.context) as Cut;
-  const input = { step: 1, holders: 4, manifest, shares: [2, 3].map((index) => ({ from: idOf(index), share: shares[index]! })) };
-  const changed = (fields: ValueMap) => peers.blobs.put(encode({ ...(decode(peers.blobs.get(manifest)) as ValueMap), ...fields }));
+  const input = {
+    step: 1,
+    holders: 4,
+    manifest,
+    shares: [2, 3].map((index) => ({ from: idOf(index), share: shares[index]! })),
+  };
+  const changed = (fields: ValueMap) =>
+    peers.blobs.put(encode({ ...(decode(peers.blobs.get(manifest)) as ValueMap), ...fields }));
 
   it.each([
     ['its manifest is damaged, or not of version 1', peers.blobs.put(peers.blobs.get(manifest).slice(0, -1))],

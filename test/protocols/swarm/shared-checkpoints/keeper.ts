@@ -1,11 +1,25 @@
-/** A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole seconds. */
+import {
+  act,
+  compute,
+  defineRole,
+  observe,
+  roleSetup,
+  type Effects,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../../../src/actors/define.ts';
+/**
+ * A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole
+ * seconds.
+ */
 import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
 import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
-import { act, compute, defineRole, observe, roleSetup } from '../../../../src/actors/define.ts';
-import type { Effects, RoleDefinition, RoleEvent } from '../../../../src/actors/define.ts';
 import type { TaskDefinition } from '../../../../src/kernel/tasks.ts';
-import { startCheckpoints, stepCheckpoints } from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
-import type { CheckpointInput } from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
+import {
+  startCheckpoints,
+  stepCheckpoints,
+  type CheckpointInput,
+} from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointMessage } from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
 import type { CheckpointOptions } from '../../../../src/protocols/swarm/shared-checkpoints/options.ts';
 import { sharedCheckpointsProtocol } from '../../../../src/protocols/swarm/shared-checkpoints/protocol.ts';
@@ -15,10 +29,14 @@ import { cutTask, joinTask } from '../../../../src/protocols/swarm/shared-checkp
 type Context = { readonly checkpoints: Checkpoints; readonly isFirstLife: boolean };
 type Event = RoleEvent<CheckpointMessage>;
 
-export const weightsOf = (step: number): Uint8Array => Uint8Array.from({ length: 3_001 }, (_, index) => (index * index) % 251 + step);
+export const weightsOf = (step: number): Uint8Array =>
+  Uint8Array.from({ length: 3_001 }, (_, index) => ((index * index) % 251) + step);
 
 const stateTask: TaskDefinition = {
-  name: 'test/state', version: 1, work: () => 1, small: () => true,
+  name: 'test/state',
+  version: 1,
+  work: () => 1,
+  small: () => true,
   run: (step, context) => ({ step, weights: context.write(weightsOf(Number(step))) }),
 };
 
@@ -58,17 +76,27 @@ export function keeperWith(step: typeof stepCheckpoints, join: TaskDefinition = 
       context: ({ input: { self, config, incarnation } }) => ({
         isFirstLife: incarnation === 0,
         checkpoints: startCheckpoints(
-          self, (config['known'] as Record<string, string[]>)['keeper']!, config['shared-checkpoints'] as CheckpointOptions,
+          self,
+          (config['known'] as Record<string, string[]>)['keeper']!,
+          config['shared-checkpoints'] as CheckpointOptions,
         ),
       }),
       on: Object.fromEntries(checkpointEvents.map((type) => [type, { actions: take }])),
       states: {
         ticks: checkpointTicks.region,
-        steps: { initial: 'training', states: { training: { after: { 1_000: { target: 'training', reenter: true, actions: train } } } } },
+        steps: {
+          initial: 'training',
+          states: { training: { after: { 1_000: { target: 'training', reenter: true, actions: train } } } },
+        },
       },
     });
   return defineRole({
-    name: 'keeper', about: 'Holds checkpoints.', machine, knows: ['keeper'], tasks: [stateTask, cutTask, join], ticks: true,
+    name: 'keeper',
+    about: 'Holds checkpoints.',
+    machine,
+    knows: ['keeper'],
+    tasks: [stateTask, cutTask, join],
+    ticks: true,
     protocols: [{ ...protocol, tolerates: { ...protocol.tolerates, liars: ['keeper'] } }],
     records: { 'keeper-fetched': 'a fetch ended' },
     adversaries: [{ ...falseShares, roles: ['keeper'] }],

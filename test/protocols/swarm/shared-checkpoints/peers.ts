@@ -3,10 +3,13 @@ import { sha256Pure } from '../../../../src/crypto/digest.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import { TaskRefused } from '../../../../src/kernel/tasks.ts';
-import type { TaskContext } from '../../../../src/kernel/tasks.ts';
-import { needsTicks, startCheckpoints, stepCheckpoints } from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
-import type { CheckpointInput } from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
+import { TaskRefused, type TaskContext } from '../../../../src/kernel/tasks.ts';
+import {
+  needsTicks,
+  startCheckpoints,
+  stepCheckpoints,
+  type CheckpointInput,
+} from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointMessage } from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
 import type { CheckpointOptions } from '../../../../src/protocols/swarm/shared-checkpoints/options.ts';
 import type { Checkpoints, Fetched, Turn } from '../../../../src/protocols/swarm/shared-checkpoints/state.ts';
@@ -34,7 +37,8 @@ export class Peers {
   }
 
   stateAt(step: number): Value {
-    const vector = (factor: number) => this.blobs.put(Uint8Array.from({ length: 100 }, (_, index) => index * factor + step));
+    const vector = (factor: number) =>
+      this.blobs.put(Uint8Array.from({ length: 100 }, (_, index) => index * factor + step));
     return { step, weights: vector(3), momentum: vector(5) };
   }
 
@@ -99,11 +103,15 @@ export class Peers {
 
   /** The steps of the shares on a peer's disk. */
   stepsOf(peer: number): Value[] {
-    return Object.values(this.disks[peer]!).flatMap((record) => ('share' in (record as ValueMap) ? [(record as ValueMap)['step']!] : []));
+    return Object.values(this.disks[peer]!).flatMap((record) =>
+      'share' in (record as ValueMap) ? [(record as ValueMap)['step']!] : [],
+    );
   }
 
   get refusals(): string[] {
-    return this.log.flatMap(({ command }) => (command.type === 'reject' ? [`${command.reason}: ${String(command.data['words'])}`] : []));
+    return this.log.flatMap(({ command }) =>
+      command.type === 'reject' ? [`${command.reason}: ${String(command.data['words'])}`] : [],
+    );
   }
 
   sent(kind: CheckpointMessage['kind']): number {

@@ -7,10 +7,13 @@ import { concatBytes, equalBytes, toHex } from '../../../../src/kernel/bytes.ts'
 import { encode } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
-import { profileNames, settingsOf } from '../../../../src/protocols/tunnels/htx/profiles.ts';
-import type { HtxSettings, ProfileName } from '../../../../src/protocols/tunnels/htx/profiles.ts';
-import { entropy, keyPair, Pair, utf8 } from './pair.ts';
-import type { Side } from './pair.ts';
+import {
+  profileNames,
+  settingsOf,
+  type HtxSettings,
+  type ProfileName,
+} from '../../../../src/protocols/tunnels/htx/profiles.ts';
+import { entropy, keyPair, Pair, utf8, type Side } from './pair.ts';
 
 const updates = (side: Side, direction: string): number =>
   side.events.filter((event) => event.type === 'keyUpdate' && event.direction === direction).length;
@@ -36,7 +39,8 @@ describe.each(profileNames)('%s', (profile) => {
     server.take({ type: 'close', reason: 'done' });
     pair.settle();
     expect(client.events.slice(1)).toEqual([
-      { type: 'pong', token: Number.MAX_SAFE_INTEGER }, { type: 'closed', reason: 'closedByPeer', code: 0 },
+      { type: 'pong', token: Number.MAX_SAFE_INTEGER },
+      { type: 'closed', reason: 'closedByPeer', code: 0 },
     ]);
   });
 
@@ -73,15 +77,17 @@ describe.each(profileNames)('%s', (profile) => {
   });
 });
 
-test.each<[Partial<HtxSettings>, number]>([[{}, 0], [{ rekeyFrames: 5 }, 4], [{ rekeyBytes: 1_000 }, 1], [{ rekeyAfterUs: 3 }, 6]])(
-  'twenty frames of 100 bytes, 1 µs apart, with %j update the key %i times',
-  (client, count) => {
-    const pair = new Pair('1.1', { client }).settle();
-    for (; pair.nowUs < 20; pair.nowUs += 1) write(pair.client, 1, 100);
-    pair.settle();
-    expect([updates(pair.client, 'sent'), updates(pair.server, 'received')]).toEqual([count, count]);
-  },
-);
+test.each<[Partial<HtxSettings>, number]>([
+  [{}, 0],
+  [{ rekeyFrames: 5 }, 4],
+  [{ rekeyBytes: 1_000 }, 1],
+  [{ rekeyAfterUs: 3 }, 6],
+])('twenty frames of 100 bytes, 1 µs apart, with %j update the key %i times', (client, count) => {
+  const pair = new Pair('1.1', { client }).settle();
+  for (; pair.nowUs < 20; pair.nowUs += 1) write(pair.client, 1, 100);
+  pair.settle();
+  expect([updates(pair.client, 'sent'), updates(pair.server, 'received')]).toEqual([count, count]);
+});
 
 test('eight-types defers an update until 30 s have passed', () => {
   const pair = new Pair('eight-types', { client: { rekeyBytes: 1 } }).settle();
@@ -99,12 +105,21 @@ test('eight-types obeys the priority that its peer gives a stream', () => {
   server.inject([{ type: 'priority', stream: 1, weight: 9 }]);
   client.hear(server.drain());
   pair.settle();
-  expect(server.events.flatMap((event) => (event.type === 'data' ? [event.stream] : []))).toEqual([1, 1, 1, 3, 1, 1, 1, 3, 3, 3]);
+  expect(server.events.flatMap((event) => (event.type === 'data' ? [event.stream] : []))).toEqual([
+    1, 1, 1, 3, 1, 1, 1, 3, 3, 3,
+  ]);
 });
 
 test.each<[ProfileName, Frame[]]>([
   ['1.1', [{ type: 'padding', length: 3_072 }]],
-  ['eight-types', [{ type: 'padding', length: 2 }, { type: 'ticket', bytes: utf8('t') }, { type: 'control', bytes: utf8('c') }]],
+  [
+    'eight-types',
+    [
+      { type: 'padding', length: 2 },
+      { type: 'ticket', bytes: utf8('t') },
+      { type: 'control', bytes: utf8('c') },
+    ],
+  ],
 ])('%s drops the frames that it has no use for, and goes on', (profile, frames) => {
   const pair = new Pair(profile).settle();
   pair.client.inject(frames);
@@ -113,17 +128,39 @@ test.each<[ProfileName, Frame[]]>([
 });
 
 test('a setting out of range is named', () => {
-  expect(() => settingsOf('1.2', { streamsMax: 0 })).toThrow("HTX's streamsMax is 0: give a whole number from 1 to 1000");
+  expect(() => settingsOf('1.2', { streamsMax: 0 })).toThrow(
+    "HTX's streamsMax is 0: give a whole number from 1 to 1000",
+  );
 });
 
 const small = (max: number) => fc.integer({ min: 1, max });
 const anySettings = fc.record({
-  connectionWindowBytes: small(30), streamWindowBytes: small(20), streamsMax: small(3), frameDataBytesMax: small(12),
-  sendBufferBytes: fc.integer({ min: 30, max: 90 }), rekeyFrames: small(9), rekeyBytes: small(200), rekeyAfterUs: small(90_000_000),
+  connectionWindowBytes: small(30),
+  streamWindowBytes: small(20),
+  streamsMax: small(3),
+  frameDataBytesMax: small(12),
+  sendBufferBytes: fc.integer({ min: 30, max: 90 }),
+  rekeyFrames: small(9),
+  rekeyBytes: small(200),
+  rekeyAfterUs: small(90_000_000),
 });
 const anyMove = fc.record({
-  kind: fc.constantFrom('write', 'write', 'write', 'end', 'deliver', 'deliver', 'deliver', 'pause', 'resume', 'ping', 'wait'),
-  side: fc.nat(1), stream: small(8), size: small(30),
+  kind: fc.constantFrom(
+    'write',
+    'write',
+    'write',
+    'end',
+    'deliver',
+    'deliver',
+    'deliver',
+    'pause',
+    'resume',
+    'ping',
+    'wait',
+  ),
+  side: fc.nat(1),
+  stream: small(8),
+  size: small(30),
 });
 type Move = typeof anyMove extends fc.Arbitrary<infer Type> ? Type : never;
 
@@ -158,10 +195,12 @@ class Model {
     if (kind === 'deliver') this.#deliver(side, size * 4);
     else if (kind === 'wait') this.pair.nowUs += size * 1e6;
     else if (kind === 'ping') own.take({ type: 'ping', token: this.pings[side]!.push(this.pings[side]!.length) - 1 });
-    else if (kind === 'pause' || kind === 'resume') own.take({ type: 'pause', stream: stream - 1, isPaused: kind === 'pause' });
+    else if (kind === 'pause' || kind === 'resume')
+      own.take({ type: 'pause', stream: stream - 1, isPaused: kind === 'pause' });
     else this.#write(side, stream, this.#content(size - 1), kind === 'end');
     if (!equalBytes(encode(before), encoded)) throw new Error('a state was changed in place');
-    if (updates(own, 'sent') > updates(other, 'received') && updates(other, 'sent') > updates(own, 'received')) this.crossings += 1;
+    if (updates(own, 'sent') > updates(other, 'received') && updates(other, 'sent') > updates(own, 'received'))
+      this.crossings += 1;
   }
 
   #write(side: number, stream: number, bytes: Uint8Array, fin: boolean): void {
@@ -172,13 +211,16 @@ class Model {
 }
 
 function expectAllDelivered({ pair, sides, written, ended, pings, nonces }: Model): void {
-  for (const side of sides) for (let stream = 0; stream <= 8; stream += 1) side.take({ type: 'pause', stream, isPaused: false });
+  for (const side of sides)
+    for (let stream = 0; stream <= 8; stream += 1) side.take({ type: 'pause', stream, isPaused: false });
   pair.settle();
   for (const [index, side] of sides.entries()) {
     const other = sides[1 - index]!;
     expect(side.closedFor).toBeUndefined();
     for (const [stream, bytes] of written[index]!) expect(toHex(other.received(stream))).toBe(toHex(bytes));
-    expect(other.events.flatMap((event) => (event.type === 'end' ? [event.stream] : [])).toSorted()).toEqual(ended[index]!.toSorted());
+    expect(other.events.flatMap((event) => (event.type === 'end' ? [event.stream] : [])).toSorted()).toEqual(
+      ended[index]!.toSorted(),
+    );
     expect(side.events.flatMap((event) => (event.type === 'pong' ? [event.token] : []))).toEqual(pings[index]);
   }
   expect(new Set(nonces).size).toBe(nonces.length);
@@ -187,11 +229,19 @@ function expectAllDelivered({ pair, sides, written, ended, pings, nonces }: Mode
 // An end that overruns a window is closed by the other (hostile.test.ts), so ends that stay open have kept to them.
 test.each(profileNames)('%s: under any interleaving all bytes arrive in order, and no nonce repeats', (profile) => {
   let crossings = 0;
-  fc.assert(fc.property(anySettings, anySettings, fc.array(anyMove, { minLength: 20, maxLength: 80 }), (client, server, moves) => {
-    const model = new Model(profile, client, server);
-    for (const move of moves) model.make(move);
-    expectAllDelivered(model);
-    crossings += model.crossings;
-  }), { numRuns: 60 });
+  fc.assert(
+    fc.property(
+      anySettings,
+      anySettings,
+      fc.array(anyMove, { minLength: 20, maxLength: 80 }),
+      (client, server, moves) => {
+        const model = new Model(profile, client, server);
+        for (const move of moves) model.make(move);
+        expectAllDelivered(model);
+        crossings += model.crossings;
+      },
+    ),
+    { numRuns: 60 },
+  );
   expect(crossings).toBeGreaterThan(0);
 });

@@ -10,13 +10,20 @@ import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import { headerOf } from '../../../../src/protocols/tunnels/htx/framing.ts';
 import { beginHandshake, readHandshake, writeHandshake } from '../../../../src/protocols/tunnels/htx/handshake.ts';
 import { nonceOf } from '../../../../src/protocols/tunnels/htx/key-schedule.ts';
-import { closeCodes, profileNames, profiles } from '../../../../src/protocols/tunnels/htx/profiles.ts';
-import type { CloseReason, ProfileName, WireType } from '../../../../src/protocols/tunnels/htx/profiles.ts';
+import {
+  closeCodes,
+  profileNames,
+  profiles,
+  type CloseReason,
+  type ProfileName,
+  type WireType,
+} from '../../../../src/protocols/tunnels/htx/profiles.ts';
 import { lowOrderKeys } from '../../../support/low-order-keys.ts';
 import { dataFrame, entropy, keyPair, Pair, utf8 } from './pair.ts';
 
 const keyUpdate: Frame = { type: 'keyUpdate' };
-const flipped = (bytes: Uint8Array, at: number): Uint8Array => bytes.map((byte, index) => (index === at % bytes.length ? byte ^ 1 : byte));
+const flipped = (bytes: Uint8Array, at: number): Uint8Array =>
+  bytes.map((byte, index) => (index === at % bytes.length ? byte ^ 1 : byte));
 
 describe('the handshake', () => {
   test.each([
@@ -68,7 +75,9 @@ describe('the handshake', () => {
     expect(portal.closedFor).toBe('handshakeFailed');
     const [primitives, random] = [standInPrimitives, entropy('hostile')];
     const own = keyPair(primitives, 'server');
-    expect(dialConnection({ primitives, random, nowUs: 0 }, { profile: '1.1', own }, lowOrderKeys[0]!).connection).toBe(null);
+    expect(dialConnection({ primitives, random, nowUs: 0 }, { profile: '1.1', own }, lowOrderKeys[0]!).connection).toBe(
+      null,
+    );
     const { client } = new Pair('1.1');
     const { state } = readHandshake(primitives, beginHandshake(primitives, '1.1', own, undefined), client.drain());
     client.hear(writeHandshake(primitives, state, { ...profiles['1.1'].defaults, frameDataBytesMax: 0 }, random).bytes);
@@ -76,14 +85,21 @@ describe('the handshake', () => {
   });
 
   test('is given up in silence', () => {
-    expect(new Pair('1.1').server.take({ type: 'close', reason: 'done' })).toMatchObject({ connection: null, bytes: { length: 0 } });
+    expect(new Pair('1.1').server.take({ type: 'close', reason: 'done' })).toMatchObject({
+      connection: null,
+      bytes: { length: 0 },
+    });
   });
 });
 
 function expectClosed(pair: Pair, bytes: Uint8Array[], reason: CloseReason): void {
   pair.server.hear(concatBytes(...bytes));
   expect(pair.server.closedFor).toBe(reason);
-  expect(pair.settle().client.events.at(-1)).toEqual({ type: 'closed', reason: 'closedByPeer', code: closeCodes[reason] });
+  expect(pair.settle().client.events.at(-1)).toEqual({
+    type: 'closed',
+    reason: 'closedByPeer',
+    code: closeCodes[reason],
+  });
 }
 
 test.each<[ProfileName, string, CloseReason]>([
@@ -102,7 +118,10 @@ test.each<[ProfileName, string, CloseReason]>([
 });
 
 function sealedAs({ client }: Pair, type: WireType, stream: number, payload: Uint8Array): Uint8Array[] {
-  const { profile, sender: { keys } } = client.open;
+  const {
+    profile,
+    sender: { keys },
+  } = client.open;
   const header = headerOf(profile, type, stream, payload.length);
   return [header, standInPrimitives.seal('ChaChaPoly', keys.key, nonceOf(keys), header, payload)];
 }
@@ -128,7 +147,8 @@ test.each<[ProfileName, WireType, number, string]>([
 });
 
 describe.each(profileNames)('%s', (profile) => {
-  const data = (stream: number, length: number, offset = 0): Frame => dataFrame(profile, stream, new Uint8Array(length), offset);
+  const data = (stream: number, length: number, offset = 0): Frame =>
+    dataFrame(profile, stream, new Uint8Array(length), offset);
   const letter = (index: number): Frame => dataFrame(profile, 1, Uint8Array.of(index), index);
 
   test.each<[string, Frame[], CloseReason]>([
@@ -140,26 +160,35 @@ describe.each(profileNames)('%s', (profile) => {
     ["a stream of the server's that is not open", [data(2, 1)], 'badStream'],
     ['data after the end', [data(1, 0), data(1, 1)], 'badStream'],
   ])('%s', (_, frames, reason) => {
-    const pair = new Pair(profile, { server: { streamWindowBytes: 10, connectionWindowBytes: 15, streamsMax: 2 } }).settle();
+    const pair = new Pair(profile, {
+      server: { streamWindowBytes: 10, connectionWindowBytes: 15, streamsMax: 2 },
+    }).settle();
     expectClosed(pair, pair.client.forge(frames).frames, reason);
   });
 
   test('frames that are changed, dropped, repeated, swapped or reflected never deliver other bytes', () => {
     const frames = [letter(0), letter(1), keyUpdate, letter(2), letter(3), keyUpdate, letter(4)];
-    const edit = fc.record({ kind: fc.constantFrom('flip', 'drop', 'repeat', 'move', 'reflect'), at: fc.nat(6), to: fc.nat(40) });
-    fc.assert(fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {
-      const { client, server } = new Pair(profile).settle();
-      const wire = client.forge(frames).frames;
-      for (const { kind, at, to } of edits.filter((chosen) => chosen.at < wire.length)) {
-        const frame = wire[at % wire.length]!;
-        if (kind !== 'repeat') wire.splice(at, 1);
-        if (kind === 'flip') wire.splice(at, 0, flipped(frame, to));
-        else if (kind === 'reflect') wire.splice(at, 0, ...server.forge([letter(9)]).frames);
-        else if (kind !== 'drop') wire.splice(to % 7, 0, frame);
-      }
-      server.hear(...wire);
-      expect('0001020304'.startsWith(toHex(server.received(1)))).toBe(true);
-    }), { numRuns: 200 });
+    const edit = fc.record({
+      kind: fc.constantFrom('flip', 'drop', 'repeat', 'move', 'reflect'),
+      at: fc.nat(6),
+      to: fc.nat(40),
+    });
+    fc.assert(
+      fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {
+        const { client, server } = new Pair(profile).settle();
+        const wire = client.forge(frames).frames;
+        for (const { kind, at, to } of edits.filter((chosen) => chosen.at < wire.length)) {
+          const frame = wire[at % wire.length]!;
+          if (kind !== 'repeat') wire.splice(at, 1);
+          if (kind === 'flip') wire.splice(at, 0, flipped(frame, to));
+          else if (kind === 'reflect') wire.splice(at, 0, ...server.forge([letter(9)]).frames);
+          else if (kind !== 'drop') wire.splice(to % 7, 0, frame);
+        }
+        server.hear(...wire);
+        expect('0001020304'.startsWith(toHex(server.received(1)))).toBe(true);
+      }),
+      { numRuns: 200 },
+    );
   });
 
   test('three frames may overtake their KEY_UPDATE, and four may not', () => {
@@ -167,20 +196,35 @@ describe.each(profileNames)('%s', (profile) => {
       const { client, server } = new Pair(profile).settle();
       const [first, update, ...rest] = client.forge([letter(0), keyUpdate, ...[1, 2, 3, 4].map(letter)]).frames;
       server.hear(...rest.slice(0, count), first!, update!, ...rest.slice(count));
-      expect([toHex(server.received(1)), server.closedFor]).toEqual(count === 3 ? ['0001020304', undefined] : ['', 'notAuthentic']);
+      expect([toHex(server.received(1)), server.closedFor]).toEqual(
+        count === 3 ? ['0001020304', undefined] : ['', 'notAuthentic'],
+      );
     }
   });
 
   test('random bytes and random authentic frames never throw, and leave little state', () => {
-    const bytes = fc.oneof(fc.uint8Array({ maxLength: 90, size: 'max' }), fc.uint8Array({ maxLength: 30, max: 2, size: 'max' }));
-    fc.assert(fc.property(fc.array(bytes, { maxLength: 4 }), fc.constantFrom(...profiles[profile].types), fc.nat(3), (parts, type, id) => {
-      const [fresh, open, keyed] = [new Pair(profile), new Pair(profile).settle(), new Pair(profile).settle()];
-      for (const side of [fresh.client, fresh.server, open.server]) side.hear(...parts);
-      keyed.server.hear(...sealedAs(keyed, type, id, parts[0] ?? new Uint8Array(0)));
-      expect([fresh.client.events, fresh.server.events, open.server.events.slice(1)].flat().filter((event) => event.type !== 'closed'))
-        .toEqual([]);
-      expect(encode([open.server.connection, keyed.server.connection]).length).toBeLessThan(3_000);
-    }));
+    const bytes = fc.oneof(
+      fc.uint8Array({ maxLength: 90, size: 'max' }),
+      fc.uint8Array({ maxLength: 30, max: 2, size: 'max' }),
+    );
+    fc.assert(
+      fc.property(
+        fc.array(bytes, { maxLength: 4 }),
+        fc.constantFrom(...profiles[profile].types),
+        fc.nat(3),
+        (parts, type, id) => {
+          const [fresh, open, keyed] = [new Pair(profile), new Pair(profile).settle(), new Pair(profile).settle()];
+          for (const side of [fresh.client, fresh.server, open.server]) side.hear(...parts);
+          keyed.server.hear(...sealedAs(keyed, type, id, parts[0] ?? new Uint8Array(0)));
+          expect(
+            [fresh.client.events, fresh.server.events, open.server.events.slice(1)]
+              .flat()
+              .filter((event) => event.type !== 'closed'),
+          ).toEqual([]);
+          expect(encode([open.server.connection, keyed.server.connection]).length).toBeLessThan(3_000);
+        },
+      ),
+    );
   });
 });
 

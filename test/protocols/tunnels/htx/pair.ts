@@ -1,16 +1,21 @@
+import type { KeyPair } from '../../../../src/crypto/noise.ts';
 /** Two ends of a connection, and the pipes between them. */
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
-import type { KeyPair } from '../../../../src/crypto/noise.ts';
 import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { concatBytes } from '../../../../src/kernel/bytes.ts';
-import { acceptConnection, advance, dialConnection } from '../../../../src/protocols/tunnels/htx/connection.ts';
-import type { Connection, Step, Surroundings } from '../../../../src/protocols/tunnels/htx/connection.ts';
+import {
+  acceptConnection,
+  advance,
+  dialConnection,
+  type Connection,
+  type Step,
+  type Surroundings,
+} from '../../../../src/protocols/tunnels/htx/connection.ts';
 import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import type { ConnectionEvent, Input, OpenConnection } from '../../../../src/protocols/tunnels/htx/open-connection.ts';
 import type { HtxSettings, ProfileName } from '../../../../src/protocols/tunnels/htx/profiles.ts';
-import { seal } from '../../../../src/protocols/tunnels/htx/sealing.ts';
-import type { Sender } from '../../../../src/protocols/tunnels/htx/sealing.ts';
+import { seal, type Sender } from '../../../../src/protocols/tunnels/htx/sealing.ts';
 
 export const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -21,7 +26,8 @@ export function keyPair(primitives: Primitives, name: string): KeyPair {
 
 export function entropy(seed: string): (bytes: number) => Uint8Array {
   let calls = 0;
-  return (bytes) => standInPrimitives.keystream(standInPrimitives.hash('SHA256', utf8(`${seed} ${(calls += 1)}`)), bytes);
+  return (bytes) =>
+    standInPrimitives.keystream(standInPrimitives.hash('SHA256', utf8(`${seed} ${(calls += 1)}`)), bytes);
 }
 
 export class Side {
@@ -67,7 +73,9 @@ export class Side {
   }
 
   received(stream: number): Uint8Array {
-    return concatBytes(...this.events.flatMap((event) => (event.type === 'data' && event.stream === stream ? [event.bytes] : [])));
+    return concatBytes(
+      ...this.events.flatMap((event) => (event.type === 'data' && event.stream === stream ? [event.bytes] : [])),
+    );
   }
 
   /** Seals frames that an honest end would not send, each on its own. */
@@ -125,5 +133,10 @@ export class Pair {
   }
 }
 
-export const dataFrame = (profile: ProfileName, stream: number, bytes: Uint8Array, offset = 0): Frame =>
-  ({ type: 'data', stream, bytes, fin: bytes.length === 0, offset: profile === '1.2' ? offset : null });
+export const dataFrame = (profile: ProfileName, stream: number, bytes: Uint8Array, offset = 0): Frame => ({
+  type: 'data',
+  stream,
+  bytes,
+  fin: bytes.length === 0,
+  offset: profile === '1.2' ? offset : null,
+});

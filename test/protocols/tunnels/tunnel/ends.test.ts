@@ -5,17 +5,13 @@ import { tunnelClient } from '../../../../src/actors/tunnels/client.ts';
 import { tunnelServer } from '../../../../src/actors/tunnels/server.ts';
 import { defineAct } from '../../../../src/crypto/acts.ts';
 import { concatBytes, toHex } from '../../../../src/kernel/bytes.ts';
-import { encode } from '../../../../src/kernel/codec.ts';
-import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { driveHtx } from '../../../../src/protocols/tunnels/htx/in-vault.ts';
-import { receiveBytes, sendRecords } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
-import type { Exchange } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
+import { receiveBytes, sendRecords, type Exchange } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { chunksOf } from '../../../../src/protocols/tunnels/tunnel/messages.ts';
 import type { ClientStatus, FlowRead, ServerStatus } from '../../../../src/protocols/tunnels/tunnel/operations.ts';
-import { writeRecords } from '../../../../src/protocols/tunnels/tunnel/records.ts';
-import type { WireRecord } from '../../../../src/protocols/tunnels/tunnel/records.ts';
-import { actorHarness } from '../../../../src/testing/actor-harness.ts';
-import type { ActorHarness } from '../../../../src/testing/actor-harness.ts';
+import { writeRecords, type WireRecord } from '../../../../src/protocols/tunnels/tunnel/records.ts';
+import { actorHarness, type ActorHarness } from '../../../../src/testing/actor-harness.ts';
 import { keyOf, resultOf, secretOf, TunnelRig, withActs } from '../../../support/tunnel-rig.ts';
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words);
@@ -33,24 +29,31 @@ const readText = (rig: TunnelRig, end: ActorHarness, flow: string): string =>
   new TextDecoder().decode(concatBytes(...resultOf<FlowRead>(rig.ask(end, 'tunnel-read', { flow })).contents));
 const statesOf = (rig: TunnelRig, client: ActorHarness): string[] =>
   resultOf<ClientStatus>(rig.ask(client, 'tunnel-status')).routes.map(({ state }) => state);
-const contentsOf = (end: ActorHarness): string[] => end.secrets.map(({ handle }) => handle).filter((name) => name.startsWith('private/'));
+const contentsOf = (end: ActorHarness): string[] =>
+  end.secrets.map(({ handle }) => handle).filter((name) => name.startsWith('private/'));
 
 describe('flows', () => {
-  test.each(['1.1', '1.2', 'eight-types'])('carry private bytes both ways under %s, and leave nothing behind', (profile) => {
-    const { rig, client, server, near, far } = connected({ profile, keyUpdate: { frames: 5 } });
-    rig.write(client, near, text('a secret question'));
-    expect(toHex(encode([client.snapshot, server.snapshot]))).not.toContain(toHex(text('secret question')));
-    expect(readText(rig, server, far)).toBe('a secret question');
-    rig.write(server, far, text('an answer'));
-    rig.ask(server, 'tunnel-end', { flow: far });
-    expect(rig.write(server, far, text('more'))()).toEqual({ declined: 'flowEnded' });
-    expect(resultOf(rig.ask(client, 'tunnel-read', { flow: near }))).toEqual({ contents: [text('an answer')], ended: true });
-    rig.ask(client, 'tunnel-end', { flow: near });
-    expect(resultOf(rig.ask(server, 'tunnel-read', { flow: far }))).toEqual({ contents: [], ended: true });
-    const { sessions } = resultOf<ServerStatus>(rig.ask(server, 'tunnel-status'));
-    expect(sessions).toEqual([{ client: keyOf(1), flows: 0, unacknowledgedBytes: 0 }]);
-    expect([contentsOf(client), contentsOf(server), rig.rejected]).toEqual([[], [], []]);
-  });
+  test.each(['1.1', '1.2', 'eight-types'])(
+    'carry private bytes both ways under %s, and leave nothing behind',
+    (profile) => {
+      const { rig, client, server, near, far } = connected({ profile, keyUpdate: { frames: 5 } });
+      rig.write(client, near, text('a secret question'));
+      expect(toHex(encode([client.snapshot, server.snapshot]))).not.toContain(toHex(text('secret question')));
+      expect(readText(rig, server, far)).toBe('a secret question');
+      rig.write(server, far, text('an answer'));
+      rig.ask(server, 'tunnel-end', { flow: far });
+      expect(rig.write(server, far, text('more'))()).toEqual({ declined: 'flowEnded' });
+      expect(resultOf(rig.ask(client, 'tunnel-read', { flow: near }))).toEqual({
+        contents: [text('an answer')],
+        ended: true,
+      });
+      rig.ask(client, 'tunnel-end', { flow: near });
+      expect(resultOf(rig.ask(server, 'tunnel-read', { flow: far }))).toEqual({ contents: [], ended: true });
+      const { sessions } = resultOf<ServerStatus>(rig.ask(server, 'tunnel-status'));
+      expect(sessions).toEqual([{ client: keyOf(1), flows: 0, unacknowledgedBytes: 0 }]);
+      expect([contentsOf(client), contentsOf(server), rig.rejected]).toEqual([[], [], []]);
+    },
+  );
 
   test('one that is not read holds its writer back, and no other', () => {
     const { rig, client, server, near, far } = connected();
@@ -79,7 +82,10 @@ describe('flows', () => {
     rig.write(client, near, text('unread'));
     const reading = rig.ask(client, 'tunnel-read', { flow: near });
     rig.ask(server, 'tunnel-reset', { flow: far });
-    expect([reading(), rig.write(client, near, full)()]).toEqual([{ declined: 'flowReset' }, { declined: 'unknownFlow' }]);
+    expect([reading(), rig.write(client, near, full)()]).toEqual([
+      { declined: 'flowReset' },
+      { declined: 'unknownFlow' },
+    ]);
     expect(rig.flow(client)).toHaveLength(2);
     expect(contentsOf(server)).toEqual([]);
   });
@@ -89,7 +95,9 @@ describe('flows', () => {
     const idle = actorHarness(tunnelClient, { sections: { tunnels: { owner: 'operations' } } });
     const keys = { secret: secretOf(1), serverKey: keyOf(100), ticketKey: keyOf(101) };
     const asked = [
-      rig.ask(idle, 'tunnel-open'), rig.ask(idle, 'tunnel-fly'), rig.ask(idle, 'tunnel-dial'),
+      rig.ask(idle, 'tunnel-open'),
+      rig.ask(idle, 'tunnel-fly'),
+      rig.ask(idle, 'tunnel-dial'),
       rig.ask(idle, 'tunnel-dial', { ...keys, secret: text('short') }),
       rig.ask(idle, 'tunnel-dial', { ...keys, serverKey: '0'.repeat(64) }),
       rig.ask(rig.server, 'tunnel-serve', { secret: secretOf(1), ticketSecret: secretOf(2), clients: [] }),
@@ -100,18 +108,21 @@ describe('flows', () => {
 });
 
 describe('a session', () => {
-  test.each([[['a up']], [['a down']], [['a up', 'a down']]])('leaves a route that is silent in %j, and warms the next', (ways) => {
-    const { rig, client, server, near, far } = connected();
-    expect(statesOf(rig, client)).toEqual(['active', 'warm', 'idle']);
-    for (const way of ways) rig.silenced.add(way);
-    for (const word of ['one ', 'two ']) {
-      rig.write(client, near, text(word));
-      rig.write(server, far, text(word));
-    }
-    rig.pass(450);
-    expect(statesOf(rig, client)).toEqual(['silent', 'active', 'warm']);
-    expect([readText(rig, server, far), readText(rig, client, near)]).toEqual(['one two ', 'one two ']);
-  });
+  test.each([[['a up']], [['a down']], [['a up', 'a down']]])(
+    'leaves a route that is silent in %j, and warms the next',
+    (ways) => {
+      const { rig, client, server, near, far } = connected();
+      expect(statesOf(rig, client)).toEqual(['active', 'warm', 'idle']);
+      for (const way of ways) rig.silenced.add(way);
+      for (const word of ['one ', 'two ']) {
+        rig.write(client, near, text(word));
+        rig.write(server, far, text(word));
+      }
+      rig.pass(450);
+      expect(statesOf(rig, client)).toEqual(['silent', 'active', 'warm']);
+      expect([readText(rig, server, far), readText(rig, client, near)]).toEqual(['one two ', 'one two ']);
+    },
+  );
 
   test('survives a false alarm: late pieces are dropped, and the same link is used again', () => {
     const { rig, client, server, near, far } = connected({ dwell: '500ms' });
@@ -122,7 +133,11 @@ describe('a session', () => {
     rig.pass(1_000);
     rig.write(client, near, text('only'));
     expect(readText(rig, server, far)).toBe('once only');
-    expect(rig.dataOf('tunnel-moved').map(({ to, why }) => `${String(why)} ${String(to)}`)).toEqual(['first a', 'silence b', 'better a']);
+    expect(rig.dataOf('tunnel-moved').map(({ to, why }) => `${String(why)} ${String(to)}`)).toEqual([
+      'first a',
+      'silence b',
+      'better a',
+    ]);
     expect(rig.dataOf('tunnel-link-dialled').filter(({ route }) => route === 'a')).toHaveLength(1);
     expect(contentsOf(server)).toEqual([]);
   });
@@ -146,7 +161,10 @@ describe('a session', () => {
   });
 
   test('saves energy when the owner reports a low battery', () => {
-    const routes = [{ name: 'a', address: 'a', watts: 2 }, { name: 'b', address: 'b', watts: 1 }];
+    const routes = [
+      { name: 'a', address: 'a', watts: 2 },
+      { name: 'b', address: 'b', watts: 1 },
+    ];
     const { rig, client } = connected({ routes, policy: 'battery-aware' });
     expect(statesOf(rig, client)).toEqual(['active', 'warm']);
     rig.ask(client, 'tunnel-battery', { level: 0.1 });
@@ -159,7 +177,10 @@ describe('a session', () => {
     server.restart();
     rig.serve();
     rig.pass(1_000);
-    expect([reading(), rig.write(client, near, full)()]).toEqual([{ declined: 'sessionEnded' }, { declined: 'sessionEnded' }]);
+    expect([reading(), rig.write(client, near, full)()]).toEqual([
+      { declined: 'sessionEnded' },
+      { declined: 'sessionEnded' },
+    ]);
     expect(rig.dataOf('tunnel-session-ended')[0]).toMatchObject({ reason: 'serverLostIt' });
     expect(rig.flow(client)).toHaveLength(2);
   });
@@ -179,14 +200,19 @@ describe('a session', () => {
 
 /** A client that holds a good key, and sends these bytes after its greeting. */
 function hostile(bytes: Uint8Array, name = 'hostile'): RoleDefinition {
-  const send = defineAct(sendRecords.name, ({ link, nowUs, records }: Parameters<typeof sendRecords.run>[0], vault): Exchange => {
-    const all = concatBytes(writeRecords([{ type: 'hello', session: name }]), bytes);
-    const write = { type: 'write', stream: 1, bytes: all } as const;
-    const written = records[0]?.type === 'hello' ? driveHtx(vault, `tunnel/link/${link}`, nowUs, write) : null;
-    return { output: written === null ? [] : chunksOf(written.bytes), peerKey: null, records: [], failure: null };
-  });
-  const deaf = defineAct(receiveBytes.name, (input: Parameters<typeof receiveBytes.run>[0], vault): Exchange =>
-    ({ ...receiveBytes.run(input, vault), records: [] }));
+  const send = defineAct(
+    sendRecords.name,
+    ({ link, nowUs, records }: Parameters<typeof sendRecords.run>[0], vault): Exchange => {
+      const all = concatBytes(writeRecords([{ type: 'hello', session: name }]), bytes);
+      const write = { type: 'write', stream: 1, bytes: all } as const;
+      const written = records[0]?.type === 'hello' ? driveHtx(vault, `tunnel/link/${link}`, nowUs, write) : null;
+      return { output: written === null ? [] : chunksOf(written.bytes), peerKey: null, records: [], failure: null };
+    },
+  );
+  const deaf = defineAct(receiveBytes.name, (input: Parameters<typeof receiveBytes.run>[0], vault): Exchange => ({
+    ...receiveBytes.run(input, vault),
+    records: [],
+  }));
   return withActs(tunnelClient, send, deaf);
 }
 
@@ -214,14 +240,19 @@ describe('a server', () => {
 
   test('ends a session that opens flows without end and acknowledges nothing', () => {
     const rig = new TunnelRig({ ...oneRoute, flowsMax: 1, buffer: '32 KiB' });
-    rig.connect(2, hostile(writeRecords(Array.from({ length: 200 }, (_, seq) => ({ type: 'open', seq, flow: seq + 1 })))));
+    rig.connect(
+      2,
+      hostile(writeRecords(Array.from({ length: 200 }, (_, seq) => ({ type: 'open', seq, flow: seq + 1 })))),
+    );
     expect(new Set(rig.rejected)).toEqual(new Set(['tooManyFlows']));
     expect(rig.dataOf('tunnel-session-ended')).toMatchObject([{ reason: 'bufferOverflow' }]);
   });
 
   test('lets no client into the session of another, even by its name', () => {
     const { rig, client, server, near, far } = connected(oneRoute);
-    const { name } = Object.values((client.context['state'] as { sessions: Record<string, { name: string }> }).sessions)[0]!;
+    const { name } = Object.values(
+      (client.context['state'] as { sessions: Record<string, { name: string }> }).sessions,
+    )[0]!;
     rig.connect(2, hostile(writeRecords([{ type: 'use', turn: 99 }, open, data(1, text('forged'))]), name));
     rig.write(server, far, text('for the owner'));
     expect(readText(rig, client, near)).toBe('for the owner');

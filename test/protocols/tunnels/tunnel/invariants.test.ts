@@ -1,15 +1,13 @@
 /** The invariants hold in whole runs, and find the bugs that are planted in the ends. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { Manager } from '../../../../src/actors/tunnels/manager.ts';
-import type { ClientState } from '../../../../src/actors/tunnels/manager.ts';
+import { Manager, type ClientState } from '../../../../src/actors/tunnels/manager.ts';
 import { tunnelReport } from '../../../../src/actors/tunnels/report.ts';
 import { tunnelServer } from '../../../../src/actors/tunnels/server.ts';
 import { Session } from '../../../../src/actors/tunnels/session.ts';
 import { defineAct } from '../../../../src/crypto/acts.ts';
 import { admitLink, digestOfTicket } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { adviceOn, defaultRoute } from '../../../../src/protocols/tunnels/tunnel/options.ts';
-import { runScenario } from '../../../../src/testing/run-scenario.ts';
-import type { RunOptions } from '../../../../src/testing/run-scenario.ts';
+import { runScenario, type RunOptions } from '../../../../src/testing/run-scenario.ts';
 import { withActs } from '../../../support/tunnel-rig.ts';
 
 const scenario = `
@@ -33,7 +31,8 @@ expect:
 limits: { virtualTime: 20s }
 `;
 
-const findingsOf = async (options?: RunOptions): Promise<string> => JSON.stringify((await runScenario(scenario, options)).findings);
+const findingsOf = async (options?: RunOptions): Promise<string> =>
+  JSON.stringify((await runScenario(scenario, options)).findings);
 const { take, write } = Session.prototype;
 const { commit } = Manager.prototype;
 
@@ -58,8 +57,13 @@ test('a run keeps every promise, and its report says which route carried the ses
 test('an empty battery ends its node, at the time that its account gives', async () => {
   const { observations } = await runScenario(scenario, {
     set: {
-      'tunnels.battery': { joules: 3, idleWatts: 1 }, 'tunnels.workload.messages': 100, 'faults': [],
-      'expect': [{ sometimes: 'tunnel-battery-empty' }, { eventually: 'battery-aware outlives performance-first by half' }],
+      'tunnels.battery': { joules: 3, idleWatts: 1 },
+      'tunnels.workload.messages': 100,
+      faults: [],
+      expect: [
+        { sometimes: 'tunnel-battery-empty' },
+        { eventually: 'battery-aware outlives performance-first by half' },
+      ],
     },
   });
   // 1 W, and two links of 2 and 3 W.
@@ -69,10 +73,12 @@ test('an empty battery ends its node, at the time that its account gives', async
 
 test('a route so narrow that probes wait behind data still delivers', async () => {
   const set = {
-    'tunnels.routes': [{ name: 'narrow', privacy: 2 }], 'wrap': {}, 'limits.virtualTime': '100s',
+    'tunnels.routes': [{ name: 'narrow', privacy: 2 }],
+    wrap: {},
+    'limits.virtualTime': '100s',
     'tunnels.workload': { flows: 1, messages: 1, bytes: 16_000 },
-    'faults': [{ id: 'narrow', at: '0s', link: { from: { 'tunnel-client': 'all' }, to: 'all', bandwidth: '24 kbit/s' } }],
-    'expect': [{ eventually: 'every tunnel delivers all its messages' }, { sometimes: 'tunnel-link-silent' }],
+    faults: [{ id: 'narrow', at: '0s', link: { from: { 'tunnel-client': 'all' }, to: 'all', bandwidth: '24 kbit/s' } }],
+    expect: [{ eventually: 'every tunnel delivers all its messages' }, { sometimes: 'tunnel-link-silent' }],
   };
   expect(await findingsOf({ set })).toBe('[]');
 });
@@ -99,7 +105,8 @@ describe('a planted bug is found:', () => {
 
   test('a client that begins a new session instead of moving its own', async () => {
     vi.spyOn(Manager.prototype, 'commit').mockImplementation(function (this: Manager) {
-      if (Object.values(this.state.links).some(({ phase }) => phase === 'silent')) this.endSession(this.state.current!, 'planted');
+      if (Object.values(this.state.links).some(({ phase }) => phase === 'silent'))
+        this.endSession(this.state.current!, 'planted');
       return commit.call(this);
     });
     expect(await findingsOf()).toContain('no session of a tunnel ends');
@@ -115,38 +122,61 @@ describe('a planted bug is found:', () => {
   });
 
   test('a client that takes any route when its own is silent', async () => {
-    plantInClient(({ links, routes }) => (Object.values(links).some(({ phase }) => phase === 'silent')
-      ? { routes: routes.map((one) => ({ ...one, route: { ...one.route, privacy: 3 } })) }
-      : {}));
+    plantInClient(({ links, routes }) =>
+      Object.values(links).some(({ phase }) => phase === 'silent')
+        ? { routes: routes.map((one) => ({ ...one, route: { ...one.route, privacy: 3 } })) }
+        : {},
+    );
     expect(await findingsOf()).toContain('opened open, which is below its privacy floor');
   });
 
   test('a client that never returns to the better route', async () => {
     plantInClient(({ moves }) => (moves > 0 ? { staysUntil: 1e12 } : {}));
-    expect(await findingsOf({ set: { 'tunnels.workload.messages': 40 } })).toContain('although privacy-first prefers mixed');
+    expect(await findingsOf({ set: { 'tunnels.workload.messages': 40 } })).toContain(
+      'although privacy-first prefers mixed',
+    );
   });
 
   test('a client that overlooks its low battery', async () => {
-    const set = { 'tunnels.policy': 'battery-aware', 'tunnels.lowBattery': '100%', 'tunnels.battery': { joules: 1_000 } };
-    plantInClient(({ routes }) => (routes[0]!.bytes === 0 ? {} : {
-      routes: routes.map((one) => ({ ...one, route: { ...one.route, watts: one.route.name === 'open' ? 9 : 1 } })),
-    }));
+    const set = {
+      'tunnels.policy': 'battery-aware',
+      'tunnels.lowBattery': '100%',
+      'tunnels.battery': { joules: 1_000 },
+    };
+    plantInClient(({ routes }) =>
+      routes[0]!.bytes === 0
+        ? {}
+        : {
+            routes: routes.map((one) => ({
+              ...one,
+              route: { ...one.route, watts: one.route.name === 'open' ? 9 : 1 },
+            })),
+          },
+    );
     expect(await findingsOf({ set })).toContain('although battery-aware prefers open');
   });
 
-  test.each([['spent', 'replayedTicket'], ['forged', 'forgedTicket']])('a server that admits a %s ticket', async (word, overlooked) => {
+  test.each([
+    ['spent', 'replayedTicket'],
+    ['forged', 'forgedTicket'],
+  ])('a server that admits a %s ticket', async (word, overlooked) => {
     const lax = defineAct(admitLink.name, (caller: Parameters<typeof admitLink.run>[0], vault) => {
       const admission = admitLink.run(caller, vault);
-      return 'refusal' in admission && admission.refusal === overlooked ? { ticket: digestOfTicket(caller.ticket) } : admission;
+      return 'refusal' in admission && admission.refusal === overlooked
+        ? { ticket: digestOfTicket(caller.ticket) }
+        : admission;
     });
     expect(await findingsOf({ roles: [withActs(tunnelServer, lax)] })).toContain(`admitted the ${word} ticket`);
   });
 });
 
 test('routes that cannot work are explained', async () => {
-  const withRoutes = (names: string) => runScenario(scenario, { set: { 'tunnels.routes': [...names].map((name) => ({ name })) } });
+  const withRoutes = (names: string) =>
+    runScenario(scenario, { set: { 'tunnels.routes': [...names].map((name) => ({ name })) } });
   await expect(withRoutes('aa')).rejects.toThrow(/two routes are named "a"/u);
   await expect(withRoutes('abcd')).rejects.toThrow(/"d" has no gateway/u);
   const section = { routes: [defaultRoute], policy: 'adaptive', policyOf: { 'tunnel-client-00': 'privacy-first' } };
-  expect([adviceOn({ ...section, privacyFloor: 2 }).length, adviceOn({ ...section, privacyFloor: 1 }).length]).toEqual([1, 0]);
+  expect([adviceOn({ ...section, privacyFloor: 2 }).length, adviceOn({ ...section, privacyFloor: 1 }).length]).toEqual([
+    1, 0,
+  ]);
 });

@@ -3,18 +3,19 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Fault, FaultEffect, Trigger } from '../../../../src/faults/faults.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
+import type { Standing } from '../../../../src/live/node/host/orders.ts';
 import { FaultInjector } from '../../../../src/run/live/fault-injection/fault-injector.ts';
 import type { Launcher } from '../../../../src/run/live/fault-injection/launcher.ts';
-import type { Standing } from '../../../../src/live/node/host/orders.ts';
 
 const node = 'worker-00';
 const who = { kind: 'nodes', nodes: [node] } as const;
 
 /** A fault at a number of milliseconds, or at an observation. */
 function fault(id: string, when: number | string, effect: FaultEffect): Fault {
-  const trigger: Trigger = typeof when === 'number'
-    ? { kind: 'time', atUs: when * 1_000 }
-    : { kind: 'record', record: when, where: {}, offsetUs: 0 };
+  const trigger: Trigger =
+    typeof when === 'number'
+      ? { kind: 'time', atUs: when * 1_000 }
+      : { kind: 'record', record: when, where: {}, offsetUs: 0 };
   return { id, trigger, effect, drawn: false };
 }
 
@@ -36,7 +37,10 @@ class Rehearsal {
   }
 
   #launcher(): Launcher {
-    const say = (what: string) => (id: NodeId): void => void this.said.push(`${what} ${id}`);
+    const say =
+      (what: string) =>
+      (id: NodeId): void =>
+        void this.said.push(`${what} ${id}`);
     return {
       start: async (id, standing) => {
         this.standing = standing;
@@ -48,7 +52,8 @@ class Rehearsal {
         say('kill')(id);
         await this.dying;
       },
-      order: (_id, order) => void this.said.push(order.kind === 'frames' ? `${order.faults.rules.length} rules` : order.kind),
+      order: (_id, order) =>
+        void this.said.push(order.kind === 'frames' ? `${order.faults.rules.length} rules` : order.kind),
       pause: say('pause'),
       resume: say('resume'),
       stop: async () => {},

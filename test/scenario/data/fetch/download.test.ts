@@ -1,14 +1,17 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { download, DownloadInterrupted, DownloadRefused } from '../../../../src/scenario/data/fetch/download.ts';
-import type { DownloadRequest } from '../../../../src/scenario/data/fetch/download.ts';
+import {
+  download,
+  DownloadInterrupted,
+  DownloadRefused,
+  type DownloadRequest,
+} from '../../../../src/scenario/data/fetch/download.ts';
 import { retryAfterMs } from '../../../../src/scenario/data/fetch/retry-after.ts';
 import { patienceMs } from '../../../support/patience.ts';
 import { freePort } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { beginning, file, serve, status } from './file-server.ts';
-import type { Answer } from './file-server.ts';
+import { beginning, file, serve, status, type Answer } from './file-server.ts';
 
 const bytes = Uint8Array.from({ length: 50_000 }, (_, index) => (index * 31) % 251);
 const etag = '"first"';
@@ -22,22 +25,35 @@ async function fetchFrom(answers: readonly Answer[], change: Partial<DownloadReq
   const part = join(temporaryFolder(), 'data.part');
   const retries: string[] = [];
   const request: DownloadRequest = {
-    url: `${server.url}/data`, part, bytesMax: 60_000, attemptsMax: 3, retryMs: 1, silenceMsMax: patienceMs,
-    signal: new AbortController().signal, onProgress: (count) => cuts.has(count) && server.cut(),
-    onRetry: (reason) => retries.push(reason), ...change,
+    url: `${server.url}/data`,
+    part,
+    bytesMax: 60_000,
+    attemptsMax: 3,
+    retryMs: 1,
+    silenceMsMax: patienceMs,
+    signal: new AbortController().signal,
+    onProgress: (count) => cuts.has(count) && server.cut(),
+    onRetry: (reason) => retries.push(reason),
+    ...change,
   };
-  const error: unknown = await download(request).then(() => undefined, (reason: unknown) => reason);
+  const error: unknown = await download(request).then(
+    () => undefined,
+    (reason: unknown) => reason,
+  );
   const isFile = statSync(request.part, { throwIfNoEntry: false })?.isFile() ?? false;
   const arrived = isFile ? new Uint8Array(readFileSync(request.part)) : undefined;
   return { server, request, retries, error, arrived };
 }
 
-const words = (error: unknown): string => (error instanceof DownloadRefused ? error.message : `not refused: ${String(error)}`);
+const words = (error: unknown): string =>
+  error instanceof DownloadRefused ? error.message : `not refused: ${String(error)}`;
 
 describe('a download', () => {
   it('brings the whole file', async () => {
     const told: (readonly [number, number | undefined])[] = [];
-    const { error, arrived, server } = await fetchFrom([file(bytes, etag)], { onProgress: (...progress) => told.push(progress) });
+    const { error, arrived, server } = await fetchFrom([file(bytes, etag)], {
+      onProgress: (...progress) => told.push(progress),
+    });
     expect(error).toBeUndefined();
     expect(arrived).toEqual(bytes);
     expect(server.asked).toEqual(['whole']);
@@ -45,7 +61,10 @@ describe('a download', () => {
   });
 
   it('goes on where the connection broke', async () => {
-    const { error, arrived, server, retries } = await fetchFrom([beginning(20_000, bytes, { etag }), file(bytes, etag)]);
+    const { error, arrived, server, retries } = await fetchFrom([
+      beginning(20_000, bytes, { etag }),
+      file(bytes, etag),
+    ]);
     expect(error).toBeUndefined();
     expect(arrived).toEqual(bytes);
     expect(server.asked).toEqual(['whole', 'bytes=20000-']);
@@ -54,14 +73,20 @@ describe('a download', () => {
 
   it('does not count the attempts that advance', async () => {
     const more: Answer = (_request, response) => {
-      response.writeHead(206, { etag, 'content-range': 'bytes 20000-49999/50000' }).write(bytes.subarray(20_000, 30_000));
+      response
+        .writeHead(206, { etag, 'content-range': 'bytes 20000-49999/50000' })
+        .write(bytes.subarray(20_000, 30_000));
     };
-    const { arrived } = await fetchFrom([beginning(20_000, bytes, { etag }), more, file(bytes, etag)], { attemptsMax: 2 });
+    const { arrived } = await fetchFrom([beginning(20_000, bytes, { etag }), more, file(bytes, etag)], {
+      attemptsMax: 2,
+    });
     expect(arrived).toEqual(bytes);
   });
 
   it('keeps a part that is already complete', async () => {
-    const { request: { part } } = await fetchFrom([file(bytes, etag)]);
+    const {
+      request: { part },
+    } = await fetchFrom([file(bytes, etag)]);
     const { error, arrived } = await fetchFrom([status(416, { 'content-range': 'bytes */50000' })], { part });
     expect([error, arrived]).toEqual([undefined, bytes]);
   });
@@ -77,11 +102,17 @@ describe('a download', () => {
   });
 
   it.each<[Record<string, string>, number]>([
-    [{ 'retry-after': '7' }, 7], [{ 'retry-after': '-1' }, 0], [{ 'retry-after': 'soon' }, 0], [{}, 0],
-    [{ 'retry-after': 'Sun, 06 Nov 1994 08:49:37 GMT' }, 37], [{ 'retry-after': 'Sunday, 06-Nov-94 08:49:37 GMT' }, 37],
-    [{ 'retry-after': 'Sun Nov  6 08:49:37 1994' }, 37], [{ 'retry-after': 'Sun, 06 Nov 1994 08:00:00 GMT' }, 0],
+    [{ 'retry-after': '7' }, 7],
+    [{ 'retry-after': '-1' }, 0],
+    [{ 'retry-after': 'soon' }, 0],
+    [{}, 0],
+    [{ 'retry-after': 'Sun, 06 Nov 1994 08:49:37 GMT' }, 37],
+    [{ 'retry-after': 'Sunday, 06-Nov-94 08:49:37 GMT' }, 37],
+    [{ 'retry-after': 'Sun Nov  6 08:49:37 1994' }, 37],
+    [{ 'retry-after': 'Sun, 06 Nov 1994 08:00:00 GMT' }, 0],
     [{ 'retry-after': 'Mon, 07 Nov 1994 00:00:09 GMT', date: 'Mon, 07 Nov 1994 00:00:00 GMT' }, 9],
-    [{ ratelimit: '"resolvers";r=0;t=55' }, 55], [{ ratelimit: '"resolvers";r=10;t=55' }, 0],
+    [{ ratelimit: '"resolvers";r=0;t=55' }, 55],
+    [{ ratelimit: '"resolvers";r=10;t=55' }, 0],
   ])('reads %j as a wait of %i s', (headers, seconds) => {
     expect(retryAfterMs(new Headers(headers), Date.UTC(1994, 10, 6, 8, 49))).toBe(seconds * 1_000);
   });
@@ -102,7 +133,8 @@ describe('a download', () => {
   });
 
   it('begins anew when the server ignores ranges, or has no strong validator', async () => {
-    const whole: Answer = (_request, response) => response.writeHead(200, { 'content-length': bytes.length }).end(bytes);
+    const whole: Answer = (_request, response) =>
+      response.writeHead(200, { 'content-length': bytes.length }).end(bytes);
     const ignoring = await fetchFrom([beginning(20_000, bytes, { etag }), whole]);
     expect(ignoring.arrived).toEqual(bytes);
     const weak = await fetchFrom([beginning(20_000, bytes, { etag: 'W/"weak"' }), whole]);
@@ -122,7 +154,10 @@ describe('a download', () => {
   it('asks again after errors that pass, and not after others', async () => {
     const passing = await fetchFrom([status(503), status(429), file(bytes, etag)]);
     expect(passing.arrived).toEqual(bytes);
-    expect(passing.retries).toEqual(['the server answered 503 Service Unavailable', 'the server answered 429 Too Many Requests']);
+    expect(passing.retries).toEqual([
+      'the server answered 503 Service Unavailable',
+      'the server answered 429 Too Many Requests',
+    ]);
     const gone = await fetchFrom([status(404), file(bytes, etag)]);
     expect(words(gone.error)).toMatch(/\/data: the server answered 404 Not Found$/u);
     expect(gone.server.asked).toEqual(['whole']);
@@ -132,7 +167,9 @@ describe('a download', () => {
   });
 
   it('shows nothing that a terminal would obey', async () => {
-    const { error } = await fetchFrom([(request) => request.socket.end('HTTP/1.1 404 \u{1b}[31mRed\u{7}\r\ncontent-length: 0\r\n\r\n')]);
+    const { error } = await fetchFrom([
+      (request) => request.socket.end('HTTP/1.1 404 \u{1b}[31mRed\u{7}\r\ncontent-length: 0\r\n\r\n'),
+    ]);
     expect(words(error)).toMatch(/: the server answered 404 \uFFFD\[31mRed\uFFFD$/u);
   });
 
@@ -174,7 +211,8 @@ describe('a download', () => {
       response.write(bytes.subarray(0, 10_000));
     };
     const { error, arrived } = await fetchFrom([endless], {
-      signal: interruption.signal, onProgress: (count) => count === 10_000 && interruption.abort(),
+      signal: interruption.signal,
+      onProgress: (count) => count === 10_000 && interruption.abort(),
     });
     expect(error).toBeInstanceOf(DownloadInterrupted);
     expect(arrived).toEqual(bytes.subarray(0, 10_000));

@@ -3,24 +3,31 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { datasets } from '../../../../src/ml/data/datasets.ts';
-import { knownDataFile, knownDataFiles } from '../../../../src/scenario/data/data-catalogue.ts';
-import type { KnownDataFile } from '../../../../src/scenario/data/data-catalogue.ts';
+import { knownDataFile, knownDataFiles, type KnownDataFile } from '../../../../src/scenario/data/data-catalogue.ts';
 import { fetchDataFile } from '../../../../src/scenario/data/fetch/fetch-data.ts';
 import { patienceMs } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { beginning, file, serve } from './file-server.ts';
-import type { Answer } from './file-server.ts';
+import { beginning, file, serve, type Answer } from './file-server.ts';
 
 const bytes = new TextEncoder().encode('a data file of a few words');
 const digest = createHash('sha256').update(bytes).digest('hex');
-const known = { name: 'inner/data.bin', about: 'a test', url: '', bytes: bytes.length, sha256: [digest] } satisfies KnownDataFile;
+const known = {
+  name: 'inner/data.bin',
+  about: 'a test',
+  url: '',
+  bytes: bytes.length,
+  sha256: [digest],
+} satisfies KnownDataFile;
 
 async function fetchTo(folder: string, answer: readonly Answer[], wanted: KnownDataFile = known) {
   const server = await serve(...answer);
   const result: unknown = await fetchDataFile(wanted, {
-    folder, mirror: `${server.url}/mirror/`, signal: new AbortController().signal,
+    folder,
+    mirror: `${server.url}/mirror/`,
+    signal: new AbortController().signal,
     patience: { attemptsMax: 1, retryMs: 1, silenceMsMax: patienceMs },
-    onProgress: (count) => count === 10 && server.cut(), onRetry: () => undefined,
+    onProgress: (count) => count === 10 && server.cut(),
+    onRetry: () => undefined,
   }).catch((error: unknown) => (error as Error).message);
   return { server, result };
 }
@@ -29,10 +36,12 @@ describe('fetching a data file', () => {
   it('gives it its name once its checksum is right, from the place of its name under the mirror', async () => {
     const folder = temporaryFolder();
     const paths: (string | undefined)[] = [];
-    const { result } = await fetchTo(folder, [(request, response) => {
-      paths.push(request.url);
-      file(bytes, '"1"')(request, response);
-    }]);
+    const { result } = await fetchTo(folder, [
+      (request, response) => {
+        paths.push(request.url);
+        file(bytes, '"1"')(request, response);
+      },
+    ]);
     expect(result).toBe('fetched');
     expect(paths).toEqual(['/mirror/inner/data.bin']);
     expect(new Uint8Array(readFileSync(join(folder, 'inner/data.bin')))).toEqual(bytes);
@@ -47,8 +56,15 @@ describe('fetching a data file', () => {
 
   it('deletes wrong bytes and says so', async () => {
     const folder = temporaryFolder();
-    const { result } = await fetchTo(folder, [file(bytes.map((byte) => byte ^ 1), '"1"')]);
-    expect(result).toMatch(new RegExp(`is not the published file and was deleted: its SHA-256 is [0-9a-f]{64}, and ${digest} was`, 'u'));
+    const { result } = await fetchTo(folder, [
+      file(
+        bytes.map((byte) => byte ^ 1),
+        '"1"',
+      ),
+    ]);
+    expect(result).toMatch(
+      new RegExp(`is not the published file and was deleted: its SHA-256 is [0-9a-f]{64}, and ${digest} was`, 'u'),
+    );
     expect(readdirSync(join(folder, 'inner'))).toEqual([]);
   });
 

@@ -1,6 +1,5 @@
 /** A web server on this machine that answers as a test tells it, and remembers what it was asked. */
-import { createServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 
@@ -40,7 +39,9 @@ export function file(bytes: Uint8Array, etag: string): Answer {
     }
     const first = Number(range[1]);
     const contentRange = `bytes ${first}-${bytes.length - 1}/${bytes.length}`;
-    response.writeHead(206, { etag, 'content-range': contentRange, 'content-length': bytes.length - first }).end(bytes.subarray(first));
+    response
+      .writeHead(206, { etag, 'content-range': contentRange, 'content-length': bytes.length - first })
+      .end(bytes.subarray(first));
   };
 }
 

@@ -1,8 +1,9 @@
-/** `orrery infer MODEL TEXT`: the generated text goes to standard output as it comes, and the speed to standard error. */
+/**
+ * `orrery infer MODEL TEXT`: the generated text goes to standard output as it comes, and the speed to standard error.
+ */
 import { isUtf8 } from 'node:buffer';
 import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { localNow } from '../../local-now.ts';
 import { counted, grouped, printableJson, printableLines } from '../../../../kernel/plain-words.ts';
 import { generate } from '../../../../ml/language/generation.ts';
 import type { Sampling } from '../../../../ml/transformer/sampling.ts';
@@ -11,6 +12,7 @@ import type { LanguageModel } from '../../../../scenario/language-models/open-mo
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import { localNow } from '../../local-now.ts';
 import { loadModel, openNamedModel, withModelErrors } from './local-model.ts';
 
 export interface InferFlags extends Sampling {
@@ -32,32 +34,54 @@ export function infer(name: string, text: string, flags: InferFlags, terminal: T
     const prompt = promptOf(model, given, flags);
     const transformer = await loadModel(model, precision, terminal);
     const tokensMax = Math.min(maxTokens, model.shape.contextTokens - prompt.length);
-    const steps = generate(transformer, { prompt, tokensMax, sampling: { temperature, topK, topP, seed }, endTokens: model.endTokens });
+    const steps = generate(transformer, {
+      prompt,
+      tokensMax,
+      sampling: { temperature, topK, topP, seed },
+      endTokens: model.endTokens,
+    });
     const stream = model.tokenizer.newStream(isChat(flags) ? [] : prompt);
     let generated = '';
     const show = (piece: string): Promise<boolean> => {
       generated += piece;
       return flags.json === true || piece === '' ? Promise.resolve(true) : write(piece, terminal);
     };
-    const { tokens, promptSeconds, seconds, wasStopped } = await follow(steps, (token) => show(stream.push(token)), terminal);
+    const { tokens, promptSeconds, seconds, wasStopped } = await follow(
+      steps,
+      (token) => show(stream.push(token)),
+      terminal,
+    );
     await show(stream.end());
     const limit = tokensMax === maxTokens ? 'length' : 'context';
     const end = wasStopped ? 'interrupted' : tokens.length < tokensMax ? 'end' : limit;
     if (flags.json === true) {
-      const result = { model: name, precision, text: generated, tokens, promptTokens: prompt, end, promptSeconds, seconds };
+      const result = {
+        model: name,
+        precision,
+        text: generated,
+        tokens,
+        promptTokens: prompt,
+        end,
+        promptSeconds,
+        seconds,
+      };
       terminal.result(printableJson(result));
     } else if (!generated.endsWith('\n')) await write('\n', terminal);
     // The first token follows from the prompt's logits, and an end token takes a step although it is not shown.
     const stepCount = tokens.length - (end === 'end' ? 0 : 1);
     const speeds = `prompt: ${speed(prompt.length, prompt.length, promptSeconds)}; generated: ${speed(tokens.length, stepCount, seconds)}`;
     terminal.words(`${speeds}; ${endWords[end]}`);
-    if (model.tokenizer.hasChatTemplate && !isChat(flags)) terminal.words('The text was continued; with --chat this model answers it.');
+    if (model.tokenizer.hasChatTemplate && !isChat(flags))
+      terminal.words('The text was continued; with --chat this model answers it.');
     return terminal.interrupted.aborted ? exitCodes.interrupted : exitCodes.pass;
   });
 }
 
 const endWords = {
-  end: 'the model ended its text', length: 'stopped at --max-tokens', context: 'the context is full', interrupted: 'interrupted',
+  end: 'the model ended its text',
+  length: 'stopped at --max-tokens',
+  context: 'the context is full',
+  interrupted: 'interrupted',
 } as const;
 
 function speed(tokens: number, steps: number, seconds: number): string {
@@ -71,7 +95,8 @@ function promptOf({ tokenizer, shape }: LanguageModel, text: string, flags: Infe
   const prompt = isChat(flags)
     ? tokenizer.encodeChat([...system, { role: 'user', content: text }], localNow())
     : tokenizer.encode(text);
-  if (prompt.length === 0) throw new CommandRefused('the text is empty, and the model needs at least one token to continue');
+  if (prompt.length === 0)
+    throw new CommandRefused('the text is empty, and the model needs at least one token to continue');
   if (prompt.length < shape.contextTokens) return prompt;
   const sizes = `the prompt has ${grouped(prompt.length)} tokens, and the model's context holds ${grouped(shape.contextTokens)}`;
   throw new CommandRefused(`${sizes}, including the answer: shorten the text`);
@@ -86,7 +111,8 @@ async function readInput({ input, interrupted }: Terminal): Promise<string | und
     for await (const chunk of stream instanceof Readable ? addAbortSignal(interrupted, stream) : stream) {
       chunks.push(Buffer.from(chunk));
       bytes += chunk.length;
-      if (bytes > inputBytesMax) throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
+      if (bytes > inputBytesMax)
+        throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
     }
   } catch (error) {
     if (interrupted.aborted) return undefined;
@@ -116,7 +142,11 @@ interface Followed {
 }
 
 /** Takes the steps of a generation until it ends, the user interrupts, or `show` gives false. */
-async function follow(steps: Iterable<number | null>, show: (token: number) => Promise<boolean>, terminal: Terminal): Promise<Followed> {
+async function follow(
+  steps: Iterable<number | null>,
+  show: (token: number) => Promise<boolean>,
+  terminal: Terminal,
+): Promise<Followed> {
   const tokens: number[] = [];
   const beganMs = terminal.nowMs();
   let promptEndedMs = beganMs;
@@ -124,12 +154,17 @@ async function follow(steps: Iterable<number | null>, show: (token: number) => P
   for (const token of steps) {
     if (token === null) promptEndedMs = terminal.nowMs();
     else tokens.push(token);
-    const isRead = token === null || await show(token);
+    const isRead = token === null || (await show(token));
     // Signals arrive only between turns of the event loop.
     await nextTurn();
     wasStopped = !isRead || terminal.interrupted.aborted;
     if (wasStopped) break;
   }
   const secondsOf = (durationMs: number): number => Math.round(durationMs * 1_000) / 1_000_000;
-  return { tokens, promptSeconds: secondsOf(promptEndedMs - beganMs), seconds: secondsOf(terminal.nowMs() - promptEndedMs), wasStopped };
+  return {
+    tokens,
+    promptSeconds: secondsOf(promptEndedMs - beganMs),
+    seconds: secondsOf(terminal.nowMs() - promptEndedMs),
+    wasStopped,
+  };
 }

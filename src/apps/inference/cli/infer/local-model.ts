@@ -2,12 +2,10 @@
 import { totalmem } from 'node:os';
 import { grouped } from '../../../../kernel/plain-words.ts';
 import { ModelRefused } from '../../../../ml/models/model-refused.ts';
+import { layerBytes, layerCount, type Precision } from '../../../../ml/transformer/shape.ts';
 import { Transformer } from '../../../../ml/transformer/transformer.ts';
-import { layerBytes, layerCount } from '../../../../ml/transformer/shape.ts';
-import type { Precision } from '../../../../ml/transformer/shape.ts';
 import { DownloadInterrupted } from '../../../../scenario/data/fetch/download.ts';
-import { openModel } from '../../../../scenario/language-models/open-model.ts';
-import type { LanguageModel } from '../../../../scenario/language-models/open-model.ts';
+import { openModel, type LanguageModel } from '../../../../scenario/language-models/open-model.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
@@ -31,7 +29,11 @@ export function openNamedModel(name: string, { environment, interrupted, words }
 const megabytes = (bytes: number): string => `${grouped(Math.ceil(bytes / 1_000_000))} MB`;
 
 /** Loads all layers. A model that is larger than the machine's memory is refused before its weights are downloaded. */
-export async function loadModel({ shape, weights }: LanguageModel, precision: Precision, terminal: Terminal): Promise<Transformer> {
+export async function loadModel(
+  { shape, weights }: LanguageModel,
+  precision: Precision,
+  terminal: Terminal,
+): Promise<Transformer> {
   let bytes = 0;
   for (let layer = 0; layer < layerCount(shape); layer += 1) bytes += layerBytes(shape, precision, layer);
   const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);

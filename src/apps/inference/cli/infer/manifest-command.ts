@@ -1,8 +1,6 @@
 /** `orrery manifest`: writes the file from which a live node starts that has neither the model's folder nor a hub. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { precisions } from '../../../../ml/transformer/shape.ts';
-import type { Precision } from '../../../../ml/transformer/shape.ts';
+import { Option, type Command } from 'commander';
+import { precisions, type Precision } from '../../../../ml/transformer/shape.ts';
 import { examples } from '../../../../terminal/examples.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -14,20 +12,31 @@ interface ManifestFlags {
 }
 
 export function addManifest(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
-  program.command('manifest').description("write a language model's digests and tokenizer, for nodes that fetch its weights from peers")
+  program
+    .command('manifest')
+    .description("write a language model's digests and tokenizer, for nodes that fetch its weights from peers")
     .argument('<model>', 'tiny, a folder, or OWNER/NAME[@REVISION] on the Hugging Face hub')
-    .addOption(new Option('--precision <name>', 'of the weights, as in the scenario').choices(precisions).default('float32'))
+    .addOption(
+      new Option('--precision <name>', 'of the weights, as in the scenario').choices(precisions).default('float32'),
+    )
     .option('--out <file>', 'the file to write; name it under inference.manifest in the scenario', 'model.manifest')
-    .addHelpText('after', examples(
-      ['write model.manifest for the tiny model', 'orrery manifest tiny'],
-      ['for a model from the hub', 'orrery manifest HuggingFaceTB/SmolLM2-135M-Instruct --precision int8 --out smol.manifest'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['write model.manifest for the tiny model', 'orrery manifest tiny'],
+        [
+          'for a model from the hub',
+          'orrery manifest HuggingFaceTB/SmolLM2-135M-Instruct --precision int8 --out smol.manifest',
+        ],
+      ),
+    )
     .action(async (model: string, flags: ManifestFlags) => end(await writeManifest(model, flags, terminal)));
 }
 
 async function writeManifest(model: string, { precision, out }: ManifestFlags, terminal: Terminal): Promise<number> {
   const [{ withModelErrors }, { packModel }, { refuseForeignFile, writeOwnFiles }] = await Promise.all([
-    import('./local-model.ts'), import('../../../../scenario/language-models/model-data-file.ts'),
+    import('./local-model.ts'),
+    import('../../../../scenario/language-models/model-data-file.ts'),
     import('../../../../platform/own-files.ts'),
   ]);
   const kind = { name: 'manifest', head: /^[^]eshape[^]*keyValueHeads/u }; // The first keys of its CBOR.

@@ -1,17 +1,23 @@
-/** `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail` if one declines. */
-import { ControlClient } from '../../../../live/client/control-client.ts';
-import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
 import { parseNodeId } from '../../../../kernel/ids.ts';
 import { grouped, printable, printableJson } from '../../../../kernel/plain-words.ts';
-import { clientReceiptOperations } from '../../../../protocols/inference/receipts/operations.ts';
-import type { ClientStatus, ServerStatus } from '../../../../protocols/inference/receipts/operations.ts';
-import { problemText } from '../../../../scenario/problems.ts';
+/**
+ * `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail`
+ * if one declines.
+ */
+import { ControlClient } from '../../../../live/client/control-client.ts';
+import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
 import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
 import { readToken } from '../../../../live/service/secret-file.ts';
-import { tableLines } from '../../../chain/cli/outcomes.ts';
+import {
+  clientReceiptOperations,
+  type ClientStatus,
+  type ServerStatus,
+} from '../../../../protocols/inference/receipts/operations.ts';
+import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import { tableLines } from '../../../chain/cli/outcomes.ts';
 
 export interface ReceiptsFlags {
   readonly tokenFile?: string;
@@ -23,13 +29,19 @@ type Status = ServerStatus | ClientStatus;
 type Failure = { readonly error: string; readonly exitCode: number };
 
 function tokenIn(file: string | undefined, address: string): string {
-  if (file === undefined) throw new CommandRefused(`the node at ${address} needs its token: name the file with --token-file`);
+  if (file === undefined)
+    throw new CommandRefused(`the node at ${address} needs its token: name the file with --token-file`);
   const read = readToken(file);
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
   return read.text;
 }
 
-async function ask(address: string, token: string, server: string | undefined, signal: AbortSignal): Promise<Status | Failure> {
+async function ask(
+  address: string,
+  token: string,
+  server: string | undefined,
+  signal: AbortSignal,
+): Promise<Status | Failure> {
   const node = new ControlClient(address, { token, operations: clientReceiptOperations });
   try {
     if (server === undefined) return await node.call('receipts.status', {}, { signal });
@@ -37,13 +49,16 @@ async function ask(address: string, token: string, server: string | undefined, s
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
     if (error instanceof NoAnswer) return { error: `does not answer (${error.reason})`, exitCode: exitCodes.stalled };
-    const why = error instanceof Refused && error.status !== 404 ? `refused: ${error.words}` : 'has no such operation on receipts';
+    const why =
+      error instanceof Refused && error.status !== 404
+        ? `refused: ${error.words}`
+        : 'has no such operation on receipts';
     return { error: why, exitCode: exitCodes.fail };
   }
 }
 
 const table = (head: readonly string[], rows: readonly (readonly (string | number)[])[]): string[] =>
-  (rows.length === 0 ? [] : tableLines([head, ...rows]).map((line) => `  ${line}`));
+  rows.length === 0 ? [] : tableLines([head, ...rows]).map((line) => `  ${line}`);
 
 function linesOf(name: string, status: Status): string[] {
   if (status.side === 'client') {
@@ -54,14 +69,30 @@ function linesOf(name: string, status: Status): string[] {
   const { units, paid, clients, receipts: latest } = status;
   return [
     `${name}: ${grouped(units)} units countersigned, ${grouped(paid)} tokens paid on the ledger`,
-    ...table(['client', 'unpaid positions', 'served'], clients.map((one) =>
-      [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no'])),
-    ...table(['receipt', 'client', 'layers', 'positions', 'units', 'amount', 'state'], latest.map((one) =>
-      [one.serial, one.client, `${one.from}-${one.to - 1}`, one.positions, one.units, one.amount, one.state])),
+    ...table(
+      ['client', 'unpaid positions', 'served'],
+      clients.map((one) => [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no']),
+    ),
+    ...table(
+      ['receipt', 'client', 'layers', 'positions', 'units', 'amount', 'state'],
+      latest.map((one) => [
+        one.serial,
+        one.client,
+        `${one.from}-${one.to - 1}`,
+        one.positions,
+        one.units,
+        one.amount,
+        one.state,
+      ]),
+    ),
   ];
 }
 
-export async function receipts(place: string, { tokenFile, pardon, json }: ReceiptsFlags, terminal: Terminal): Promise<number> {
+export async function receipts(
+  place: string,
+  { tokenFile, pardon, json }: ReceiptsFlags,
+  terminal: Terminal,
+): Promise<number> {
   if (pardon !== undefined && parseNodeId(pardon)?.role !== 'layer-server') {
     throw new CommandRefused(`--pardon takes the id of a server, such as layer-server-02, not "${printable(pardon)}"`);
   }
@@ -71,8 +102,12 @@ export async function receipts(place: string, { tokenFile, pardon, json }: Recei
   const nodes = read.nodes.filter(({ node }) => node === undefined || roles.includes(parseNodeId(node)?.role ?? ''));
   if (nodes.length === 0) throw new CommandRefused(`${place} has no ${roles.join(' or ')}`);
   const tokens = nodes.map((node) => tokenIn(tokenFile ?? node.tokenFile ?? read.tokenFile, node.address));
-  const answers = await Promise.all(nodes.map(async (node, index) =>
-    [node.node ?? node.address, await ask(node.address, tokens[index]!, pardon, terminal.interrupted)] as const));
+  const answers = await Promise.all(
+    nodes.map(
+      async (node, index) =>
+        [node.node ?? node.address, await ask(node.address, tokens[index]!, pardon, terminal.interrupted)] as const,
+    ),
+  );
   if (terminal.interrupted.aborted) return exitCodes.interrupted;
   for (const [name, answer] of answers) {
     if ('error' in answer) terminal.words(printable(`orrery: ${name} ${answer.error}`));

@@ -1,10 +1,8 @@
 /** `orrery privacy access`: all that a worker holds about one person, as the answer to a request of access. */
 import { existsSync } from 'node:fs';
 import { counted } from '../../../../kernel/plain-words.ts';
-import { decodeDataset, featuresPerSample } from '../../../../ml/data/dataset.ts';
-import type { Dataset, Scale } from '../../../../ml/data/dataset.ts';
-import { parseEncoding } from '../../../../ml/data/encoding.ts';
-import type { Encoding } from '../../../../ml/data/encoding.ts';
+import { decodeDataset, featuresPerSample, type Dataset, type Scale } from '../../../../ml/data/dataset.ts';
+import { parseEncoding, type Encoding } from '../../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../../ml/data/recoding.ts';
 import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
@@ -34,36 +32,55 @@ function formOf(encoding: Encoding | undefined): Form | undefined {
   const { kind, columns, predicts, outputs, label } = encoding;
   const { features, targets } = scalesOf(encoding);
   return {
-    scales: { features: kind === 'pixels' ? undefined : features, targets }, features: columns ?? undefined,
-    classNames: [outputs], outputs: predicts === 'numbers' ? outputs : [label ?? 'label'],
+    scales: { features: kind === 'pixels' ? undefined : features, targets },
+    features: columns ?? undefined,
+    classNames: [outputs],
+    outputs: predicts === 'numbers' ? outputs : [label ?? 'label'],
   };
 }
 
-/** Undoes the scaling, to the six digits that 32 bits keep. A column that is constant in the public data set was not stored. */
+/**
+ * Undoes the scaling, to the six digits that 32 bits keep. A column that is constant in the public data set was not
+ * stored.
+ */
 function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): (number | null)[] {
   return Array.from(values, (value, at) => {
     if (scale === undefined) return value;
     const [mean, deviation] = [scale.means[at]!, scale.deviations[at]!];
-    const [magnitude, number] = [Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation))), value * deviation + mean];
+    const [magnitude, number] = [
+      Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation))),
+      value * deviation + mean,
+    ];
     // Adding 0 turns −0 into 0.
     return deviation === 0 ? null : Number(number.toFixed(Math.min(100, Math.max(0, 5 - magnitude)))) + 0;
   });
 }
 
-/** The rows with the columns of the file that they were enrolled from. Without a form they have the values that are stored. */
+/**
+ * The rows with the columns of the file that they were enrolled from. Without a form they have the values that are
+ * stored.
+ */
 function rowsOf(data: Dataset, form: Form | undefined): Record<string, Cell | Cell[]>[] {
   const [width, all] = [featuresPerSample(data), 'pixels' in data ? data.pixels : data.values];
   return Array.from(data.labels, (label, row) => {
     const values = unscaled(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
-    const targets = data.targets && unscaled(data.targets.subarray(row * data.classes, (row + 1) * data.classes), form?.scales?.targets);
-    const outputs = (targets ?? [form?.classNames.at(-1)?.[label] ?? label])
-      .map((value, at) => [form?.outputs[at] ?? `label ${at}`, value]);
+    const targets =
+      data.targets &&
+      unscaled(data.targets.subarray(row * data.classes, (row + 1) * data.classes), form?.scales?.targets);
+    const outputs = (targets ?? [form?.classNames.at(-1)?.[label] ?? label]).map((value, at) => [
+      form?.outputs[at] ?? `label ${at}`,
+      value,
+    ]);
     const features = form?.features?.map(({ column, kind, texts }) => {
       const taken = values.splice(0, kind === 'texts' ? texts.length : 1);
       if (kind === 'number' || taken[0] === null) return [column, taken[0]];
-      return [column, texts[kind === 'texts' ? taken.findIndex((value) => value !== null && value > 0.5) : Math.round(taken[0]!)] ?? null];
+      return [
+        column,
+        texts[kind === 'texts' ? taken.findIndex((value) => value !== null && value > 0.5) : Math.round(taken[0]!)] ??
+          null,
+      ];
     });
-    return Object.fromEntries([...features ?? [['values', values]], ...outputs]);
+    return Object.fromEntries([...(features ?? [['values', values]]), ...outputs]);
   });
 }
 
@@ -73,42 +90,69 @@ function writePrivately(file: string, text: string): void {
 }
 
 export async function access(
-  subject: string, name: string, folder: string, flags: AccessFlags, surroundings: Surroundings,
+  subject: string,
+  name: string,
+  folder: string,
+  flags: AccessFlags,
+  surroundings: Surroundings,
 ): Promise<number> {
   const { terminal } = surroundings;
   nameOf('The subject', subject);
   requireNodeFolder(folder);
-  const [node, at, training] = [workerOf(folder, flags.id), now(), await loadTraining(name, flags.set, 'deployed', surroundings)];
+  const [node, at, training] = [
+    workerOf(folder, flags.id),
+    now(),
+    await loadTraining(name, flags.set, 'deployed', surroundings),
+  ];
   const form = training.options['train'] === null ? undefined : rowFormIn(training);
   const { dataProduct: trained } = (training.options['consent'] ?? {}) as { readonly dataProduct?: string };
   const worker = new StoppedWorker(folder);
   let dataProducts;
   try {
     const sealed = worker.enrolled();
-    if (sealed === undefined) throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery: restore records.sqlite`);
-    dataProducts = worker.change((vault) => accountsOf(vault, node, at).filter((one) => one.subject === subject).map((account) => {
-      const { dataProduct, consent: state, hasKey, budget, limit, spent, charges } = account;
-      const stored = sealed.rows.find((one) => one.subject === subject && one.dataProduct === dataProduct);
-      const bytes = stored && unsealRows(vault, stored);
-      if (bytes === undefined && stored !== undefined && hasKey) throw new CommandRefused(`the rows of ${subject} are damaged`);
-      const data = bytes === undefined || bytes.length === 0 ? undefined : decodeDataset(bytes, 'rows');
-      const fits = data !== undefined && form !== undefined && dataProduct === trained
-        && featuresPerSample(data) === featuresPerSample(form.empty);
-      const recorded = formOf(parseEncoding(sealed.encodings.get(dataProduct)));
-      return {
-        dataProduct, state, consent: vault.get(personalHandles.consent(account)) ?? null,
-        earlierConsents: vault.get(personalHandles.revoked(account)) ?? [], budget: { state: budget, limit, spent, charges },
-        isDeleted: !hasKey, rows: data === undefined ? [] : rowsOf(data, recorded ?? (fits ? form : undefined)),
-      };
-    }));
+    if (sealed === undefined)
+      throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery: restore records.sqlite`);
+    dataProducts = worker.change((vault) =>
+      accountsOf(vault, node, at)
+        .filter((one) => one.subject === subject)
+        .map((account) => {
+          const { dataProduct, consent: state, hasKey, budget, limit, spent, charges } = account;
+          const stored = sealed.rows.find((one) => one.subject === subject && one.dataProduct === dataProduct);
+          const bytes = stored && unsealRows(vault, stored);
+          if (bytes === undefined && stored !== undefined && hasKey)
+            throw new CommandRefused(`the rows of ${subject} are damaged`);
+          const data = bytes === undefined || bytes.length === 0 ? undefined : decodeDataset(bytes, 'rows');
+          const fits =
+            data !== undefined &&
+            form !== undefined &&
+            dataProduct === trained &&
+            featuresPerSample(data) === featuresPerSample(form.empty);
+          const recorded = formOf(parseEncoding(sealed.encodings.get(dataProduct)));
+          return {
+            dataProduct,
+            state,
+            consent: vault.get(personalHandles.consent(account)) ?? null,
+            earlierConsents: vault.get(personalHandles.revoked(account)) ?? [],
+            budget: { state: budget, limit, spent, charges },
+            isDeleted: !hasKey,
+            rows: data === undefined ? [] : rowsOf(data, recorded ?? (fits ? form : undefined)),
+          };
+        }),
+    );
   } finally {
     worker.close();
   }
-  if (dataProducts.length === 0) throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
+  if (dataProducts.length === 0)
+    throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
   const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];
   if (out === undefined) terminal.result(text);
   else writePrivately(out, `${text}\n`);
-  const rows = counted(dataProducts.reduce((sum, one) => sum + one.rows.length, 0), 'row');
-  terminal.words(`${node} holds ${rows} of ${subject}.${out === undefined ? '' : ` ${out} is not encrypted: send it, and delete it.`}`);
+  const rows = counted(
+    dataProducts.reduce((sum, one) => sum + one.rows.length, 0),
+    'row',
+  );
+  terminal.words(
+    `${node} holds ${rows} of ${subject}.${out === undefined ? '' : ` ${out} is not encrypted: send it, and delete it.`}`,
+  );
   return exitCodes.pass;
 }

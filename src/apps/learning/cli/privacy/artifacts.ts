@@ -4,16 +4,36 @@ import { counted, printable } from '../../../../kernel/plain-words.ts';
 import { parametersOfFile } from '../../../../ml/models/model-file.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
-import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
 import {
-  Artifact, artifactLines, artifactSchemaId, artifactUnder, assumptionLines, contradictionIn, hasPrivacy, privateTermsOf,
+  Artifact,
+  artifactLines,
+  artifactSchemaId,
+  artifactUnder,
+  assumptionLines,
+  contradictionIn,
+  hasPrivacy,
+  privateTermsOf,
 } from '../../../../protocols/learning/private-training/artifact.ts';
-import { deployedMarks, marksIn, provenanceMarks, trainedOf } from '../../../../protocols/learning/training/provenance.ts';
+import {
+  deployedMarks,
+  marksIn,
+  provenanceMarks,
+  trainedOf,
+} from '../../../../protocols/learning/training/provenance.ts';
+import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { checked, checkedConsent, now, readBytes, readDocuments, schemaIdOf, writeLines } from './document-files.ts';
-import type { Found } from './document-files.ts';
+import {
+  checked,
+  checkedConsent,
+  now,
+  readBytes,
+  readDocuments,
+  schemaIdOf,
+  writeLines,
+  type Found,
+} from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { compareWithRecord, recordedClaim, refuseUnnoised } from './recorded-claim.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
@@ -54,7 +74,9 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   const { terms, doubts, notes } = claim;
   const roundsMax = provenanceMarks.privacy in metadata ? Infinity : Number(options['rounds']);
   if (!Number.isInteger(round) || round <= terms.origin.earlierRounds || round > roundsMax) {
-    throw new CommandRefused(`${flags.model} is of round ${round}, which ${file} does not have: give the --set flags that the nodes had`);
+    throw new CommandRefused(
+      `${flags.model} is of round ${round}, which ${file} does not have: give the --set flags that the nodes had`,
+    );
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
@@ -69,7 +91,9 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const { where, value } = found;
   if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
     const why = 'so its first weights cannot be checked, and they could hide personal data';
-    throw new CommandRefused(`${where} has no digest of its seed ("seedDigest"), ${why}: do not release the model with this artifact`);
+    throw new CommandRefused(
+      `${where} has no digest of its seed ("seedDigest"), ${why}: do not release the model with this artifact`,
+    );
   }
   const document = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
   const contradiction = contradictionIn(document);
@@ -77,12 +101,15 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const bytes = model === undefined ? undefined : readBytes(model, modelMebibytesMax);
   const digest = bytes && toHex(sha256Node(bytes));
   if (digest !== undefined && digest !== document.model.sha256) {
-    throw new CommandRefused(`${model} is not the model of ${where}: its SHA-256 is ${digest}, and not ${document.model.sha256}`);
+    throw new CommandRefused(
+      `${model} is not the model of ${where}: its SHA-256 is ${digest}, and not ${document.model.sha256}`,
+    );
   }
   const { job, mechanism, rounds, guarantees } = document;
   const ofModel = model === undefined ? 'its model was not checked' : 'the model is its own';
   return [
-    `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`, ...artifactLines(document),
+    `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`,
+    ...artifactLines(document),
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
     ...(document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : []),
   ];
@@ -90,8 +117,14 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
 
 function verifyConsent(found: Found, { model }: VerifyFlags): string[] {
   const { value: consent } = checkedConsent(found);
-  if (model !== undefined) throw new CommandRefused(`${found.where} is a consent, and --model goes with an artifact: leave it out`);
-  const { subject, purpose, dataProduct, retention: { from, until } } = consent;
+  if (model !== undefined)
+    throw new CommandRefused(`${found.where} is a consent, and --model goes with an artifact: leave it out`);
+  const {
+    subject,
+    purpose,
+    dataProduct,
+    retention: { from, until },
+  } = consent;
   const fault = faultOfConsent(consent, subject, { purpose, dataProduct, at: now() });
   const state = fault === undefined ? '' : `, but ${consentFaults[fault]}`;
   return [`The consent of ${subject} to ${purpose} on ${dataProduct}, from ${from} until ${until}, is intact${state}.`];
@@ -103,7 +136,9 @@ export function verify(file: string, flags: VerifyFlags, { terminal }: Surroundi
     const id = schemaIdOf(found);
     const kind = typeof id === 'string' ? /^urn:orrery:schema:(artifact|consent):/u.exec(id)?.[1] : undefined;
     if (kind !== undefined) return (kind === 'artifact' ? verifyArtifact : verifyConsent)(found, flags);
-    throw new CommandRefused(`${found.where} is neither an artifact nor a consent: it has no "schema" such as "${artifactSchemaId}"`);
+    throw new CommandRefused(
+      `${found.where} is neither an artifact nor a consent: it has no "schema" such as "${artifactSchemaId}"`,
+    );
   });
   for (const line of lines) terminal.result(line);
   return exitCodes.pass;

@@ -1,10 +1,12 @@
-/** Declares the verb `privacy`. The files beside this one have the implementations, which are imported when they are needed. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+/**
+ * Declares the verb `privacy`. The files beside this one have the implementations, which are imported when they are
+ * needed.
+ */
+import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
+import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { InventoryFlags } from '../../../launch/inventory.ts';
 import type { NoticeFlags } from '../../../launch/notices.ts';
-import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { AccessFlags } from './access.ts';
 import type { ArtifactFlags, VerifyFlags } from './artifacts.ts';
 import type { ConsentFlags } from './consents.ts';
@@ -16,15 +18,21 @@ import type { SpentFlags } from './spent.ts';
 
 type End = (exitCode: number) => void;
 
-const setOption = (): Option => new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
-  .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none');
+const setOption = (): Option =>
+  new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
+    .argParser((value: string, values: readonly string[]) => [...values, value])
+    .default([], 'none');
 const idFlag = [
-  '--id <worker>', "the worker whose folder this is (default: by its journal, the node.yaml beside it, or its name)",
+  '--id <worker>',
+  'the worker whose folder this is (default: by its journal, the node.yaml beside it, or its name)',
 ] as const;
 
 const planExamples = examples(
   ['what the training of a scenario will cost', 'orrery privacy plan budget-runs-out'],
-  ['the cost of 60 epochs of DP-SGD on MNIST', 'orrery privacy plan --samples 60000 --batch 256 --epochs 60 --noise 1.1'],
+  [
+    'the cost of 60 epochs of DP-SGD on MNIST',
+    'orrery privacy plan --samples 60000 --batch 256 --epochs 60 --noise 1.1',
+  ],
 );
 
 /** Declares `orrery privacy`. */
@@ -46,20 +54,33 @@ function addPlan(privacy: Command, surroundings: Surroundings, end: End): void {
     .addOption(setOption())
     .option('--samples <n>', 'number of records in the data set')
     .option('--batch <n>', 'expected number of records in a step')
-    .addOption(new Option('--sampling-rate <q>', 'probability that a step uses a record; replaces --batch').conflicts('batch'))
+    .addOption(
+      new Option('--sampling-rate <q>', 'probability that a step uses a record; replaces --batch').conflicts('batch'),
+    )
     .option('--epochs <number>', 'expected number of times that a record is used')
     .addOption(new Option('--steps <n>', 'number of noisy steps or rounds; replaces --epochs').conflicts('epochs'))
     .option('--noise <number>', 'noise multiplier: the deviation of the noise, divided by the clipping norm')
     .addOption(new Option('--epsilon <number>', 'a budget for which to find the noise').conflicts('noise'))
     .option('--delta <number>', 'δ of the guarantee', '1e-5')
-    .addOption(new Option('--accountant <name>', 'privacy loss distribution or Rényi divergences').choices(['pld', 'rdp']).default('pld'))
+    .addOption(
+      new Option('--accountant <name>', 'privacy loss distribution or Rényi divergences')
+        .choices(['pld', 'rdp'])
+        .default('pld'),
+    )
     .option('--json', 'print the plan as one line of JSON')
     .addHelpText('after', planExamples)
     .action(async (scenario: string | undefined, flags: PlanFlags, command: Command) => {
       if (scenario === undefined) return end((await import('./plan.ts')).plan(flags, surroundings));
       const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli');
       const { planScenario } = await import('./plan-scenario.ts');
-      return end(await planScenario(scenario, flags, given.map(({ long }) => long!), surroundings));
+      return end(
+        await planScenario(
+          scenario,
+          flags,
+          given.map(({ long }) => long!),
+          surroundings,
+        ),
+      );
     });
 }
 
@@ -70,11 +91,16 @@ function addSpent(privacy: Command, surroundings: Surroundings, end: End): void 
     .argument('<folder>', 'the folder of a worker, which may be running; or that of a run, or "latest"')
     .option(...idFlag)
     .option('--json', 'print the accounts as one line of JSON')
-    .addHelpText('after', examples(
-      ["each person's budget and consent", 'orrery privacy spent nodes/worker-00'],
-      ['what the workers of the latest run spent', 'orrery privacy spent latest'],
-    ))
-    .action(async (folder: string, flags: SpentFlags) => end((await import('./spent.ts')).spent(folder, flags, surroundings)));
+    .addHelpText(
+      'after',
+      examples(
+        ["each person's budget and consent", 'orrery privacy spent nodes/worker-00'],
+        ['what the workers of the latest run spent', 'orrery privacy spent latest'],
+      ),
+    )
+    .action(async (folder: string, flags: SpentFlags) =>
+      end((await import('./spent.ts')).spent(folder, flags, surroundings)),
+    );
 }
 
 function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): void {
@@ -87,11 +113,16 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--purpose <name>', 'what the rows may be used for', 'training')
     .option('--data-product <name>', 'the data set that the rows belong to', 'training-data')
     .option('--out <file>', 'write them into a new file (default: standard output)')
-    .addHelpText('after', examples(
-      ['the consent of one person', 'orrery privacy consent ada --purpose triage --until 2030-01-31 --out ada.json'],
-      ['those of three', 'orrery privacy consent ada bo cy --until 2030-01-31 --out consents.jsonl'],
-    ))
-    .action(async (subjects: string[], flags: ConsentFlags) => end((await import('./consents.ts')).consent(subjects, flags, surroundings)));
+    .addHelpText(
+      'after',
+      examples(
+        ['the consent of one person', 'orrery privacy consent ada --purpose triage --until 2030-01-31 --out ada.json'],
+        ['those of three', 'orrery privacy consent ada bo cy --until 2030-01-31 --out consents.jsonl'],
+      ),
+    )
+    .action(async (subjects: string[], flags: ConsentFlags) =>
+      end((await import('./consents.ts')).consent(subjects, flags, surroundings)),
+    );
   privacy
     .command('enrol')
     .description('store the consents and rows of persons at a stopped worker, and open their budgets')
@@ -103,10 +134,19 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--epsilon <number>', 'the budget of each new person (default: training.privacy.epsilon)')
     .option(...idFlag)
     .addOption(setOption())
-    .addHelpText('after', examples(
-      ['many persons', 'orrery privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl --rows patients.csv'],
-      ['one with a smaller budget', 'orrery privacy enrol clinic.yaml nodes/worker-00 --consent ada.json --rows ada.csv --epsilon 1'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'many persons',
+          'orrery privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl --rows patients.csv',
+        ],
+        [
+          'one with a smaller budget',
+          'orrery privacy enrol clinic.yaml nodes/worker-00 --consent ada.json --rows ada.csv --epsilon 1',
+        ],
+      ),
+    )
     .action(async (scenario: string, folder: string, flags: EnrolFlags) => {
       end(await (await import('./enrol.ts')).enrol(scenario, folder, flags, surroundings));
     });
@@ -122,10 +162,13 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--out <file>', 'write them into a new file that only you can read (default: standard output)')
     .option(...idFlag)
     .addOption(setOption())
-    .addHelpText('after', examples(
-      ['answer a request of access', 'orrery privacy access ada clinic.yaml nodes/worker-00 --out ada.json'],
-      ['look at what is left after a deletion', 'orrery privacy access ada clinic.yaml nodes/worker-00'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['answer a request of access', 'orrery privacy access ada clinic.yaml nodes/worker-00 --out ada.json'],
+        ['look at what is left after a deletion', 'orrery privacy access ada clinic.yaml nodes/worker-00'],
+      ),
+    )
     .action(async (subject: string, scenario: string, folder: string, flags: AccessFlags) => {
       end(await (await import('./access.ts')).access(subject, scenario, folder, flags, surroundings));
     });
@@ -135,10 +178,13 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
     .argument('[network]', 'a scenario, or the folder of a deployment (default: all roles)')
     .addOption(setOption())
     .option('--json', 'print the inventory as one line of JSON')
-    .addHelpText('after', examples(
-      ['of a deployment', 'orrery privacy inventory deploy/clinic'],
-      ['of all roles, as JSON', 'orrery privacy inventory --json'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['of a deployment', 'orrery privacy inventory deploy/clinic'],
+        ['of all roles, as JSON', 'orrery privacy inventory --json'],
+      ),
+    )
     .action(async (network: string | undefined, flags: InventoryFlags) => {
       end(await (await import('../../../launch/inventory.ts')).inventory(network, flags, surroundings));
     });
@@ -151,10 +197,13 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--replace', 'replace these files if they exist')
     .addOption(setOption())
     .option('--json', 'print the files and the unfilled fields as one line of JSON')
-    .addHelpText('after', examples(
-      ['for a deployment', 'orrery privacy notice deploy/clinic --operator operator.yaml'],
-      ['see which details are needed', 'orrery privacy notice clinic.yaml --out draft'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['for a deployment', 'orrery privacy notice deploy/clinic --operator operator.yaml'],
+        ['see which details are needed', 'orrery privacy notice clinic.yaml --out draft'],
+      ),
+    )
     .action(async (network: string, flags: NoticeFlags) => {
       end(await (await import('../../../launch/notices.ts')).notice(network, flags, surroundings));
     });
@@ -167,10 +216,13 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')
     .option('--data-product <name>', 'only the consent to this data product (default: all)')
-    .addHelpText('after', examples(
-      ['all consents of a person', 'orrery privacy revoke ada nodes/worker-00'],
-      ['one of them', 'orrery privacy revoke ada nodes/worker-00 --data-product scans'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['all consents of a person', 'orrery privacy revoke ada nodes/worker-00'],
+        ['one of them', 'orrery privacy revoke ada nodes/worker-00 --data-product scans'],
+      ),
+    )
     .action(async (subject: string, folder: string, flags: { dataProduct?: string }) => {
       end((await import('./withdraw.ts')).revoke(subject, folder, flags.dataProduct, surroundings));
     });
@@ -180,10 +232,13 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')
     .argument('[backup...]', 'copies of that folder')
-    .addHelpText('after', examples(
-      ['at the worker', 'orrery privacy delete ada nodes/worker-00'],
-      ['and in two backups', 'orrery privacy delete ada nodes/worker-00 backups/monday backups/tuesday'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['at the worker', 'orrery privacy delete ada nodes/worker-00'],
+        ['and in two backups', 'orrery privacy delete ada nodes/worker-00 backups/monday backups/tuesday'],
+      ),
+    )
     .action(async (subject: string, folder: string, backups: string[]) => {
       end(await (await import('./withdraw.ts')).deleteEverywhere(subject, [folder, ...backups], surroundings));
     });
@@ -191,10 +246,13 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     .command('reset')
     .description('make a stopped worker forget its training, so that it can join another one with the same budgets')
     .argument('<folder>', 'the folder of the worker')
-    .addHelpText('after', examples(
-      ['between two trainings', 'orrery privacy reset nodes/worker-00'],
-      ['in another place', 'orrery privacy reset /var/lib/orrery/worker-00'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['between two trainings', 'orrery privacy reset nodes/worker-00'],
+        ['in another place', 'orrery privacy reset /var/lib/orrery/worker-00'],
+      ),
+    )
     .action(async (folder: string) => end(await (await import('./withdraw.ts')).reset(folder, surroundings)));
 }
 
@@ -204,10 +262,13 @@ function addEncrypt(privacy: Command, surroundings: Surroundings, end: End): voi
     .description("encrypt a stopped node's vault with ORRERY_VAULT_KEY_FILE or ORRERY_VAULT_PASSPHRASE")
     .argument('<folder>', 'the folder of the node or peer')
     .option('--remove', 'decrypt it instead')
-    .addHelpText('after', examples(
-      ['encrypt; with ORRERY_NEW_VAULT_KEY_FILE, change the key', 'orrery privacy encrypt nodes/worker-00'],
-      ['decrypt', 'orrery privacy encrypt nodes/worker-00 --remove'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['encrypt; with ORRERY_NEW_VAULT_KEY_FILE, change the key', 'orrery privacy encrypt nodes/worker-00'],
+        ['decrypt', 'orrery privacy encrypt nodes/worker-00 --remove'],
+      ),
+    )
     .action(async (folder: string, flags: EncryptFlags) => {
       end((await import('./encrypt.ts')).encrypt(folder, flags, surroundings));
     });
@@ -222,10 +283,13 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--out <file>', 'a new file', 'model.safetensors')
     .option('--best', 'take the best round of early stopping instead of the last')
     .addOption(setOption())
-    .addHelpText('after', examples(
-      ['as model.safetensors', 'orrery privacy model clinic.yaml nodes/aggregator-00'],
-      ['under another name', 'orrery privacy model clinic.yaml nodes/aggregator-00 --out triage.safetensors'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['as model.safetensors', 'orrery privacy model clinic.yaml nodes/aggregator-00'],
+        ['under another name', 'orrery privacy model clinic.yaml nodes/aggregator-00 --out triage.safetensors'],
+      ),
+    )
     .action(async (scenario: string, folder: string, flags: ModelFlags) => {
       end(await (await import('./model.ts')).model(scenario, folder, flags, surroundings));
     });
@@ -237,10 +301,13 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--job <name>', "the name of the training (default: the scenario's)")
     .option('--out <file>', 'write it into a new file (default: standard output)')
     .addOption(setOption())
-    .addHelpText('after', examples(
-      ['into a file', 'orrery privacy artifact clinic.yaml --model model.safetensors --out artifact.json'],
-      ['under another name', 'orrery privacy artifact clinic.yaml --model model.safetensors --job triage-march'],
-    ))
+    .addHelpText(
+      'after',
+      examples(
+        ['into a file', 'orrery privacy artifact clinic.yaml --model model.safetensors --out artifact.json'],
+        ['under another name', 'orrery privacy artifact clinic.yaml --model model.safetensors --job triage-march'],
+      ),
+    )
     .action(async (scenario: string, flags: ArtifactFlags) => {
       end(await (await import('./artifacts.ts')).artifact(scenario, flags, surroundings));
     });
@@ -249,9 +316,17 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .description('check the schema and the hash of an artifact or of consent manifests')
     .argument('<file>', 'an artifact, or a file of manifests')
     .option('--model <file>', 'check too that the artifact is of this model')
-    .addHelpText('after', examples(
-      ['an artifact and its model', 'orrery privacy verify runs/latest/artifact.json --model runs/latest/model.safetensors'],
-      ['a consent', 'orrery privacy verify ada.json'],
-    ))
-    .action(async (file: string, flags: VerifyFlags) => end((await import('./artifacts.ts')).verify(file, flags, surroundings)));
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'an artifact and its model',
+          'orrery privacy verify runs/latest/artifact.json --model runs/latest/model.safetensors',
+        ],
+        ['a consent', 'orrery privacy verify ada.json'],
+      ),
+    )
+    .action(async (file: string, flags: VerifyFlags) =>
+      end((await import('./artifacts.ts')).verify(file, flags, surroundings)),
+    );
 }

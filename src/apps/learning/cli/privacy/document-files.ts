@@ -1,4 +1,7 @@
-/** Reads and writes the files of artifacts and consent manifests: one JSON document, a list of them, or one on each line. */
+/**
+ * Reads and writes the files of artifacts and consent manifests: one JSON document, a list of them, or one on each
+ * line.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
@@ -22,11 +25,14 @@ export const now = (): string => timestampOf(Date.now() * 1_000);
 export function readBytes(file: string, mebibytesMax: number): Uint8Array {
   const found = orRefuse('read', file, () => statSync(file));
   if (!found.isFile()) throw new CommandRefused(`${file} is not a regular file: name one`);
-  if (found.size > mebibytesMax * mebibyte) throw new CommandRefused(`${file} is larger than the ${mebibytesMax} MiB that can be read`);
+  if (found.size > mebibytesMax * mebibyte)
+    throw new CommandRefused(`${file} is larger than the ${mebibytesMax} MiB that can be read`);
   return new Uint8Array(orRefuse('read', file, () => readFileSync(file)));
 }
 
-/** Readers disagree on which of two equal keys counts, so a hash would not fix what a document says. `json` is valid. */
+/**
+ * Readers disagree on which of two equal keys counts, so a hash would not fix what a document says. `json` is valid.
+ */
 function repeatedKey(json: string): string | undefined {
   const open: Set<string>[] = [];
   for (const [token, text, colon] of json.matchAll(/[{}]|("[^"\\]*(?:\\.[^"\\]*)*")\s*(:)?/gu)) {
@@ -49,7 +55,8 @@ function parsed(where: string, json: string): unknown {
     return error;
   }
   const key = repeatedKey(json);
-  if (key !== undefined) throw new CommandRefused(`${where} has the key ${printableJson(key.slice(0, 40))} twice: get an unchanged copy`);
+  if (key !== undefined)
+    throw new CommandRefused(`${where} has the key ${printableJson(key.slice(0, 40))} twice: get an unchanged copy`);
   return value;
 }
 
@@ -57,12 +64,16 @@ function parsed(where: string, json: string): unknown {
 export function readDocuments(file: string): Found[] {
   const decoded = decodeText(readBytes(file, 32));
   if (decoded.kind === 'refused') throw new CommandRefused(`${file} ${decoded.message}`);
-  const lines = decoded.text.split(/\r\n?|\n/u).map((text, index) => ({ where: `${file}:${index + 1}`, text: text.trim() }))
+  const lines = decoded.text
+    .split(/\r\n?|\n/u)
+    .map((text, index) => ({ where: `${file}:${index + 1}`, text: text.trim() }))
     .filter(({ text }) => text !== '');
   const whole = lines.length === 0 ? [] : parsed(file, decoded.text);
   const hasLines = whole instanceof Error && lines.length > 1 && !(parsed(file, lines[0]!.text) instanceof Error);
-  const found = hasLines ? lines.map(({ where, text }) => ({ where, value: parsed(where, text) }))
-    : Array.isArray(whole) ? whole.map((value: unknown, index) => ({ where: `${file}, item ${index + 1}`, value }))
+  const found = hasLines
+    ? lines.map(({ where, text }) => ({ where, value: parsed(where, text) }))
+    : Array.isArray(whole)
+      ? whole.map((value: unknown, index) => ({ where: `${file}, item ${index + 1}`, value }))
       : [{ where: file, value: whole }];
   if (found.length === 0) throw new CommandRefused(`${file} is empty: expected an artifact or consent manifests`);
   for (const { where, value } of found) {
@@ -74,25 +85,38 @@ export function readDocuments(file: string): Found[] {
 export const schemaIdOf = ({ value }: Found): unknown => (value as { readonly schema?: unknown } | null)?.schema;
 
 /** The document, if it has this schema and its own hash. Throws `CommandRefused`. */
-export function checked<Document extends { readonly hash: string }>(found: Found, id: string, schema: LooseSchema, what: string): Document {
+export function checked<Document extends { readonly hash: string }>(
+  found: Found,
+  id: string,
+  schema: LooseSchema,
+  what: string,
+): Document {
   const [{ where, value }, given] = [found, schemaIdOf(found)];
   if (given !== id) {
     const isOtherVersion = typeof given === 'string' && given.startsWith(id.replace(/\d+$/u, ''));
-    throw new CommandRefused(isOtherVersion
-      ? `${where} has the schema ${printable(given.slice(0, 60))}, and this Orrery reads ${id}: use the one that wrote it`
-      : `${where} is not ${what}: its "schema" must be "${id}"`);
+    throw new CommandRefused(
+      isOtherVersion
+        ? `${where} has the schema ${printable(given.slice(0, 60))}, and this Orrery reads ${id}: use the one that wrote it`
+        : `${where} is not ${what}: its "schema" must be "${id}"`,
+    );
   }
   const decoded = decodeStrictly(schema, value);
   if (decoded.kind === 'refused') {
-    const problems = decoded.problems.slice(0, 5).map(({ path, message }) => printable(`${path.join('.')}: ${message}`.slice(0, 200)));
+    const problems = decoded.problems
+      .slice(0, 5)
+      .map(({ path, message }) => printable(`${path.join('.')}: ${message}`.slice(0, 200)));
     throw new CommandRefused(`${where} does not follow the schema of ${what}: ${problems.join('; ')}`);
   }
   if (hasOwnHash(value as Document)) return value as Document;
-  throw new CommandRefused(`${where} does not match its hash, so it was changed after it was written: get an unchanged copy`);
+  throw new CommandRefused(
+    `${where} does not match its hash, so it was changed after it was written: get an unchanged copy`,
+  );
 }
 
-export const checkedConsent = (found: Found): Found<Consent> =>
-  ({ where: found.where, value: checked<Consent>(found, consentSchemaId, Consent, 'a consent manifest') });
+export const checkedConsent = (found: Found): Found<Consent> => ({
+  where: found.where,
+  value: checked<Consent>(found, consentSchemaId, Consent, 'a consent manifest'),
+});
 
 /** Into a new file, or else to standard output. */
 export function writeLines(lines: readonly string[], out: string | undefined, terminal: Terminal): void {

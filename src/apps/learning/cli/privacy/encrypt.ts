@@ -28,8 +28,10 @@ export function encrypt(folder: string, { remove = false }: EncryptFlags, { term
   } finally {
     node.close();
   }
-  terminal.result(remove
-    ? `${path} is not encrypted. Start its node without ${variables}.`
-    : `${path} is encrypted. Its node and every command that opens it need this passphrase in ${variables}.`);
+  terminal.result(
+    remove
+      ? `${path} is not encrypted. Start its node without ${variables}.`
+      : `${path} is encrypted. Its node and every command that opens it need this passphrase in ${variables}.`,
+  );
   return exitCodes.pass;
 }

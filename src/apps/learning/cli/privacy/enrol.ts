@@ -1,36 +1,41 @@
-/** `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or none. */
+/**
+ * `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or
+ * none.
+ */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { shardKey } from '../../../../actors/learning/worker/context.ts';
-import { ActRefused } from '../../../../crypto/acts.ts';
-import type { ActContext } from '../../../../crypto/acts.ts';
+import { ActRefused, type ActContext } from '../../../../crypto/acts.ts';
 import { equalBytes } from '../../../../kernel/bytes.ts';
-import { makeNodeId } from '../../../../kernel/ids.ts';
-import type { NodeId } from '../../../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
-import { budgetFaults } from '../../../../protocols/personal-data/budget.ts';
-import type { Limit } from '../../../../protocols/personal-data/budget.ts';
-import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
-import type { Consent, Use } from '../../../../protocols/personal-data/consent.ts';
-import { readPersonalRows } from '../../../../protocols/personal-data/rows.ts';
-import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../../../protocols/personal-data/store.ts';
-import type { Account, SealedRows } from '../../../../protocols/personal-data/store.ts';
 import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
-import { rowsMaxOf } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
-import type { EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
+import { rowsMaxOf, type EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
+import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
+import { consentFaults, faultOfConsent, type Consent, type Use } from '../../../../protocols/personal-data/consent.ts';
+import { readPersonalRows } from '../../../../protocols/personal-data/rows.ts';
+import {
+  accountsOf,
+  enrolPerson,
+  openRows,
+  personalHandles,
+  personsMax,
+  sealRows,
+  type Account,
+  type SealedRows,
+} from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
 import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
-import { loadTraining, rowFormIn } from './training-scenario.ts';
-import type { LoadedTraining } from './training-scenario.ts';
+import { loadTraining, rowFormIn, type LoadedTraining } from './training-scenario.ts';
 import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
 export interface EnrolFlags {
@@ -63,23 +68,39 @@ function refuse(message: string): never {
 
 /** By subject. A consent that begins later is taken; the worker waits for it. */
 function readConsents(path: string, use: Use): Map<string, Consent> {
-  const files = orRefuse('read', path, () => (statSync(path).isDirectory()
-    ? readdirSync(path).filter((name) => /^[^.].*\.jsonl?$/iu.test(name)).sort().map((name) => join(path, name)) : [path]));
+  const files = orRefuse('read', path, () =>
+    statSync(path).isDirectory()
+      ? readdirSync(path)
+          .filter((name) => /^[^.].*\.jsonl?$/iu.test(name))
+          .sort()
+          .map((name) => join(path, name))
+      : [path],
+  );
   if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
   const consents = new Map<string, Consent>();
   for (const { where, value: consent } of files.flatMap(readDocuments).map(checkedConsent)) {
-    const { subject, purpose, dataProduct, retention: { from } } = consent;
+    const {
+      subject,
+      purpose,
+      dataProduct,
+      retention: { from },
+    } = consent;
     const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
     const uses = `: it covers ${purpose} on ${dataProduct}, and the scenario needs ${use.purpose} on ${use.dataProduct}`;
-    if (fault !== undefined) refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
-    if ((consents.get(subject) ?? consent).hash !== consent.hash) refuse(`${where} is a second consent of ${subject}: keep one of them`);
+    if (fault !== undefined)
+      refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
+    if ((consents.get(subject) ?? consent).hash !== consent.hash)
+      refuse(`${where} is a second consent of ${subject}: keep one of them`);
     consents.set(subject, consent);
   }
   return consents;
 }
 
 function readRows(
-  training: LoadedTraining, subjects: ReadonlySet<string>, flags: EnrolFlags, say: (line: string) => void,
+  training: LoadedTraining,
+  subjects: ReadonlySet<string>,
+  flags: EnrolFlags,
+  say: (line: string) => void,
 ): Map<string, Uint8Array> {
   const { rows: name, subjectColumn } = flags;
   if (training.options['train'] === null) {
@@ -88,14 +109,22 @@ function readRows(
   }
   if (name === undefined) return new Map();
   try {
-    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, rowFormIn(training), subjectColumn, gunzipData);
+    const { persons, notes } = readPersonalRows(
+      { name, bytes: readBytes(name, 512) },
+      rowFormIn(training),
+      subjectColumn,
+      gunzipData,
+    );
     if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
-      refuse(`${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`);
+      refuse(
+        `${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`,
+      );
     }
     const [only] = subjects;
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
     const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
-    if (strangers.length > 0) refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
+    if (strangers.length > 0)
+      refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
     for (const note of notes) say(`${name}: ${note}`);
     return rows;
   } catch (error) {
@@ -105,7 +134,7 @@ function readRows(
 }
 
 const layoutOf = (rows: Uint8Array): Uint8Array =>
-  (rows.length === 0 ? rows : encodeDataset(selectSamples(decodeDataset(rows, 'rows'), [])));
+  rows.length === 0 ? rows : encodeDataset(selectSamples(decodeDataset(rows, 'rows'), []));
 
 /** A worker refuses to train if the rows of its persons differ in their layout. */
 function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { rows, use }: Enrolment): void {
@@ -120,14 +149,24 @@ function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { row
 
 /** Changes the vault, and gives the blob of all rows. */
 function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, notes: string[]): Uint8Array {
-  const { node, use: { dataProduct }, limit, consents, rows } = enrolment;
+  const {
+    node,
+    use: { dataProduct },
+    limit,
+    consents,
+    rows,
+  } = enrolment;
   // Rows whose key is gone are dropped, so that they do not pass for those of a person who consents again.
-  const kept = before.rows.filter((one) =>
-    vault.get(personalHandles.key(one)) !== undefined && !(one.dataProduct === dataProduct && rows.has(one.subject)));
+  const kept = before.rows.filter(
+    (one) =>
+      vault.get(personalHandles.key(one)) !== undefined && !(one.dataProduct === dataProduct && rows.has(one.subject)),
+  );
   const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
   const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
-  if (lacking.length > 0) refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
-  if (kept.length + rows.size > personsMax) refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
+  if (lacking.length > 0)
+    refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
+  if (kept.length + rows.size > personsMax)
+    refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
   for (const consent of consents.values()) {
     try {
       enrolPerson(vault, node, consent, limit);
@@ -136,10 +175,18 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
       refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
     }
   }
-  const all = inOneEncoding(vault, dataProduct, { kept, added: rows }, {
-    current: enrolment.encoding, stored: before.encodings.get(dataProduct), isTraining: before.keys.includes(shardKey),
-  });
-  if (typeof all === 'string') refuse(`the earlier rows were enrolled for another data set (${all}): ${otherDataRemedy}`);
+  const all = inOneEncoding(
+    vault,
+    dataProduct,
+    { kept, added: rows },
+    {
+      current: enrolment.encoding,
+      stored: before.encodings.get(dataProduct),
+      isTraining: before.keys.includes(shardKey),
+    },
+  );
+  if (typeof all === 'string')
+    refuse(`the earlier rows were enrolled for another data set (${all}): ${otherDataRemedy}`);
   if (all.note !== undefined) notes.push(all.note);
   requireSameLayout(vault, all.kept, { ...enrolment, rows: all.added });
   const encodings = new Map(before.encodings);
@@ -161,10 +208,18 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   return [
     ...largeDelta(limit?.delta ?? 0, persons, 'person').map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
-    ...remark('the budget keeps its earlier limit and all its charges', (one) =>
-      one.charges.length > 0 || (one.limit !== null && (one.limit.epsilon !== limit?.epsilon || one.limit.delta !== limit.delta))),
+    ...remark(
+      'the budget keeps its earlier limit and all its charges',
+      (one) =>
+        one.charges.length > 0 ||
+        (one.limit !== null && (one.limit.epsilon !== limit?.epsilon || one.limit.delta !== limit.delta)),
+    ),
     ...faults.flatMap((fault) =>
-      remark(`${budgetFaults[fault]}, and enrolling again opens no new one, so nothing is released`, ({ budget }) => budget === fault)),
+      remark(
+        `${budgetFaults[fault]}, and enrolling again opens no new one, so nothing is released`,
+        ({ budget }) => budget === fault,
+      ),
+    ),
   ];
 }
 
@@ -186,7 +241,12 @@ function compactOrWarn(worker: StoppedWorker, warn: (line: string) => void): voi
   }
 }
 
-export async function enrol(name: string, folder: string, flags: EnrolFlags, surroundings: Surroundings): Promise<number> {
+export async function enrol(
+  name: string,
+  folder: string,
+  flags: EnrolFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const { terminal } = surroundings;
   requireNodeFolder(folder, true);
   const node = workerOf(folder, flags.id);
@@ -194,8 +254,10 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   const { file, scenario } = training;
   const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
   if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
-  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) refuse(`${file} has no ${node}: correct --id`);
-  if (privacy === undefined && flags.epsilon !== undefined) refuse(`${file} has no training.privacy: leave --epsilon out`);
+  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node))
+    refuse(`${file} has no ${node}: correct --id`);
+  if (privacy === undefined && flags.epsilon !== undefined)
+    refuse(`${file} has no training.privacy: leave --epsilon out`);
   const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
   const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
   const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
@@ -205,16 +267,21 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   const worker = new StoppedWorker(folder);
   try {
     const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
-    const before = worker.enrolled() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
+    const before =
+      worker.enrolled() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
     const notes: string[] = [];
     await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment, notes));
     if (before.rows.length > 0) compactOrWarn(worker, terminal.words);
     const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
-    const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
+    const rows = [...enrolment.rows.values()].reduce(
+      (sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length),
+      0,
+    );
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
     notes.push(...weightWarnings(enrolledWeights, node, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
-    if (flags.rows !== undefined) terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+    if (flags.rows !== undefined)
+      terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
   } catch (error) {
     if (error instanceof DatasetRefused) refuse(error.message);
     throw error;

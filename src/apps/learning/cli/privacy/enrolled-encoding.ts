@@ -1,12 +1,10 @@
 /** Keeps all rows of a data product in one encoding, although the scenario's data set changes between enrolments. */
 import type { ActContext } from '../../../../crypto/acts.ts';
 import { decodeDataset, encodeDataset } from '../../../../ml/data/dataset.ts';
-import { isSame, parseEncoding, placedColumns, whyUnmatched } from '../../../../ml/data/encoding.ts';
-import type { Encoding } from '../../../../ml/data/encoding.ts';
+import { isSame, parseEncoding, placedColumns, whyUnmatched, type Encoding } from '../../../../ml/data/encoding.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { recoded } from '../../../../ml/data/recoding.ts';
-import { sealRows, unsealRows } from '../../../../protocols/personal-data/store.ts';
-import type { SealedRows } from '../../../../protocols/personal-data/store.ts';
+import { sealRows, unsealRows, type SealedRows } from '../../../../protocols/personal-data/store.ts';
 
 export interface Encodings {
   /** That of the scenario's data set, and that of the stored rows, where they are known. */
@@ -46,7 +44,10 @@ function storedColumns({ columns, features }: Encoding): string[] {
 
 /** The rows in one encoding, or why there is none. Throws `DatasetRefused`. */
 export function inOneEncoding(
-  vault: ActContext, dataProduct: string, { kept, added }: Rows, encodings: Encodings,
+  vault: ActContext,
+  dataProduct: string,
+  { kept, added }: Rows,
+  encodings: Encodings,
 ): (Rows & { readonly encoding: string | undefined; readonly note?: string }) | string {
   const [current, stored] = [parseEncoding(encodings.current), parseEncoding(encodings.stored)];
   const keepsSome = kept.some((rows) => rows.dataProduct === dataProduct);
@@ -57,7 +58,8 @@ export function inOneEncoding(
     const why = added.size === 0 ? undefined : whyLossy(current, stored);
     if (why !== undefined) return keepsSome ? why : unchanged;
     return {
-      kept, encoding: encodings.stored,
+      kept,
+      encoding: encodings.stored,
       added: new Map(Array.from(added, ([subject, bytes]) => [subject, converted(bytes, current, stored)])),
       note: `${lead}. All rows keep the columns and scaling of the worker's training, until \`orrery privacy reset\`.`,
     };

@@ -9,7 +9,12 @@ export type Range = readonly [min: number, max: number];
 const refused = (flag: string, form: string, text: string): CommandRefused =>
   new CommandRefused(`${flag} must be ${form}, and is ${printableJson(text.slice(0, 40))}.`);
 
-export function numberOf(flag: string, text: string, [min, max]: Range, kind: 'number' | 'whole number' = 'number'): number {
+export function numberOf(
+  flag: string,
+  text: string,
+  [min, max]: Range,
+  kind: 'number' | 'whole number' = 'number',
+): number {
   const value = Number(text);
   // In many countries 60.000 means sixty thousand, so it must not pass for sixty.
   const form = kind === 'number' ? /^(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/iu : /^\d+(?:e\d+)?$/u;

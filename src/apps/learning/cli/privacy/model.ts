@@ -3,17 +3,20 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../../../kernel/limits.ts';
-import { modelFileMarks } from '../../../../ml/models/model-file.ts';
-import { parameterCount } from '../../../../ml/models/models.ts';
-import { readAllRecords } from '../../../../live/node/storage/host-records.ts';
-import type { AllRecords } from '../../../../live/node/storage/host-records.ts';
+import { readAllRecords, type AllRecords } from '../../../../live/node/storage/host-records.ts';
 import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../../../live/node/storage/records.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
+import { modelFileMarks } from '../../../../ml/models/model-file.ts';
+import { parameterCount } from '../../../../ml/models/models.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
 import { deployedMarks, trainedOf } from '../../../../protocols/learning/training/provenance.ts';
 import {
-  haveSameTensors, newestModelIn, sizedModelWords, storedModelFile, StoredProvenance,
+  haveSameTensors,
+  newestModelIn,
+  sizedModelWords,
+  storedModelFile,
+  StoredProvenance,
 } from '../../../../protocols/learning/training/stored-provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -28,7 +31,8 @@ export interface ModelFlags {
 
 function recordsIn(folder: string): AllRecords {
   const file = join(folder, 'records.sqlite');
-  if (!existsSync(file)) throw new CommandRefused(`${folder} has no records: name the folder that \`data\` gives in an aggregator's file`);
+  if (!existsSync(file))
+    throw new CommandRefused(`${folder} has no records: name the folder that \`data\` gives in an aggregator's file`);
   const unlock = lockFolder(folder);
   let store: SqliteRecords | undefined;
   try {
@@ -40,13 +44,19 @@ function recordsIn(folder: string): AllRecords {
   }
 }
 
-export async function model(name: string, folder: string, flags: ModelFlags, surroundings: Surroundings): Promise<number> {
+export async function model(
+  name: string,
+  folder: string,
+  flags: ModelFlags,
+  surroundings: Surroundings,
+): Promise<number> {
   const { file, scenario, options } = await loadTraining(name, flags.set, 'planned', surroundings);
   let found: AllRecords;
   try {
     found = recordsIn(folder);
   } catch (error) {
-    if ((error as Error).name === 'NodeFolderInUse') throw new CommandRefused(`${folder} is in use: stop the aggregator first`);
+    if ((error as Error).name === 'NodeFolderInUse')
+      throw new CommandRefused(`${folder} is in use: stop the aggregator first`);
     throw error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
   }
   const { round, model: newest, carried } = newestModelIn(found.records);
@@ -58,7 +68,9 @@ export async function model(name: string, folder: string, flags: ModelFlags, sur
   if (!Schema.is(StoredProvenance)(stored)) throw new CommandRefused(`a later Orrery wrote ${folder}: use that one`);
   if (newest.bytes !== 4 * parameterCount(wanted) || !haveSameTensors(stored.model, wanted)) {
     const held = found.stored === undefined ? '' : ` (${sizedModelWords(stored.model)})`;
-    throw new CommandRefused(`${folder} holds another model${held} than that of ${file}: name the scenario that it ran`);
+    throw new CommandRefused(
+      `${folder} holds another model${held} than that of ${file}: name the scenario that it ran`,
+    );
   }
   // The log of a training that was stopped no longer names its best round.
   const wantedRound = flags.best === true ? (carried?.best?.round ?? found.best?.round) : round;

@@ -1,10 +1,15 @@
 /** `orrery privacy plan SCENARIO`: what its training will cost, and how long a budget lasts. */
 import { counted, printableJson } from '../../../../kernel/plain-words.ts';
-import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import {
-  assumptionLines, epsilonOfRounds, guaranteesOf, guaranteeWords, hasPrivacy, roundsWithinBudget,
+  assumptionLines,
+  epsilonOfRounds,
+  guaranteesOf,
+  guaranteeWords,
+  hasPrivacy,
+  roundsWithinBudget,
 } from '../../../../protocols/learning/private-training/artifact.ts';
 import { chargeOf, maySharePersons } from '../../../../protocols/learning/private-training/options.ts';
+import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -12,36 +17,57 @@ import type { PlanFlags } from './plan.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 /** `given` has the flags of the command line. */
-export async function planScenario(name: string, flags: PlanFlags, given: readonly string[], surroundings: Surroundings): Promise<number> {
+export async function planScenario(
+  name: string,
+  flags: PlanFlags,
+  given: readonly string[],
+  surroundings: Surroundings,
+): Promise<number> {
   const idle = given.find((flag) => flag !== '--set' && flag !== '--json');
-  if (idle !== undefined) throw new CommandRefused(`${idle} does not go with a scenario: use --set training.privacy.KEY=VALUE`);
+  if (idle !== undefined)
+    throw new CommandRefused(`${idle} does not go with a scenario: use --set training.privacy.KEY=VALUE`);
   const { file, options } = await loadTraining(name, flags.set, 'planned', surroundings);
   if (!hasPrivacy(options)) throw withoutPrivacy(file);
   const { privacy, resumed } = options;
   const { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, steps, mock } = privacy;
-  if (mock === true) throw new CommandRefused(`${file} sets training.privacy.mock, which adds no noise and has no ε: remove it to plan`);
+  if (mock === true)
+    throw new CommandRefused(`${file} sets training.privacy.mock, which adds no noise and has no ε: remove it to plan`);
   const rounds = options.rounds - (resumed?.round ?? 0);
   const holders = mechanism === 'dp-fedavg' && maySharePersons(options) ? [1, 2] : [1];
   const budgets = holders.map((persons) => ({
-    of: holders.length === 1 ? 'a person' : persons === 1 ? "a worker's only person" : "one of a worker's several persons",
+    of:
+      holders.length === 1
+        ? 'a person'
+        : persons === 1
+          ? "a worker's only person"
+          : "one of a worker's several persons",
     lastsRounds: roundsWithinBudget(privacy, persons, rounds),
     allRoundsEpsilon: epsilonOfRounds(chargeOf(privacy, persons), rounds, delta),
   }));
   const guarantees = guaranteesOf(options, rounds);
   const plan = { mechanism, rounds, steps, samplingRate, noiseMultiplier, clip, delta, budget, budgets, guarantees };
-  const lines = flags.json === true ? [printableJson(plan)] : [
-    `${mechanism}: ${counted(rounds, 'round')} of ${counted(steps, 'step')}, sampling rate ${Number(samplingRate.toPrecision(4))}, `
-      + `noise multiplier ${noiseMultiplier}, clip ${clip}`,
-    ...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)),
-    ...budgets.map(({ of, lastsRounds, allRoundsEpsilon }) => {
-      const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against aggregators`;
-      return `The budget ε = ${budget} of ${of} lasts for ${lastsRounds === rounds ? 'all rounds' : short}.`;
-    }),
-    ...(mechanism === 'dp-fedavg' && samplingRate < 1
-      ? [`A worker pays only for the rounds in which it is drawn, on average ${Number((samplingRate * rounds).toPrecision(3))}.`] : []),
-    ...(resumed === undefined ? [] : [`The ${counted(resumed.round, 'round')} of the earlier run are not counted.`]),
-    'This assumes:', ...assumptionLines(guarantees),
-  ];
+  const lines =
+    flags.json === true
+      ? [printableJson(plan)]
+      : [
+          `${mechanism}: ${counted(rounds, 'round')} of ${counted(steps, 'step')}, sampling rate ${Number(samplingRate.toPrecision(4))}, ` +
+            `noise multiplier ${noiseMultiplier}, clip ${clip}`,
+          ...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)),
+          ...budgets.map(({ of, lastsRounds, allRoundsEpsilon }) => {
+            const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against aggregators`;
+            return `The budget ε = ${budget} of ${of} lasts for ${lastsRounds === rounds ? 'all rounds' : short}.`;
+          }),
+          ...(mechanism === 'dp-fedavg' && samplingRate < 1
+            ? [
+                `A worker pays only for the rounds in which it is drawn, on average ${Number((samplingRate * rounds).toPrecision(3))}.`,
+              ]
+            : []),
+          ...(resumed === undefined
+            ? []
+            : [`The ${counted(resumed.round, 'round')} of the earlier run are not counted.`]),
+          'This assumes:',
+          ...assumptionLines(guarantees),
+        ];
   for (const line of lines) surroundings.terminal.result(line);
   return exitCodes.pass;
 }

@@ -3,12 +3,15 @@ import * as Schema from 'effect/Schema';
 import { parseJson } from '../../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../../ml/models/safetensors.ts';
-import { roundsWithinBudget } from '../../../../protocols/learning/private-training/artifact.ts';
-import type { Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
+import { roundsWithinBudget, type Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
-  isNoised, noiseDifference, RecordedTerms, weakestOf, withoutNoise,
+  isNoised,
+  noiseDifference,
+  RecordedTerms,
+  weakestOf,
+  withoutNoise,
+  type PrivateTerms,
 } from '../../../../protocols/learning/private-training/terms.ts';
-import type { PrivateTerms } from '../../../../protocols/learning/private-training/terms.ts';
 import { provenanceMarks } from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
@@ -26,7 +29,10 @@ const unnoised = (lead: string): CommandRefused =>
 
 /** `planned` are the scenario's terms. Undefined if neither it nor the file has any. Throws `CommandRefused`. */
 export function recordedClaim(
-  file: string, metadata: Metadata, round: number, planned: PrivateTerms | undefined,
+  file: string,
+  metadata: Metadata,
+  round: number,
+  planned: PrivateTerms | undefined,
 ): Claim | undefined {
   if (metadata[provenanceMarks.privacy] === withoutNoise) throw unnoised(`${file} was trained`);
   const recorded = parseJson(metadata[provenanceMarks.privacy] ?? '[]');
@@ -40,9 +46,12 @@ export function recordedClaim(
   const alike = noised.filter(({ privacy }) => privacy.mechanism === noised[0]!.privacy.mechanism);
   const terms = weakestOf(alike);
   // Under dp-fedavg a worker charges for its own noise, but relies on that of the others too.
-  const isOverdrawn = alike.length > 1 && terms.privacy.mechanism === 'dp-fedavg' && Number.isInteger(round)
-    && round > 0
-    && roundsWithinBudget(terms.privacy, 2, round) < round;
+  const isOverdrawn =
+    alike.length > 1 &&
+    terms.privacy.mechanism === 'dp-fedavg' &&
+    Number.isInteger(round) &&
+    round > 0 &&
+    roundsWithinBudget(terms.privacy, 2, round) < round;
   const difference = noiseDifference(terms.privacy, planned?.privacy ?? null);
   const doubts = [
     known.length < recorded.length && unrecorded,
@@ -50,8 +59,8 @@ export function recordedClaim(
     isOverdrawn && 'its rounds had different settings, and the weakest exceed the budget',
   ];
   const notes = [
-    alike.length > 1
-      && 'The settings differed between rounds or nodes. The artifact counts the weakest for all rounds.',
+    alike.length > 1 &&
+      'The settings differed between rounds or nodes. The artifact counts the weakest for all rounds.',
     difference !== undefined && `The artifact follows the model's record, not the scenario: ${difference}.`,
   ];
   return { terms, doubts: doubts.filter((doubt) => doubt !== false), notes: notes.filter((note) => note !== false) };
@@ -75,7 +84,8 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
 /** Refuses a model that records a training without noise. No change of the scenario could mend that. */
 export function refuseUnnoised(file: string, model: Uint8Array): void {
   try {
-    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise) throw unnoised(`${file} was trained`);
+    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise)
+      throw unnoised(`${file} was trained`);
   } catch (error) {
     if (!(error instanceof SafetensorsRefused)) throw error; // The comparison with the scenario's model reports it.
   }

@@ -6,8 +6,7 @@ import { compareText } from '../../../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { boundWords, budgetFaults } from '../../../../protocols/personal-data/budget.ts';
-import { accountsOf } from '../../../../protocols/personal-data/store.ts';
-import type { Account } from '../../../../protocols/personal-data/store.ts';
+import { accountsOf, type Account } from '../../../../protocols/personal-data/store.ts';
 import { numberIn, observationsIn } from '../../../../report/run-tables/reading.ts';
 import { namedRun } from '../../../../run/folder/named-run.ts';
 import { openRunFolder } from '../../../../run/folder/open.ts';
@@ -31,14 +30,27 @@ const observerWords = 'Each ε is against aggregators, who see which workers tak
 function aligned(rows: readonly (readonly string[])[]): string[] {
   const cells = rows.map((row) => row.map(printable));
   const widths = cells[0]!.map((_, column) => cells.reduce((most, row) => Math.max(most, row[column]!.length), 0));
-  return cells.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ').trimEnd());
+  return cells.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column]!))
+      .join('  ')
+      .trimEnd(),
+  );
 }
 
-const consentWords = { revoked: 'revoked', expired: 'expired', notYetValid: 'not valid yet', invalidConsent: 'missing or damaged' };
+const consentWords = {
+  revoked: 'revoked',
+  expired: 'expired',
+  notYetValid: 'not valid yet',
+  invalidConsent: 'missing or damaged',
+};
 
 function rowOf({ subject, dataProduct, consent, until, hasKey, budget, limit, spent: epsilon }: Account): string[] {
   return [
-    subject, dataProduct, consent === 'valid' ? `until ${until}` : consentWords[consent], hasKey ? 'kept' : 'destroyed',
+    subject,
+    dataProduct,
+    consent === 'valid' ? `until ${until}` : consentWords[consent],
+    hasKey ? 'kept' : 'destroyed',
     limit === null ? '-' : `ε = ${limit.epsilon}, δ = ${limit.delta}`,
     budget === 'intact' ? boundWords(epsilon!) : `unknown: ${budgetFaults[budget]}`,
   ];
@@ -49,10 +61,18 @@ function ofWorker(folder: string, id: string | undefined): Told {
   const worker = workerOf(folder, id);
   const persons = peek(folder, (vault) => accountsOf(vault, worker, now()));
   const faulty = persons.filter(({ budget }) => budget !== 'intact').length;
-  const lines = persons.length === 0 ? [`No person is enrolled at ${worker}, or its vault is lost. It releases nothing about any.`] : [
-    ...aligned([['person', 'data product', 'consent', 'key', 'limit', 'spent'], ...persons.map(rowOf)]), observerWords,
-    ...(faulty === 0 ? [] : [`A training with privacy releases nothing about the ${counted(faulty, 'person')} without an intact budget.`]),
-  ];
+  const lines =
+    persons.length === 0
+      ? [`No person is enrolled at ${worker}, or its vault is lost. It releases nothing about any.`]
+      : [
+          ...aligned([['person', 'data product', 'consent', 'key', 'limit', 'spent'], ...persons.map(rowOf)]),
+          observerWords,
+          ...(faulty === 0
+            ? []
+            : [
+                `A training with privacy releases nothing about the ${counted(faulty, 'person')} without an intact budget.`,
+              ]),
+        ];
   return { json: { worker, observer, persons }, lines };
 }
 
@@ -67,10 +87,17 @@ function ofRun(folder: string): Told {
     for (const { node: worker, kind, data } of observationsIn(run.observations!.reader)) {
       if (kind !== 'budget-charged' && kind !== 'release-refused') continue;
       const before = accounts.get(worker) ?? { worker, charges: 0, spent: 0, limit: null, refusal: null };
-      accounts.set(worker, kind === 'release-refused' ? { ...before, refusal: String(data['reason']) } : {
-        ...before, charges: before.charges + 1, spent: Math.max(before.spent, numberIn(data, 'epsilon') ?? 0),
-        limit: numberIn(data, 'budget') ?? null,
-      });
+      accounts.set(
+        worker,
+        kind === 'release-refused'
+          ? { ...before, refusal: String(data['reason']) }
+          : {
+              ...before,
+              charges: before.charges + 1,
+              spent: Math.max(before.spent, numberIn(data, 'epsilon') ?? 0),
+              limit: numberIn(data, 'budget') ?? null,
+            },
+      );
     }
   } catch (error) {
     if (!(error instanceof TraceRefused)) throw error;
@@ -83,16 +110,23 @@ function ofRun(folder: string): Told {
     const why = 'it has no training.privacy, was a mock, or ended before a round. That gives no guarantee';
     return { json: { observer, workers: [] }, lines: [`No worker of this run charged a budget: ${why}.`] };
   }
-  const rows = workers.map(({ worker, charges, spent: epsilon, limit, refusal }) =>
-    [worker, String(charges), limit === null ? '-' : `ε = ${limit}`, boundWords(epsilon), refusal ?? '']);
+  const rows = workers.map(({ worker, charges, spent: epsilon, limit, refusal }) => [
+    worker,
+    String(charges),
+    limit === null ? '-' : `ε = ${limit}`,
+    boundWords(epsilon),
+    refusal ?? '',
+  ]);
   const header = ['worker', 'rounds charged', 'limit', 'most spent by a person', 'last refusal'];
   return { json: { observer, workers }, lines: [...aligned([header, ...rows]), observerWords] };
 }
 
 export function spent(argument: string, { id, json }: SpentFlags, { terminal }: Surroundings): number {
   const folder = namedRun(argument);
-  const isRun = argument === 'latest' || [runFiles.scenario, runFiles.verdict].some((name) => existsSync(join(folder, name)));
-  if (isRun && id !== undefined) throw new CommandRefused(`--id goes with the folder of a worker, and ${argument} is a run: leave it out`);
+  const isRun =
+    argument === 'latest' || [runFiles.scenario, runFiles.verdict].some((name) => existsSync(join(folder, name)));
+  if (isRun && id !== undefined)
+    throw new CommandRefused(`--id goes with the folder of a worker, and ${argument} is a run: leave it out`);
   const told = isRun ? ofRun(folder) : ofWorker(folder, id);
   for (const line of json === true ? [printableJson(told.json)] : told.lines) terminal.result(line);
   return exitCodes.pass;

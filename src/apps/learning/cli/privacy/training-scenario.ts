@@ -1,20 +1,18 @@
 /** Loads the training of a scenario as its nodes would. */
 import { BlobStore } from '../../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
+import { deploymentProblems } from '../../../../live/service/honoured.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { SectionRefused } from '../../../../protocols/define.ts';
-import { rowFormOf } from '../../../../protocols/personal-data/rows.ts';
-import type { RowForm } from '../../../../protocols/personal-data/rows.ts';
 import { trainingSection } from '../../../../protocols/learning/training/options.ts';
+import { rowFormOf, type RowForm } from '../../../../protocols/personal-data/rows.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { loadScenario } from '../../../../scenario/load.ts';
 import { prepareSections } from '../../../../scenario/prepare.ts';
-import { problemText } from '../../../../scenario/problems.ts';
-import type { Problem } from '../../../../scenario/problems.ts';
+import { problemText, type Problem } from '../../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../../scenario/resolved.ts';
-import { deploymentProblems } from '../../../../live/service/honoured.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { scenarioFile } from '../../../../terminal/scenario-names.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -28,25 +26,37 @@ export interface LoadedTraining {
   readonly options: ValueMap;
 }
 
-const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
+const refused = (problems: readonly Problem[]): CommandRefused =>
+  new CommandRefused(problems.map(problemText).join('\n'));
 
 /** With `deployed` it also refuses what `orrery node` would. Throws `CommandRefused`. */
 export async function loadTraining(
-  argument: string, overrides: readonly string[], use: 'planned' | 'deployed', { terminal, engine }: Surroundings,
+  argument: string,
+  overrides: readonly string[],
+  use: 'planned' | 'deployed',
+  { terminal, engine }: Surroundings,
 ): Promise<LoadedTraining> {
   const [file, { systems }] = [await scenarioFile(argument), await engine()];
   const loaded = await loadScenario({ file, overrides, systems });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   const { scenario, registry, place } = loaded;
-  const key = Object.keys(scenario.sections).find((one) => registry.sections.get(one)?.schema === trainingSection.schema);
-  if (key === undefined) throw new CommandRefused(`${file} has no training: name a scenario with workers and aggregators`);
+  const key = Object.keys(scenario.sections).find(
+    (one) => registry.sections.get(one)?.schema === trainingSection.schema,
+  );
+  if (key === undefined)
+    throw new CommandRefused(`${file} has no training: name a scenario with workers and aggregators`);
   const problems = use === 'deployed' ? deploymentProblems(loaded) : [];
   if (problems.length > 0) throw refused(problems);
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
   if (data.kind === 'refused') throw refused(data.problems);
   for (const note of [...loaded.notes, ...data.notes]) if (note.startsWith('warning: ')) terminal.words(note);
   try {
-    const sections = prepareSections(scenario, registry, { files: data.files, gunzip: gunzipData }, new BlobStore(sha256Node));
+    const sections = prepareSections(
+      scenario,
+      registry,
+      { files: data.files, gunzip: gunzipData },
+      new BlobStore(sha256Node),
+    );
     return { file, scenario, files: data.files, words: scenario.sections[key]!, options: sections[key]! };
   } catch (error) {
     throw error instanceof SectionRefused ? refused([{ ...place(error.path), message: error.message }]) : error;
@@ -56,6 +66,7 @@ export async function loadTraining(
 export const rowFormIn = ({ words, files }: LoadedTraining): RowForm =>
   rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
 
-export const withoutPrivacy = (file: string): CommandRefused => new CommandRefused(
-  `${file} has no training.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,
-);
+export const withoutPrivacy = (file: string): CommandRefused =>
+  new CommandRefused(
+    `${file} has no training.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,
+  );

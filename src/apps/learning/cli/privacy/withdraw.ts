@@ -1,7 +1,7 @@
 /** `orrery privacy revoke`, `delete` and `reset`. */
 import { shardKey, trainedKey } from '../../../../actors/learning/worker/context.ts';
-import { deletePerson, enrolledPersons, revokePerson } from '../../../../protocols/personal-data/store.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
+import { deletePerson, enrolledPersons, revokePerson } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -12,22 +12,37 @@ import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker
 const listingWords = '`orrery privacy spent` lists the persons';
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
 
-export function revoke(subject: string, folder: string, dataProduct: string | undefined, { terminal }: Surroundings): number {
+export function revoke(
+  subject: string,
+  folder: string,
+  dataProduct: string | undefined,
+  { terminal }: Surroundings,
+): number {
   nameOf('The subject', subject);
   const only = dataProduct === undefined ? undefined : nameOf('--data-product', dataProduct);
   requireNodeFolder(folder);
   const worker = new StoppedWorker(folder);
   try {
-    const lines = worker.change((vault) => enrolledPersons(vault, subject).filter((one) => one.dataProduct === (only ?? one.dataProduct))
-      .map((one) => `The consent of ${subject} to ${one.dataProduct} ${revokePerson(vault, one, now()) ? 'is' : 'was already'} revoked.`));
+    const lines = worker.change((vault) =>
+      enrolledPersons(vault, subject)
+        .filter((one) => one.dataProduct === (only ?? one.dataProduct))
+        .map(
+          (one) =>
+            `The consent of ${subject} to ${one.dataProduct} ${revokePerson(vault, one, now()) ? 'is' : 'was already'} revoked.`,
+        ),
+    );
     if (lines.length === 0) {
-      throw new CommandRefused(`${folder} has no consent of ${subject}${only === undefined ? '' : ` to ${only}`}: ${listingWords}`);
+      throw new CommandRefused(
+        `${folder} has no consent of ${subject}${only === undefined ? '' : ` to ${only}`}: ${listingWords}`,
+      );
     }
     for (const line of lines) terminal.result(line);
   } finally {
     worker.close();
   }
-  terminal.result(`No further round uses the rows. They stay stored, encrypted, until \`orrery privacy delete\`. ${learnedWords}`);
+  terminal.result(
+    `No further round uses the rows. They stay stored, encrypted, until \`orrery privacy delete\`. ${learnedWords}`,
+  );
   return exitCodes.pass;
 }
 
@@ -43,7 +58,8 @@ async function deleteIn(subject: string, folder: string, say: (line: string) => 
     });
     say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
     const before = worker.enrolled();
-    if (before === undefined) throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
+    if (before === undefined)
+      throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
     const kept = before.rows.filter((one) => one.subject !== subject);
     const hadRows = kept.length < before.rows.length;
     // Also when the rows are gone, since an earlier attempt may have ended before it compacted the file.
@@ -56,7 +72,11 @@ async function deleteIn(subject: string, folder: string, say: (line: string) => 
 }
 
 /** A folder that fails does not keep the key alive in the others. */
-export async function deleteEverywhere(subject: string, folders: readonly string[], { terminal }: Surroundings): Promise<number> {
+export async function deleteEverywhere(
+  subject: string,
+  folders: readonly string[],
+  { terminal }: Surroundings,
+): Promise<number> {
   nameOf('The subject', subject);
   const failed: string[] = [];
   let isKnown = false;
@@ -69,8 +89,12 @@ export async function deleteEverywhere(subject: string, folders: readonly string
       failed.push(folder);
     }
   }
-  if (isKnown) terminal.result(`${learnedWords} Nothing is deleted from them, nor from copies of the vault that were not named here.`);
-  if (failed.length > 0) throw new CommandRefused(`the deletion is not complete: mend ${failed.join(', ')}, and repeat the command`);
+  if (isKnown)
+    terminal.result(
+      `${learnedWords} Nothing is deleted from them, nor from copies of the vault that were not named here.`,
+    );
+  if (failed.length > 0)
+    throw new CommandRefused(`the deletion is not complete: mend ${failed.join(', ')}, and repeat the command`);
   if (!isKnown) throw new CommandRefused(`no folder knows ${subject}, so nothing was deleted: ${listingWords}`);
   terminal.result(`The pseudonym ${subject} stays in the vault, with the revoked consent and the budget.`);
   return exitCodes.pass;

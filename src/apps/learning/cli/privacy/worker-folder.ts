@@ -1,17 +1,16 @@
-/** The personal data in a worker's folder, outside of the worker's process: its vault, and the record of its encrypted rows. */
+/**
+ * The personal data in a worker's folder, outside of the worker's process: its vault, and the record of its encrypted
+ * rows.
+ */
 import { randomFillSync } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { defineAct } from '../../../../crypto/acts.ts';
-import type { ActContext } from '../../../../crypto/acts.ts';
-import { Vault } from '../../../../crypto/vault.ts';
-import type { VaultEntry } from '../../../../crypto/vault.ts';
+import { defineAct, type ActContext } from '../../../../crypto/acts.ts';
+import { Vault, type VaultEntry } from '../../../../crypto/vault.ts';
 import { blobsForActs } from '../../../../host/vault-ports.ts';
-import { BlobStore } from '../../../../kernel/blobs.ts';
-import type { BlobRef } from '../../../../kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../../kernel/blobs.ts';
 import { toHex } from '../../../../kernel/bytes.ts';
-import { parseNodeId } from '../../../../kernel/ids.ts';
-import type { NodeId } from '../../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
 import { printableJson } from '../../../../kernel/plain-words.ts';
 import { identityFileName } from '../../../../live/node/storage/identity.ts';
@@ -23,16 +22,25 @@ import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
 import { SaveFailed } from '../../../../live/node/storage/save-failed.ts';
 import { loadSqlite } from '../../../../live/node/storage/sqlite-module.ts';
 import {
-  peekVaultFile, readVaultFile, settleVaultFile, stageVaultFile, writeVaultFile,
+  peekVaultFile,
+  readVaultFile,
+  settleVaultFile,
+  stageVaultFile,
+  writeVaultFile,
 } from '../../../../live/node/storage/vault-file.ts';
+import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import {
-  hasPersonalData, personalRowsKey, readRowEncodings, readSealedRows, writeSealedRows,
+  hasPersonalData,
+  personalRowsKey,
+  readRowEncodings,
+  readSealedRows,
+  writeSealedRows,
+  type RowEncodings,
+  type SealedRows,
 } from '../../../../protocols/personal-data/store.ts';
-import type { RowEncodings, SealedRows } from '../../../../protocols/personal-data/store.ts';
-import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 /** A node stores each record with the number of its save (live/node/host/node-records). */
@@ -45,7 +53,9 @@ const tellingNames = new Set([identityFileName, recordsName, 'vault', 'node.lock
 export function requireNodeFolder(folder: string, mayBeEmpty: boolean = false): void {
   const names = orRefuse('read', folder, () => readdirSync(folder));
   if (names.some((name) => tellingNames.has(name)) || (mayBeEmpty && names.length === 0)) return;
-  throw new CommandRefused(`${folder} is not the folder of a worker: name the one that \`data\` gives in its configuration, or a copy`);
+  throw new CommandRefused(
+    `${folder} is not the folder of a worker: name the one that \`data\` gives in its configuration, or a copy`,
+  );
 }
 
 /** Errors of a node's files are the user's to mend. */
@@ -57,7 +67,8 @@ function journaledId(folder: string): unknown {
   const lives = countLives(folder);
   if (lives === 0) return undefined;
   // The loop closes the file when it is left.
-  for (const entry of readJournal(journalPath(folder, lives - 1))) return (entry as { readonly node?: unknown } | null)?.node;
+  for (const entry of readJournal(journalPath(folder, lives - 1)))
+    return (entry as { readonly node?: unknown } | null)?.node;
   return undefined;
 }
 
@@ -70,12 +81,17 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
     // A damaged journal says nothing about the budgets.
     if (!(error instanceof NodeFolderRefused)) throw error;
   }
-  const known = [journaled, configuredIdOf(folder)].find((id): id is string => typeof id === 'string' && parseNodeId(id) !== undefined);
-  if (given !== undefined && given !== (known ?? given)) throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
+  const known = [journaled, configuredIdOf(folder)].find(
+    (id): id is string => typeof id === 'string' && parseNodeId(id) !== undefined,
+  );
+  if (given !== undefined && given !== (known ?? given))
+    throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
   const id = given ?? known ?? basename(resolve(folder));
   if (parseNodeId(id)?.role === 'worker') return id;
-  if (known !== undefined) throw new CommandRefused(`${folder} is the folder of ${known}, and only workers hold personal data`);
-  const remedy = 'give --id with the id under which this worker runs, because its budgets are valid only under that one';
+  if (known !== undefined)
+    throw new CommandRefused(`${folder} is the folder of ${known}, and only workers hold personal data`);
+  const remedy =
+    'give --id with the id under which this worker runs, because its budgets are valid only under that one';
   throw new CommandRefused(`${printableJson(id.slice(0, 60))} is not the id of a worker: ${remedy}`);
 }
 
@@ -88,7 +104,9 @@ const refusals: Readonly<Record<string, string>> = {
 
 /** Runs `work` as one act: all of its changes are on disk afterwards, or none. */
 function inVault<Result>(
-  folder: string, entries: readonly VaultEntry[], work: (vault: ActContext) => Result,
+  folder: string,
+  entries: readonly VaultEntry[],
+  work: (vault: ActContext) => Result,
   write: typeof writeVaultFile = writeVaultFile,
 ): Result {
   let result: Result | undefined;
@@ -97,13 +115,19 @@ function inVault<Result>(
     result = work(vault);
     return null;
   });
-  const vault = new Vault({ name: 'owner', acts: [act] }, {
-    primitives: primitivesNode, blobs: blobsForActs(new BlobStore(sha256Node)), random: (bytes) => randomFillSync(new Uint8Array(bytes)),
-    write: (changed) => write(folder, changed.entries('disk')),
-  });
+  const vault = new Vault(
+    { name: 'owner', acts: [act] },
+    {
+      primitives: primitivesNode,
+      blobs: blobsForActs(new BlobStore(sha256Node)),
+      random: (bytes) => randomFillSync(new Uint8Array(bytes)),
+      write: (changed) => write(folder, changed.entries('disk')),
+    },
+  );
   vault.load(entries);
   const event = vault.run({ type: 'vault', ticket: null, calls: [act.call({})] });
-  if (event.type === 'vaultRefused') throw new CommandRefused(`${folder} is unchanged, because ${refusals[event.reason] ?? event.reason}`);
+  if (event.type === 'vaultRefused')
+    throw new CommandRefused(`${folder} is unchanged, because ${refusals[event.reason] ?? event.reason}`);
   return result as Result;
 }
 
@@ -127,14 +151,18 @@ export class StoppedWorker {
     this.#records = join(folder, recordsName);
     const vault = join(folder, 'vault');
     if (orRefuse('read', vault, () => lstatSync(vault, { throwIfNoEntry: false }))?.isSymbolicLink() === true) {
-      throw new CommandRefused(`${vault} is a link, and a change would not reach the file behind it: put that file in its place`);
+      throw new CommandRefused(
+        `${vault} is a link, and a change would not reach the file behind it: put that file in its place`,
+      );
     }
     try {
       refuseHalfRestored(folder);
       this.close = lockFolder(folder);
     } catch (error) {
       if ((error as Error).name !== 'NodeFolderInUse') throw refusalOf(error);
-      throw new CommandRefused(`${folder} is in use, and stays as it is: stop the worker, repeat this command, and start the worker again`);
+      throw new CommandRefused(
+        `${folder} is in use, and stays as it is: stop the worker, repeat this command, and start the worker again`,
+      );
     }
   }
 
@@ -146,12 +174,15 @@ export class StoppedWorker {
     }
   }
 
-  /** Changes the vault and replaces the rows by those that `work` gives. After a kill or a full disk, both or neither. */
+  /**
+   * Changes the vault and replaces the rows by those that `work` gives. After a kill or a full disk, both or neither.
+   */
   async changeWithRows(work: (vault: ActContext) => Uint8Array): Promise<void> {
     let rows: Uint8Array = new Uint8Array(0);
     try {
       this.#openRecords().close(); // A staged vault is judged by the records, so their file must be whole first.
-      const stage: typeof writeVaultFile = (folder, entries) => stageVaultFile(folder, entries, toHex(sha256Node(rows)));
+      const stage: typeof writeVaultFile = (folder, entries) =>
+        stageVaultFile(folder, entries, toHex(sha256Node(rows)));
       inVault(this.#folder, readVaultFile(this.#folder), (vault) => (rows = work(vault)), stage);
       await this.#saveRows(rows).finally(() => settleVaultFile(this.#folder));
     } catch (error) {
@@ -223,7 +254,9 @@ export class StoppedWorker {
       await write(store);
     } catch (error) {
       if (!(error instanceof SaveFailed)) throw refusalOf(error);
-      throw new CommandRefused(`${this.#records} cannot be written (${error.message}): make room on the disk, and repeat this command`);
+      throw new CommandRefused(
+        `${this.#records} cannot be written (${error.message}): make room on the disk, and repeat this command`,
+      );
     } finally {
       store?.close();
     }
@@ -235,7 +268,9 @@ export class StoppedWorker {
     try {
       database.exec('VACUUM; PRAGMA wal_checkpoint(TRUNCATE)');
     } catch (error) {
-      throw new CommandRefused(`${this.#records} cannot be compacted (${(error as Error).message}): make room, and repeat this command`);
+      throw new CommandRefused(
+        `${this.#records} cannot be compacted (${(error as Error).message}): make room, and repeat this command`,
+      );
     } finally {
       database.close();
     }
@@ -244,8 +279,13 @@ export class StoppedWorker {
 
 /** Throws `CommandRefused` for more rows than a worker can hold. */
 export function blobOfRows(rows: readonly SealedRows[], encodings: RowEncodings): Uint8Array {
-  const bytes = rows.reduce((sum, { sealed, subject, dataProduct }) => sum + sealed.length + subject.length + dataProduct.length + 64, 0);
+  const bytes = rows.reduce(
+    (sum, { sealed, subject, dataProduct }) => sum + sealed.length + subject.length + dataProduct.length + 64,
+    0,
+  );
   const ofEncodings = Buffer.byteLength(JSON.stringify([...encodings]));
   if (bytes + ofEncodings <= limits.blobBytesMax) return writeSealedRows(rows, encodings);
-  throw new CommandRefused(`a worker holds at most ${limits.blobBytesMax / 1_048_576} MiB of rows: enrol these persons at another worker`);
+  throw new CommandRefused(
+    `a worker holds at most ${limits.blobBytesMax / 1_048_576} MiB of rows: enrol these persons at another worker`,
+  );
 }

@@ -1,6 +1,5 @@
 /** Declares `orrery market`. The implementations are imported when they are needed. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { EstimateFlags } from './estimate.ts';
@@ -8,21 +7,37 @@ import type { MarketFlags } from './market-scenario.ts';
 
 type End = (exitCode: number) => void;
 
-const ofScenario = (command: Command): Command => command
-  .argument('<scenario>', 'a scenario with ledger.market')
-  .addOption(new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
-    .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none'))
-  .option('--json', 'print the result as JSON');
+const ofScenario = (command: Command): Command =>
+  command
+    .argument('<scenario>', 'a scenario with ledger.market')
+    .addOption(
+      new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
+        .argParser((value: string, values: readonly string[]) => [...values, value])
+        .default([], 'none'),
+    )
+    .option('--json', 'print the result as JSON');
 
 const estimateExample = ["what the scenario's own job costs", 'orrery market estimate lazy-workers'] as const;
 const deterrenceExample = ['whether cheating is a loss', 'orrery market deterrence lazy-workers'] as const;
 
 function addEstimate(market: Command, surroundings: Surroundings, end: End): void {
   ofScenario(market.command('estimate').description('show the gas, fees, escrow and stake of a job'))
-    .addOption(new Option('--kind <kind>', "the built-in contract (default: the scenario's, or mlp)")
-      .choices(['surrogate', 'softmax', 'mlp']))
-    .addOption(new Option('--step-gas <n>', 'the gas of a step of any other contract, as `orrery vm run` shows it')
-      .conflicts(['kind', 'features', 'classes', 'hidden', 'batch']))
+    .addOption(
+      new Option('--kind <kind>', "the built-in contract (default: the scenario's, or mlp)").choices([
+        'surrogate',
+        'softmax',
+        'mlp',
+      ]),
+    )
+    .addOption(
+      new Option('--step-gas <n>', 'the gas of a step of any other contract, as `orrery vm run` shows it').conflicts([
+        'kind',
+        'features',
+        'classes',
+        'hidden',
+        'batch',
+      ]),
+    )
     .option('--steps <n>', "the number of training steps (default: the scenario's, or 1000)")
     .option('--features <n>', "the features of a sample (default: the scenario's, or 784)")
     .option('--classes <n>', "the number of classes (default: the scenario's, or 10)")
@@ -32,26 +47,40 @@ function addEstimate(market: Command, surroundings: Surroundings, end: End): voi
     .option('--base-fee <amount>', "the ledger's current base fee (default: the first and least one)")
     .option('--wait <blocks>', 'the number of full blocks after which the worst fee is shown', '10')
     .option('--speed <gas>', "the worker's gas per block (default: newcomerSpeed)")
-    .addHelpText('after', examples(
-      estimateExample, ['the same for your own contract', 'orrery market estimate lazy-workers --step-gas 250000 --reward 5000'],
-    ))
+    .addHelpText(
+      'after',
+      examples(estimateExample, [
+        'the same for your own contract',
+        'orrery market estimate lazy-workers --step-gas 250000 --reward 5000',
+      ]),
+    )
     .action(async (scenario: string, flags: EstimateFlags) => {
       end(await (await import('./estimate.ts')).estimate(scenario, flags, surroundings));
     });
 }
 
 function addDeterrence(market: Command, surroundings: Surroundings, end: End): void {
-  ofScenario(market.command('deterrence').description('show what the best cheat gains, and which audit rate or stake makes it a loss'))
-    .addHelpText('after', examples(
-      deterrenceExample, ['the same with fewer audits', 'orrery market deterrence lazy-workers --set ledger.market.auditRateBps=10'],
-    ))
+  ofScenario(
+    market
+      .command('deterrence')
+      .description('show what the best cheat gains, and which audit rate or stake makes it a loss'),
+  )
+    .addHelpText(
+      'after',
+      examples(deterrenceExample, [
+        'the same with fewer audits',
+        'orrery market deterrence lazy-workers --set ledger.market.auditRateBps=10',
+      ]),
+    )
     .action(async (scenario: string, flags: MarketFlags) => {
       end(await (await import('./deterrence.ts')).deterrence(scenario, flags, surroundings));
     });
 }
 
 export function addMarket(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
-  const market = program.command('market').description('estimate the price of a training job, and check that cheating is a loss')
+  const market = program
+    .command('market')
+    .description('estimate the price of a training job, and check that cheating is a loss')
     .helpCommand(false)
     .addHelpText('after', examples(estimateExample, deterrenceExample));
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);

@@ -1,16 +1,25 @@
 /** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
 import { capitalized } from '../../../../kernel/plain-words.ts';
-import { deterrenceOf, deterrenceRefusal, percent } from '../../../../protocols/market/deterrence.ts';
-import type { Cheat, Deterrence } from '../../../../protocols/market/deterrence.ts';
+import {
+  deterrenceOf,
+  deterrenceRefusal,
+  percent,
+  type Cheat,
+  type Deterrence,
+} from '../../../../protocols/market/deterrence.ts';
 import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
-import { show, tableLines } from '../../../chain/cli/outcomes.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { loadMarket } from './market-scenario.ts';
-import type { MarketFlags } from './market-scenario.ts';
+import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { loadMarket, type MarketFlags } from './market-scenario.ts';
 
-const rowOf = (name: string, { saved, sampled, convicted, advantage }: Cheat): string[] =>
-  [name, percent(saved), percent(sampled), percent(convicted), `${advantage > 0 ? '+' : ''}${percent(advantage)}`];
+const rowOf = (name: string, { saved, sampled, convicted, advantage }: Cheat): string[] => [
+  name,
+  percent(saved),
+  percent(sampled),
+  percent(convicted),
+  `${advantage > 0 ? '+' : ''}${percent(advantage)}`,
+];
 
 function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: string | undefined): string[] {
   const { audited, panelFails, draws, loss, skipping, shortcut, auditRateBpsMin, stakeBpsMin } = figures;
@@ -37,6 +46,10 @@ export async function deterrence(scenario: string, flags: MarketFlags, surroundi
   const { parameters } = await loadMarket(scenario, flags, surroundings);
   const [figures, refusal] = [deterrenceOf(parameters), deterrenceRefusal(parameters)];
   const exitCode = figures.deters ? exitCodes.pass : exitCodes.fail;
-  const shown = { json: { ...figures, refusal: refusal ?? null }, lines: linesOf(parameters, figures, refusal), exitCode };
+  const shown = {
+    json: { ...figures, refusal: refusal ?? null },
+    lines: linesOf(parameters, figures, refusal),
+    exitCode,
+  };
   return show(() => shown, flags.json === true, surroundings.terminal);
 }

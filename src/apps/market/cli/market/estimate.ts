@@ -6,20 +6,21 @@ import { classesMax } from '../../../../ml/data/dataset.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
 import { stepsMax } from '../../../../protocols/market/calls.ts';
-import { estimateOf } from '../../../../protocols/market/estimates.ts';
-import type { Estimate, EstimateRefusal, JobPlan } from '../../../../protocols/market/estimates.ts';
-import { gasMax } from '../../../../protocols/market/parameters.ts';
-import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
-import { rewardOf } from '../../../../protocols/market/workload.ts';
+import {
+  estimateOf,
+  type Estimate,
+  type EstimateRefusal,
+  type JobPlan,
+} from '../../../../protocols/market/estimates.ts';
+import { gasMax, type MarketParameters } from '../../../../protocols/market/parameters.ts';
 import { networkLimits } from '../../../../protocols/market/work-proof/contracts.ts';
-import { jobDefaults, JobRefused, makeJob } from '../../../../protocols/market/work-proof/kinds.ts';
-import type { JobKind } from '../../../../protocols/market/work-proof/kinds.ts';
-import { amountOf, countOf, decimal } from '../../../chain/cli/flags.ts';
-import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { jobDefaults, JobRefused, makeJob, type JobKind } from '../../../../protocols/market/work-proof/kinds.ts';
+import { rewardOf } from '../../../../protocols/market/workload.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { jobOfScenario, loadMarket } from './market-scenario.ts';
-import type { MarketFlags, ScenarioJob } from './market-scenario.ts';
+import { amountOf, countOf, decimal } from '../../../chain/cli/flags.ts';
+import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { jobOfScenario, loadMarket, type MarketFlags, type ScenarioJob } from './market-scenario.ts';
 
 export interface EstimateFlags extends MarketFlags {
   readonly kind?: JobKind;
@@ -41,12 +42,16 @@ const usual = { kind: 'mlp', steps: 1_000, features: 784, classes: 10 } as const
 type Contract = { readonly words: string; readonly figures: ValueMap; readonly stepGas: number };
 
 const countOr = (text: string | undefined, flag: string, otherwise: number, least: number, most: number): number =>
-  (text === undefined ? otherwise : countOf(text, flag, least, most));
+  text === undefined ? otherwise : countOf(text, flag, least, most);
 
 /** Gas depends on shapes alone, so one step on zeros measures it. */
 function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contract {
   if (flags.stepGas !== undefined) {
-    return { words: 'A contract of your own', figures: { kind: 'own' }, stepGas: countOf(flags.stepGas, '--step-gas', 1, gasMax) };
+    return {
+      words: 'A contract of your own',
+      figures: { kind: 'own' },
+      stepGas: countOf(flags.stepGas, '--step-gas', 1, gasMax),
+    };
   }
   const kind = flags.kind ?? job?.workload.kind ?? usual.kind;
   const [shape, known] = [job?.shape ?? jobDefaults, job?.data ?? { ...usual, rows: Infinity }];
@@ -68,7 +73,12 @@ function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contrac
   }
 }
 
-function planOf(flags: EstimateFlags, stepGas: number, job: ScenarioJob | undefined, parameters: MarketParameters): JobPlan {
+function planOf(
+  flags: EstimateFlags,
+  stepGas: number,
+  job: ScenarioJob | undefined,
+  parameters: MarketParameters,
+): JobPlan {
   const { baseFee, newcomerSpeed } = parameters;
   const steps = countOr(flags.steps, '--steps', job?.workload.steps ?? usual.steps, 1, stepsMax);
   const reward = job === undefined ? steps : rewardOf({ ...job.workload, steps }, stepGas, parameters);
@@ -83,7 +93,9 @@ function planOf(flags: EstimateFlags, stepGas: number, job: ScenarioJob | undefi
 }
 
 function refusalWords(refusal: EstimateRefusal, { steps, stepGas }: JobPlan, parameters: MarketParameters): string {
-  const stepsMost = grouped(String((2n * BigInt(parameters.unitsTarget) * BigInt(parameters.gasPerUnit)) / BigInt(stepGas)));
+  const stepsMost = grouped(
+    String((2n * BigInt(parameters.unitsTarget) * BigInt(parameters.gasPerUnit)) / BigInt(stepGas)),
+  );
   return {
     stepTooLarge: `a step has ${grouped(stepGas)} gas, and stepGasMax is ${grouped(parameters.stepGasMax)}: use a smaller model or batch`,
     jobTooLarge: `one block funds at most ${stepsMost} such steps: split the job`,
@@ -102,7 +114,10 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
       ['the sponsor pays', 'now', `after ${counted(plan.waitBlocks, 'full block')}`],
       ['reward', tokens(plan.reward), tokens(plan.reward)],
       ['audit budget, refunded if unused', tokens(auditBudget), tokens(auditBudget)],
-      ['base fee, burned', ...[now, atWorst].map(({ burned, baseFee }) => `${tokens(burned)} (${tokens(baseFee)} a unit)`)],
+      [
+        'base fee, burned',
+        ...[now, atWorst].map(({ burned, baseFee }) => `${tokens(burned)} (${tokens(baseFee)} a unit)`),
+      ],
       ['total, without transaction fees', tokens(now.total), tokens(atWorst.total)],
     ]),
     '',
@@ -122,10 +137,13 @@ function warningsOf({ now, lease }: Estimate, balance: Unsigned): string[] {
 }
 
 /** An amount beyond 2^53 becomes decimal text. */
-const jsonOf = (figures: ValueMap): ValueMap => Object.fromEntries(Object.entries(figures).map(([name, value]): [string, Value] => {
-  if (value instanceof Uint8Array) return [name, decimal(value)];
-  return [name, typeof value === 'object' ? jsonOf(value as ValueMap) : value];
-}));
+const jsonOf = (figures: ValueMap): ValueMap =>
+  Object.fromEntries(
+    Object.entries(figures).map(([name, value]): [string, Value] => {
+      if (value instanceof Uint8Array) return [name, decimal(value)];
+      return [name, typeof value === 'object' ? jsonOf(value as ValueMap) : value];
+    }),
+  );
 
 export async function estimate(scenario: string, flags: EstimateFlags, surroundings: Surroundings): Promise<number> {
   const market = await loadMarket(scenario, flags, surroundings);
@@ -133,9 +151,13 @@ export async function estimate(scenario: string, flags: EstimateFlags, surroundi
   const contract = contractOf(flags, job);
   const plan = planOf(flags, contract.stepGas, job, parameters);
   const found = estimateOf(plan, parameters);
-  if (typeof found === 'string') throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
+  if (typeof found === 'string')
+    throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
   const { steps, stepGas, reward, waitBlocks, speed } = plan;
-  const warnings = warningsOf(found, amountOf(String(ledgerOptionsOf(loaded.scenario.sections).balance), 'ledger.balance'));
+  const warnings = warningsOf(
+    found,
+    amountOf(String(ledgerOptionsOf(loaded.scenario.sections).balance), 'ledger.balance'),
+  );
   const json = { ...contract.figures, ...jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found }), warnings };
   const lines = [`${contract.words}.`, ...linesOf(plan, found), ...warnings];
   return show(() => ({ json, lines }), flags.json === true, surroundings.terminal);

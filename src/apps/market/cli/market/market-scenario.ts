@@ -1,18 +1,22 @@
-/** Reads the market of a scenario. Parameters under which cheating pays are read too, so that a verb can say what is wrong with them. */
+/**
+ * Reads the market of a scenario. Parameters under which cheating pays are read too, so that a verb can say what is
+ * wrong with them.
+ */
 import { featuresPerSample } from '../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
-import { SectionRefused } from '../../../../protocols/define.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
-import { requesterDataOf, requesterOptionsOf, requestersSection } from '../../../../protocols/market/exchange/options.ts';
+import { SectionRefused } from '../../../../protocols/define.ts';
+import {
+  requesterDataOf,
+  requesterOptionsOf,
+  requestersSection,
+} from '../../../../protocols/market/exchange/options.ts';
 import type { MarketOptions } from '../../../../protocols/market/options.ts';
-import { workloadOf, workloadSection } from '../../../../protocols/market/workload.ts';
-import type { Workload } from '../../../../protocols/market/workload.ts';
+import { workloadOf, workloadSection, type Workload } from '../../../../protocols/market/workload.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
-import { loadScenario } from '../../../../scenario/load.ts';
-import type { Loaded } from '../../../../scenario/load.ts';
-import { problemText } from '../../../../scenario/problems.ts';
-import type { Problem } from '../../../../scenario/problems.ts';
+import { loadScenario, type Loaded } from '../../../../scenario/load.ts';
+import { problemText, type Problem } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { scenarioFile } from '../../../../terminal/scenario-names.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -22,7 +26,9 @@ export interface MarketFlags {
   readonly json?: boolean;
 }
 
-/** The job that a scenario posts. `shape` is missing where it has no requesters, and `data` where they need no data set. */
+/**
+ * The job that a scenario posts. `shape` is missing where it has no requesters, and `data` where they need no data set.
+ */
 export interface ScenarioJob {
   readonly workload: Workload;
   readonly shape?: { readonly batch: number; readonly hidden: number };
@@ -31,11 +37,14 @@ export interface ScenarioJob {
 
 export type LoadedMarket = { readonly loaded: Extract<Loaded, { kind: 'loaded' }>; readonly parameters: MarketOptions };
 
-const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
+const refused = (problems: readonly Problem[]): CommandRefused =>
+  new CommandRefused(problems.map(problemText).join('\n'));
 
 /** Throws `CommandRefused`. */
 export async function loadMarket(
-  argument: string, { set }: MarketFlags, { engine, terminal }: Surroundings,
+  argument: string,
+  { set }: MarketFlags,
+  { engine, terminal }: Surroundings,
 ): Promise<LoadedMarket> {
   const file = await scenarioFile(argument);
   const loaded = await loadScenario({ file, overrides: set, systems: (await engine()).systems });
@@ -43,12 +52,16 @@ export async function loadMarket(
   for (const note of loaded.notes) terminal.words(note);
   const { sections } = loaded.scenario;
   const parameters = sections['ledger'] === undefined ? undefined : ledgerOptionsOf(sections).market;
-  if (parameters === undefined) throw new CommandRefused(`${file} has no market: give it validators and \`ledger: { market: {} }\``);
+  if (parameters === undefined)
+    throw new CommandRefused(`${file} has no market: give it validators and \`ledger: { market: {} }\``);
   return { loaded, parameters };
 }
 
 /** Undefined if the scenario has no section `market`. Throws `CommandRefused`. */
-export async function jobOfScenario({ loaded }: LoadedMarket, { terminal }: Surroundings): Promise<ScenarioJob | undefined> {
+export async function jobOfScenario(
+  { loaded }: LoadedMarket,
+  { terminal }: Surroundings,
+): Promise<ScenarioJob | undefined> {
   const { scenario, registry, place } = loaded;
   const { sections } = scenario;
   if (sections[workloadSection.key] === undefined) return undefined;
@@ -60,8 +73,14 @@ export async function jobOfScenario({ loaded }: LoadedMarket, { terminal }: Surr
   if (read.kind === 'refused') throw refused(read.problems);
   try {
     const { train } = requesterDataOf(requesters, { files: read.files, gunzip: gunzipData });
-    return { workload, shape, data: { features: featuresPerSample(train), classes: train.classes, rows: train.labels.length } };
+    return {
+      workload,
+      shape,
+      data: { features: featuresPerSample(train), classes: train.classes, rows: train.labels.length },
+    };
   } catch (error) {
-    throw error instanceof SectionRefused ? refused([{ ...place([requestersSection.key, ...error.path]), message: error.message }]) : error;
+    throw error instanceof SectionRefused
+      ? refused([{ ...place([requestersSection.key, ...error.path]), message: error.message }])
+      : error;
   }
 }

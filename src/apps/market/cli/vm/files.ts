@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { replaceFile as replaceWholeFile } from '../../../../platform/whole-file.ts';
-import { assemble } from '../../../../protocols/market/vm/assembler.ts';
-import type { Place } from '../../../../protocols/market/vm/assembler.ts';
-import { bytecodeVersion, decodeProgram, isBytecode } from '../../../../protocols/market/vm/bytecode.ts';
-import type { Program } from '../../../../protocols/market/vm/bytecode.ts';
-import { decodeCheckpoint, isCheckpointFile } from '../../../../protocols/market/vm/checkpoint-file.ts';
-import type { Checkpoint } from '../../../../protocols/market/vm/checkpoint-file.ts';
+import { assemble, type Place } from '../../../../protocols/market/vm/assembler.ts';
+import { bytecodeVersion, decodeProgram, isBytecode, type Program } from '../../../../protocols/market/vm/bytecode.ts';
+import {
+  decodeCheckpoint,
+  isCheckpointFile,
+  type Checkpoint,
+} from '../../../../protocols/market/vm/checkpoint-file.ts';
 import { isTensorFile } from '../../../../protocols/market/vm/tensor-bytes.ts';
 import { decodeText } from '../../../../scenario/load.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -25,7 +26,8 @@ function readUpTo(file: string, bytesMax: number): Uint8Array {
     try {
       const bytes = new Uint8Array(bytesMax);
       let length = 0;
-      for (let read = -1; read !== 0 && length < bytesMax; length += read) read = readSync(opened, bytes, length, bytesMax - length, null);
+      for (let read = -1; read !== 0 && length < bytesMax; length += read)
+        read = readSync(opened, bytes, length, bytesMax - length, null);
       return bytes.slice(0, length);
     } finally {
       closeSync(opened);
@@ -35,7 +37,8 @@ function readUpTo(file: string, bytesMax: number): Uint8Array {
 
 export function readBytes(file: string): Uint8Array {
   const bytes = readUpTo(file, fileBytesMax + 1);
-  if (bytes.length > fileBytesMax) throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
+  if (bytes.length > fileBytesMax)
+    throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
   return bytes;
 }
 
@@ -56,22 +59,29 @@ export interface Loaded {
 
 function programOf(file: string, code: Uint8Array): Program {
   const program = decodeProgram(code);
-  if ('trap' in program) throw new CommandRefused(`${file} is refused as bytecode: ${program.message}; assemble its source again`);
+  if ('trap' in program)
+    throw new CommandRefused(`${file} is refused as bytecode: ${program.message}; assemble its source again`);
   return program;
 }
 
 export function loadProgram(file: string): Loaded {
   const bytes = readBytes(file);
   if (isBytecode(bytes)) return { code: bytes, program: programOf(file, bytes) };
-  if (isTensorFile(bytes)) throw new CommandRefused(`${file} holds tensors, not a program: pass it as --input @${file}`);
+  if (isTensorFile(bytes))
+    throw new CommandRefused(`${file} holds tensors, not a program: pass it as --input @${file}`);
   if (isCheckpointFile(bytes)) {
     const checkpoint = decodeCheckpoint(bytes);
-    if (checkpoint !== undefined) return { code: checkpoint.code, program: programOf(file, checkpoint.code), checkpoint };
-    throw new CommandRefused(`${file} is a damaged checkpoint, or not of version ${bytecodeVersion}: run its program from the start`);
+    if (checkpoint !== undefined)
+      return { code: checkpoint.code, program: programOf(file, checkpoint.code), checkpoint };
+    throw new CommandRefused(
+      `${file} is a damaged checkpoint, or not of version ${bytecodeVersion}: run its program from the start`,
+    );
   }
   const assembly = assemble(textOf(file, bytes));
   if ('code' in assembly) return { ...assembly, program: programOf(file, assembly.code) };
-  throw new CommandRefused(assembly.problems.map(({ line, column, message }) => `${file}:${line}:${column}: ${message}`).join('\n'));
+  throw new CommandRefused(
+    assembly.problems.map(({ line, column, message }) => `${file}:${line}:${column}: ${message}`).join('\n'),
+  );
 }
 
 const kinds = { bytecode: isBytecode, checkpoint: isCheckpointFile, tensors: isTensorFile };

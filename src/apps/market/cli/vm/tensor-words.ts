@@ -2,8 +2,7 @@
 import { printable } from '../../../../kernel/plain-words.ts';
 import { dimensionMax, elementsMax } from '../../../../protocols/market/vm/limits.ts';
 import { decodeTensors, isTensorFile } from '../../../../protocols/market/vm/tensor-bytes.ts';
-import { elementsOf, elementTypes, typeOf } from '../../../../protocols/market/vm/tensors.ts';
-import type { Tensor } from '../../../../protocols/market/vm/tensors.ts';
+import { elementsOf, elementTypes, typeOf, type Tensor } from '../../../../protocols/market/vm/tensors.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readBytes, textOf } from './files.ts';
 
@@ -22,8 +21,9 @@ function tensorIn(text: string, name: string): Tensor {
     throw new CommandRefused(`${name} ${why}`);
   };
   const [prefix = '', typeName = 'i32'] = /^([a-z]\w{0,15})\s*:/iu.exec(text.trim()) ?? [];
-  const type = elementTypes.find((one) => one.name === typeName)
-    ?? refuse(`has the type ${typeName}: write one of ${elementTypes.map((one) => one.name).join(', ')}`);
+  const type =
+    elementTypes.find((one) => one.name === typeName) ??
+    refuse(`has the type ${typeName}: write one of ${elementTypes.map((one) => one.name).join(', ')}`);
   const given = parsed(text.trim().slice(prefix.length).trim(), refuse);
   if (typeof given !== 'number' && !Array.isArray(given)) refuse(`is not a tensor: ${forms}`);
   const list: unknown[] = Array.isArray(given) ? given : [given];
@@ -31,27 +31,34 @@ function tensorIn(text: string, name: string): Tensor {
   const shape = Array.isArray(first) ? [list.length, first.length] : list === given ? [list.length] : [];
   const uneven = shape.length === 2 ? list.findIndex((row) => !Array.isArray(row) || row.length !== shape[1]) : -1;
   if (uneven >= 0) refuse(`has rows of different lengths: give row ${uneven + 1} as many values as row 1`);
-  const size = elementsOf(shape)
-    ?? refuse(`has the shape [${shape.join(', ')}]: a dimension is from 1 to ${dimensionMax}, with up to ${elementsMax} values in all`);
+  const size =
+    elementsOf(shape) ??
+    refuse(
+      `has the shape [${shape.join(', ')}]: a dimension is from 1 to ${dimensionMax}, with up to ${elementsMax} values in all`,
+    );
   const values = new type.array(size);
   (shape.length === 2 ? list.flat() : list).forEach((value, index) => {
     if (Array.isArray(value)) refuse('has lists where numbers belong: a tensor has at most two dimensions');
     if (typeof value !== 'number') refuse(`has no number as value ${index + 1}: write an integer without quotes`);
-    if (!Number.isInteger(value)) refuse(`has no integer as value ${index + 1}: write fixed-point numbers times their power of two`);
+    if (!Number.isInteger(value))
+      refuse(`has no integer as value ${index + 1}: write fixed-point numbers times their power of two`);
     values[index] = Number(value);
-    if (values[index] !== value) refuse(`has ${Number(value)} as value ${index + 1}: ${type.name} is from ${type.low} to ${type.high}`);
+    if (values[index] !== value)
+      refuse(`has ${Number(value)} as value ${index + 1}: ${type.name} is from ${type.low} to ${type.high}`);
   });
   return { shape, values };
 }
 
 /** The tensors of one `--input`. A file has one tensor as text, or a list of them as bytes. */
 export function inputsIn(word: string): Tensor[] {
-  if (!word.startsWith('@')) return [tensorIn(word, `--input "${printable(word.slice(0, 40))}${word.length > 40 ? '…' : ''}"`)];
+  if (!word.startsWith('@'))
+    return [tensorIn(word, `--input "${printable(word.slice(0, 40))}${word.length > 40 ? '…' : ''}"`)];
   const file = word.slice(1);
   const bytes = readBytes(file);
   if (!isTensorFile(bytes)) return [tensorIn(textOf(file, bytes), file)];
   const tensors = decodeTensors(bytes);
-  if (tensors === undefined) throw new CommandRefused(`${file} is a damaged list of tensors, or of a later version: get an unchanged copy`);
+  if (tensors === undefined)
+    throw new CommandRefused(`${file} is a damaged list of tensors, or of a later version: get an unchanged copy`);
   return tensors;
 }
 

@@ -8,12 +8,23 @@ import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { digestOf, loadProgram, replaceFile } from './files.ts';
 
-export function assembleFile(file: string, flags: { readonly out?: string; readonly json?: boolean }, terminal: Terminal): number {
+export function assembleFile(
+  file: string,
+  flags: { readonly out?: string; readonly json?: boolean },
+  terminal: Terminal,
+): number {
   const { code, program, places } = loadProgram(file);
-  if (places === undefined) throw new CommandRefused(`${file} is no source text: \`orrery vm disassemble ${shellWord(file)}\` prints that`);
+  if (places === undefined)
+    throw new CommandRefused(`${file} is no source text: \`orrery vm disassemble ${shellWord(file)}\` prints that`);
   const out = flags.out ?? `${file.slice(0, file.length - extname(file).length)}.ovm`;
   replaceFile('bytecode', out, code);
-  const fields = { file: out, version: bytecodeVersion, instructions: program.length, bytes: code.length, code: digestOf(code) };
+  const fields = {
+    file: out,
+    version: bytecodeVersion,
+    instructions: program.length,
+    bytes: code.length,
+    code: digestOf(code),
+  };
   const pairs = Object.entries(fields).map(([key, value]) => `${key}=${shellWord(String(value))}`);
   terminal.result(flags.json === true ? printableJson(fields) : pairs.join(' '));
   return exitCodes.pass;

@@ -1,21 +1,24 @@
 /** The files that `fingerprint` and `lint-transport` read. Their first bytes tell their kind; their names do not. */
 import { createReadStream } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
+import { orRefuseAs } from '../../../../platform/system-words.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
 import { beginsCapture, peek } from '../../capture/capture-file.ts';
 import { Malformed } from '../../capture/cursor.ts';
 import { readFlows } from '../../capture/flows.ts';
 import type { ClientHello } from '../../capture/hello.ts';
 import { bytesOfHex, looseBytesMax, looseHellos } from '../../capture/loose-bytes.ts';
 import type { Packet } from '../../capture/packets.ts';
-import { orRefuseAs } from '../../../../platform/system-words.ts';
-import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import type { Terminal } from '../../../../terminal/terminal.ts';
 
 class FileRefused extends CommandRefused {}
 
 /** Reads a file, or standard input for `-`. A file that is missing or of the wrong kind is refused with `advice`. */
 export async function withInput<Result>(
-  file: string, terminal: Terminal, advice: string, read: (chunks: AsyncIterable<Uint8Array>) => Promise<Result>,
+  file: string,
+  terminal: Terminal,
+  advice: string,
+  read: (chunks: AsyncIterable<Uint8Array>) => Promise<Result>,
 ): Promise<Result> {
   const stream = file === '-' ? terminal.input?.() : createReadStream(file);
   if (!(stream instanceof Readable)) throw new CommandRefused('there is no standard input here: name a file');
@@ -39,14 +42,20 @@ function textOf(bytes: Buffer): string | undefined {
   return bytes.subarray(0, 64).some((byte) => byte < 9) ? undefined : new TextDecoder().decode(bytes);
 }
 
-/** Hands over each ClientHello of a file, with its packet if the file is a capture, and returns what could not be read. */
+/**
+ * Hands over each ClientHello of a file, with its packet if the file is a capture, and returns what could not be read.
+ */
 export function readHellos(
-  file: string, terminal: Terminal, found: (hello: ClientHello, packet?: Packet) => void,
+  file: string,
+  terminal: Terminal,
+  found: (hello: ClientHello, packet?: Packet) => void,
 ): Promise<readonly string[]> {
   return withInput(file, terminal, 'name a capture, or a whole hello as bytes or hexadecimal text', async (chunks) => {
     const { head, whole } = await peek(chunks);
     if (beginsCapture(head)) {
-      return (await readFlows(whole, { hello: (_flow, packet, hello) => hello.kind === 'client' && found(hello, packet) })).gaps;
+      return (
+        await readFlows(whole, { hello: (_flow, packet, hello) => hello.kind === 'client' && found(hello, packet) })
+      ).gaps;
     }
     const parts: Uint8Array[] = [];
     let length = 0;

@@ -1,17 +1,14 @@
-/** `orrery lint-transport`. */
-import type { ClientHello } from '../../capture/hello.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { problemText } from '../../../../scenario/problems.ts';
-import { readTunnelConfiguration } from '../../configuration.ts';
-import type { TunnelConfiguration } from '../../configuration.ts';
-import { lint, lintedRoutes, rules } from '../../lint/lint.ts';
-import type { RuleResult } from '../../lint/lint.ts';
-import { outcomes } from '../../lint/rule.ts';
-import type { Place } from '../../lint/rule.ts';
-import { readTraffic } from '../../lint/traffic.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+/** `orrery lint-transport`. */
+import type { ClientHello } from '../../capture/hello.ts';
+import { readTunnelConfiguration, type TunnelConfiguration } from '../../configuration.ts';
+import { lint, lintedRoutes, rules, type RuleResult } from '../../lint/lint.ts';
+import { outcomes, type Place } from '../../lint/rule.ts';
+import { readTraffic } from '../../lint/traffic.ts';
 import { readHellos, withInput } from './input.ts';
 
 export interface LintFlags {
@@ -29,10 +26,14 @@ function dateOf({ date = new Date().toISOString().slice(0, 10) }: LintFlags): st
 }
 
 function exceptedIds({ except = [] }: LintFlags): Set<string> {
-  const ids = except.flatMap((list) => list.split(',')).map((id) => id.trim()).filter((id) => id !== '');
+  const ids = except
+    .flatMap((list) => list.split(','))
+    .map((id) => id.trim())
+    .filter((id) => id !== '');
   const known = rules.map(({ id }) => id);
   const unknown = ids.find((id) => !known.includes(id));
-  if (unknown !== undefined) throw new CommandRefused(`there is no rule "${unknown}": name some of ${known.join(', ')}`);
+  if (unknown !== undefined)
+    throw new CommandRefused(`there is no rule "${unknown}": name some of ${known.join(', ')}`);
   return new Set(ids);
 }
 
@@ -40,7 +41,8 @@ async function readReferences(file: string | undefined, terminal: Terminal): Pro
   const hellos: ClientHello[] = [];
   if (file === undefined) return hellos;
   await readHellos(file, terminal, (hello) => hellos.length < referencesMax && hellos.push(hello));
-  if (hellos.length === 0) throw new CommandRefused(`${file} holds no client hello: capture an ordinary client while it connects`);
+  if (hellos.length === 0)
+    throw new CommandRefused(`${file} holds no client hello: capture an ordinary client while it connects`);
   return hellos;
 }
 
@@ -48,7 +50,10 @@ async function readReferences(file: string | undefined, terminal: Terminal): Pro
 function locate(place: Place | undefined, configuration: TunnelConfiguration, capture: string | undefined) {
   if (place === undefined) return {};
   if (typeof place === 'number') return { file: capture, packet: place };
-  const { at: { file, line }, path } = configuration.placeOf(place);
+  const {
+    at: { file, line },
+    path,
+  } = configuration.placeOf(place);
   return { file, line, key: path };
 }
 
@@ -62,12 +67,20 @@ function* linesOf({ id, source, demands, outcome, excepted, findings }: Located)
   if (outcome === 'not applicable') return yield `${head}: ${findings.map(({ evidence }) => evidence).join('; ')}`;
   yield `${head} (${source}): ${demands}`;
   for (const { outcome: own, file, line, packet, evidence, advice } of findings) {
-    const place = own !== 'fail' || file === undefined ? '' : `${file}${packet === undefined ? `:${line ?? 1}` : `, packet ${packet}`}: `;
+    const place =
+      own !== 'fail' || file === undefined
+        ? ''
+        : `${file}${packet === undefined ? `:${line ?? 1}` : `, packet ${packet}`}: `;
     yield `${' '.repeat(18)}${own === outcome ? '' : `(${own}) `}${place}${evidence}${advice === undefined ? '' : `; ${advice}`}`;
   }
 }
 
-async function lintFiles(file: string, capture: string | undefined, flags: LintFlags, terminal: Terminal): Promise<number> {
+async function lintFiles(
+  file: string,
+  capture: string | undefined,
+  flags: LintFlags,
+  terminal: Terminal,
+): Promise<number> {
   const [date, except] = [dateOf(flags), exceptedIds(flags)];
   const read = await readTunnelConfiguration(file);
   if (read.kind === 'refused') {
@@ -78,23 +91,40 @@ async function lintFiles(file: string, capture: string | undefined, flags: LintF
   const { configuration } = read;
   const routes = lintedRoutes(configuration);
   const references = await readReferences(flags.reference, terminal);
-  const traffic = capture === undefined ? undefined
-    : await withInput(capture, terminal, 'name a pcap or pcapng file', (chunks) => readTraffic(chunks, routes));
+  const traffic =
+    capture === undefined
+      ? undefined
+      : await withInput(capture, terminal, 'name a pcap or pcapng file', (chunks) => readTraffic(chunks, routes));
   const results = lint({ configuration, routes, traffic, references, date }).map((result): Located => ({
-    ...result, excepted: except.has(result.id),
-    findings: result.findings.map(({ place, ...finding }) => ({ ...finding, ...locate(place, configuration, capture) })),
+    ...result,
+    excepted: except.has(result.id),
+    findings: result.findings.map(({ place, ...finding }) => ({
+      ...finding,
+      ...locate(place, configuration, capture),
+    })),
   }));
   const isVacuous = traffic?.connections.every(({ route }) => route === undefined) ?? false;
-  const gaps = [...traffic?.gaps ?? [], ...(isVacuous ? ['no packet belongs to a route: compare its hosts and ports with theirs'] : [])];
-  const verdict = isVacuous ? 'vacuous' : results.some(({ outcome, excepted }) => outcome === 'fail' && !excepted) ? 'fail' : 'pass';
+  const gaps = [
+    ...(traffic?.gaps ?? []),
+    ...(isVacuous ? ['no packet belongs to a route: compare its hosts and ports with theirs'] : []),
+  ];
+  const verdict = isVacuous
+    ? 'vacuous'
+    : results.some(({ outcome, excepted }) => outcome === 'fail' && !excepted)
+      ? 'fail'
+      : 'pass';
   for (const gap of gaps) terminal.words(printable(`orrery: ${capture}: ${gap}`));
   const { profile, end } = configuration;
   if (flags.json === true) {
-    terminal.result(printableJson({ lint: verdict, profile, end, date, packets: traffic?.packets ?? null, gaps, rules: results }));
+    terminal.result(
+      printableJson({ lint: verdict, profile, end, date, packets: traffic?.packets ?? null, gaps, rules: results }),
+    );
     return exitCodes[verdict];
   }
   for (const result of results) for (const line of linesOf(result)) terminal.result(printable(line));
-  const counts = outcomes.map((outcome) => `${results.filter((result) => result.outcome === outcome).length} ${outcome}`);
+  const counts = outcomes.map(
+    (outcome) => `${results.filter((result) => result.outcome === outcome).length} ${outcome}`,
+  );
   const excepted = results.filter((result) => result.outcome === 'fail' && result.excepted).length;
   const basis = traffic === undefined ? 'no capture' : counted(traffic.packets, 'packet');
   const exceptions = excepted === 0 ? '' : `; ${counted(excepted, 'failure')} excepted`;
@@ -102,7 +132,12 @@ async function lintFiles(file: string, capture: string | undefined, flags: LintF
   return exitCodes[verdict];
 }
 
-export async function lintTransport(file: string, capture: string | undefined, flags: LintFlags, terminal: Terminal): Promise<number> {
+export async function lintTransport(
+  file: string,
+  capture: string | undefined,
+  flags: LintFlags,
+  terminal: Terminal,
+): Promise<number> {
   try {
     return await lintFiles(file, capture, flags, terminal);
   } catch (error) {

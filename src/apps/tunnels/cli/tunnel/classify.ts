@@ -1,12 +1,12 @@
 /** `orrery tunnel classify`: judges a user's own captures with the classifier that labels the carriers. */
 import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
 import { readSessions, sessionsMax } from '../../disguise/captured-sessions.ts';
 import { accuracyMax, classify, describeRecognition, sessionsMin, verdictOf } from '../../disguise/classify.ts';
 import type { SeenSession } from '../../disguise/features.ts';
 import { withInput } from '../capture/input.ts';
-import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import { exitCodes } from '../../../../terminal/exit-codes.ts';
-import type { Terminal } from '../../../../terminal/terminal.ts';
 
 export interface ClassifyFlags {
   readonly tunnel: readonly string[];
@@ -24,7 +24,9 @@ async function sessionsOf(flag: string, files: readonly string[], terminal: Term
   const all: SeenSession[] = [];
   for (const file of files) {
     const advice = 'name a pcap or pcapng file';
-    const { sessions, gaps } = await withInput(file, terminal, advice, (chunks) => readSessions(chunks, sessionsMax - all.length));
+    const { sessions, gaps } = await withInput(file, terminal, advice, (chunks) =>
+      readSessions(chunks, sessionsMax - all.length),
+    );
     for (const gap of gaps) terminal.words(printable(`orrery: ${file}: ${gap}`));
     all.push(...sessions);
   }
@@ -44,9 +46,17 @@ export async function classifyCaptures(flags: ClassifyFlags, terminal: Terminal)
     const verdict = verdictOf(recognition);
     const [exitCode, words] = outcomes[verdict];
     const counts = `${tunnel.length} sessions of the tunnel, ${ordinary.length} ordinary`;
-    const lines = flags.json === true
-      ? [JSON.stringify({ verdict, ...recognition, tunnelSessions: tunnel.length, ordinarySessions: ordinary.length })]
-      : [counts, `balanced accuracy ${describeRecognition(recognition)}`, words];
+    const lines =
+      flags.json === true
+        ? [
+            JSON.stringify({
+              verdict,
+              ...recognition,
+              tunnelSessions: tunnel.length,
+              ordinarySessions: ordinary.length,
+            }),
+          ]
+        : [counts, `balanced accuracy ${describeRecognition(recognition)}`, words];
     for (const line of lines) terminal.result(line);
     return exitCode;
   } catch (error) {

@@ -1,22 +1,20 @@
 /** `orrery tunnel serve` and `orrery tunnel connect`: each runs until the user interrupts, which is its normal end. */
 import { mkdirSync } from 'node:fs';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
-import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { TokenBucket } from '../../../../kernel/token-bucket.ts';
+import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { keepFolderOutOfGit } from '../../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
-import { parseAddress } from '../../carriers/carrier.ts';
-import { connectTunnel } from '../../client.ts';
-import { loadEnd, stateFolderOf } from '../../configuration.ts';
-import type { TunnelConfiguration } from '../../configuration.ts';
-import type { Log, RunningEnd } from '../../live-end.ts';
-import { serveTunnel } from '../../server.ts';
 import { interruption } from '../../../../terminal/interruption.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import { parseAddress } from '../../carriers/carrier.ts';
+import { connectTunnel } from '../../client.ts';
+import { loadEnd, stateFolderOf, type TunnelConfiguration } from '../../configuration.ts';
+import type { Log, RunningEnd } from '../../live-end.ts';
+import { serveTunnel } from '../../server.ts';
 import type { JsonFlags } from './commands.ts';
 import { reporting, warnOfCarriers } from './reporting.ts';
-import { serveStatus } from './status.ts';
-import type { View } from './status.ts';
+import { serveStatus, type View } from './status.ts';
 
 export const serve = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
   reporting(flags, terminal, async () => run(await loadEnd(path, 'server'), serveTunnel, flags, terminal));
@@ -37,10 +35,15 @@ function boundedLog(terminal: Terminal): Log {
 }
 
 async function run<Configuration extends TunnelConfiguration>(
-  configuration: Configuration, start: (configuration: Configuration, log: Log) => Promise<RunningEnd<View>>,
-  { json }: JsonFlags, terminal: Terminal,
+  configuration: Configuration,
+  start: (configuration: Configuration, log: Log) => Promise<RunningEnd<View>>,
+  { json }: JsonFlags,
+  terminal: Terminal,
 ): Promise<void> {
-  warnOfCarriers(configuration.routes.map(({ address }) => parseAddress(address).carrier), terminal);
+  warnOfCarriers(
+    configuration.routes.map(({ address }) => parseAddress(address).carrier),
+    terminal,
+  );
   const folder = stateFolderOf(configuration.file);
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   keepFolderOutOfGit(folder);

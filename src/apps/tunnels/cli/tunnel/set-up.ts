@@ -3,14 +3,12 @@ import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { shellWord } from '../../../../kernel/plain-words.ts';
 import { isLoopback } from '../../../../live/node/control/loopback.ts';
-import { carrierNames } from '../../carriers/carrier.ts';
-import type { CarrierName } from '../../carriers/carrier.ts';
-import { endpointOf, endpointText, fileAt, namePattern } from '../../configuration.ts';
-import type { Endpoint } from '../../configuration.ts';
-import { shapings } from '../../disguise/shaping.ts';
-import { addClient, initTunnel } from '../../init.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import { carrierNames, type CarrierName } from '../../carriers/carrier.ts';
+import { endpointOf, endpointText, fileAt, namePattern, type Endpoint } from '../../configuration.ts';
+import { shapings } from '../../disguise/shaping.ts';
+import { addClient, initTunnel } from '../../init.ts';
 import type { AddClientFlags, InitFlags } from './commands.ts';
 import { reporting, warnOfCarriers } from './reporting.ts';
 
@@ -24,11 +22,15 @@ function hostOf(text: string): string {
   const host = text.toLowerCase().replace(/^\[(.*)\]$/u, '$1');
   const isValid = isIP(host) === 0 ? /^(?=.{1,253}$)[a-z\d-]+(?:\.[a-z\d-]+)*$/u.test(host) : !/^[0.:]+$/u.test(host);
   if (isValid) return host;
-  throw new CommandRefused('--host: expected the name or IP address that clients dial, without a port, such as example.org');
+  throw new CommandRefused(
+    '--host: expected the name or IP address that clients dial, without a port, such as example.org',
+  );
 }
 
 function carriersOf(text: string): CarrierName[] {
-  const carriers = [...new Set(text.toLowerCase().split(/[\s,]+/u))].map((word) => carrierNames.find((name) => name === word));
+  const carriers = [...new Set(text.toLowerCase().split(/[\s,]+/u))].map((word) =>
+    carrierNames.find((name) => name === word),
+  );
   if (carriers.every((name) => name !== undefined)) return carriers;
   throw new CommandRefused(`--carriers: expected some of ${carrierNames.join(', ')}, separated by commas`);
 }
@@ -40,22 +42,32 @@ export function init(folder: string, flags: InitFlags, terminal: Terminal): Prom
     if (shaping === undefined) throw new CommandRefused(`--shaping: expected one of ${shapings.join(', ')}`);
     if (!target?.port) throw new CommandRefused('--target: expected PORT or HOST:PORT, such as 22 or 127.0.0.1:8000');
     const [port, portMax] = [Number(flags.port), 65_536 - carriers.length];
-    if (!Number.isInteger(port) || port < 1 || port > portMax) throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
+    if (!Number.isInteger(port) || port < 1 || port > portMax)
+      throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
     await initTunnel(folder, { target, listen, carriers, shaping, port, host: hostOf(flags.host) });
     warnOfCarriers(carriers, terminal);
     terminal.words('Both folders hold secret keys. Move each to its machine, and run:');
     terminal.result(`orrery tunnel serve ${shellWord(join(folder, 'server'))}`);
     terminal.result(`orrery tunnel connect ${shellWord(join(folder, 'client'))}`);
-    terminal.words(`Connections to ${endpointText(listen)} at the client then arrive at ${endpointText(target)}, as the server sees it.`);
+    terminal.words(
+      `Connections to ${endpointText(listen)} at the client then arrive at ${endpointText(target)}, as the server sees it.`,
+    );
   });
 }
 
 export function add(name: string, flags: AddClientFlags, terminal: Terminal): Promise<number> {
   return reporting({}, terminal, async () => {
-    if (!namePattern.test(name)) throw new CommandRefused('the name of a client has at most 64 letters, digits, dots and dashes');
+    if (!namePattern.test(name))
+      throw new CommandRefused('the name of a client has at most 64 letters, digits, dots and dashes');
     const folder = flags.out ?? join(dirname(fileAt(flags.server)), '..', name);
-    await addClient(flags.server, folder, { name, listen: listenOf(flags.listen), host: flags.host && hostOf(flags.host) });
-    terminal.words('Restart the server, which reads its clients when it starts. Move the new folder to its machine, and run:');
+    await addClient(flags.server, folder, {
+      name,
+      listen: listenOf(flags.listen),
+      host: flags.host && hostOf(flags.host),
+    });
+    terminal.words(
+      'Restart the server, which reads its clients when it starts. Move the new folder to its machine, and run:',
+    );
     terminal.result(`orrery tunnel connect ${shellWord(folder)}`);
   });
 }

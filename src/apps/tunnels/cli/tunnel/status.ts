@@ -1,4 +1,7 @@
-/** `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a peer's do. */
+/**
+ * `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a
+ * peer's do.
+ */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -7,14 +10,20 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { printableJson, shellWord } from '../../../../kernel/plain-words.ts';
 import { livingOwner } from '../../../../live/node/storage/lock.ts';
+import {
+  GatedServer,
+  bearerOf,
+  callerByToken,
+  challengeFor,
+  type Caller,
+  type GatingOptions,
+} from '../../../../platform/http/gated-server.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+import { resultLines } from '../../../peers/cli/result-lines.ts';
 import { readControl, removeControl, writeControl } from '../../../peers/folder.ts';
-import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../../../platform/http/gated-server.ts';
-import type { Caller, GatingOptions } from '../../../../platform/http/gated-server.ts';
 import type { ClientView } from '../../client.ts';
 import { fileAt, stateFolderOf } from '../../configuration.ts';
 import type { ServerView } from '../../server.ts';
-import { resultLines } from '../../../peers/cli/result-lines.ts';
-import type { Terminal } from '../../../../terminal/terminal.ts';
 import type { JsonFlags } from './commands.ts';
 
 export type View = ClientView | ServerView;
@@ -24,16 +33,29 @@ const timeoutMs = 5_000;
 const unavailableExitCode = 4;
 
 /** Returns the function that stops the server. */
-export async function serveStatus(folder: string, view: () => Promise<View>, gating?: GatingOptions): Promise<() => void> {
+export async function serveStatus(
+  folder: string,
+  view: () => Promise<View>,
+  gating?: GatingOptions,
+): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
   const callerOf = (request: IncomingMessage): Caller => callerByToken(bearerOf(request), token);
-  const { server } = new GatedServer({
-    limits: { receiveMs: timeoutMs }, callerOf,
-    answer: (request, response) => {
-      if (callerOf(request) === 'owner') view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
-      else response.writeHead(401, { 'WWW-Authenticate': challengeFor(bearerOf(request)), Connection: 'close' }).end();
+  const { server } = new GatedServer(
+    {
+      limits: { receiveMs: timeoutMs },
+      callerOf,
+      answer: (request, response) => {
+        if (callerOf(request) === 'owner')
+          view().then(
+            (told) => response.end(JSON.stringify(told)),
+            () => response.writeHead(503).end(),
+          );
+        else
+          response.writeHead(401, { 'WWW-Authenticate': challengeFor(bearerOf(request)), Connection: 'close' }).end();
+      },
     },
-  }, gating);
+    gating,
+  );
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   writeControl(folder, { port: (server.address() as AddressInfo).port, token });
@@ -50,24 +72,36 @@ export async function askStatus(path: string): Promise<View | undefined> {
   const control = livingOwner(folder) && readControl(folder);
   if (control === undefined) return undefined;
   const asking = { headers: { authorization: `Bearer ${control.token}` }, signal: AbortSignal.timeout(timeoutMs) };
-  return fetch(`http://127.0.0.1:${control.port}/`, asking).then((answer) => answer.json() as Promise<View>).catch(() => undefined);
+  return fetch(`http://127.0.0.1:${control.port}/`, asking)
+    .then((answer) => answer.json() as Promise<View>)
+    .catch(() => undefined);
 }
 
 /** Long texts follow the table, which they would make too wide. */
 function linesOf(view: View): string[] {
-  const notes = view.routes.flatMap((route) =>
-    [`${route.name}: ${route.label}`, ...('problem' in route && route.problem !== null ? [`${route.name}: ${route.problem}`] : [])]);
-  const routes = view.end === 'server'
-    ? view.routes.map(({ label: _label, ...route }) => route)
-    : view.routes.map(({ name, address, state, rttUs, failures, bytes }) =>
-      ({ name, address, state, rttMs: rttUs === null ? null : rttUs / 1_000, failures, bytes }));
+  const notes = view.routes.flatMap((route) => [
+    `${route.name}: ${route.label}`,
+    ...('problem' in route && route.problem !== null ? [`${route.name}: ${route.problem}`] : []),
+  ]);
+  const routes =
+    view.end === 'server'
+      ? view.routes.map(({ label: _label, ...route }) => route)
+      : view.routes.map(({ name, address, state, rttUs, failures, bytes }) => ({
+          name,
+          address,
+          state,
+          rttMs: rttUs === null ? null : rttUs / 1_000,
+          failures,
+          bytes,
+        }));
   return resultLines({ ...view, routes, notes });
 }
 
 function absenceWords(path: string): string {
   const isEnd = (folder: string): boolean => existsSync(fileAt(folder));
   const ends = isEnd(path) ? [] : ['client', 'server'].map((end) => join(path, end)).filter(isEnd);
-  if (ends.length === 0) return `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
+  if (ends.length === 0)
+    return `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
   return `${shellWord(path)} is not one end of a tunnel: name ${ends.map((end) => shellWord(end)).join(' or ')}`;
 }
 

@@ -51,11 +51,18 @@ test('a full disk or a kill enrols all persons or none', async () => {
   const project = await enrolled();
   await project.consent('ada cy');
   project.write('rows.csv', 'subject,age,pulse,height,site,label\nada,33,70,1.7,west,low\ncy,40,60,1.6,south,low\n');
-  const stateOf = async (folder: string) =>
-    [Object.keys(await project.accounts(folder)), (await rowsOfAda(project, folder)).length];
-  const [none, all] = [[['007', 'ada'], 2], [['007', 'ada', 'cy'], 1]];
+  const stateOf = async (folder: string) => [
+    Object.keys(await project.accounts(folder)),
+    (await rowsOfAda(project, folder)).length,
+  ];
+  const [none, all] = [
+    [['007', 'ada'], 2],
+    [['007', 'ada', 'cy'], 1],
+  ];
   const { save } = SqliteRecords.prototype;
-  const spy = vi.spyOn(SqliteRecords.prototype, 'save').mockRejectedValueOnce(new SaveFailed('personal-rows', 'diskFull'));
+  const spy = vi
+    .spyOn(SqliteRecords.prototype, 'save')
+    .mockRejectedValueOnce(new SaveFailed('personal-rows', 'diskFull'));
   expect(await project.refusal(enrol)).toContain('make room');
   expect(await stateOf(worker)).toEqual(none);
   const copyTo = (name: string) => cpSync(project.path(worker), project.path(`${name}/worker-00`), { recursive: true });
@@ -65,7 +72,11 @@ test('a full disk or a kill enrols all persons or none', async () => {
     copyTo('after');
   });
   await project.output(enrol);
-  for (const [folder, state] of [['before/worker-00', none], ['after/worker-00', all], [worker, all]] as const) {
+  for (const [folder, state] of [
+    ['before/worker-00', none],
+    ['after/worker-00', all],
+    [worker, all],
+  ] as const) {
     expect(await stateOf(folder)).toEqual(state);
     expect(readdirSync(project.path(folder)).filter((name) => name.startsWith('vault'))).toEqual(['vault']);
   }
@@ -97,9 +108,15 @@ test.each([
   expect((await plan(delta / 2)).stderr).not.toContain('too large');
 });
 
-test.for([[2, true], [3, false]] as const)('enrolling 3 rows where %i count warns: %s', async ([rows, warns]) => {
+test.for([
+  [2, true],
+  [3, false],
+] as const)('enrolling 3 rows where %i count warns: %s', async ([rows, warns]) => {
   const project = new PrivateProject();
-  project.write('clinic.yaml', clinic({ consent: { rows: 'enrolled', rowsAt: { 'worker-00': rows, 'worker-01': 9 } } }));
+  project.write(
+    'clinic.yaml',
+    clinic({ consent: { rows: 'enrolled', rowsAt: { 'worker-00': rows, 'worker-01': 9 } } }),
+  );
   await project.consent('ada 007');
   const { exitCode, stderr } = await project.orrery(enrol);
   expect([exitCode, stderr.includes(`worker-00 will weigh as if it had only ${rows} rows`)]).toEqual([0, warns]);

@@ -14,15 +14,17 @@ const server = { address: '192.0.2.1', port: 53 };
 
 /** One client begins a session every 10 s, and changes its port in the middle of each. */
 function captureOf(sessions: readonly SeenSession[]): Buffer {
-  return pcapOf(sessions.flatMap((session, index) => {
-    let atUs = index * 10_000_000;
-    return session.map(([bytes, gapUs], at) => {
-      const client = { address: '192.0.2.2', port: 2_000 + 2 * index + (at < 4 ? 0 : 1) };
-      const payload = Buffer.alloc(Math.abs(bytes));
-      const packet = bytes > 0 ? udpPacket(client, server, payload) : udpPacket(server, client, payload);
-      return { timeMs: (atUs += gapUs) / 1_000, bytes: packet };
-    });
-  }));
+  return pcapOf(
+    sessions.flatMap((session, index) => {
+      let atUs = index * 10_000_000;
+      return session.map(([bytes, gapUs], at) => {
+        const client = { address: '192.0.2.2', port: 2_000 + 2 * index + (at < 4 ? 0 : 1) };
+        const payload = Buffer.alloc(Math.abs(bytes));
+        const packet = bytes > 0 ? udpPacket(client, server, payload) : udpPacket(server, client, payload);
+        return { timeMs: (atUs += gapUs) / 1_000, bytes: packet };
+      });
+    }),
+  );
 }
 
 function classifyFiles(tunnel: Buffer, ordinary: Buffer, ...more: string[]) {
@@ -35,22 +37,35 @@ function classifyFiles(tunnel: Buffer, ordinary: Buffer, ...more: string[]) {
 const [tunnel, ordinary] = [recording['none']!.slice(0, 12), recording['look-ups']!.slice(0, 12)];
 
 test('a capture gives back its sessions, up to the limit', async () => {
-  const inMs = (sessions: readonly SeenSession[]) => sessions.map((one) => one.map(([bytes, gapUs]) => [bytes, Math.round(gapUs / 100)]));
+  const inMs = (sessions: readonly SeenSession[]) =>
+    sessions.map((one) => one.map(([bytes, gapUs]) => [bytes, Math.round(gapUs / 100)]));
   const whole = await readSessions(streamOf(captureOf(ordinary)));
   expect([inMs(whole.sessions), whole.gaps]).toEqual([inMs(ordinary), []]);
   const cut = await readSessions(streamOf(captureOf(ordinary)), 3);
-  expect([inMs(cut.sessions), cut.gaps]).toEqual([inMs(ordinary.slice(0, 3)), [expect.stringContaining('beyond the limit')]]);
+  expect([inMs(cut.sessions), cut.gaps]).toEqual([
+    inMs(ordinary.slice(0, 3)),
+    [expect.stringContaining('beyond the limit')],
+  ]);
 });
 
 test('a recognisable tunnel ends with 20', async () => {
   const { exitCode, stdout } = await classifyFiles(captureOf(tunnel), captureOf(ordinary), '--json');
-  expect([exitCode, JSON.parse(stdout)]).toMatchObject([20, { verdict: 'recognisable', tunnelSessions: 12, ordinarySessions: 12 }]);
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+    20,
+    { verdict: 'recognisable', tunnelSessions: 12, ordinarySessions: 12 },
+  ]);
 });
 
 test('equal traffic passes only with enough sessions', async () => {
   const alike = (count: number): Buffer => captureOf(Array.from({ length: count }, () => ordinary[0]!.slice(0, 1)));
-  expect(await classifyFiles(alike(10), alike(10))).toMatchObject({ exitCode: 23, stdout: expect.stringContaining('capture more') });
-  expect(await classifyFiles(alike(50), alike(50))).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('accuracy 0.50') });
+  expect(await classifyFiles(alike(10), alike(10))).toMatchObject({
+    exitCode: 23,
+    stdout: expect.stringContaining('capture more'),
+  });
+  expect(await classifyFiles(alike(50), alike(50))).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('accuracy 0.50'),
+  });
 });
 
 test.each([
@@ -59,5 +74,8 @@ test.each([
   ['a missing file', captureOf(tunnel), ['c.pcap'], 'c.pcap'],
   ['a file on both sides', captureOf(tunnel), ['a.pcap'], 'a.pcap is named twice'],
 ])('%s is refused', async (_, capture, more, words) => {
-  expect(await classifyFiles(capture, captureOf(ordinary), ...more)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
+  expect(await classifyFiles(capture, captureOf(ordinary), ...more)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining(words),
+  });
 });

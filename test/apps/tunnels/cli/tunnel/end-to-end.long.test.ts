@@ -1,19 +1,23 @@
 /** The real command, as two processes with real carriers between them. */
 import { once } from 'node:events';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
-import { createServer, get } from 'node:http';
-import type { IncomingMessage, RequestListener } from 'node:http';
+import { createServer, get, type IncomingMessage, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { failOvers } from '../../../../../tools/bench/tunnel.ts';
 import { dial } from '../../../../../src/apps/tunnels/carriers/dial.ts';
 import type { ClientView } from '../../../../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../../../../src/apps/tunnels/configuration.ts';
 import type { ServerView } from '../../../../../src/apps/tunnels/server.ts';
-import { LiveTunnel, editConfiguration, hasWarmRoute, withPort } from '../../../../support/live-tunnel.ts';
-import type { FileWords } from '../../../../support/live-tunnel.ts';
+import { failOvers } from '../../../../../tools/bench/tunnel.ts';
+import {
+  LiveTunnel,
+  editConfiguration,
+  hasWarmRoute,
+  withPort,
+  type FileWords,
+} from '../../../../support/live-tunnel.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
 import { randomBytes } from '../../../../support/random.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
@@ -34,40 +38,53 @@ function newTunnel(): LiveTunnel {
 const ask = async (port: number, path = '/'): Promise<IncomingMessage> =>
   (await once(get({ host: '127.0.0.1', port, path, agent: false }), 'response'))[0];
 
-const filesOf = (folder: string): Record<string, string> => Object.fromEntries(readdirSync(folder, { recursive: true, encoding: 'utf8' })
-  .filter((name) => statSync(join(folder, name)).isFile() && !name.endsWith('node.lock'))
-  .map((name) => [name, readFileSync(join(folder, name), 'latin1')]));
+const filesOf = (folder: string): Record<string, string> =>
+  Object.fromEntries(
+    readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((name) => statSync(join(folder, name)).isFile() && !name.endsWith('node.lock'))
+      .map((name) => [name, readFileSync(join(folder, name), 'latin1')]),
+  );
 
 it.each([
   ['1.1', ['http1', 'dns'], {}],
   ['1.2', ['h2', 'h3'], {}],
   ['eight-types', ['sse', 'websocket'], { shaping: 'cover' }],
-] as const)('with profile %s, a download over %j outlives a silence, and leaves no trace', async (profile, carriers, route) => {
-  const planted = `planted-${randomBytes(8).toString('hex')}`;
-  const [head, tail] = [planted.repeat(2_000), randomBytes(30_000).toString('hex')];
-  const silenced = Promise.withResolvers<void>();
-  const targetPort = await site((_, response) => response.write(head, () => void silenced.promise.then(() => response.end(tail))));
-  const both = (words: FileWords): void => void Object.assign(words, {
-    profile, keyUpdate: { frames: 16 }, giveUpAfter: '20s', probeEvery: '100ms', routes: words.routes.map((one) => ({ ...one, ...route })),
-  });
-  const tunnel = newTunnel();
-  const { server, client, port } = await tunnel.start({ carriers, targetPort, both });
-  const files = filesOf(tunnel.folder);
-  const download = text(await ask(port, `/${planted}`));
-  const { active } = await client.until(hasWarmRoute);
-  tunnel.relays.get(active!)!.silence();
-  silenced.resolve();
-  expect(await download === head + tail).toBe(true);
-  const after = await client.until((view) => view.active !== null);
-  expect(after.active).not.toBe(active);
-  expect(filesOf(tunnel.folder)).toEqual(files);
-  expect([await client.stop('SIGINT'), await server.stop('SIGTERM')]).toEqual([0, 0]);
-  const keys = ['server/server.key', 'server/ticket.key', 'client/client.key'].map((name) => files[name]!.trim());
-  const said = client.output() + server.output() + JSON.stringify(after);
-  expect(said).toContain(`has moved from ${active} to ${after.active}`);
-  const ticketKey = /ticketKey: "?(\w+)/u.exec(files['client/tunnel.yaml']!)![1]!;
-  for (const secret of [planted, ticketKey, ...keys]) expect(said).not.toContain(secret);
-});
+] as const)(
+  'with profile %s, a download over %j outlives a silence, and leaves no trace',
+  async (profile, carriers, route) => {
+    const planted = `planted-${randomBytes(8).toString('hex')}`;
+    const [head, tail] = [planted.repeat(2_000), randomBytes(30_000).toString('hex')];
+    const silenced = Promise.withResolvers<void>();
+    const targetPort = await site((_, response) =>
+      response.write(head, () => void silenced.promise.then(() => response.end(tail))),
+    );
+    const both = (words: FileWords): void =>
+      void Object.assign(words, {
+        profile,
+        keyUpdate: { frames: 16 },
+        giveUpAfter: '20s',
+        probeEvery: '100ms',
+        routes: words.routes.map((one) => ({ ...one, ...route })),
+      });
+    const tunnel = newTunnel();
+    const { server, client, port } = await tunnel.start({ carriers, targetPort, both });
+    const files = filesOf(tunnel.folder);
+    const download = text(await ask(port, `/${planted}`));
+    const { active } = await client.until(hasWarmRoute);
+    tunnel.relays.get(active!)!.silence();
+    silenced.resolve();
+    expect((await download) === head + tail).toBe(true);
+    const after = await client.until((view) => view.active !== null);
+    expect(after.active).not.toBe(active);
+    expect(filesOf(tunnel.folder)).toEqual(files);
+    expect([await client.stop('SIGINT'), await server.stop('SIGTERM')]).toEqual([0, 0]);
+    const keys = ['server/server.key', 'server/ticket.key', 'client/client.key'].map((name) => files[name]!.trim());
+    const said = client.output() + server.output() + JSON.stringify(after);
+    expect(said).toContain(`has moved from ${active} to ${after.active}`);
+    const ticketKey = /ticketKey: "?(\w+)/u.exec(files['client/tunnel.yaml']!)![1]!;
+    for (const secret of [planted, ticketKey, ...keys]) expect(said).not.toContain(secret);
+  },
+);
 
 it('goes on beside a captive portal, forged tickets and an unlisted client, and begins again after a restart of the server', async () => {
   const targetPort = await site((_, response) => response.end('from the target'));
@@ -75,7 +92,8 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   const tunnel = newTunnel();
   const { folder } = tunnel;
   const { server, client, port } = await tunnel.start({
-    carriers: ['http1', 'h2'], targetPort,
+    carriers: ['http1', 'h2'],
+    targetPort,
     client: (words) => {
       words.routes[0]!.address = withPort(words.routes[0]!.address, portalPort);
       Object.assign(words, { retryAfter: '200ms', probeEvery: '1s', giveUpAfter: '20s' });
@@ -84,7 +102,10 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   expect(await text(await ask(port))).toBe('from the target');
   await client.until(({ routes }) => routes[0]!.problem?.includes('captive portal') === true);
 
-  const [trust, { address }] = [readFileSync(join(folder, 'client', 'certificate.pem'), 'utf8'), server.first.routes[1]!];
+  const [trust, { address }] = [
+    readFileSync(join(folder, 'client', 'certificate.pem'), 'utf8'),
+    server.first.routes[1]!,
+  ];
   const tickets = Array.from({ length: 20 }, (_, at) => randomBytes(111 + at));
   const forged = tickets.map((ticket) => dial(address, { trust, ticket }).catch(({ reason }) => reason));
   expect(await text(await ask(port))).toBe('from the target');
@@ -98,15 +119,20 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   const late = await tunnel.run<ClientView>('connect', 'late');
   await late.until(({ routes }) => routes[0]!.problem?.includes('lists this client') === true);
   expect((await server.until(() => true)).sessions).toMatchObject([{ client: 'client' }]);
-  expect(await orreryHere(['tunnel', 'serve', 'server'], { folder }))
-    .toMatchObject({ exitCode: 2, stderr: expect.stringContaining('in use') });
+  expect(await orreryHere(['tunnel', 'serve', 'server'], { folder })).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('in use'),
+  });
 
   await server.stop('SIGKILL');
   const next = await tunnel.run<ServerView>('serve', 'server');
   await next.until(({ sessions }) => sessions.length === 2);
   await client.until(({ active }) => active !== null && client.output().includes('The session has ended'));
-  for (const at of [port, endpointOf(late.first.listen)!.port]) expect(await text(await ask(at))).toBe('from the target');
-  expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(/^ {2}h2 +h2:\S+ +(?:active|silent) /mu);
+  for (const at of [port, endpointOf(late.first.listen)!.port])
+    expect(await text(await ask(at))).toBe('from the target');
+  expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(
+    /^ {2}h2 +h2:\S+ +(?:active|silent) /mu,
+  );
 });
 
 it('loses, doubles and reorders nothing in ten silences', async () => {
